@@ -33,6 +33,6 @@ internal sealed partial class DeadlineClockUpdateLoop(
         }
     }
 
-    [LoggerMessage(2103, LogLevel.Warning, "Could not save the countdowns to scheduled file deletions: {Problem}")]
+    [LoggerMessage(2103, LogLevel.Warning, "Could not save the time left until scheduled deletions: {Problem}")]
     private partial void LogNotSaved(string problem);
 }

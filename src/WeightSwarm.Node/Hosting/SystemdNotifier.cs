@@ -43,7 +43,7 @@ internal sealed class SystemdNotifier(string address, TimeSpan? watchdog)
     /// <summary>Sends READY=1 and a status line, once the configuration, database and sockets are up.</summary>
     public SystemdNotifyResult NotifyReady(string status) => Send($"READY=1\nSTATUS={ToSingleLine(status)}");
 
-    /// <summary>Sends STATUS=, the line shown by `systemctl status`.</summary>
+    /// <summary>Sets the line that `systemctl status` shows.</summary>
     public SystemdNotifyResult NotifyStatus(string status) => Send($"STATUS={ToSingleLine(status)}");
 
     public SystemdNotifyResult NotifyStopping() => Send("STOPPING=1");

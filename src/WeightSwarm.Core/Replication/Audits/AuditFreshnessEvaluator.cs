@@ -12,7 +12,7 @@ namespace WeightSwarm.Core.Replication.Audits;
 /// </summary>
 public enum ReplicaAuditStatus
 {
-    /// <summary>The replica is this node's own: it has hashed every piece and scrubs them periodically.</summary>
+    /// <summary>The replica is local. This node has hashed every piece and scrubs them periodically.</summary>
     Own,
     /// <summary>The replica passed an audit within the last two audit periods.</summary>
     Audited,
@@ -61,8 +61,8 @@ public sealed class AuditFreshnessEvaluator(
     public bool IsVerified(ReplicaKey copy) => GetAuditStatus(copy) <= ReplicaAuditStatus.Audited;
 
     /// <summary>
-    /// Whether 1.75 audit periods, enough for all its auditors to act, have gone by since a replica last passed an
-    /// audit. False if an auditor's report is at its size limit, because it may omit a passed audit.
+    /// Whether a replica has not passed an audit for 1.75 audit periods, which is long enough for all its auditors to
+    /// act. False if an auditor's report is at its size limit, because it may omit a passed audit.
     /// </summary>
     internal bool IsOverdue(ReplicaKey copy)
     {

@@ -6,7 +6,7 @@ namespace WeightSwarm.Core.Replication.Audits;
 /// <summary>The reason for an audit. If two apply, the one declared later takes precedence.</summary>
 internal enum AuditCause
 {
-    /// <summary>A routine audit.</summary>
+    /// <summary>The replica is due for the audit that it gets once per audit period.</summary>
     Routine,
     /// <summary>The node that stores the replica has restarted.</summary>
     Restart,
@@ -56,7 +56,6 @@ internal sealed class AuditQueue
     /// <summary>Earliest time at which an audit can start, or <see cref="long.MaxValue"/> if there is none.</summary>
     public long NextDueMs { get; private set; } = long.MaxValue;
 
-    /// <summary>Whether any routine audit is pending.</summary>
     public bool HasRoutineAudits => _turns > 0;
 
     public bool Contains(ReplicaKey copy) => _byCopy.ContainsKey(copy);
@@ -64,9 +63,7 @@ internal sealed class AuditQueue
     /// <summary>Whether a challenge to a node has timed out. Reset once the node has no pending audits.</summary>
     public bool HasTimedOut(NodeId holder) => _holders.GetValueOrDefault(holder)?.HasTimedOut ?? false;
 
-    /// <summary>
-    /// Queues an audit. If the replica already has one queued, the higher <see cref="AuditCause"/> wins.
-    /// </summary>
+    /// <summary>Queues an audit. If the replica already has one, the higher <see cref="AuditCause"/> wins.</summary>
     public void Add(ScheduledAudit audit)
     {
         var audits = GetOrAdd(audit.Copy.Holder);

@@ -10,14 +10,14 @@ namespace WeightSwarm.Core.Replication.Audits;
 
 /// <summary>
 /// Audits other nodes' replicas: issues the challenges to prove possession, records the verdicts and builds this node's
-/// audit report. Never blocks: the host sends the challenges and reports their outcomes.
+/// audit report. Never blocks: the daemon does the I/O and reports each challenge's outcome.
 /// </summary>
 internal sealed class AuditRunner(
     NodeId self, CoreOutputCollector outbox, ReadOnlyMemory<byte> secret, GossipRecordSet records)
 {
     /// <summary>
-    /// Soft limit on the number of per-replica audit histories. Above it, histories that record nothing but an outdated
-    /// successful audit are deleted.
+    /// Soft limit on the number of audit histories, one per replica. Above it, a history is deleted if its last pass is
+    /// outdated and it has no failure or denial.
     /// </summary>
     internal const int MaxHistories = 50_000;
 
@@ -139,8 +139,8 @@ internal sealed class AuditRunner(
     private Record? FindReport(NodeId auditor) => AuditReportCodec.Find(records, auditor);
 
     /// <summary>
-    /// Saves a replica's audit history. Saves immediately if the replica is or was marked as failed, or if its node's
-    /// denial of storing it has changed. Other results are batched, since losing one only causes another audit.
+    /// Saves a replica's audit history: immediately if the replica is or was marked as failed, or if a denial was
+    /// recorded or cleared. Other results are batched, since losing one only causes another audit.
     /// </summary>
     private void Save(ReplicaKey copy, ReplicaAuditHistory before, TimingProfile timings, Instant now)
     {

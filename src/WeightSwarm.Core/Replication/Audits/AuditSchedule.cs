@@ -18,7 +18,7 @@ namespace WeightSwarm.Core.Replication.Audits;
 /// </summary>
 internal sealed class AuditSchedule(SwarmView view, Instant now)
 {
-    /// <summary>Maximum number of auditors per replica and audit period (epoch).</summary>
+    /// <summary>Maximum number of nodes that are assigned to audit one replica at a time.</summary>
     public const int PerCopy = 3;
 
     private const int MaxConsidered = 16, EpochOffsets = 6;

@@ -12,7 +12,7 @@ namespace WeightSwarm.Core.Replication.Audits;
 /// </summary>
 public static class AuditTimeWindows
 {
-    /// <summary>Number of audit windows per audit period. Each of a replica's auditors has its own.</summary>
+    /// <summary>Number of audit windows per audit period: one for each of a replica's auditors.</summary>
     internal const int PerPeriod = AuditSchedule.PerCopy;
 
     /// <summary>Returns when a node's current audit cycle started, in Unix milliseconds.</summary>
@@ -29,7 +29,7 @@ public static class AuditTimeWindows
     /// <summary>Returns when an audit window starts, in Unix milliseconds.</summary>
     internal static long GetStartMs(long window, TimingProfile timings) => window * timings.AuditMs / PerPeriod;
 
-    /// <summary>Returns the position, 0 to 2, of an audit window in a node's audit cycle.</summary>
+    /// <summary>Returns whether a window is the first (0), second (1) or third (2) of a node's audit cycle.</summary>
     internal static int GetPlaceInRound(NodeId holder, long window) =>
         (int)((window + PerPeriod - (long)(RendezvousHashing.ComputeNodeDigest(holder) % PerPeriod)) % PerPeriod);
 

@@ -40,14 +40,12 @@ internal readonly record struct AuditVerdictContext(
 /// fails the replica. Answers are signed, so loss or delay cannot cause this.</item> <item>A node that denies having a
 /// slice may have announced its removal in a record that has not arrived yet. The replica fails only if the node denies
 /// it again later, has not restarted and still advertises it.</item> <item>Missing and unclear answers never fail a
-/// replica, and nothing does during a mass outage.</item> <item>A failed replica counts again after
+/// replica, and none fails during a mass outage.</item> <item>A failed replica counts again after
 /// <see cref="ClearingLeaves"/> consecutive correct blocks.</item> </list>
 /// </summary>
 public sealed class AuditTracker
 {
-    /// <summary>
-    /// Number of consecutive correct blocks (Merkle leaves) after which a failed replica counts again.
-    /// </summary>
+    /// <summary>Number of consecutive correct blocks that clear a replica's failed audit.</summary>
     public const int ClearingLeaves = 16;
 
     private readonly SortedDictionary<ReplicaKey, ReplicaAuditHistory> _copies = [];
@@ -68,8 +66,8 @@ public sealed class AuditTracker
     internal void RecordRestart(ReplicaKey copy, long unixMs) => Put(copy, Get(copy) with { RestartMs = unixMs });
 
     /// <summary>
-    /// Corrects audit times that are in the future because the clock was set back, and returns the changed replicas. A
-    /// pass becomes stale, since its age is unknown. A failed replica stays failed, dated now.
+    /// Corrects audit times that are in the future because the clock was set back, and returns the replicas affected. A
+    /// passed audit becomes stale, since its age is unknown. A failed replica stays failed, dated now.
     /// </summary>
     internal List<ReplicaKey> CorrectFutureTimes(long unixMs, TimingProfile timings)
     {
@@ -93,7 +91,6 @@ public sealed class AuditTracker
         Failed = Failed.Remove(copy);
     }
 
-    /// <summary>Records the outcome of a challenge for <paramref name="leaves"/> blocks.</summary>
     internal AuditVerdict RecordOutcome(
         ReplicaKey copy, StorageChallengeOutcome outcome, int leaves, AuditVerdictContext context,
         TimingProfile timings, string fault = "")

@@ -18,7 +18,7 @@ internal sealed class DueAuditFinder(
     /// <summary>Number of blocks requested from a node that has restarted; a routine audit requests one.</summary>
     private const int RestartLeaves = 4;
 
-    /// <summary>Minimum number of audit periods between two audits of a replica caused by restarts.</summary>
+    /// <summary>A node's restarts trigger at most one extra audit of a replica in this many audit periods.</summary>
     private const int RestartPeriods = 30;
 
     private const int MaxDoublings = 5;
@@ -53,9 +53,7 @@ internal sealed class DueAuditFinder(
         return Schedule.GetAuditors(copy, epoch);
     }
 
-    /// <summary>
-    /// The auditor assignments as of the last scan. Created lazily, because most scans find nothing new.
-    /// </summary>
+    /// <summary>The auditor assignments as of the last scan. Lazy, because most scans find nothing new.</summary>
     private AuditSchedule Schedule => _schedule ??= new AuditSchedule(_scanned!.Value.View, _scanned.Value.Now);
 
     /// <summary>

@@ -10,11 +10,11 @@ using WeightSwarm.Core.Replication.Planning.Selection;
 namespace WeightSwarm.Core.Replication.Audits;
 
 /// <summary>
-/// Asks other nodes to prove the progress that their fetch claims report. Each challenge requests one block (Merkle
-/// leaf) of the data downloaded since the last correct answer. It is due after half of the claim's lifetime, and at
-/// most once per quarter of it. <para>A correct answer makes this node accept the reported progress, which extends the
-/// claim just as it does on nodes that ask for no proof. A missing answer has no effect. After one wrong answer, or two
-/// denials of having the data, this node ignores the claim. Results are not gossiped.</para>
+/// Verifies that peers have really downloaded what their fetch claims report, by requesting one block (Merkle leaf) of
+/// the data downloaded since the last correct answer. A challenge is due halfway through the claim's lifetime, and
+/// challenges are at least a quarter of that lifetime apart. <para>A correct answer extends the claim, as reported
+/// progress does on nodes that ask for no proof. A missing answer has no effect. After one wrong answer, or two denials
+/// of having the data, this node ignores the claim. Results are not gossiped.</para>
 /// </summary>
 internal sealed class FetchProgressChallenger(
     CoreOutputCollector outbox, SwarmViewBuilder views, ReadOnlyMemory<byte> secret)
@@ -42,7 +42,7 @@ internal sealed class FetchProgressChallenger(
     /// <summary>Number of challenges since startup, and how many got the correct Merkle leaf in reply.</summary>
     public (long Challenges, long Shown) Count { get; private set; }
 
-    /// <summary>Sets the fetch claims to challenge.</summary>
+    /// <summary>Replaces the list of peers' downloads whose progress must be verified.</summary>
     public void SetClaimsToCheck(ImmutableArray<FetchProgressCheck> checks, Instant now)
     {
         _checks = checks;

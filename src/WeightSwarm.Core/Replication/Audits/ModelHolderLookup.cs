@@ -4,7 +4,7 @@ using WeightSwarm.Core.Protocol.Proofs;
 
 namespace WeightSwarm.Core.Replication.Audits;
 
-/// <summary>Looks up what one node stores in a model's list of holders, which is sorted by node id.</summary>
+/// <summary>Looks up which slices of a model a node stores. A model's holders are sorted by node id.</summary>
 internal static class ModelHolderLookup
 {
     /// <summary>Whether the replica's node advertises it, on a volume that is available.</summary>

@@ -19,8 +19,9 @@ internal sealed class RoutineAuditPlanner(
     NodeId self, AuditTracker tracker, AuditQueue queue, Func<NodeId, Record?> findReport)
 {
     /// <summary>
-    /// Up to this many nodes, an auditor that missed a window catches up on all its audits. In a larger network other
-    /// auditors are likely to step in, and late audits from every node that starts would keep disks spinning.
+    /// The largest network in which an auditor catches up on all the audits of a window that it missed. In a larger
+    /// one, other auditors are likely to step in, and late audits from every node that starts would keep disks
+    /// spinning.
     /// </summary>
     private const int MaxNodesToCatchUp = 8;
 
@@ -41,16 +42,16 @@ internal sealed class RoutineAuditPlanner(
     private sealed record RoutineAudit(ReplicaKey Copy, int Rank, long PassedMs);
 
     /// <summary>
-    /// Returns the epoch that selects a replica's auditors: the one in which its node's audit cycle started.
+    /// Returns the epoch in which the audited node's current cycle started, which selects the auditors.
     /// </summary>
     public static long GetEpoch(ReplicaKey copy, long unixMs, TimingProfile timings) =>
         AuditSchedule.GetEpoch(copy, AuditTimeWindows.GetRoundStartMs(copy.Holder, unixMs, timings), timings);
 
     /// <summary>
-    /// Returns a Unix time in milliseconds: a replica that has passed an audit since then needs no routine audit now.
-    /// This is the start of its node's audit cycle, less the time resolution of audit reports. <para>It is never more
-    /// than 11/12 of a period ago. Without that cap, a pass just before a cycle starts would cover the whole cycle, and
-    /// a node that is online only at that hour would be audited half as often.</para>
+    /// Returns the cut-off, in Unix milliseconds, for a passed audit to make a routine audit unnecessary. It is the
+    /// start of the node's audit cycle, less the time resolution of audit reports. <para>It is never more than 11/12 of
+    /// a period ago. Otherwise an audit just before a cycle would cover the whole cycle, and a node that is online only
+    /// at that hour would be audited half as often.</para>
     /// </summary>
     public static long GetSufficientPassMs(NodeId holder, long unixMs, TimingProfile timings) => Math.Max(
         AuditTimeWindows.GetRoundStartMs(holder, unixMs, timings) - timings.AuditMs / AuditReportCodec.PartsPerPeriod,
@@ -98,15 +99,12 @@ internal sealed class RoutineAuditPlanner(
 
     /// <summary>
     /// Schedules audits that missed their window. The primary auditor first gives a restarted node time to load its
-    /// replicas. The backups follow within hours, because they or that node may be offline in the next window.
+    /// replicas. Backup auditors follow within hours, because either side may be offline in the next window.
     /// </summary>
     private static PeerAuditSchedule PlanCatchUp(long lengthMs, TimingProfile timings, Instant now) =>
         new(AuditSchedule.PerCopy - 1, now.MonotonicMs + timings.StartupQuietMs, lengthMs, 2 * lengthMs);
 
-    /// <summary>
-    /// Returns, for every other known node that stores replicas, the time in ms over which to spread its routine
-    /// audits.
-    /// </summary>
+    /// <summary>Returns, for each peer that stores replicas, the ms over which to spread the audits of them.</summary>
     private SortedDictionary<NodeId, long> GetWindowLengths(SwarmView view)
     {
         var slices = new SortedDictionary<NodeId, long>();
@@ -173,7 +171,7 @@ internal sealed class RoutineAuditPlanner(
 
     /// <summary>
     /// Queues the audits of one node, grouped by model so that both nodes load each model's metadata only once. The
-    /// model that has gone longest without a pass comes first, so that the same models are not always left over.
+    /// least recently verified model comes first, so that the same models do not always miss the window.
     /// </summary>
     private void QueueBatches(List<List<RoutineAudit>> batches, PeerAuditSchedule plan, long roundMs)
     {

@@ -106,9 +106,7 @@ internal sealed class TimedHashChallenger(NodeId self, CoreOutputCollector outbo
         }
     }
 
-    /// <summary>
-    /// Returns the Unix time of a replica's first timed challenge at or after <paramref name="from"/>.
-    /// </summary>
+    /// <summary>Returns the Unix time of a replica's first challenge from <paramref name="from"/> on.</summary>
     private long GetChallengeTimeMs(ReplicaKey copy, long from, TimingProfile timings)
     {
         var hash = SplitMix64.Mix(
@@ -120,8 +118,8 @@ internal sealed class TimedHashChallenger(NodeId self, CoreOutputCollector outbo
     }
 
     /// <summary>
-    /// Maps a time into the audit window that started most recently before it. Skips the first sixth of the window, so
-    /// that audits have usually woken the peer's disk and spin-up does not delay the answer.
+    /// Moves a time into the latest audit window to have started. Avoids the first sixth of the window, so that audits
+    /// have usually woken the peer's disk and spin-up does not delay the answer.
     /// </summary>
     private static long MoveIntoWindow(long ms, TimingProfile timings)
     {

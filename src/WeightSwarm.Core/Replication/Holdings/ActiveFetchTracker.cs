@@ -30,7 +30,7 @@ internal sealed class ActiveFetchTracker(CoreOutputCollector outbox, OwnRecordPu
         public long DoneBytes => Step.Bytes * Percent / 100;
     }
 
-    /// <summary>The epoch of the latest plan, which every fetch claim carries.</summary>
+    /// <summary>The <see cref="Planning.ReplicationPlan.Epoch"/> to publish in fetch claims.</summary>
     public ulong Epoch { get; set; }
 
     public ImmutableSortedDictionary<Hash256, SliceSet> Slices => _fetching.Keys
@@ -71,8 +71,8 @@ internal sealed class ActiveFetchTracker(CoreOutputCollector outbox, OwnRecordPu
     }
 
     /// <summary>
-    /// Records that a slice is complete; call it before <see cref="Remove"/>. Returns true if the planner started the
-    /// fetch and the rate limit on fetch claims lets it start more now.
+    /// Records that a slice is complete; call it before <see cref="Remove"/>. Returns true if the fetch was tracked
+    /// here and the rate limit allows new fetches now.
     /// </summary>
     public bool OnVerified(Hash256 model, int slice, TimingProfile timings, Instant now)
     {
@@ -89,7 +89,7 @@ internal sealed class ActiveFetchTracker(CoreOutputCollector outbox, OwnRecordPu
         if (_fetching.Remove((model, slice), out var fetch)) PublishClaim(fetch, cancelled: true, timings, now);
     }
 
-    /// <summary>Returns the models of which a fetch has finished since the last call and none is running.</summary>
+    /// <summary>Returns the models whose last running fetch has finished since the previous call.</summary>
     public List<Hash256> TakeFinishedModels()
     {
         List<Hash256> finished = [.. _advanced.Except(_fetching.Keys.Select(key => key.Model))];
@@ -97,7 +97,10 @@ internal sealed class ActiveFetchTracker(CoreOutputCollector outbox, OwnRecordPu
         return finished;
     }
 
-    /// <summary>Returns the throughput to plan with; zero while fetch claims are near their rate limit.</summary>
+    /// <summary>
+    /// Returns the measured throughput. Returns zero near the rate limit on fetch claims, so that the planner starts
+    /// fewer fetches.
+    /// </summary>
     public FetchThroughput MeasureThroughput(TimingProfile timings, Instant now)
     {
         AdvanceMeter(timings, now);
@@ -137,8 +140,8 @@ internal sealed class ActiveFetchTracker(CoreOutputCollector outbox, OwnRecordPu
     }
 
     /// <summary>
-    /// Republishes the claim of each fetch that has advanced by 10 %. Any progress is enough once half of the shortest
-    /// claim lifetime has passed, so that the claim of a slow fetch does not expire.
+    /// Publishes the progress of each fetch that has advanced by 10 %. A slower fetch publishes any progress after half
+    /// of the shortest claim lifetime, so that its claim does not expire.
     /// </summary>
     public void PublishProgress(TimingProfile timings, Instant now)
     {

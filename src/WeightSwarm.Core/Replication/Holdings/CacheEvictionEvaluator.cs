@@ -15,13 +15,11 @@ internal sealed record CachedSlice(
 {
     public (Hash256 Model, int Slice) Key => (Model, Slice);
 
-    /// <summary>Whether the slice may be evicted once another node proves that it stores a replica.</summary>
+    /// <summary>Whether the slice has enough replicas elsewhere. Evicting it still requires proof of one.</summary>
     public bool IsSpare => Need == RepairUrgency.None && !Holders.IsEmpty;
 }
 
-/// <summary>
-/// Determines which cached slices the network needs as replicas. Create a new instance for each decision.
-/// </summary>
+/// <summary>Determines which cached slices are under-replicated. Valid for one view at one time.</summary>
 internal sealed class CacheEvictionEvaluator(SwarmView view, ReplicationState replication, Instant now)
 {
     private readonly SliceReplicaCounter _counter = new(view, now);

@@ -14,9 +14,9 @@ namespace WeightSwarm.Core.Replication.Holdings;
 public readonly record struct CacheSpaceBreakdown(long SpareBytes, long BusyBytes, long KeptBytes);
 
 /// <summary>
-/// Decides when slices leave the <see cref="ReadThroughCache"/>. A slice that has too few replicas is promoted to a
-/// replica. The others are evicted in batches (rounds) when a fetch needs disk space or the owner reclaims some, each
-/// only after another node has proved that it stores the slice. See docs/internals/releases.md.
+/// Decides when slices leave the <see cref="ReadThroughCache"/>. An under-replicated slice is kept as a replica. The
+/// others are evicted in batches (rounds) when a fetch needs disk space or the owner reclaims some. A slice is evicted
+/// only after another node has proved that it stores it. See docs/internals/releases.md.
 /// </summary>
 internal sealed class CacheEvictionManager(
     CoreOutputCollector outbox, ReplicationState replication, ReadOnlyMemory<byte> secret)
@@ -39,9 +39,9 @@ internal sealed class CacheEvictionManager(
     private bool IsRoundRunning => _challenges.Count > 0 || Cache.Erasing.Count > 0;
 
     /// <summary>
-    /// Turns cached slices into regular replicas if the network has too few of them; this is skipped unless
-    /// <paramref name="knowsNetwork"/> is set. Then tells the replication planner how much cache space can be freed.
-    /// Call it before every planner pass.
+    /// Turns under-replicated cached slices into replicas, if this node's view is reliable
+    /// (<paramref name="knowsNetwork"/>). Then tells the planner how much cache space can be freed. Call it before
+    /// every planner pass.
     /// </summary>
     public void Review(SwarmView view, bool knowsNetwork, Instant now)
     {
@@ -96,8 +96,8 @@ internal sealed class CacheEvictionManager(
     }
 
     /// <summary>
-    /// Starts evicting cached slices to make space for a download. Does nothing if a round is running, or if too little
-    /// can be evicted.
+    /// Starts evicting cached slices to make space for a download. Does nothing if an eviction is already running, or
+    /// if too little can be evicted.
     /// </summary>
     public void OnEvictionRequested(CoreInput.EvictionRequested request, SwarmView? view, Instant now)
     {

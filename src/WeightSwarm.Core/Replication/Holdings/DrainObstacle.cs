@@ -9,7 +9,7 @@ namespace WeightSwarm.Core.Replication.Holdings;
 /// <summary>A model that this node cannot hand over, because too few other nodes can hold it.</summary>
 /// <param name="Entry">The model.</param>
 /// <param name="Target">The number of replicas that must remain elsewhere.</param>
-/// <param name="ReachableTarget">The highest target that the replicas elsewhere already meet; may be 0.</param>
+/// <param name="ReachableTarget">The highest target with which the drain could finish now; may be 0.</param>
 public sealed record DrainObstacle(Entry Entry, int Target, int ReachableTarget)
 {
     /// <summary>

@@ -17,7 +17,7 @@ internal sealed class FetchClaimRateLimiter
     public void OnPublished(TimingProfile timings, Instant now) =>
         _claims.TryTake(GetRate(timings), 1, now.MonotonicMs);
 
-    /// <summary>Whether peers would accept as many new fetch claims as one planner pass can publish.</summary>
+    /// <summary>Whether a full batch of new fetches could be announced within the rate limit.</summary>
     public bool AllowsBatch(TimingProfile timings, Instant now) =>
         _claims.Has(GetRate(timings), FetchClaimBudget.MaxClaims, now.MonotonicMs);
 

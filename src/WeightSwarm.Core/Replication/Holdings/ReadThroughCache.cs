@@ -54,7 +54,7 @@ internal sealed class ReadThroughCache(CoreOutputCollector outbox)
         Save(model);
     }
 
-    /// <summary>Removes cache marks without deleting data. Returns the unmarked slices that are on disk.</summary>
+    /// <summary>Stops treating slices as cache data, without deleting them. Returns those that are on disk.</summary>
     public SliceSet Unmark(Hash256 model, IEnumerable<int> slices)
     {
         var marks = GetMarks(model);
@@ -70,7 +70,7 @@ internal sealed class ReadThroughCache(CoreOutputCollector outbox)
 
     public SliceSet Unmark(Hash256 model) => Unmark(model, GetMarks(model).Keys);
 
-    /// <summary>Records that slices are on disk. Returns those without a cache mark, which are replicas.</summary>
+    /// <summary>Records that slices are on disk. Returns those that are replicas rather than cache data.</summary>
     public SliceSet OnStored(Hash256 model, SliceSet slices)
     {
         if (!_marks.TryGetValue(model, out var marks)) return slices;
@@ -78,7 +78,7 @@ internal sealed class ReadThroughCache(CoreOutputCollector outbox)
         return SliceSet.Create(slices.Slices.Where(slice => !marks.ContainsKey(slice)));
     }
 
-    /// <summary>Records that slices are damaged or inaccessible. They keep their cache marks.</summary>
+    /// <summary>Records that slices are damaged or inaccessible. They remain marked as cache data.</summary>
     public void OnUnavailable(Hash256 model, SliceSet slices)
     {
         if (Stored.TryGetValue(model, out var stored)) SetStored(model, stored.Slices.Except(slices.Slices));

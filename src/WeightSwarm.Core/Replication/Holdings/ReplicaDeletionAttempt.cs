@@ -13,7 +13,7 @@ public enum ReplicaDeletionPhase
     /// The deletion is not announced yet, because its initial delay is running or a safety condition is not met.
     /// </summary>
     Waiting,
-    /// <summary>The deletion is announced, and the node waits for that to reach the slice's other holders.</summary>
+    /// <summary>The node has published its intent to delete, and waits for the other holders to receive it.</summary>
     Announced,
     /// <summary>The other nodes that store the model slice are being asked to prove that they have it.</summary>
     Collecting,

@@ -39,7 +39,7 @@ internal sealed record ReplicaDeletionInput
     /// <summary>Whether fewer than half of the nodes that monitor this node are reachable.</summary>
     public bool MonitorsUnreachable { get; init; }
     public int Neighbours { get; init; }
-    /// <summary>Whether this node is below its limit on announced deletions.</summary>
+    /// <summary>Whether this node has few enough deletions in progress to start another.</summary>
     public bool MayAnnounce { get; init; } = true;
 
     /// <summary>

@@ -16,9 +16,7 @@ internal sealed class ReplicaDeletionInputReader(SwarmView view, NodeId self, In
     private readonly SortedDictionary<Hash256, HolderRetentionRanking> _orders = [];
     private readonly ImmutableSortedSet<NodeId> _discredited = RepeatedAuditFailureFinder.Find(view.FailedAudits);
 
-    /// <summary>
-    /// Returns a slice's target, other holders and their deletion intents; null for an untracked model.
-    /// </summary>
+    /// <summary>Returns a slice's target, other holders and their intents; null for an untracked model.</summary>
     public ReplicaDeletionInput? Read(Hash256 model, int slice)
     {
         if (view.Find(model) is not { IsWatched: true } seen) return null;
@@ -35,9 +33,9 @@ internal sealed class ReplicaDeletionInputReader(SwarmView view, NodeId self, In
     }
 
     /// <summary>
-    /// Whether this node's replica of a model slice is surplus. It is if enough of the other nodes that store the slice
-    /// have priority to keep it (see <see cref="HolderRetentionRanking"/>). Without that shared order, each node would
-    /// delete different slices and none would keep the complete model.
+    /// Whether this node's replica of a slice is surplus, because enough other holders outrank it in the
+    /// <see cref="HolderRetentionRanking"/>. All nodes use that ranking, or each would delete different slices and none
+    /// would keep the complete model.
     /// </summary>
     public bool IsSurplus(ModelReplicationSnapshot model, ReplicaDeletionInput input)
     {

@@ -47,18 +47,18 @@ internal sealed class ReplicaDeletionManager(
     private ImmutableArray<FreeUpSpaceRequest> _demands = [];
     private int _pending, _pendingTrims;
 
-    /// <summary>Whether a deletion is under way, or an intent from before the restart must be withdrawn.</summary>
+    /// <summary>Whether a deletion is under way, or one announced by the previous run must be withdrawn.</summary>
     public bool IsBusy => _releases.Count > 0 || _staleIntents.Count > 0;
 
-    /// <summary>Whether <see cref="Plan"/> must keep running even if the view does not change.</summary>
+    /// <summary>Whether time alone can change the outcome of <see cref="Plan"/>.</summary>
     public bool MayChange => IsBusy || _demands.Length > 0 || _selector.IsWaiting;
 
     public void SetDemands(ImmutableArray<FreeUpSpaceRequest> demands) => _demands = demands;
 
-    /// <summary>Schedules the withdrawal of a deletion notice published before the last restart.</summary>
+    /// <summary>Schedules the withdrawal of a deletion intent that the previous run published.</summary>
     public void WithdrawStaleIntent(Hash256 model, int slice) => _staleIntents.Add((model, slice));
 
-    /// <summary>Returns the Unix time in milliseconds of this node's current intent to delete a slice, or 0.</summary>
+    /// <summary>Returns when this node announced that it will delete a slice (Unix ms); 0 if it has not.</summary>
     public long GetTicketMs(Hash256 model, int slice) =>
         _releases.TryGetValue((model, slice), out var attempt) && attempt.IsPending ? attempt.Ticket.IssuedMs : 0;
 
@@ -121,8 +121,8 @@ internal sealed class ReplicaDeletionManager(
     }
 
     /// <summary>
-    /// Records whether another node proved that it stores a model slice. Immediately advances the replica deletion that
-    /// asked for the proof, while the proofs are fresh.
+    /// Records whether another node proved that it stores a slice. Proofs expire quickly, so this also advances the
+    /// deletion that asked for it.
     /// </summary>
     public void OnProofReceived(
         CoreInput.PossessionChallengeEnded proof, SwarmView? view, ReplicaDeletionConditions conditions, Instant now)
@@ -149,8 +149,8 @@ internal sealed class ReplicaDeletionManager(
             ? input with { CopiesToLeave = _selector.Find(attempt.Model, attempt.Slice)?.CopiesToLeave } : null;
 
     /// <summary>
-    /// Adds this node's own state to the inputs of a deletion. An unknown model has no holders to ask for proof, so its
-    /// slices are deleted only once the deadline to free space has passed.
+    /// Adds this node's own state to the inputs of a deletion. If this node does not track the model, it knows no
+    /// holders to ask for proof, and deletes the slice only once the deadline to free space has passed.
     /// </summary>
     private ReplicaDeletionInput CompleteFacts(
         ReplicaDeletionAttempt attempt, ReplicaDeletionInput? input, ReplicaDeletionConditions conditions, Instant now)

@@ -23,7 +23,7 @@ internal enum ReplicaDeletionAction
     Complete,
     /// <summary>Delete the replica without proof of other copies: the deadline to free space has passed.</summary>
     CompleteUnproven,
-    /// <summary>Abandon the attempt: the deletion is no longer needed and is not currently announced.</summary>
+    /// <summary>Abandon the attempt: it is no longer needed, and there is no published intent to withdraw.</summary>
     Drop,
 }
 
@@ -45,7 +45,7 @@ internal sealed class ReplicaDeletionProcedure(NodeId self, TimingProfile timing
     /// <summary>Maximum number of holders that one deletion attempt asks for a proof of possession.</summary>
     public const int MaxChallenged = 64;
 
-    private const string MonitorsUnreachableText = "this node reaches fewer than half of the nodes that monitor it";
+    private const string MonitorsUnreachableText = "this node can reach fewer than half of the peers that check on it";
 
     public ReplicaDeletionStep Advance(ReplicaDeletionAttempt attempt, ReplicaDeletionInput input, Instant now)
     {
@@ -65,9 +65,9 @@ internal sealed class ReplicaDeletionProcedure(NodeId self, TimingProfile timing
     }
 
     /// <summary>
-    /// Records a holder's answer to a challenge. <paramref name="ticketMs"/> is the time of the holder's own intent to
-    /// delete the slice, or 0. If that is older than this node's intent, the holder's replica does not count, even if
-    /// gossip has not delivered the intent yet.
+    /// Records a holder's answer to a challenge. <paramref name="ticketMs"/> is when the holder announced that it will
+    /// delete the slice too, or 0. If it announced before this node did, its replica does not count, even if gossip has
+    /// not delivered that announcement yet.
     /// </summary>
     public static ReplicaDeletionAttempt RecordProof(
         ReplicaDeletionAttempt attempt, NodeId holder, StorageChallengeOutcome outcome, long ticketMs)

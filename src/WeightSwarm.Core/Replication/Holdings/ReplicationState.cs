@@ -13,7 +13,7 @@ namespace WeightSwarm.Core.Replication.Holdings;
 
 /// <summary>
 /// Tracks the model slices that this node stores, and publishes them as holdings (one record per model). Runs the
-/// planner and passes its fetches to <see cref="ActiveFetchTracker"/>. Never blocks: the host performs the I/O and
+/// planner and passes its fetches to <see cref="ActiveFetchTracker"/>. Never blocks: the daemon does the I/O and
 /// reports the results.
 /// </summary>
 internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, OwnRecordPublisher publisher)
@@ -34,14 +34,12 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
         public long AwaySinceMs { get; set; }
         public bool InPlace { get; set; }
 
-        /// <summary>
-        /// Whether the holding predates the restart, and the model has not been loaded from disk yet.
-        /// </summary>
+        /// <summary>Whether the previous run advertised the model, which has not been loaded from disk yet.</summary>
         public bool IsAwaitingRecovery { get; set; }
         public bool Dirty { get; set; }
         public long PublishedMs { get; set; } = long.MinValue;
 
-        /// <summary>Record id of the last published holding.</summary>
+        /// <summary>Id of the holding record that was last published for the model.</summary>
         public Hash256 PublishedId { get; set; }
     }
 
@@ -76,8 +74,8 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
     public CoreInput.CapacityChanged Space { get; private set; } = new(0, 0, 0);
 
     /// <summary>
-    /// Bytes available for another slice: the largest free space on one volume and <see cref="SpareCacheBytes"/>, less
-    /// what running fetches have yet to reserve.
+    /// Bytes available for another slice: the free space of the emptiest volume, plus <see cref="SpareCacheBytes"/>,
+    /// minus what running fetches have yet to reserve.
     /// </summary>
     public long FreeBytes => Math.Max(0, Space.AvailableBytes + SpareCacheBytes - _fetches.GetUnreservedBytes(Space));
 
@@ -139,9 +137,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
         held.Dirty = true;
     }
 
-    /// <summary>
-    /// Returns the slices that may be deleted: not the user's own files, nor those on unavailable volumes.
-    /// </summary>
+    /// <summary>Returns the deletable slices: not the user's own files, nor those on unavailable volumes.</summary>
     public SliceSet GetReleasable(Hash256 model) =>
         !_held.TryGetValue(model, out var held) || held.InPlace ? SliceSet.Empty
         : held.Away.IsEmpty ? held.Slices
@@ -158,7 +154,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
         held.Trash = SliceSet.Create(slices.Slices.Except(held.Slices.Slices));
     }
 
-    /// <summary>Sets the slices whose disk space the owner is reclaiming. Peers are asked to replace them.</summary>
+    /// <summary>Sets the slices whose space the owner is reclaiming, so that peers make replacement replicas.</summary>
     public void SetReleasing(IReadOnlyDictionary<Hash256, SliceSet> slices)
     {
         foreach (var (model, held) in _held)
@@ -218,7 +214,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
         AddHeldSlices(model, SliceSet.Create([slice]), inPlace: false);
     }
 
-    /// <summary>Removes a damaged or missing slice from the holding, and publishes that immediately.</summary>
+    /// <summary>Immediately stops advertising a damaged or missing slice.</summary>
     public void OnSliceLost(Hash256 model, int slice, TimingProfile timings, Instant now)
     {
         Cache.OnUnavailable(model, SliceSet.Create([slice]));
@@ -252,14 +248,14 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
     public void OnFetchFailed(Hash256 model, int slice, TimingProfile timings, Instant now) =>
         _fetches.OnFailed(model, slice, timings, now);
 
-    /// <summary>Schedules the withdrawal of a fetch claim from before the last restart.</summary>
+    /// <summary>Schedules the withdrawal of a fetch claim that the previous run published.</summary>
     public void WithdrawStaleClaim(Hash256 model, int slice) => _fetches.AddStaleClaim(model, slice);
 
     /// <summary>Time (monotonic) of the next regular planner pass.</summary>
     public long PlanDueMs { get; private set; } = long.MinValue;
 
     /// <summary>
-    /// Returns the monotonic time at which a holding or fetch claim must next be published. During startup, ignores
+    /// Returns the monotonic time at which <see cref="Update"/> next has a record to publish. During startup, ignores
     /// models that are still being loaded from disk.
     /// </summary>
     public long GetNextDueMs(TimingProfile timings, bool isRecovering, Instant now)
@@ -295,7 +291,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
     }
 
     /// <summary>
-    /// Publishes the holdings and fetch claims that are due. A holding from before the restart is left as it is until
+    /// Publishes the holding records and fetch claims that are due. A record of the previous run is left as it is until
     /// its model is loaded or startup has finished.
     /// </summary>
     public void Update(TimingProfile timings, bool isRecovering, Instant now)
@@ -309,8 +305,8 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
     }
 
     /// <summary>
-    /// Records that a model had a holding before the restart, so that it is replaced even if no slices are found.
-    /// <paramref name="awaySinceMs"/> is the old holding's time since which slices have been unavailable.
+    /// Records that the previous run advertised a model, so that its record is replaced even if no slices are found.
+    /// <paramref name="awaySinceMs"/> is when, according to that record, slices became unavailable.
     /// </summary>
     public void RestoreHolding(Hash256 model, long awaySinceMs)
     {
@@ -321,21 +317,21 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
         if (!isKnown) held.IsAwaitingRecovery = held.Dirty = true;
     }
 
-    /// <summary>Publishes all holdings again, superseding whatever peers have under this node's key.</summary>
+    /// <summary>Publishes every holding record again, superseding whatever peers have under this node's key.</summary>
     public void Republish()
     {
         foreach (var held in _held.Values) held.Dirty = true;
         _idleUntilMs = long.MinValue;
     }
 
-    /// <summary>Monotonic time of the oldest current holding that was published since the restart.</summary>
+    /// <summary>When this run published its oldest holding record that is still current (monotonic).</summary>
     public long OldestPublishedMs => _oldestPublishedMs ??= _held.Values.Where(h => h.PublishedMs != long.MinValue)
         .Select(h => h.PublishedMs).DefaultIfEmpty(long.MaxValue).Min();
 
     /// <summary>
-    /// Returns up to <paramref name="max"/> of this node's holdings, for renewing their leases, and schedules the rest
-    /// to be published again. Holdings from before the restart are returned only during startup, because a clone with
-    /// this node's key may have signed them.
+    /// Returns up to <paramref name="max"/> holding records whose leases can be renewed, and schedules the rest to be
+    /// published again. Records from before this run are returned only during startup, because another node with this
+    /// node's key may have signed them.
     /// </summary>
     public IReadOnlyList<Record> GetCurrentHoldings(int max, bool isRecovering)
     {

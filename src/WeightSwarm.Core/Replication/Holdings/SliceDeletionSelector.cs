@@ -21,16 +21,14 @@ internal sealed record SliceDeletionCandidate(
     /// </summary>
     public int? CopiesToLeave { get; init; }
 
-    /// <summary>
-    /// Whether the deletion serves this machine: a drain, a smaller donation, or a full or failing disk.
-    /// </summary>
+    /// <summary>Whether the cause is local: a drain, a reduced quota, or a full or failing disk.</summary>
     public bool IsOwnerRequested => Reason is not (SliceDeletionReason.Trim or SliceDeletionReason.MakeRoom);
 }
 
 /// <summary>
-/// Selects the model slices to delete from this node. When the owner wants space back, the best-replicated slices go
-/// first. A replica that has been surplus for a week is also selected, unless its download origin has changed or
-/// disappeared.
+/// Selects the slices to delete from this node. When the owner wants space back, the best-replicated slices go first. A
+/// replica that has been surplus for a week is also selected, unless the URL that its model came from no longer serves
+/// the same files.
 /// </summary>
 internal sealed class SliceDeletionSelector(
     NodeId self, ReplicationState replication, SpaceRebalancer rebalancer, SplitMix64 random)
@@ -68,8 +66,8 @@ internal sealed class SliceDeletionSelector(
     };
 
     /// <summary>
-    /// Recomputes which model slices to delete. Those selected earlier stay selected while the request to free space
-    /// remains.
+    /// Recomputes which slices to delete. For each request to free space, prefers the slices that were selected for it
+    /// before.
     /// </summary>
     public void Choose(
         SwarmView view, ImmutableArray<FreeUpSpaceRequest> demands, ReplicaDeletionConditions conditions, Instant now)
@@ -159,8 +157,8 @@ internal sealed class SliceDeletionSelector(
     }
 
     /// <summary>
-    /// A cheap pre-check for surplus replicas. A pinned model has none, nor does one whose download origin has changed,
-    /// because it may be impossible to download again.
+    /// Cheaply rules out models that cannot have surplus replicas. These include pinned models, and models that may be
+    /// impossible to download again from their original URL.
     /// </summary>
     private bool MayBeSurplus(ModelReplicationSnapshot model, Policy policy) =>
         model.Holders.Count(holder => holder.Node != self) >= model.GetCataloguedTarget(policy)

@@ -15,7 +15,7 @@ internal sealed record DeletableReplica(Hash256 Model, int Slice, long Bytes, in
 internal sealed record SliceSwapPlan(
     ImmutableArray<SliceAwaitingSpace> Fetches, ImmutableArray<DeletableReplica> Releases)
 {
-    /// <summary>Maximum number of slices that one swap may fetch, and also that it may delete.</summary>
+    /// <summary>Maximum length of <see cref="Fetches"/>, and of <see cref="Releases"/>.</summary>
     public const int MaxSlices = ReplicaDeletionManager.MaxPending - ReplicaDeletionManager.MaxTrims;
 
     /// <summary>
@@ -27,8 +27,8 @@ internal sealed record SliceSwapPlan(
         Math.Max(3, (Math.Max(model.GetCataloguedTarget(policy), policy.Copies) + 1) / 2);
 
     /// <summary>
-    /// Lists the local slices that have at least <see cref="GetFloor"/> replicas elsewhere, most replicated first. To
-    /// break up few complete models, ties go to the model of which this node stores least, starting from its end.
+    /// Lists the local slices that have at least <see cref="GetFloor"/> replicas elsewhere, most replicated first. Ties
+    /// go to the model of which this node stores least, last slice first, so that complete copies stay intact.
     /// </summary>
     public static List<DeletableReplica> ListSpare(
         SwarmView view, ReplicationState replication, ReplicaDeletionInputReader reader)

@@ -10,10 +10,9 @@ using WeightSwarm.Core.Replication.Planning.Selection;
 namespace WeightSwarm.Core.Replication.Holdings;
 
 /// <summary>
-/// Frees space for an under-replicated model when all nodes are full, by swapping well-replicated slices for its
-/// slices. One swap (<see cref="SliceSwapPlan"/>) runs at a time. First, other nodes prove that they can supply the
-/// needed slices. Then this node safely deletes better-replicated slices, and fetches the needed ones into the freed
-/// space. See docs/internals/releases.md.
+/// Frees space for an under-replicated model when all nodes are full, in one round (<see cref="SliceSwapPlan"/>) at a
+/// time. First, other nodes prove that they can supply the needed slices. Then this node safely deletes
+/// better-replicated slices, and fetches the needed ones into the freed space. See docs/internals/releases.md.
 /// </summary>
 internal sealed class SpaceRebalancer(
     NodeId self, CoreOutputCollector outbox, ReplicationState replication, ReadOnlyMemory<byte> secret,
@@ -29,7 +28,7 @@ internal sealed class SpaceRebalancer(
         public SliceSwapPlan Exchange { get; } = exchange;
         public Hash256 Model => Exchange.Fetches[0].Model;
         public Instant Started { get; } = started;
-        /// <summary>Number of replicas that each slice to fetch has, or is about to get on other nodes.</summary>
+        /// <summary>Replica count of the needed slices, including replicas that other nodes are about to add.</summary>
         public int Copies { get; set; } = copies;
         /// <summary>
         /// The nonces of the pending challenges that ask peers to prove they store the slices that this node wants to
@@ -39,7 +38,7 @@ internal sealed class SpaceRebalancer(
         public bool HasReleased { get; set; }
     }
 
-    /// <summary>Whether a swap is running or about to start.</summary>
+    /// <summary>Whether this node is freeing space for another model, or is about to.</summary>
     public bool IsActive => _round is not null || _startMs is not null;
 
     /// <summary>The model for which this node is deleting other replicas to free space; null if none.</summary>
@@ -54,8 +53,8 @@ internal sealed class SpaceRebalancer(
             ? round.Exchange.Releases.Select(slice => (slice, Math.Max(slice.Floor, round.Copies + 1))) : [];
 
     /// <summary>
-    /// Starts, re-evaluates or ends a swap. Call it after every planner pass. <paramref name="isAllowed"/> is false
-    /// while deletions are blocked or the owner is reclaiming space.
+    /// Starts, re-evaluates or ends a round of freeing space. Call it after every planner pass.
+    /// <paramref name="isAllowed"/> is false while deletions are blocked or the owner is reclaiming space.
     /// </summary>
     public void Update(SwarmView view, bool isAllowed, Instant now)
     {
@@ -157,9 +156,9 @@ internal sealed class SpaceRebalancer(
     }
 
     /// <summary>
-    /// Adds to <paramref name="copies"/> the replicas that are coming from nodes that started freeing space for the
-    /// model before this node did. Returns null if the sum meets the target. Otherwise all nodes would free space at
-    /// once, and other models could end up with fewer replicas than this one.
+    /// Returns <paramref name="copies"/> plus one for each node that started freeing space for the model before this
+    /// node did; null if that meets the target. This keeps all nodes from freeing space at once, which could leave
+    /// other models with fewer replicas than this one.
     /// </summary>
     private int? CountCopies(SwarmView view, Hash256 model, int copies, long roundStartedMs)
     {

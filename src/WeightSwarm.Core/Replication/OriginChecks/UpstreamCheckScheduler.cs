@@ -6,8 +6,8 @@ using WeightSwarm.Core.Content.Models;
 namespace WeightSwarm.Core.Replication.OriginChecks;
 
 /// <summary>
-/// A task for one model's download origin. If <c>IsCheck</c>, the origin must be checked; otherwise <c>Own</c> must be
-/// gossiped again before it expires. <c>Own</c> is this node's last published result, or null.
+/// A task concerning the URL that a model came from. <c>Own</c> is the result of this node's last published check of
+/// it, or null. If <c>IsCheck</c>, check the URL again; otherwise republish <c>Own</c> before it expires.
 /// </summary>
 public sealed record UpstreamCheckTask(
     ModelReplicationSnapshot Model, UpstreamLocation Place, UpstreamCheckResult? Own, bool IsCheck);
@@ -21,18 +21,16 @@ public sealed class UpstreamCheckScheduler
 {
     private readonly SortedDictionary<Hash256, ModelCheckSchedule> _watches = [];
 
-    /// <summary>When to check one stored model's download URL, with cached values that are slow to compute.</summary>
+    /// <summary>The schedule for checking the URL that one stored model came from.</summary>
     private sealed class ModelCheckSchedule(Hash256 score)
     {
-        /// <summary>
-        /// This node's rank among the checkers; lowest wins. See <see cref="DownloadOriginVerdict"/>.
-        /// </summary>
+        /// <summary>This node's hash for the model. The holders with the lowest hashes do the checking.</summary>
         public Hash256 Score => score;
-        /// <summary>Whether the model has a download origin, with the inputs for which that was computed.</summary>
+        /// <summary>Caches whether the model's URL is known, for this catalogue entry and policy.</summary>
         public (Entry? Entry, Policy? Policy, bool Exists) Origin { get; set; }
-        /// <summary>Earliest monotonic time at which to check the origin again; null for no limit.</summary>
+        /// <summary>Earliest monotonic time of the next check; null for no limit.</summary>
         public long? NotBeforeMs { get; set; }
-        /// <summary>Monotonic time at which this node last gossiped its result; null if not since startup.</summary>
+        /// <summary>When this node last published a check's result (monotonic); null if not since startup.</summary>
         public long? ReportedMs { get; set; }
     }
 

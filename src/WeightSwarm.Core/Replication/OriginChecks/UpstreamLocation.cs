@@ -15,7 +15,7 @@ public sealed record HuggingFaceRevisionLocation(Uri Root, string Model, string 
 /// <param name="Hub">The repository, if the address has the Hugging Face form; otherwise null.</param>
 public sealed record UpstreamLocation(WebSeedUrl Files, HuggingFaceRevisionLocation? Hub)
 {
-    /// <summary>Returns the download origin of a catalogue entry, or null if it is unknown.</summary>
+    /// <summary>Returns the URL that a catalogued model came from, or null if it is unknown.</summary>
     public static UpstreamLocation? FromEntry(Entry entry, Policy policy)
     {
         var address = entry.Origin.Length > 0 ? entry.Origin : InferAddress(entry, policy);

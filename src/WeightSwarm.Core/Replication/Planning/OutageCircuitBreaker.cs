@@ -34,8 +34,8 @@ internal sealed class OutageCircuitBreaker(TimingProfile timings)
     public long AverageSeen => (long)(_average >> FractionBits);
 
     /// <summary>
-    /// Counts the recently seen nodes, including offline ones so that nightly shutdowns do not count as losses. New
-    /// nodes are excluded; otherwise an attacker could halt repairs everywhere by creating and removing many.
+    /// Counts the recently seen nodes. Offline ones are included, so that nightly shutdowns are not losses. New ones
+    /// are excluded, or an attacker could halt all repairs by starting and stopping many nodes.
     /// </summary>
     public static int CountRecentlySeen(SwarmView view, Instant now) => view.Nodes.Values.Count(n =>
         n.Id == view.Self || !n.IsOnProbation(now) && n.GetAbsentMs(now) <= view.Policy.Timings.RecentMs);

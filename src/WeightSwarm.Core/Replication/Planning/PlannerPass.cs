@@ -172,7 +172,9 @@ internal sealed class PlannerPass
         return clash < 0 ? null : $"another copy in the same {_nodes.GetDomainName(clash)}";
     }
 
-    /// <summary>Returns why this node cannot fetch a slice, ignoring space and failure domains; or null.</summary>
+    /// <summary>
+    /// Returns why this node cannot fetch the counted slice, space and failure domains aside; else null.
+    /// </summary>
     private string? FindOwnObstacle(Entry model, SliceReplicaTally count)
     {
         // An origin is not a replica, but it is a valid source because all data is verified.

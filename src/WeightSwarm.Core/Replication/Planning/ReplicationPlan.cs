@@ -4,7 +4,7 @@ namespace WeightSwarm.Core.Replication.Planning;
 
 /// <summary>The decisions of one planner pass, most urgent first. A plan can be printed or carried out.</summary>
 /// <param name="ViewVersion">The <c>SwarmView.Version</c> from which the plan was made.</param>
-/// <param name="Epoch">The epoch whose salt went into the steps' rendezvous scores.</param>
+/// <param name="Epoch">The period for which the steps' rendezvous scores are valid.</param>
 /// <param name="Steps">One step for every slice that lacks replicas, or that this node stores or fetches.</param>
 public sealed record ReplicationPlan(long ViewVersion, ulong Epoch, ImmutableArray<ReplicationPlanStep> Steps)
 {
@@ -18,8 +18,8 @@ public sealed record ReplicationPlan(long ViewVersion, ulong Epoch, ImmutableArr
     public long? ConsolidationDueMs { get; init; }
 
     /// <summary>
-    /// Under-replicated slices for which no node has free space. Filled only if the network rules allow swaps (see
-    /// <see cref="Holdings.SpaceRebalancer"/>).
+    /// Under-replicated slices for which no node has free space. Filled only if the network rules enable the
+    /// <see cref="Holdings.SpaceRebalancer"/>.
     /// </summary>
     internal ImmutableArray<SliceAwaitingSpace> Shortages { get; init; } = [];
 

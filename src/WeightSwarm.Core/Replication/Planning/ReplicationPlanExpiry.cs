@@ -37,8 +37,8 @@ internal static class ReplicationPlanExpiry
 
     /// <summary>
     /// Returns the monotonic time of the next planner pass, normally a minute away. It is earlier if an urgent fetch
-    /// becomes due, or an offline node stops counting as recently seen. To limit their number, passes are at least half
-    /// of <c>U0.StepMs</c> apart, the shortest delay between two nodes' turns to fetch.
+    /// becomes due, or an offline node stops counting as recently seen. Passes are at least half of the shortest delay
+    /// between two queued nodes (<c>U0.StepMs</c>) apart.
     /// </summary>
     public static long GetNextPassMs(SwarmView view, ReplicationPlan plan, Instant now)
     {

@@ -13,7 +13,6 @@ internal sealed class EventLoopLagMonitor(Clock clock, SwarmCoreWorkQueue inbox)
 {
     private static readonly TimeSpan _interval = TimeSpan.FromSeconds(1);
 
-    /// <summary>Measures the lag every second until cancelled.</summary>
     public async Task RunAsync(CancellationToken stopping)
     {
         var beforeMs = clock.Now.MonotonicMs;

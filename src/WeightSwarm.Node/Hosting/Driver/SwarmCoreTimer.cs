@@ -42,7 +42,6 @@ internal sealed class SwarmCoreTimer : IAsyncDisposable
     private static TimeSpan GetDelay(long dueMs, long nowMs) =>
         TimeSpan.FromMilliseconds(Math.Clamp(dueMs, nowMs + 1, nowMs + int.MaxValue) - nowMs);
 
-    /// <summary>Posts the timer's event to the event loop, unless the previous one is still queued.</summary>
     private void OnFired()
     {
         if (Interlocked.Exchange(ref _isQueued, 1) == 0) _inbox.Post(_due, () => Volatile.Write(ref _isQueued, 0));

@@ -14,7 +14,7 @@ internal sealed class AuditDiagnostics(SwarmCoreWorkQueue inbox) : IDiagnosticSo
         return failed == 0 ? [] : [new Diagnostic(
             DiagnosticKinds.AuditsFailed, "",
             $"Copies on other nodes that failed an audit and do not count towards the target: {failed}",
-            "The network replaces these copies; `weightswarm why MODEL` shows which nodes hold them")];
+            "The network replaces failed copies automatically; `weightswarm why MODEL` shows which nodes hold them")];
     }
 
     /// <summary>Returns the replicas that failed this node's audits but are still advertised.</summary>

@@ -53,7 +53,7 @@ internal sealed class ModelDiagnostics(
         return new Diagnostic(
             DiagnosticKinds.OriginChanged, "",
             $"{names[0]} {UpstreamStatusMessages.Format(changed[0], view.Policy)}{others}",
-            "The network makes extra copies of such models; `weightswarm health` shows the details")
+            "The network makes extra copies of any model whose origin changes; `weightswarm health` shows details")
         {
             Items = names,
         };
@@ -96,8 +96,8 @@ internal sealed class ModelDiagnostics(
     }
 
     /// <summary>
-    /// Reports incomplete models that are served from the user's own files, which only the user can fix. A complete
-    /// model with the same name clears the problem.
+    /// Reports models that are missing files and are served from the user's own folder, since only the user can fix
+    /// them. Skips a model if the catalogue has a complete one with the same name.
     /// </summary>
     private static Diagnostic? CheckIncomplete(SwarmView view)
     {

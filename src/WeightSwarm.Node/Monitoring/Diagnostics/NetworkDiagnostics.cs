@@ -61,10 +61,10 @@ internal sealed class NetworkDiagnostics(
     /// Returns the most important network problem of a node that has joined a network; null if there is none.
     /// </summary>
     /// <param name="view">Null if the node has joined but has not received the network rules yet.</param>
-    /// <param name="now">The time of the view.</param>
+    /// <param name="now">The current time.</param>
     /// <param name="silentMs">How long the node has had no connection to any peer. An isolated node marks no peer as
     /// absent, because the fault may be its own.</param>
-    /// <param name="portAdvice">The text of <see cref="PortForwardingAdvice"/>.</param>
+    /// <param name="portAdvice">A sentence on which ports to forward, or empty.</param>
     internal static Diagnostic? CheckMembership(
         SwarmView? view, Instant now, long silentMs = 0, string portAdvice = "")
     {

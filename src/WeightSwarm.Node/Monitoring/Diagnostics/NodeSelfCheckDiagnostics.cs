@@ -43,7 +43,7 @@ internal sealed class NodeSelfCheckDiagnostics(SwarmCoreWorkQueue inbox) : IDiag
         if (core.CircuitBreakerOpen)
             yield return new Diagnostic(
                 DiagnosticKinds.ManyNodesGone, "",
-                "Many nodes went offline together: only the most urgent copies are made until the outage ends",
+                "Many nodes went offline together: for now, only parts close to being lost are copied",
                 "No action is needed, unless this machine's own connection is at fault");
     }
 }

@@ -6,9 +6,7 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 /// <summary>Names the ports that a member must forward so that nodes behind NAT can connect.</summary>
 internal sealed class PortForwardingAdvice(AdvertisedEndpoints endpoints, DaemonOptions options)
 {
-    /// <summary>
-    /// Advice on which ports to forward, without a final full stop. Empty on loopback, where there is no NAT.
-    /// </summary>
+    /// <summary>The advice, without a final full stop. Empty on loopback, where there is no NAT.</summary>
     public string Text =>
         options.IsLoopbackOnly ? "" : Format(endpoints.OutsidePorts.Gossip, endpoints.OutsidePorts.Torrent);
 

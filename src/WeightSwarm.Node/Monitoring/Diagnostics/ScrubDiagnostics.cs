@@ -55,7 +55,7 @@ internal sealed class ScrubDiagnostics(
             "Verify everything now with `weightswarm verify`. A pause or a constantly busy disk delays verification")];
     }
 
-    /// <summary>Returns the Unix time in milliseconds since which every slice should have been scrubbed.</summary>
+    /// <summary>Returns a cut-off in Unix milliseconds: a slice last scrubbed before it is overdue.</summary>
     private static long GetLatestMs(long periodMs, long nowMs) =>
         nowMs - ScrubSchedule.GetMaxIntervalMs(periodMs) - ScrubSchedule.GetSuspectPeriodMs(periodMs);
 

@@ -14,8 +14,8 @@ internal sealed class SingleCopyAcknowledgement(
     NodeStore store, NetworkMembershipService network, SwarmCoreWorkQueue inbox)
 {
     /// <summary>
-    /// Creates the note that replaces the warnings. It advises on port forwarding, because this node cannot tell
-    /// whether an invited node is trying and failing to connect.
+    /// Creates the note that is shown instead of warnings about single copies. It advises on port forwarding, because
+    /// this node cannot tell whether an invited node is trying and failing to connect.
     /// </summary>
     public static Diagnostic CreateNote(string portAdvice) => new(
         DiagnosticKinds.SingleCopy, "",

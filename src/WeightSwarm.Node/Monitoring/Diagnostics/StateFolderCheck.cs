@@ -63,8 +63,8 @@ public static class StateFolderCheck
     }
 
     /// <summary>
-    /// Returns a path that is owned by the daemon's user; normally the state folder. If other users may write to that
-    /// folder, as on a NAS share, returns the node's key file, which only its owner can read.
+    /// Returns the path whose owner all state files should have; normally the state folder. If other users may write to
+    /// that folder, as on a NAS share, returns the node's key file, which only its owner can read.
     /// </summary>
     private static string FindOwnerReference(string folder)
     {

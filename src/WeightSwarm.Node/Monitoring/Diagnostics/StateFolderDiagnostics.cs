@@ -21,7 +21,7 @@ internal sealed class StateFolderDiagnostics(StateFolder state, NodeStore store)
     {
         var from = rescue.CopyMs is { } copy
             ? $"its backup of {FormatTime(copy)}"
-            : "the data that could still be read from it and from the node's folders";
+            : "what could still be read from the damaged file and the node's folders";
         var suspect = store.Scrubs.CountSuspect();
         var progress = suspect == 0 ? ""
             : string.Create(CultureInfo.InvariantCulture, $" ({suspect} {(suspect == 1 ? "part" : "parts")} to go)");

@@ -19,8 +19,8 @@ internal sealed record Alert(Diagnostic Diagnostic, string About)
     public string Text => Diagnostic.Items.Count == 0 ? Diagnostic.Text : $"{About}: {Diagnostic.Kind.Meaning}";
 
     /// <summary>
-    /// Returns the distinct alerts for diagnostics, in the same order. A note becomes an alert only if it has
-    /// <see cref="Diagnostic.Items"/>.
+    /// Returns the distinct alerts for diagnostics, in the same order. Skips a diagnostic of the lowest severity unless
+    /// it has <see cref="Diagnostic.Items"/>.
     /// </summary>
     public static IReadOnlyList<Alert> FromDiagnostics(IEnumerable<Diagnostic> diagnostics) =>
     [

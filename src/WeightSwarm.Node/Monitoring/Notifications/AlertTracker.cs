@@ -21,7 +21,6 @@ internal sealed class AlertTracker
                 ? (seen.FirstMs, nowMs) : (nowMs, nowMs);
     }
 
-    /// <summary>Returns the milliseconds since an alert was first seen.</summary>
     public long GetDurationMs((string Name, string About) alert, long nowMs) =>
         _seen.TryGetValue(alert, out var seen) ? nowMs - seen.FirstMs : 0;
 
@@ -32,7 +31,6 @@ internal sealed class AlertTracker
     public long GetAbsenceMs((string Name, string About) alert, long nowMs) =>
         nowMs - (_seen.TryGetValue(alert, out var seen) ? seen.LastMs : _firstCheckMs ?? nowMs);
 
-    /// <summary>Forgets alerts that have been absent for longer than the given time.</summary>
     public void Forget(long nowMs, long afterMs)
     {
         foreach (var (alert, seen) in _seen)

@@ -52,7 +52,6 @@ internal sealed record Notification(string Title, string Body, AlertChanges Chan
         return string.Join("; ", parts);
     }
 
-    /// <summary>Formats problem names as a short list, with spaces in place of hyphens.</summary>
     private static string FormatNames(IEnumerable<string> kinds) =>
         SentenceFormatter.JoinFirst([.. kinds.Distinct().Select(kind => kind.Replace('-', ' '))], MaxNamed);
 

@@ -35,9 +35,6 @@ internal static class NotificationScheduler
         return new AlertChanges([.. raised], [.. resolved], present.Count(alert => !raised.Contains(alert)));
     }
 
-    /// <summary>
-    /// Returns a recipient's notification history, updated with the new and resolved alerts just sent.
-    /// </summary>
     public static NotificationHistory RecordDelivery(
         NotificationHistory history, AlertChanges changes, NotificationTimings times, long nowMs)
     {

@@ -20,7 +20,7 @@ internal readonly record struct UpstreamProbeResult(DownloadOriginState State, s
 
 /// <summary>
 /// Checks whether this node's models can still be downloaded from their origins, and gossips the results. Sends at most
-/// one report per planning interval, because some daemon versions do not relay them any faster.
+/// one result per <c>PlanMs</c> (a minute), the rate at which some daemon versions forward them.
 /// </summary>
 internal sealed partial class DownloadOriginMonitor(
     SwarmCoreWorkQueue inbox, ReplicaTable held, HuggingFaceUpstreamProbe hubs, DownloadUrlChecker web,

@@ -10,7 +10,6 @@ internal sealed class DownloadUrlChecker(WebSeedRegistry origins, Clock clock)
 {
     private const int BufferBytes = 64 << 10;
 
-    /// <summary>Returns the state of a model's download URL, judged by fetching a single torrent piece.</summary>
     public async Task<UpstreamProbeResult> ProbeAsync(
         WebSeedUrl origin, Metainfo metainfo, CancellationToken cancellation)
     {

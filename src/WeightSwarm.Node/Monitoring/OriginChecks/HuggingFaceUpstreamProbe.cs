@@ -111,8 +111,8 @@ internal sealed class HuggingFaceUpstreamProbe(WebSeedRegistry origins, Clock cl
         : LicenceNameParser.ParseCard(model.Licences, model.LicenceName).Licence ?? string.Join('+', model.Licences);
 
     /// <summary>
-    /// Reads the repository at the revision that the model was added from: a branch, a tag, or a commit that was not
-    /// the latest. Falls back to main.
+    /// Reads the repository at the branch or tag that the model was added from, or at its commit if an old one was
+    /// chosen deliberately. Falls back to main.
     /// </summary>
     private async Task<HuggingFaceModel> ReadBranchAsync(
         HuggingFaceRevisionLocation place, Entry entry, CancellationToken cancellation)

@@ -15,7 +15,7 @@ internal static class CorrelatedFailureDetector
     /// <summary>Minimum nodes in a correlated failure; high enough that one household does not trigger it.</summary>
     public const int MinNodes = 5;
 
-    /// <summary>A correlated failure takes down at least 1/8 of the nodes that were online.</summary>
+    /// <summary>At least one in this many online nodes must go offline for a failure to count as correlated.</summary>
     public const int MinShareDivisor = 8;
 
     /// <summary>Flags the offline nodes whose outage is part of a correlated failure.</summary>

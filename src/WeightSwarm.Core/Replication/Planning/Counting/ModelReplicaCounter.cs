@@ -75,26 +75,26 @@ internal sealed class ModelReplicaCounter
 
     public ModelReplicationSnapshot Model { get; }
 
-    /// <summary>How many more replicas on untrusted nodes may count towards the target.</summary>
+    /// <summary>
+    /// How many more replicas on untrusted nodes (on probation) may count towards the replica target.
+    /// </summary>
     public int ProbationLeft => _probation.Remaining;
 
-    /// <summary>How many replicas on untrusted nodes may count in all, including those in progress.</summary>
+    /// <summary>The slice's <see cref="UntrustedNodeReplicaLimit"/>, which includes replicas in progress.</summary>
     public int ProbationMax => _probation.GetMax();
 
     /// <summary>For each of the model's holders, whether its replica counts towards the target.</summary>
     public ReadOnlySpan<ReplicaCountingDecision> Statuses => _statuses;
 
-    /// <summary>For each of the model's holders, its index in the node table; -1 if it has no node record.</summary>
+    /// <summary>Each holder's index in the <see cref="PlannerNodeTable"/>; -1 for an unknown node.</summary>
     public ReadOnlySpan<int> NodeIndexes => _nodeIndexes;
 
-    /// <summary>
-    /// The fetch claims that count as replicas in progress, in order of precedence, with node indexes.
-    /// </summary>
+    /// <summary>The fetch claims that count as replicas in progress, best first, with node indexes.</summary>
     public IReadOnlyList<(FetchClaim Claim, int Node)> ValidClaims => _valid;
 
     /// <summary>
-    /// Counts the replicas of a slice. The planner clears <paramref name="withOwnClaim"/> to find out whether the slice
-    /// would have enough replicas without the one that this node is fetching.
+    /// Counts the replicas of a slice. <paramref name="withOwnClaim"/> is whether to count the one that this node is
+    /// fetching.
     /// </summary>
     public SliceReplicaTally Count(int slice, bool withOwnClaim)
     {
@@ -135,9 +135,7 @@ internal sealed class ModelReplicaCounter
         return Model.Claims.AsSpan()[low..end];
     }
 
-    /// <summary>
-    /// Decides whether a fetch claim is credible. Does not check whether its failure domain already has a replica.
-    /// </summary>
+    /// <summary>Decides whether a node's announced fetch can be expected to finish. Ignores failure domains.</summary>
     public FetchClaimStatus EvaluateClaim(FetchClaim claim, int node, RepairUrgency urgency) =>
         node < 0 ? FetchClaimStatus.NoRecord
         : _nodes.IsHolding(node) ? FetchClaimStatus.Holds
@@ -227,7 +225,7 @@ internal sealed class ModelReplicaCounter
         return awayMs < -_nodes.Timings.ClockSkewMs ? -awayMs : Math.Max(1, awayMs);
     }
 
-    /// <summary>Whether the holder is giving up the replica. It still counts, but a replacement is needed.</summary>
+    /// <summary>Whether a replica is to be deleted. It counts as durable until then, but needs replacing.</summary>
     private bool IsLeaving(int holder, int slice) =>
         _nodeIndexes[holder] >= 0 && _nodes.Nodes[_nodeIndexes[holder]].Draining ||
         Model.Holders[holder].Releasing.Contains(slice);
@@ -303,8 +301,8 @@ internal sealed class ModelReplicaCounter
     }
 
     /// <summary>
-    /// Returns true if a fetch claim does not count, because its failure domain is taken or the limit on untrusted
-    /// nodes is reached. Otherwise marks the node and its failure domains as taken, which affects later claims.
+    /// Returns true if a fetch does not count, because its failure domain already has a replica or the limit on
+    /// untrusted nodes is reached. Otherwise counts it as a replica there, which affects later fetches.
     /// </summary>
     private bool DoesNotFit((FetchClaim Claim, int Node) claim)
     {

@@ -60,7 +60,9 @@ public sealed class NodeConnectivity(
     /// <summary>Whether two different nodes can connect.</summary>
     public bool CanConnect(NodeId one, NodeId other) => CanConnect(one, GetPaths(other));
 
-    /// <summary>Whether a node can connect to any of a set of other nodes, given the union of their paths.</summary>
+    /// <summary>
+    /// Whether a node can connect to any of several others, given their combined <see cref="GetPaths"/>.
+    /// </summary>
     public bool CanConnect(NodeId node, ConnectionPaths others)
     {
         var own = GetPaths(node);

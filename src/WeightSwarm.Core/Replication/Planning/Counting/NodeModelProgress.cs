@@ -48,10 +48,7 @@ internal readonly record struct NodeModelProgress(int Slices, long Bytes, int Cl
         return shares;
     }
 
-    /// <summary>
-    /// Whether data might fit on a node. Allows for the free space that a node advertises being up to a third less than
-    /// it really has.
-    /// </summary>
+    /// <summary>Whether data might fit on a node, whose published free space may be up to a third too low.</summary>
     public static bool MayFit(long bytes, long publishedFreeBytes) => publishedFreeBytes >= bytes / 3 * 2;
 
     /// <summary>Returns the size on disk of some slices of a model, ignoring numbers beyond its last slice.</summary>

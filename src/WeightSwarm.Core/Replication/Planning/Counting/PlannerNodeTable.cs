@@ -14,7 +14,7 @@ internal enum NodeOnlineStatus : byte
 {
     /// <summary>Currently reachable.</summary>
     Present,
-    /// <summary>Unreachable only briefly, so the node still counts as online.</summary>
+    /// <summary>Unreachable, but for so short a time that the node still counts as online.</summary>
     Online,
     /// <summary>
     /// Offline, but seen so recently that the node's replicas still count when deciding how urgent a repair is.
@@ -29,8 +29,8 @@ internal enum NodeOnlineStatus : byte
 }
 
 /// <summary>
-/// Why a node is not chosen for a slice: it has or is fetching the slice, its fetch timed out, or it occupies its
-/// failure domains.
+/// A mark on a node: it has or is fetching the slice (<c>Holding</c>), its fetch timed out (<c>Idle</c>), or no other
+/// node in its failure domains may be chosen (<c>Occupied</c>).
 /// </summary>
 internal enum NodeExclusionKind { Holding, Idle, Occupied }
 
@@ -108,8 +108,7 @@ internal sealed class PlannerNodeTable
     public bool[] OnProbation { get; }
 
     /// <summary>
-    /// For each node, whether it went offline in a correlated failure and its status is
-    /// <see cref="NodeOnlineStatus.Recent"/>.
+    /// For each node, whether it is offline (<see cref="NodeOnlineStatus.Recent"/>) in a correlated failure.
     /// </summary>
     public bool[] InCorrelatedFailure { get; }
 
@@ -130,12 +129,10 @@ internal sealed class PlannerNodeTable
     /// <summary>Returns a label such as "subnet 203.0.113.0/24", "operator acme" or "site attic".</summary>
     public string GetDomainName(int domain) => _domainNames[domain];
 
-    /// <summary>
-    /// Replica counts by autonomous system and country; null if unused or no node reports a location.
-    /// </summary>
+    /// <summary>Replica counts by autonomous system and country; null if unused or no location is known.</summary>
     public LocationReplicaCounts? Locations { get; }
 
-    /// <summary>Clears all marks, to start counting a slice with the given replica target.</summary>
+    /// <summary>Forgets the current slice, to start counting another with the given replica target.</summary>
     public void ClearMarks(int target)
     {
         _mark++;
@@ -143,7 +140,7 @@ internal sealed class PlannerNodeTable
         Locations?.StartSlice(target);
     }
 
-    /// <summary>The marks set for the current slice. Slices with equal marks can be placed on the same nodes.</summary>
+    /// <summary>The nodes excluded for the current slice. Slices with equal lists have the same candidates.</summary>
     public ReadOnlySpan<(int Node, NodeExclusionKind Kind)> Marks => CollectionsMarshal.AsSpan(_marks);
 
     public void MarkHolding(int node)
@@ -152,7 +149,7 @@ internal sealed class PlannerNodeTable
         _marks.Add((node, NodeExclusionKind.Holding));
     }
 
-    /// <summary>Whether the node stores the current slice, or has a fetch claim for it that counts.</summary>
+    /// <summary>Whether the node stores the slice last counted, or has a valid fetch claim for it.</summary>
     public bool IsHolding(int node) => _holding[node] == _mark;
 
     public void MarkIdle(int node)
@@ -161,15 +158,17 @@ internal sealed class PlannerNodeTable
         _marks.Add((node, NodeExclusionKind.Idle));
     }
 
-    /// <summary>Whether the node's fetch claim for the current slice timed out or was disproved.</summary>
+    /// <summary>
+    /// Whether the node announced a fetch of the slice last counted, but stalled or failed to prove it.
+    /// </summary>
     public bool IsIdle(int node) => _idle[node] == _mark;
 
     /// <summary>Marks the node's failure domains as having a replica that counts towards the target.</summary>
     public void MarkCounted(int node) => Mark(node, _counted, _countedBy);
 
     /// <summary>
-    /// Marks the node's failure domains as taken, so that no other node in them is chosen for the model slice, and adds
-    /// the node to the replica count of its location.
+    /// Records that the node keeps or fetches the slice, so that no other node in its failure domains is chosen. Also
+    /// updates <see cref="Locations"/>.
     /// </summary>
     public void MarkOccupied(int node)
     {
@@ -188,8 +187,8 @@ internal sealed class PlannerNodeTable
     public int FindOccupiedConflict(int node, out int by) => FindConflict(node, _occupied, _occupiedBy, out by);
 
     /// <summary>
-    /// Reserves the node's failure domains while counting how many nodes could take the slice. Returns false if one of
-    /// them is already occupied or reserved.
+    /// Claims the node's failure domains for a possible replica of the current slice. Returns false if one of them
+    /// already has a real or possible replica.
     /// </summary>
     public bool TryReserve(int node)
     {

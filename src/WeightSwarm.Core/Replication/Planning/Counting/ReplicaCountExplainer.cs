@@ -59,8 +59,8 @@ internal sealed class ReplicaCountExplainer(
         var isHere = nodes.AbsentMs[node] == 0 && !tally.IsAway(at, slice);
         var seen = isHere ? "present" : $"{DescribeAbsence(at, node)}, less than {Grace}";
         return nodes.Nodes[node].Draining ? seen + "; the node is draining, so one more copy is needed"
-            : releasing ? seen + "; its owner wants the space back, so one more copy is needed"
-            : nodes.InCorrelatedFailure[node] ? seen + "; went offline together with many other nodes"
+            : releasing ? seen + "; the node's owner is reclaiming the space, so one more copy is needed"
+            : nodes.InCorrelatedFailure[node] ? seen + "; the node went offline together with many others"
             : seen;
     }
 

@@ -2,9 +2,7 @@ using WeightSwarm.Core.Common.Policies;
 
 namespace WeightSwarm.Core.Replication.Planning.Counting;
 
-/// <summary>
-/// The replica counts of one model slice. The letters are those of <see cref="ReplicaDeficitCalculator"/>.
-/// </summary>
+/// <summary>The replica counts of one slice, the inputs of <see cref="ReplicaDeficitCalculator"/>'s formula.</summary>
 /// <param name="Target">Target number of replicas (N).</param>
 /// <param name="Durable">Replicas that count towards the target: online, or offline within the grace period
 /// (D).</param>
@@ -39,7 +37,6 @@ internal readonly record struct ReplicaCounts(
 /// </summary>
 internal static class ReplicaDeficitCalculator
 {
-    /// <summary>Returns the number of additional replicas needed, at least 0.</summary>
     public static int ComputeNeed(ReplicaCounts c)
     {
         var durable = c.Target - c.StayingDurable - c.Claims;
@@ -53,8 +50,8 @@ internal static class ReplicaDeficitCalculator
     public static RepairUrgency GetClass(ReplicaCounts counts) => GetClass(counts.Target, counts.Reliable);
 
     /// <summary>
-    /// Returns the repair urgency, U0 (highest) to U2, of a slice with this many recently seen replicas. Fetches in
-    /// progress are left out, because the urgency sets the timeout that decides whether a fetch counts.
+    /// Returns the repair urgency, from U0 (highest) to U2, of a slice with this many recently seen replicas. Ignores
+    /// fetches in progress, because their timeouts depend on the urgency.
     /// </summary>
     public static RepairUrgency GetClass(int target, int recent) =>
         recent <= 1 ? RepairUrgency.U0
@@ -62,8 +59,9 @@ internal static class ReplicaDeficitCalculator
         : RepairUrgency.U2;
 
     /// <summary>
-    /// Returns a slice's repair urgency, or none if no replica is needed. <paramref name="physical"/> is the number of
-    /// staying replicas if failure domains are ignored. If that meets the target, U2 is lowered to U3.
+    /// Returns a slice's repair urgency, or none if no replica is needed. <paramref name="physical"/> counts the
+    /// replicas that are not about to be deleted, ignoring failure domains. If they meet the target, U2 becomes the
+    /// less urgent U3.
     /// </summary>
     public static RepairUrgency GetUrgency(ReplicaCounts counts, int need, int physical)
     {

@@ -17,14 +17,16 @@ internal sealed class UntrustedNodeReplicaLimit(PlannerNodeTable nodes, ModelRep
     private int _slice, _counted, _established;
     private int? _max;
 
-    /// <summary>Returns the limit. Call it only after all replicas on trusted nodes have been added.</summary>
+    /// <summary>
+    /// Returns how many untrusted replicas may count. Call it after the last <see cref="AddEstablished"/>.
+    /// </summary>
     public int GetMax() => _max ??= target - CountEstablished(target - target / 3);
 
     public int Remaining => GetMax() - _counted;
 
     public void StartSlice(int slice) => (_slice, _counted, _established, _max) = (slice, 0, 0, null);
 
-    /// <summary>Counts a replica that a trusted node intends to keep.</summary>
+    /// <summary>Records a replica on a trusted node that is not about to delete it.</summary>
     public void AddEstablished() => _established++;
 
     /// <summary>

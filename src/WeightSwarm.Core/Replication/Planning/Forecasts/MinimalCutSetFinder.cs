@@ -5,8 +5,7 @@ using WeightSwarm.Core.Replication.Planning.Counting;
 namespace WeightSwarm.Core.Replication.Planning.Forecasts;
 
 /// <summary>
-/// A set of nodes whose joint failure would lose some of a model's slices, because no other node has a replica of them
-/// that counts towards the target.
+/// A set of nodes that have all the durable replicas of some slices, so that their joint failure loses the model.
 /// </summary>
 /// <param name="Copies">The number of nodes; 0 if the slices are lost already.</param>
 /// <param name="FirstSlice">The first of those slices.</param>

@@ -16,7 +16,7 @@ namespace WeightSwarm.Core.Replication.Planning.Forecasts;
 public sealed record NextReplicaTimeEstimate(
     long Bytes, long BytesDone, long StartsInMs, long? EndsInMs, string WaitReason)
 {
-    /// <summary>False if a fetch should have started long ago but has not.</summary>
+    /// <summary>Whether another replica can still be expected, because its fetch is not long overdue.</summary>
     public bool IsExpected => StartsInMs >= 0;
 }
 
@@ -76,9 +76,7 @@ public sealed class NextReplicaTimeEstimator(SwarmView view, Instant now)
             bytes, done, 0, done == 0 ? null : (long)((double)tookMs * (bytes - done) / done), "");
     }
 
-    /// <summary>
-    /// Estimates when a fetch will start, given that nodes wait after startup and before each repair.
-    /// </summary>
+    /// <summary>Estimates when a fetch will start, given that nodes wait after startup and before a repair.</summary>
     private NextReplicaTimeEstimate EstimateStart(ModelReplicationSnapshot model, SliceReplicaCount count, long bytes)
     {
         var timings = view.Policy.Timings;
@@ -94,6 +92,6 @@ public sealed class NextReplicaTimeEstimator(SwarmView view, Instant now)
         if (now.UnixMs >= due + timings.StartupQuietMs) return new NextReplicaTimeEstimate(bytes, 0, -1, null, "");
         return new NextReplicaTimeEstimate(bytes, 0, Math.Max(0, due - now.UnixMs), null, now.UnixMs >= due ? ""
             : now.UnixMs < quietUntil ? "the other nodes have just started and are still discovering peers"
-            : "the other nodes are deciding which of them will make it");
+            : "the other nodes are deciding which of them will make the copy");
     }
 }

@@ -20,7 +20,9 @@ public sealed record WhatIfSimulationTotals(
     int Thin, int Endangered, int Critical, int Lost, long BytesToCopy, long BytesUnplaced)
     : IComparable<WhatIfSimulationTotals>
 {
-    /// <summary>Sorts worse trials last: by lost, critical, endangered and thin models, then by bytes.</summary>
+    /// <summary>
+    /// Sorts worse outcomes last: by the number of models at each risk level, highest risk first, then by bytes.
+    /// </summary>
     public int CompareTo(WhatIfSimulationTotals? other) => other is null ? 1
         : (Lost, Critical, Endangered, Thin, BytesUnplaced, BytesToCopy).CompareTo(
             (other.Lost, other.Critical, other.Endangered, other.Thin, other.BytesUnplaced, other.BytesToCopy));

@@ -1,20 +1,18 @@
 namespace WeightSwarm.Core.Replication.Planning.Ranking;
 
 /// <summary>
-/// This node's place in line to store a model slice. <c>Rank</c> is the number of nodes ahead of it, <c>Others</c> the
-/// number of other eligible nodes, and <c>Full</c> the number that lack only the space.
+/// This node's place in line to store a slice. <c>Rank</c> counts the nodes ahead of it, <c>Others</c> the other
+/// eligible nodes, and <c>Full</c> those that would be eligible if they had space.
 /// </summary>
 internal readonly record struct FetchCandidateRank(int Rank, int Others, int Full)
 {
     /// <summary>
-    /// Number of planner passes until this node can know of a peer's fetch: one for the peer to notice the lost
-    /// replica, and one for its fetch claim to arrive.
+    /// How many planner passes it takes to learn of a peer's fetch: one for the peer to notice the lost replica, and
+    /// one for its fetch claim to arrive.
     /// </summary>
     public const int PassesToBeSeen = 2;
 
-    /// <summary>
-    /// This node's autonomous system or country, if that location has reached its replica limit; otherwise null.
-    /// </summary>
+    /// <summary>This node's autonomous system or country, if it has enough replicas of the slice; else null.</summary>
     public LocationAtReplicaLimit? Share { get; init; }
 
     /// <summary>

@@ -35,10 +35,7 @@ internal sealed class LocationAwareRanking(
         }
     }
 
-    /// <summary>
-    /// Returns <paramref name="count"/> with this node's rank filled in, and with the limit, if any, that this node's
-    /// location has reached.
-    /// </summary>
+    /// <summary>Fills in this node's rank, and the replica limit, if any, that its location has reached.</summary>
     public FetchCandidateRank RankSelf(FetchCandidateRank count)
     {
         var waiting = CollectEligible();
@@ -60,10 +57,6 @@ internal sealed class LocationAwareRanking(
 
     private int GetNode(int candidate) => candidate == candidates.Length ? self : candidates[candidate];
 
-    /// <summary>
-    /// Fills <c>_waiting</c> with this node and those that could store the slice, in score order, and returns their
-    /// number.
-    /// </summary>
     private int CollectEligible()
     {
         var count = 0;
@@ -74,7 +67,7 @@ internal sealed class LocationAwareRanking(
     }
 
     /// <summary>
-    /// Moves nodes from <c>_waiting</c> to <c>_ahead</c>, except those that exceed more location limits than
+    /// Ranks the waiting nodes ahead of this one, but skips those that exceed more location limits than
     /// <paramref name="maxCrowding"/>. Stops and returns true when this node would be next.
     /// </summary>
     private bool RankUpTo(ExceededLocationLimits maxCrowding, ref int waiting, ref int ahead)

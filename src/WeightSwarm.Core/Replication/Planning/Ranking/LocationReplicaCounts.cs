@@ -2,7 +2,7 @@ using WeightSwarm.Core.Cluster.Views;
 
 namespace WeightSwarm.Core.Replication.Planning.Ranking;
 
-/// <summary>Whether a new replica would exceed the limit per country or autonomous system. Lower is better.</summary>
+/// <summary>The location limits that one more replica would exceed, from least to most serious.</summary>
 internal enum ExceededLocationLimits : byte
 {
     /// <summary>No limit would be exceeded, or the node's location is unknown.</summary>
@@ -13,8 +13,8 @@ internal enum ExceededLocationLimits : byte
 }
 
 /// <summary>
-/// A country or autonomous system that should get no further replica of a model slice. It has reached its limit, or
-/// will once the nodes there that outrank this one have fetched the slice.
+/// A country or autonomous system that should get no further replica of a slice. It has reached its limit, or will once
+/// its nodes that are ahead of the local node in line have fetched the slice.
 /// </summary>
 /// <param name="Name">The name, such as "AS3320" or "DE".</param>
 /// <param name="Kind">"AS" or "country".</param>
@@ -23,7 +23,6 @@ internal enum ExceededLocationLimits : byte
 /// <param name="Target">Target number of replicas.</param>
 internal sealed record LocationAtReplicaLimit(string Name, string Kind, int Copies, int Limit, int Target)
 {
-    /// <summary>Describes for users how many replicas the location has and how many it may have.</summary>
     public string Describe() => $"{Name} holds or is fetching {Copies} of {Target} copies (limit per {Kind}: {Limit})"
         + (Copies < Limit ? ", and other nodes there rank higher" : "");
 }
@@ -57,7 +56,7 @@ internal sealed class LocationReplicaCounts
         _marks = new int[_names.Count];
     }
 
-    /// <summary>Returns null if no node reports a location.</summary>
+    /// <summary>Creates empty counts for the nodes' locations; null if no node reports a location.</summary>
     public static LocationReplicaCounts? FromNodes(NetworkMemberSnapshot[] nodes) =>
         Array.Exists(nodes, n => n.Asn > 0 || n.Country.Length > 0) ? new LocationReplicaCounts(nodes) : null;
 
@@ -69,7 +68,6 @@ internal sealed class LocationReplicaCounts
     /// <summary>Returns the preferred maximum number of replicas in one country, for a replica target.</summary>
     public static int GetCountryLimit(int target) => ((2 * target) + 2) / 3;
 
-    /// <summary>Clears the counts and sets the replica target for the next model slice.</summary>
     public void StartSlice(int target)
     {
         _mark++;

@@ -24,7 +24,7 @@ internal static class RendezvousHashing
     /// <summary>Number of consecutive model slices (a group) for which a node has the same rendezvous score.</summary>
     public const int SlicesPerGroup = 8;
 
-    /// <summary>The group size in models larger than <see cref="LargeModelBytes"/>.</summary>
+    /// <summary>Replaces <see cref="SlicesPerGroup"/> for models larger than <see cref="LargeModelBytes"/>.</summary>
     public const int SlicesPerLargeGroup = 32;
 
     public const long LargeModelBytes = 500L << 30;
@@ -44,11 +44,15 @@ internal static class RendezvousHashing
     public static ulong ComputeScore(ulong orderDigest, ulong nodeDigest, ulong weight) =>
         (FixedPointNegativeLog2.Compute(Draw(orderDigest, nodeDigest)) << ScoreShift) / weight;
 
-    /// <summary>Returns H64: a uniform 64-bit hash of an order digest and a node digest.</summary>
+    /// <summary>
+    /// Mixes <see cref="ComputeOrderDigest"/> and <see cref="ComputeNodeDigest"/> into a uniform hash (H64).
+    /// </summary>
     public static ulong Draw(ulong orderDigest, ulong nodeDigest) =>
         SplitMix64.Mix(SplitMix64.Mix(orderDigest ^ nodeDigest) + orderDigest);
 
-    /// <summary>Hashes the epoch salt and a group key. The digest is reused to score every node.</summary>
+    /// <summary>
+    /// Hashes the inputs that all nodes' scores share: the current salt and <see cref="GetGroupKey"/>.
+    /// </summary>
     public static ulong ComputeOrderDigest(Hash256 salt, Hash256 groupKey) =>
         SplitMix64.Absorb(SplitMix64.Absorb(OrderSeed, salt), groupKey);
 

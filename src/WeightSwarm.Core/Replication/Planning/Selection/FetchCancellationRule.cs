@@ -12,13 +12,12 @@ internal static class FetchCancellationRule
 {
     private const int NoCancelPercent = 90;
 
-    /// <summary>Whether enough of a fetch remains that it is worth cancelling.</summary>
     public static bool MayCancel(FetchClaim claim) => claim.ProgressPercent < NoCancelPercent;
 
     /// <summary>
-    /// Returns why this node should stop fetching a slice, or null to continue. <paramref name="count"/> must be the
-    /// latest result of <paramref name="tally"/>, without this node's own claim. <paramref name="completesCopy"/> means
-    /// that this node wants the slice even if it has enough replicas, as for a pinned model.
+    /// Returns why this node should stop fetching a slice, or null to continue. <paramref name="tally"/> must have just
+    /// produced <paramref name="count"/>, leaving out this node's fetch. <paramref name="completesCopy"/> means that
+    /// this node wants the slice even if it has enough replicas, as for a pinned model.
     /// </summary>
     public static string? FindCancelReason(
         PlannerNodeTable nodes, ModelReplicaCounter tally, SliceReplicaTally count, FetchClaim claim,
@@ -35,12 +34,14 @@ internal static class FetchCancellationRule
         if (count.NeedBeforeClaims == 0) return "no longer needed: there are enough copies";
         var better = tally.ValidClaims.Count(c => c.Claim.IsBetterThan(claim));
         if (better >= count.NeedBeforeClaims)
-            return better == 1 ? "another node is making this copy" : $"{better} other nodes are making these copies";
+            return better == 1 ? "another node is making this copy"
+                : $"{better} other nodes are making the missing copies";
         return FindDomainConflict(nodes, tally, claim);
     }
 
     /// <summary>
-    /// Returns a reason to cancel if this node's failure domain already has a replica or a higher-ranked fetch.
+    /// Returns a reason to cancel this node's fetch if its failure domain already has a replica, or another fetch that
+    /// takes precedence.
     /// </summary>
     private static string? FindDomainConflict(PlannerNodeTable nodes, ModelReplicaCounter tally, FetchClaim claim)
     {

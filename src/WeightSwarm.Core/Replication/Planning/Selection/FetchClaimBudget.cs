@@ -38,10 +38,9 @@ internal sealed class FetchClaimBudget
     /// <summary>Maximum total size of unfinished announced fetches. A single model slice may exceed it.</summary>
     public long BytesLimit { get; }
 
-    /// <summary>Maximum number of unfinished announced fetches.</summary>
+    /// <summary>Maximum number of fetches that this node may have announced and not finished.</summary>
     public int ClaimsLimit { get; }
 
-    /// <summary>Number of announced fetches that have not finished.</summary>
     public int Open => _open.Claims;
 
     public void Add(long bytes, RepairUrgency urgency)

@@ -4,17 +4,17 @@ using WeightSwarm.Core.Replication.Planning.Counting;
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
-/// The nodes that outrank this one for a slice and are already fetching other slices of its model. A node claims only a
-/// few slices at a time, so this node must wait for them, or nobody would get a complete copy.
+/// The nodes that are ahead of this one in line for a slice, and are already fetching other slices of its model. A node
+/// claims only a few slices at a time, so this node must wait for them, or the copy would be split across nodes.
 /// </summary>
 /// <param name="Count">Number of such nodes.</param>
-/// <param name="Slices">Total slices of the model that they have. Two half-fetched slices count as one.</param>
+/// <param name="Slices">Their total progress on the model, in slices, including partly fetched ones.</param>
 internal readonly record struct HigherRankedFetchers(int Count, int Slices)
 {
     /// <summary>
-    /// Returns how long this node waits for these nodes if they stall, in fetch claim lifetimes. It is 0 if they are
-    /// too few to make the missing replicas, and 1 if they are just enough. Each extra node adds 1, because if all of
-    /// them are slow, the source is probably the cause. A last replica that nobody is fetching needs two nodes.
+    /// Returns how many fetch claim lifetimes to wait if these nodes stall: 0 if there are fewer of them than missing
+    /// replicas, and 1 if as many. Each extra node adds 1, because if all are slow, the source is probably the cause.
+    /// If only one replica is left and nobody is fetching it, at least two count as missing.
     /// </summary>
     public int GetTimeoutFactor(SliceReplicaTally tally)
     {

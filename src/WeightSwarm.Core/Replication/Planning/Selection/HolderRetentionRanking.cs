@@ -60,7 +60,9 @@ internal sealed class HolderRetentionRanking
     /// <summary>Whether a node holds only a part of the model, and is not going to complete it.</summary>
     public bool IsFragment(NodeId node) => _order.Contains(node) && !IsKeeper(node) && !_whole.Contains(node);
 
-    /// <summary>Returns a node's zero-based rank. Nodes whose replicas do not count share the last rank.</summary>
+    /// <summary>
+    /// Returns a node's priority to keep the model; 0 is highest. Draining or long-offline nodes come last.
+    /// </summary>
     public int GetRank(NodeId node) => _order.IndexOf(node) is >= 0 and var rank ? rank : _order.Count;
 
     private static IEnumerable<RankedNode> Sort(SwarmView view, ModelReplicationSnapshot model, Instant now)

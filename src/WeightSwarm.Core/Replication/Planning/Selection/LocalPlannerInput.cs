@@ -7,7 +7,7 @@ namespace WeightSwarm.Core.Replication.Planning.Selection;
 /// <summary>The bytes and model slices that a node fetches in one planning interval; 0 if not measured.</summary>
 internal readonly record struct FetchThroughput(long Bytes, int Slices);
 
-/// <summary>The state of this node that a planner pass needs besides the view.</summary>
+/// <summary>The planner's local inputs: this node's free space, slices, fetches and settings.</summary>
 internal sealed record LocalPlannerInput
 {
     /// <summary>
@@ -57,7 +57,7 @@ internal sealed record LocalPlannerInput
         : Health >= LocalNodeHealthScore.DegradedScore
             ? "this machine is busy or its network is slow: copying is paused" : null;
 
-    /// <summary>Whether this node trusts its view enough to start, cancel or challenge fetches.</summary>
+    /// <summary>Whether this node knows the network well enough to start or cancel fetches, or verify peers'.</summary>
     public bool TrustsView => HoldReason is null;
 
     /// <summary>

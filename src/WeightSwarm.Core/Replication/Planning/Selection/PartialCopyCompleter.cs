@@ -8,7 +8,7 @@ namespace WeightSwarm.Core.Replication.Planning.Selection;
 /// <summary>A sufficiently replicated model that this node stores only in part and could fetch more of.</summary>
 /// <param name="Model">The model.</param>
 /// <param name="Slice">The next slice to fetch.</param>
-/// <param name="Score">The rendezvous score that this node would announce when fetching the slice.</param>
+/// <param name="Score">This node's rendezvous score for the slice, which decides between competing fetches.</param>
 /// <param name="MissingBytes">Size of all the slices that this node lacks.</param>
 internal sealed record PartialCopy(ModelReplicationSnapshot Model, int Slice, ulong Score, long MissingBytes);
 
@@ -20,9 +20,7 @@ internal sealed record PartialCopy(ModelReplicationSnapshot Model, int Slice, ul
 /// </summary>
 internal sealed class PartialCopyCompleter
 {
-    /// <summary>
-    /// Maximum bytes fetched per <c>U3.StepMs</c> (an hour by default). Unused bytes do not carry over.
-    /// </summary>
+    /// <summary>Maximum bytes fetched per hour (<c>U3.StepMs</c>). Unused bytes do not carry over.</summary>
     public const long BytesPerStep = 1L << 30;
 
     private (Hash256 Model, int Slice)? _current;
@@ -33,12 +31,14 @@ internal sealed class PartialCopyCompleter
     /// </summary>
     public long? DueMs { get; private set; }
 
-    /// <summary>Whether this node is fetching a slice in order to complete its copy, rather than as a repair.</summary>
+    /// <summary>
+    /// Whether <see cref="Decide"/> started the running fetch of this slice, which is thus no repair.
+    /// </summary>
     public bool IsFetching(Hash256 model, int slice) => _current == (model, slice);
 
     /// <summary>
     /// Returns a step that fetches the next slice of the most nearly complete model; null if none should be fetched
-    /// now. <paramref name="spareBytes"/> is the free space not set aside for missing replicas; 0 during other fetches.
+    /// now. <paramref name="spareBytes"/> is the free space that repairs do not need; pass 0 while other fetches run.
     /// </summary>
     public ReplicationPlanStep? Decide(
         SwarmView view, LocalPlannerInput own, List<PartialCopy> copies, long spareBytes, Instant now)

@@ -18,36 +18,36 @@ internal sealed class PlacementOrder(PlannerNodeTable nodes, Entry model)
 
     private enum NodePreferenceTier : ulong { Working, CanFinish, FitsWhole, HoldsSome, Other }
 
-    /// <summary>The result of <see cref="ComputeDigest"/> for this model.</summary>
+    /// <summary>The hash from which all nodes' rendezvous scores for this model are derived.</summary>
     public ulong Digest { get; } = ComputeDigest(nodes.View.EpochSalt, model);
 
-    /// <summary>The nodes that store or are fetching some of the model, by node index.</summary>
+    /// <summary>How much of the model each node stores or is fetching, by node index.</summary>
     public SortedList<int, NodeModelProgress> Shares { get; } =
         nodes.View.Find(model.ModelId) is { } seen ? NodeModelProgress.Collect(nodes, seen) : [];
 
     /// <summary>
-    /// Returns the order digest that ranks nodes for a whole model. It is that of the first slice group, so that for a
-    /// small model it agrees with daemon versions that rank each group separately.
+    /// Returns the hash from which nodes' scores for a whole model are derived. It uses the first slice group, so that
+    /// for a small model it agrees with daemon versions that rank each group separately.
     /// </summary>
     public static ulong ComputeDigest(Hash256 salt, Entry model) =>
         RendezvousHashing.ComputeOrderDigest(salt, RendezvousHashing.GetGroupKey(model, 0));
 
-    /// <summary>Whether a sort key belongs to a node that can be expected to store the whole model.</summary>
+    /// <summary>Whether the node with this sort key is fetching the model or has space for all of it.</summary>
     public static bool IsFitting(ulong key) => (NodePreferenceTier)(key >> TierShift) <= NodePreferenceTier.FitsWhole;
 
     /// <summary>Whether a node has recently made progress in fetching the model.</summary>
     public bool IsWorking(int node) =>
         Shares.TryGetValue(node, out var share) && share.IdleMs <= nodes.Timings.U2.ClaimTtlMs;
 
-    /// <summary>Whether a node's published free space is enough for what it lacks of the model.</summary>
+    /// <summary>Whether the rest of the model fits into a node's published free space.</summary>
     public bool CanFinish(int node) => nodes.FreeBytes[node] >= _modelBytes - Shares.GetValueOrDefault(node).Bytes;
 
     /// <summary>Returns the sort key of the node with this index; lower is better.</summary>
     public ulong GetKey(int node) => GetKey(node, IsWorking(node));
 
     /// <summary>
-    /// Returns a node's sort key for when space is scarce. A running fetch improves it only if the whole model may fit
-    /// on the node. Nodes learn of fetches at different times, and must agree on this order regardless.
+    /// Like <see cref="GetKey(int)"/>, for when space is scarce and all nodes must agree on the order. Nodes learn of
+    /// fetches at different times, so a running fetch counts only if the whole model may fit on the node.
     /// </summary>
     public ulong GetAllocationKey(int node) => GetKey(
         node, IsWorking(node) && NodeModelProgress.MayFit(_modelBytes - Shares[node].Bytes, nodes.FreeBytes[node]));
@@ -65,7 +65,7 @@ internal sealed class PlacementOrder(PlannerNodeTable nodes, Entry model)
             | score >> (63 - SlicesShift);
     }
 
-    /// <summary>Returns the sort key of a node that stores none of the model.</summary>
+    /// <summary>Computes <see cref="GetKey(int)"/> for a node that has no slice of the model yet.</summary>
     public ulong GetNewcomerKey(ulong score, long freeBytes) =>
         (ulong)(freeBytes >= _modelBytes
             ? NodePreferenceTier.FitsWhole : NodePreferenceTier.Other) << TierShift | score >> (63 - TierShift);

@@ -5,20 +5,20 @@ using WeightSwarm.Core.Content.Models;
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
-/// Plans the fetches for which this node does not wait its turn: slices of pinned models, and slices for which it has
-/// deleted other replicas. They get free space before any repair. Valid for one planner pass.
+/// Plans the fetches that start without queueing behind other nodes: slices of pinned models, and slices for which this
+/// node has freed space. They get free space before any repair. Valid for one planner pass.
 /// </summary>
 internal sealed class PriorityFetchScheduler(
     LocalPlannerInput own, FetchClaimBudget budget, TimingProfile timings)
 {
     private readonly List<(ReplicationPlanStep Step, bool IsPinned)> _missing = [];
 
-    /// <summary>Bytes reserved for the slices added to this scheduler, which other fetches must leave free.</summary>
+    /// <summary>Bytes that other fetches must leave free for the slices passed to <see cref="Add"/>.</summary>
     public long ReservedBytes { get; private set; }
 
     /// <summary>
-    /// Adds a slice that this node must store, but neither has nor is fetching. <paramref name="score"/> goes into the
-    /// fetch claim. <paramref name="obstacle"/> is why this node cannot fetch the slice, free space aside, or null.
+    /// Adds a slice that this node must store, but neither has nor is fetching. <paramref name="score"/> is this node's
+    /// rendezvous score for it. <paramref name="obstacle"/> is why it cannot be fetched, free space aside, or null.
     /// </summary>
     public void Add(Entry model, int slice, RepairUrgency urgency, ulong score, string? obstacle)
     {
@@ -44,7 +44,7 @@ internal sealed class PriorityFetchScheduler(
         {
             var step = wanted.Action == ReplicationPlanAction.Take ? Decide(wanted, freeBytes) : wanted;
             if (step.Action == ReplicationPlanAction.Take) freeBytes -= step.Bytes;
-            var purpose = isPinned ? "pinned on this node" : "this node has freed space for this part";
+            var purpose = isPinned ? "pinned on this node" : "this node has made room for this part";
             steps.Add(step with { Reason = step.Reason.Length == 0 ? purpose : $"{purpose}; {step.Reason}" });
         }
         return steps;
@@ -59,7 +59,7 @@ internal sealed class PriorityFetchScheduler(
                 Reason = $"no space: the part needs {ByteSize.Format(take.Bytes)}, {ByteSize.Format(freeBytes)} free",
             };
         var wait = own.HoldReason ?? (budget.TryOpen(take.Bytes, take.Urgency) ? null
-            : $"{Plural.Format(budget.Open, "other part", "other parts")} to fetch first");
+            : $"this node must first fetch {Plural.Format(budget.Open, "other part", "other parts")}");
         return wait is null ? take
             : take with { Action = ReplicationPlanAction.Wait, DueInMs = timings.PlanMs, Reason = wait };
     }

@@ -5,8 +5,8 @@ using WeightSwarm.Core.Replication.Planning.Counting;
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
-/// A peer's fetch claim for which this node requests proof of progress, because it would be among the first to take
-/// over. <c>TtlMs</c> is how long the claim counts as a replica in progress if it does not advance.
+/// A peer's download whose progress this node verifies, being among the first in line to take it over. <c>TtlMs</c> is
+/// how long the download counts as a replica in progress if it does not advance.
 /// </summary>
 internal sealed record FetchProgressCheck(ReplicaKey Claim, long TtlMs);
 
@@ -17,7 +17,7 @@ internal sealed record FetchProgressCheck(ReplicaKey Claim, long TtlMs);
 /// </summary>
 internal sealed class ProgressCheckSelector(PlannerNodeTable nodes, ReplicaPlacementRanker candidates)
 {
-    /// <summary>Number of nodes that ask a fetching node to prove its progress.</summary>
+    /// <summary>Number of nodes that verify the progress of one peer's download.</summary>
     public const int Challengers = 3;
 
     /// <summary>Maximum number of other nodes' fetches for which this node requests proof of progress.</summary>
@@ -28,8 +28,8 @@ internal sealed class ProgressCheckSelector(PlannerNodeTable nodes, ReplicaPlace
     public IReadOnlyList<FetchProgressCheck> Found => _found;
 
     /// <summary>
-    /// Adds the fetch claims for one slice that need proof to <see cref="Found"/>. <paramref name="count"/> must be the
-    /// latest result of <paramref name="tally"/>, without this node's own claim. <paramref name="mayTake"/> returns
+    /// Adds the downloads of one slice that must be verified to <see cref="Found"/>. <paramref name="tally"/> must have
+    /// just produced <paramref name="count"/>, leaving out this node's fetch. <paramref name="mayTake"/> returns
     /// whether this node could store the slice.
     /// </summary>
     public void Examine(ModelReplicaCounter tally, int slice, SliceReplicaTally count, Func<bool> mayTake)

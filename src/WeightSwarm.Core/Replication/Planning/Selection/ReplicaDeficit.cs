@@ -14,11 +14,10 @@ internal sealed record ReplicaDeficit
     public bool IsAddition { get; init; }
     public required SliceReplicaTally Tally { get; init; }
     public required long Bytes { get; init; }
-    /// <summary>The rendezvous score that this node would announce when fetching the slice; lower is better.</summary>
+    /// <summary>This node's rendezvous score for the slice. Of competing fetches, the lowest score wins.</summary>
     public required ulong Score { get; init; }
     /// <summary>
-    /// Tie-breaker between equally urgent repairs: this node's rendezvous score for the model, then
-    /// <see cref="ReplicaPlacementRanker.GetPosition"/>.
+    /// Breaks ties between repairs: this node's score for the model, then the slice's place in its fetch order.
     /// </summary>
     public required (ulong Score, int Position) Order { get; init; }
     public required FetchCandidateRank Candidates { get; init; }

@@ -52,8 +52,8 @@ internal sealed class ReplicaPlacementRanker
     }
 
     /// <summary>
-    /// Estimates how many bytes other nodes can take, over all calls to <see cref="Count"/> so far. Each node is
-    /// assumed to take every slice that it is eligible for, up to 3/4 of its free space.
+    /// Estimates how many bytes of the slices passed to <see cref="Count"/> other nodes can store. Each node is assumed
+    /// to take every slice that it is eligible for, up to 3/4 of its free space.
     /// </summary>
     public Int128 OthersUsableBytes
     {
@@ -71,10 +71,10 @@ internal sealed class ReplicaPlacementRanker
     public static Int128 GetUsableBytes(long freeBytes, Int128 requested) =>
         Int128.Min(requested, (Int128)freeBytes * 3 / 4);
 
-    /// <summary>This node's rendezvous score for the current slice's group, as published in fetch claims.</summary>
+    /// <summary>This node's rendezvous score for the slice last passed to <see cref="SelectGroup"/>.</summary>
     public ulong OwnScore { get; private set; }
 
-    /// <summary>This node's rendezvous score for the current slice's model as a whole.</summary>
+    /// <summary>This node's rendezvous score for the whole model.</summary>
     public ulong OwnModelScore => RendezvousHashing.ComputeScore(Order.Digest, _ownDigest, _ownWeight);
 
     /// <summary>Whether this node has recently made progress in fetching the current slice's model.</summary>
@@ -83,7 +83,7 @@ internal sealed class ReplicaPlacementRanker
     private PlacementOrder Order => _order ??= new PlacementOrder(_nodes, _entry!);
 
     /// <summary>
-    /// Makes a slice the current one. The scores are recomputed only if it is in another slice group.
+    /// Selects the slice that the other members refer to. Cheap within a group of consecutive slices.
     /// </summary>
     public void SelectGroup(Entry model, int slice)
     {
@@ -100,7 +100,9 @@ internal sealed class ReplicaPlacementRanker
         OwnScore = RendezvousHashing.ComputeScore(_groupDigest, _ownDigest, _ownWeight);
     }
 
-    /// <summary>Like <see cref="Peek"/>, but also includes the slice in <see cref="OthersUsableBytes"/>.</summary>
+    /// <summary>
+    /// Returns this node's rank for the current slice, and adds the slice to <see cref="OthersUsableBytes"/>.
+    /// </summary>
     public FetchCandidateRank Count(long bytes)
     {
         var count = Peek(bytes);
@@ -117,7 +119,7 @@ internal sealed class ReplicaPlacementRanker
         _requestedOfEligible = 0;
     }
 
-    /// <summary>Returns this node's rank among the candidates for the current slice, which has this size.</summary>
+    /// <summary>Returns this node's rank among the nodes that could store the current slice, given its size.</summary>
     public FetchCandidateRank Peek(long bytes)
     {
         if (!_scored) ScoreAll();
@@ -174,7 +176,7 @@ internal sealed class ReplicaPlacementRanker
 
     /// <summary>
     /// Whether this node should abandon a model that it has just started fetching, because enough higher-ranked nodes
-    /// are making complete copies. Deciding slice by slice would split one copy between them.
+    /// are making complete copies. If it abandoned only contested slices, the copy would be split across nodes.
     /// </summary>
     public bool HasLostRace(ModelReplicaCounter tally, SliceReplicaTally count, long bytes)
     {
@@ -241,7 +243,7 @@ internal sealed class ReplicaPlacementRanker
     }
 
     /// <summary>
-    /// Whether a node is online, trusted and accepts new replicas, so that others should wait for it.
+    /// Whether a node has a place in line to fetch slices: it is online, trusted and accepts replicas.
     /// </summary>
     public bool IsCandidate(int node) =>
         _nodes.FreeBytes[node] >= 0 && !_nodes.OnProbation[node] && !_nodes.Nodes[node].BreaksClaims;

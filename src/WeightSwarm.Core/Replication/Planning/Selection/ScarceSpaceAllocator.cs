@@ -23,9 +23,9 @@ internal sealed class ScarceSpaceAllocator(PlannerNodeTable nodes, ReplicaPlacem
         ModelReplicaCounter Tally, int Slice, (bool IsAddition, RepairUrgency Urgency, int Copies) Level);
 
     /// <summary>
-    /// Adds a slice to the allocation if it needs more replicas and has a source. Call it even for slices that this
+    /// Adds a slice to be allocated, if it needs more replicas and can be downloaded. Call it even for slices that this
     /// node stores or is fetching, because they take space on other nodes. <paramref name="count"/> includes this
-    /// node's own claim. <paramref name="isAddition"/> marks a recently catalogued model, which is served last.
+    /// node's fetch. <paramref name="isAddition"/> marks a recently catalogued model, which gets space last.
     /// </summary>
     public void Add(ModelReplicaCounter tally, int slice, SliceReplicaTally count, bool isAddition)
     {
@@ -35,9 +35,9 @@ internal sealed class ScarceSpaceAllocator(PlannerNodeTable nodes, ReplicaPlacem
     }
 
     /// <summary>
-    /// Computes the allocation and updates this node's rank in each deficit: first for the slices allocated to it, and
-    /// behind other nodes for the rest. Even when first, it waits for other nodes' fetch claims to arrive, because it
-    /// has no space to waste on a duplicate.
+    /// Assigns each slice to a node. Moves this node to the front of the line for the slices assigned to it, and behind
+    /// other nodes for the rest. Even at the front, it waits for other nodes' fetch claims to arrive, because it has no
+    /// space to waste on a duplicate.
     /// </summary>
     public void Apply(List<ReplicaDeficit> deficits)
     {

@@ -32,7 +32,7 @@ internal sealed class SliceFetchScheduler(
     ScarceSpaceAllocator? allocation)
 {
     public const string ModelTakesNoSlices =
-        "this node cannot add to this model, which is unshared, served from the owner's folder, or unreadable";
+        "this node cannot store more of this model, which is no longer shared, in your own folder, or unreadable";
 
     /// <summary>A node further back than this in the queue to fetch a model slice reserves no space for it.</summary>
     private const int LastReservingSlot = 16;
@@ -115,7 +115,7 @@ internal sealed class SliceFetchScheduler(
 
     private string? FindHoldReason(RepairUrgency urgency) => own.HoldReason
         ?? (own.CircuitBreakerOpen && urgency > RepairUrgency.U1
-            ? "many nodes went offline together: only urgent copies are made" : null);
+            ? "many nodes went offline together: only parts close to being lost are copied" : null);
 
     private ReplicationPlanStep WaitOrTake(ReplicaDeficit deficit)
     {
@@ -158,8 +158,8 @@ internal sealed class SliceFetchScheduler(
         && nodes.Now.UnixMs - nodes.View.Find(deficit.Model.ModelId)?.AddedMs < _timings.RecentMs;
 
     /// <summary>
-    /// Converts <see cref="FetchCandidateRank.PassesToYield"/> into extra places in the queue. Places, unlike a plain
-    /// delay, make the wait restart when this node no longer has to yield (see <see cref="SliceFetchWaitState"/>).
+    /// Expresses the extra wait of <see cref="FetchCandidateRank.PassesToYield"/> as places in the queue. When that
+    /// wait no longer applies, this node then moves up, which restarts its <see cref="SliceFetchWaitState"/>.
     /// </summary>
     private int GetStepsToYield(FetchCandidateRank candidates, ReplicaFetchDelays waits) =>
         (int)((candidates.PassesToYield * _timings.PlanMs + waits.StepMs - 1) / waits.StepMs);
@@ -167,7 +167,7 @@ internal sealed class SliceFetchScheduler(
     private static string DescribeTurn(FetchCandidateRank candidates)
     {
         if (candidates.Rank == 0)
-            return candidates.PassesToYield == 0 ? "first in line, about to start"
+            return candidates.PassesToYield == 0 ? "first in line to copy it, and about to start"
                 : "first in line; space is scarce, so waiting to see what other nodes fetch";
         var share = candidates.Share is { } full ? $" because {full.Describe()}" : "";
         return $"number {candidates.Rank + 1} in line{share}: starts if the nodes ahead do not";
@@ -184,7 +184,7 @@ internal sealed class SliceFetchScheduler(
                 ReplicationPlanAction.Wait, deficit, _timings.PlanMs, "free space is reserved for unfinished models");
         if (!budget.TryOpen(deficit.Bytes, deficit.Urgency))
             return CreateStep(ReplicationPlanAction.Wait, deficit, _timings.PlanMs,
-                $"{Plural.Format(budget.Open, "other part", "other parts")} to fetch first");
+                $"this node must first fetch {Plural.Format(budget.Open, "other part", "other parts")}");
         _freeBytes -= deficit.Bytes;
         _started.OnTaken(deficit);
         if (slot <= LastReservingSlot) _reservedInLevel -= deficit.Bytes;

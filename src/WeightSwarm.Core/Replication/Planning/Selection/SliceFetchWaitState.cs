@@ -20,7 +20,7 @@ internal readonly record struct SliceFetchWaitState(long? U0, long? U1, long? U2
     public long GetTurnsStartMs(RepairUrgency urgency, long confirmMs) =>
         Math.Max(GetSinceMs(urgency) + confirmMs, SlotsFromMs);
 
-    /// <summary>Returns when the shortage first had this urgency. Throws if it never did.</summary>
+    /// <summary>Returns when the slice's repair first had this urgency. Throws if it never did.</summary>
     public long GetSinceMs(RepairUrgency urgency) => (urgency switch
     {
         RepairUrgency.U0 => U0,
@@ -30,28 +30,28 @@ internal readonly record struct SliceFetchWaitState(long? U0, long? U1, long? U2
     })!.Value;
 
     /// <summary>
-    /// The slice's highest replica count while space was scarce, including fetches in progress. Each increase restarts
-    /// this node's wait, so that replicas are added one at a time.
+    /// The most replicas, including fetches, seen while space was scarce. Each increase restarts this node's wait to
+    /// fetch the slice, so that replicas are added one at a time.
     /// </summary>
     public int Copies { get; init; }
 
     /// <summary>
-    /// The highest <see cref="HigherRankedFetchers.Slices"/> seen, and when it was reached. Null while this node is not
-    /// waiting for such nodes.
+    /// The best progress of the <see cref="HigherRankedFetchers"/> so far, and when they reached it. Null while this
+    /// node is not waiting for them.
     /// </summary>
     public (int Slices, long AtMs)? Delivered { get; init; }
 
     /// <summary>
-    /// Records <see cref="HigherRankedFetchers.Slices"/>. Pass null once this node stops waiting for those nodes. That
-    /// restarts its wait, so that the waiting nodes do not all take over at once.
+    /// Records the progress of the <see cref="HigherRankedFetchers"/>. Pass null once this node stops waiting for them.
+    /// That restarts its wait in the queue, so that the queued nodes do not all take over at once.
     /// </summary>
     public SliceFetchWaitState WithWorkers(int? slices, long nowMs) =>
         slices is not { } count ? Delivered is null ? this : this with { Delivered = null, SlotsFromMs = nowMs }
         : count <= Delivered?.Slices ? this : this with { Delivered = (count, nowMs) };
 
     /// <summary>
-    /// Returns when this node stops waiting for the <see cref="HigherRankedFetchers"/>: after <c>ClaimTtlMs</c> in
-    /// which they complete no slice, or after the slice has lacked replicas for <c>MaxFetchMs</c>. Both timeouts are
+    /// Returns when this node stops waiting for the <see cref="HigherRankedFetchers"/>: once they have completed no
+    /// slice for <c>ClaimTtlMs</c>, or the slice has lacked replicas for <c>MaxFetchMs</c>. Both timeouts are
     /// multiplied by <paramref name="timeoutFactor"/>.
     /// </summary>
     public long GetLeftToWorkersUntilMs(RepairUrgency urgency, ReplicaFetchDelays waits, int timeoutFactor) =>
@@ -59,8 +59,8 @@ internal readonly record struct SliceFetchWaitState(long? U0, long? U1, long? U2
             delivered.AtMs + timeoutFactor * waits.ClaimTtlMs, GetSinceMs(urgency) + timeoutFactor * waits.MaxFetchMs);
 
     /// <summary>
-    /// Records the slice's current urgency and this node's place in the queue. <paramref name="copies"/> is the slice's
-    /// replica count, including fetches, if space is scarce; otherwise 0.
+    /// Records the slice's urgency and this node's place in line to fetch it. Pass the replica count, including
+    /// fetches, as <paramref name="copies"/> only if space is scarce, and otherwise 0.
     /// </summary>
     public SliceFetchWaitState WithObservation(RepairUrgency urgency, int slot, int copies, long nowMs)
     {

@@ -40,8 +40,8 @@ internal sealed class StartedModelSpaceReserve
     }
 
     /// <summary>
-    /// Whether there is enough unreserved space to fetch all needed slices of this slice's model. Always true if this
-    /// node has already started on the model, or if the repair has the highest urgency.
+    /// Whether all needed slices of the deficit's model fit into the unreserved space. Always true if this node has
+    /// already started on the model, or if the repair has the highest urgency.
     /// </summary>
     public bool CanFinish(ReplicaDeficit deficit, long freeBytes) =>
         deficit.Urgency == RepairUrgency.U0 || !_unstarted.TryGetValue(deficit.Model.ModelId, out var missing)

@@ -25,7 +25,7 @@ public sealed class UnplaceableSliceFinder(SwarmView view, Instant now, NodeConn
 
     private PlannerNodeTable Nodes => _counter.Nodes;
 
-    /// <summary>Returns the failure of the first slice that no node can store; null if there is none.</summary>
+    /// <summary>Finds a model's first slice that no node can store, and returns why; null if there is none.</summary>
     public PlacementFailure? Find(ModelReplicationSnapshot model)
     {
         foreach (var run in UniformSliceRange.Split(model, Nodes.View))
@@ -71,9 +71,7 @@ public sealed class UnplaceableSliceFinder(SwarmView view, Instant now, NodeConn
         return false;
     }
 
-    /// <summary>
-    /// Returns the combined paths of a slice's online holders, or of all its holders if none is online.
-    /// </summary>
+    /// <summary>Returns the ways to connect to a slice's online holders, or to all of them if none is online.</summary>
     private ConnectionPaths GetSourcePaths(ModelReplicationSnapshot model, int slice)
     {
         var (online, all) = (ConnectionPaths.None, ConnectionPaths.None);
@@ -104,7 +102,7 @@ public sealed class UnplaceableSliceFinder(SwarmView view, Instant now, NodeConn
 
         public bool SharesDomain => _sameDomain > 0;
 
-        /// <summary>Records that a node cannot connect to any holder. Returns false if it can.</summary>
+        /// <summary>Counts a node that cannot connect to any node with the slice. Returns false if it can.</summary>
         public bool TryRecordNoPath(NodeId node)
         {
             if (sources == ConnectionPaths.None || connectivity.CanConnect(node, sources)) return false;

@@ -186,7 +186,7 @@ public sealed class ReplicationPlannerTests
         var freeByModel = ImmutableSortedDictionary<Hash256, long>.Empty.Add(model, 14_200_000);
         var step = GetStep(swarm, SwarmFixture.CreateSituation() with { FreeBytesByModel = freeByModel });
         const string reason =
-            "this node cannot add to this model, which is unshared, served from the owner's folder, or unreadable";
+            "this node cannot store more of this model, which is no longer shared, in your own folder, or unreadable";
         Assert.Equal((ReplicationPlanAction.Blocked, reason), (step.Action, step.Reason));
         var other = freeByModel.Remove(model).Add(SwarmFixture.Model(1, 1).ModelId, 0);
         Assert.NotEqual(ReplicationPlanAction.Blocked,
@@ -277,7 +277,7 @@ public sealed class ReplicationPlannerTests
         Assert.Equal(ReplicationPlanAction.Take, GetStepWhenDue(OneSlice(4).Node(8).Holds(8, 0), own).Action);
         var step = GetStepWhenDue(OneSlice(4).Node(8).Holds(8, 0).Node(7).Holds(7, 0), own);
         Assert.Equal(
-            (ReplicationPlanAction.Wait, "many nodes went offline together: only urgent copies are made"),
+            (ReplicationPlanAction.Wait, "many nodes went offline together: only parts close to being lost are copied"),
             (step.Action, step.Reason));
     }
 

@@ -92,7 +92,7 @@ public sealed class CorrelatedFailureDetectorTests
         Assert.Equal((5, 5, 1, 1, RepairUrgency.U0),
             (count.Durable, count.Recent, count.Online, count.Need, count.Urgency));
         Assert.Equal(4, count.Copies.Count(c =>
-            c.Reason == "counted: offline for 4 s, less than 20 s; went offline together with many other nodes"));
+            c.Reason == "counted: offline for 4 s, less than 20 s; the node went offline together with many others"));
     }
 
     [Theory]

@@ -87,7 +87,7 @@ public sealed class SliceReplicaCounterTests
     {
         var swarm = OneModel(2).Node(1).Holds(1, 0, 1).Node(2).Holding(2, [0, 1], [0]);
         Assert.Equal((2, 1), (Explain(swarm).Durable, Explain(swarm).Need));
-        Assert.Contains("its owner wants the space back", Explain(swarm).Copies[1].Reason, StringComparison.Ordinal);
+        Assert.Contains("owner is reclaiming the space", Explain(swarm).Copies[1].Reason, StringComparison.Ordinal);
         Assert.Equal((2, 0), (Explain(swarm, slice: 1).Durable, Explain(swarm, slice: 1).Need));
         Assert.Equal(0, Explain(swarm.Node(3).Holds(3, 0)).Need);
     }
