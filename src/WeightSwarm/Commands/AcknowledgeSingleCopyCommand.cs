@@ -9,9 +9,10 @@ internal static class AcknowledgeSingleCopyCommand
 {
     public static Command Create(CommandLine commandLine)
     {
-        var undo = new Option<bool>("--undo") { Description = "Turn the warning back on" };
+        var undo = new Option<bool>("--undo") { Description = "Turn the single-copy warning back on" };
         var singleCopy = new Command(
-            "single-copy", "Stop the warning until another node joins; damage and loss are still reported")
+            "single-copy", "Turn off the single-copy warning until another node joins; damage and loss are still " +
+                "reported")
         {
             undo,
         };

@@ -87,9 +87,9 @@ internal static class AdoptLocalModelsCommand
     }
 
     /// <summary>
-    /// Groups the model files that the system service cannot read by the path to grant it access to. That path is the
-    /// whole of another program's cache, because future models will be stored there too. In a folder that the user
-    /// named it is only the model's own folder or file, because the rest may be unrelated.
+    /// Returns the paths that the system service needs access to, each with the model files that it cannot read there.
+    /// For another program's cache, the path is the whole cache, because future models will be stored there too. In a
+    /// folder that the user named, it is only the model's own folder or file, because the rest may be unrelated.
     /// </summary>
     private static IEnumerable<(string, IEnumerable<string>)> ListUnreadable(
         IEnumerable<DiscoveredModelRow> rows) =>

@@ -28,15 +28,15 @@ internal static class CuratorCommand
         };
         var budget = new Option<ulong>("--budget")
         {
-            Description = "Maximum total size of the curator's active models, such as 2TB; models beyond it are not " +
-            "preserved (default: no limit)",
+            Description = "Maximum total size of the models that the curator adds, such as 2TB; the network makes no " +
+                "copies of models over this limit (default: no limit)",
             HelpName = "SIZE",
             CustomParser = CommonOptions.ParseSize,
         };
         var term = new Option<ulong>("--for")
         {
-            Description = "How long the node may add models, such as 365d; its models then stay in the catalogue " +
-                "(default: no expiry)",
+            Description = "How long the node may add models, such as 365d; the models it added stay in the catalogue " +
+                "after that time (default: no expiry)",
             HelpName = "DURATION",
             CustomParser = CommonOptions.ParseDuration,
         };
@@ -60,7 +60,7 @@ internal static class CuratorCommand
         var since = new Option<ulong>("--since")
         {
             Description = "Also remove the models that the curator added since TIME, such as 2027-03-01T12:00Z; use " +
-                "this if its key was stolen (default: all stay in the catalogue, under the founder's name)",
+                "this if its key was stolen (default: all stay in the catalogue, as if the founder had added them)",
             HelpName = "TIME",
             CustomParser = ParseTime,
         };
@@ -105,8 +105,8 @@ internal static class CuratorCommand
         using var daemon = await session.ConnectAsync();
         var reply = await daemon.Client.RemoveCuratorAsync(request, daemon.Unary());
         session.PrintMessage(
-            $"{Plural.Format(reply.TakenOver, "model")} kept under the founder's name, {reply.Dropped} dropped from " +
-            "the catalogue; no copies were deleted");
+            $"{Plural.Format(reply.TakenOver, "model")} transferred to the founder, {reply.Dropped} dropped from the " +
+            "catalogue; no copies were deleted");
         return Print(session, reply);
     }
 

@@ -66,7 +66,7 @@ internal static class DeclineModelsCommand
                 return 0;
             },
         };
-        var command = new Command("accept", "Stop declining models (for proposals, see 'proposals accept')") { number };
+        var command = new Command("accept", "Remove a decline rule (for proposals, see 'proposals accept')") { number };
         return commandLine.Bind(command, parsed => parsed.GetValue(number), AcceptAsync);
     }
 

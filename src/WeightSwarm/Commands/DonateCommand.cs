@@ -43,7 +43,7 @@ internal static class DonateCommand
         {
             Description = "Give the system service access to PATH without asking (requires sudo)",
         };
-        var command = new Command("donate", "Donate disk space, resize a donation, or take it back")
+        var command = new Command("donate", "Donate disk space, change the amount, or reclaim it")
         {
             size, path, last, deadline, takeOver, yes,
         };
@@ -108,7 +108,7 @@ internal static class DonateCommand
         if (reply.Donations.Count == 0) return ExitCode.Ok;
         var path = reply.Donations is [var only] ? ShellQuoting.Quote(only.Path) : "PATH";
         session.PrintHint($"To resize it: weightswarm donate SIZE {path}");
-        session.PrintHint($"To take it back: weightswarm donate 0 {path}");
+        session.PrintHint($"To take the space back: weightswarm donate 0 {path}");
         return ExitCode.Ok;
     }
 

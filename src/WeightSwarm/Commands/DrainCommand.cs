@@ -18,9 +18,11 @@ internal static class DrainCommand
         var command = new Command("drain", "Move all data in the donated folders to other nodes")
         {
             deadline, yes,
-            CreateSubcommand(commandLine, "show", "Show the progress of a drain", DrainAction.Show),
             CreateSubcommand(
-                commandLine, "cancel", "Stop draining, keep the remaining data and recover data from the trash",
+                commandLine, "show", "Show how much data has yet to move to other nodes", DrainAction.Show),
+            CreateSubcommand(
+                commandLine, "cancel", "Stop moving data to other nodes, and keep everything that is not yet " +
+                    "permanently deleted",
                 DrainAction.Cancel),
         };
         return commandLine.Bind(

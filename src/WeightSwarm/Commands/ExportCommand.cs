@@ -157,13 +157,13 @@ internal static class ExportCommand
             {
                 var how = outcome.Copied > 0
                     ? $"{outcome.Copied} copied" + (outcome.Linked > 0 ? $" and {outcome.Linked} linked" : "")
-                    : outcome.Linked > 0 ? "no second copy was made" : "all already present";
+                    : outcome.Linked > 0 ? "linked, using no extra disk space" : "all already present";
                 text.Line($"{model.Model.Name} is in {folder}: {Plural.Format(layout.Files.Length, "file")}, "
                     + $"{ByteSize.FormatCompact(bytes)}, {how}");
                 if (outcome.UserFilesCopied > 0)
                     text.Line(
-                        "Your own large files were copied, because an edit through a hard link would change the "
-                        + "originals. Files that belong to you and are read-only are linked instead.");
+                        "Your own large files were copied, because an edit through a hard link would change the " +
+                        "originals. They are linked only if you own them and they are read-only.");
                 text.Line(formatUsage(revision.Length == 0 ? layout.Name : $"{layout.Name}, revision {revision}"));
             });
     }

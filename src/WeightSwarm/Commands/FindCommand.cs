@@ -19,7 +19,7 @@ internal static class FindCommand
                 "A model's current or former name, commit, magnet link or old download URL; the name or SHA-256 of " +
                 "one of its files; or the path of a local file to match by content",
         };
-        var command = new Command("find", "Find a lost model, revision or file in the network, and show how to get it")
+        var command = new Command("find", "Search the network for a model, revision or file, and show how to get it")
         {
             query,
         };

@@ -14,7 +14,8 @@ internal static class ModelsToSharePrompt
     {
         DiscoveredModelsReport.WriteNumbered(session.Terminal.CreateErrorOutput(), rows);
         foreach (var row in rows.Where(row => row.Status.Licence.Length > 0))
-            session.PrintMessage($"{row.Title} has no local licence; Hugging Face gives {row.Status.Licence}");
+            session.PrintMessage($"{row.Title} states no licence in its files; Hugging Face gives " +
+                $"{row.Status.Licence}");
         foreach (var row in rows.Where(row => row.PrivateReason.Length > 0))
             session.PrintMessage($"{row.Title} {row.PrivateReason}");
         session.PrintMessage(PrePublishNotices.DescribeAudience(isPrivateNetwork));

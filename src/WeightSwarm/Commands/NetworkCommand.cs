@@ -63,9 +63,9 @@ internal static class NetworkCommand
         yield return "The new network gets the catalogue and the rules, but no members or curators. The current " +
             "members need a new invite, and keep their copies when they join.";
         if (current.Curators.Count > 0)
-            yield return "The nodes allowed to add models (curators) were " +
-                $"{string.Join(", ", current.Curators.Select(DisplayFormatter.Abbreviate))}. To add one again after " +
-                "it has joined: weightswarm network curator add NODE";
+            yield return "The current network's curators (nodes allowed to add models) are " +
+                $"{string.Join(", ", current.Curators.Select(DisplayFormatter.Abbreviate))}. To reappoint one after " +
+                "it joins the new network: weightswarm network curator add NODE";
         if (!current.CaughtUp)
             yield return "This node has not finished syncing with another member, so its catalogue may be out of date.";
     }

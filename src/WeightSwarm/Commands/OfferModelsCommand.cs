@@ -19,7 +19,7 @@ internal static class OfferModelsCommand
             Arity = ArgumentArity.ZeroOrMore,
         };
         var (all, includePrivate) = CreateAllOptions("--all");
-        var command = new Command("offer", "Ask for models on this node to be added to the network's catalogue")
+        var command = new Command("offer", "Submit models stored on this node to the network's catalogue")
         {
             models, all, includePrivate,
         };
@@ -36,7 +36,7 @@ internal static class OfferModelsCommand
         };
         var includePrivate = new Option<bool>("--include-private")
         {
-            Description = $"With {name}, also offer the models that come from a private network",
+            Description = $"Make {name} also include the models that come from a private network",
         };
         includePrivate.Validators.Add(result =>
         {

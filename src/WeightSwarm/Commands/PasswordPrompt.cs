@@ -1,6 +1,6 @@
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary>Reads a new password. It is never an argument, because all users can see those.</summary>
+/// <summary>Prompts for a new password, because a command-line argument would be visible to all users.</summary>
 internal static class PasswordPrompt
 {
     private const char EndOfInput = '\x04', EraseLine = '\x15';

@@ -106,7 +106,8 @@ internal static class RestoreCommand
                 TestRestoreReport.WriteObject(json, "drill", drill);
             },
             text => text.Line($"Test restore of {result.Model.Name}@{result.Model.Revision}: " +
-                $"{TestRestoreReport.Format(drill)}, {ByteSize.FormatCompact(drill.Bytes)} verified and removed"));
+                $"{TestRestoreReport.Format(drill)}, {ByteSize.FormatCompact(drill.Bytes)} verified, temporary files " +
+                "removed"));
     }
 
     /// <summary>

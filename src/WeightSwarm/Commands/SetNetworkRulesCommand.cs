@@ -22,8 +22,8 @@ internal static class SetNetworkRulesCommand
         }.AcceptOnlyFromAmong("subnet", "node");
         var makeRoom = new Option<string>("--make-room")
         {
-            Description = "Let nodes with no free space replace copies of well-replicated models with models that " +
-                "have fewer. Each model keeps at least 3 copies and at least half its target",
+            Description = "Let nodes with full disks delete copies of well-replicated models to make room for models " +
+                "with fewer copies. Each model keeps at least 3 copies and at least half its target",
         }.AcceptOnlyFromAmong("on", "off");
         var model = new Option<string>("--model")
         {

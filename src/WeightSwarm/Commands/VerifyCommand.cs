@@ -90,7 +90,7 @@ internal static class VerifyCommand
             + ByteSize.FormatCompact(model.Bytes) + " read";
         if (model.SlicesDoubted > 0)
             text.Line($"{model.Model.Name}@{model.Model.Revision}: {Plural.Format(model.SlicesDoubted, "part")} " +
-                "already suspect, being re-verified and repaired");
+                "flagged earlier as possibly damaged, being re-verified and repaired");
         if (model.Bad.Count == 0)
         {
             text.Line($"{read}, no errors");

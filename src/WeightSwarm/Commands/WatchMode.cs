@@ -27,7 +27,10 @@ internal static class WatchMode
             parsed.GetValue(watch) ? RunAsync(session, screen => run(parsed, screen)) : run(parsed, session));
     }
 
-    /// <summary>Returns the exit code of the last refresh and leaves its output on the terminal.</summary>
+    /// <summary>
+    /// Runs the command repeatedly until Ctrl-C. The last run's output stays on the terminal, and its exit code is
+    /// returned.
+    /// </summary>
     private static async Task<ExitCode> RunAsync(CliSession session, Func<CliSession, Task<ExitCode>> render)
     {
         var terminal = session.Terminal;

@@ -19,8 +19,8 @@ internal sealed class DaemonConnection(
     private static readonly TimeSpan _timeout = TimeSpan.FromMinutes(2);
 
     /// <summary>
-    /// Absolute path of the control socket, or of its folder if this process cannot enter that. The daemon's user owns
-    /// both.
+    /// An absolute path that the daemon's user owns: the control socket, or the state folder if this process has no
+    /// permission to look inside it.
     /// </summary>
     public string SocketPath => socketPath;
 

@@ -16,7 +16,7 @@ internal static class DaemonErrorMapper
         return new CliException(exitCode, error.Trailers.GetValue("weightswarm-code") ?? code, GetMessage(error));
     }
 
-    /// <summary>Converts an RPC error and returns a <see cref="CliException"/> unchanged; otherwise null.</summary>
+    /// <summary>Returns an RPC or CLI error as a <see cref="CliException"/>; null for any other exception.</summary>
     public static CliException? TryFrom(Exception e) => e is RpcException failed ? From(failed) : e as CliException;
 
     /// <summary>Creates the error for a command's stream that ended normally without a result.</summary>

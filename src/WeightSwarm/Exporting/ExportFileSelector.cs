@@ -37,7 +37,10 @@ internal static class ExportFileSelector
         return layout;
     }
 
-    /// <summary>Without globs, selects only the GGUF files if the model has any.</summary>
+    /// <summary>
+    /// Selects the files to export to LM Studio: those that match the globs or, without globs, the GGUF files (all
+    /// files if there are none).
+    /// </summary>
     /// <exception cref="CliException">A file is not stored on this node.</exception>
     public static ToolCacheLayout ForLmStudio(LocateReply model, string[] globs)
     {
@@ -105,8 +108,8 @@ internal static class ExportFileSelector
         var more = missing.Count > MaxListed ? $" and {missing.Count - MaxListed} more" : "";
         throw new CliException(
             ExitCode.Incomplete, "not-here",
-            $"{missing.Count} of {files.Count} files cannot be exported, because this node does not store them in " +
-            $"one piece: {string.Join(", ", missing.Take(MaxListed))}{more}; use 'weightswarm restore " +
+            $"{missing.Count} of {files.Count} files cannot be exported, because this node does not have them as " +
+            $"complete files: {string.Join(", ", missing.Take(MaxListed))}{more}; use 'weightswarm restore " +
             $"{ShellQuoting.Quote(model.Model.Name)} DIR' to download the model, or --files to select the complete " +
             "ones");
     }

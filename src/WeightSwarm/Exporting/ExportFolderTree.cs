@@ -6,8 +6,8 @@ namespace WeightSwarm.Cli.Exporting;
 /// Opens and creates the destination folders of an export. On disposal, removes any that it created and that are still
 /// empty.
 /// </summary>
-/// <param name="caller">Id of the user who ran sudo, who will own what is created in root's folders; 0 without
-/// sudo.</param>
+/// <param name="caller">Id of the user who ran sudo; 0 without sudo. Anything created as root is given to this
+/// user.</param>
 internal sealed class ExportFolderTree(uint caller) : IDisposable
 {
     private readonly Dictionary<string, SymlinkSafeFolder> _open = new(StringComparer.Ordinal)

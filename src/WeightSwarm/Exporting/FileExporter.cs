@@ -43,9 +43,11 @@ internal sealed class FileExporter(uint daemon, bool alwaysCopy, ExportFolderTre
         }
     }
 
-    /// <summary>Verifies a file from an earlier export, and write-protects it if linked to the node's file.</summary>
+    /// <summary>
+    /// Verifies a file from an earlier export. If it is a hard link to a large replica file, also makes it read-only.
+    /// </summary>
     /// <returns>False if it is an unrelated file with different content.</returns>
-    /// <exception cref="CliException">It is linked to the node's file and is damaged.</exception>
+    /// <exception cref="CliException">It is a hard link to the file that this node shares, and is damaged.</exception>
     public bool CheckExisting(LocatedFileInfo file, SafeFileHandle existing, SymlinkSafeFolder folder)
     {
         var stamp = FileChangeStamp.Read(existing);
@@ -94,7 +96,7 @@ internal sealed class FileExporter(uint daemon, bool alwaysCopy, ExportFolderTre
             throw CreateLinkError(HardLinkResult.OtherVolume, file, folder, "");
         if (file.Donated)
             return MayProtect(file, source)
-                ? true : throw CreateLinkError(HardLinkResult.NotPermitted, file, folder, "you do not own it");
+                ? true : throw CreateLinkError(HardLinkResult.NotPermitted, file, folder, "you do not own the file");
         if (FileWriteProtection.IsSet(source) && FileOwner.GetUserId(source) == tree.GetRecipient(folder)) return true;
         UserFilesCopied++;
         return false;

@@ -13,7 +13,7 @@ internal sealed class ToolCacheWriter(string root, ExportFolderTree tree, FileEx
 
     public sealed record ExportFileCounts(int Linked, int Copied, int Kept)
     {
-        /// <summary>Optional metadata files that were skipped because they exist with different content.</summary>
+        /// <summary>Optional metadata files not written, because the target folder has a different version.</summary>
         public IReadOnlyList<ToolCacheMetadataFile> ConflictingTexts { get; init; } = [];
 
         /// <inheritdoc cref="FileExporter.UserFilesCopied"/>

@@ -18,7 +18,7 @@ internal static class AddedModelsReport
         return ExitCode.Ok;
     }
 
-    /// <summary>Prints the results of <c>adopt</c>. JSON lists shared "models" and the rest as "skipped".</summary>
+    /// <summary>Prints the models that <c>adopt</c> shared. The JSON output also lists those that it skipped.</summary>
     public static void PrintAdopted(
         CliSession session, IReadOnlyList<AddResult> results, IReadOnlyList<DiscoveredModelRow> skipped) =>
             session.Print(
@@ -80,7 +80,7 @@ internal static class AddedModelsReport
     private static bool IsSameName(string left, string right) => left.Equals(right, StringComparison.OrdinalIgnoreCase);
 
     private static string GetHeadline(AddResult result) =>
-        result.Preserved ? "Already preserved, so nothing was fetched:"
+        result.Preserved ? "Already in the network, so nothing was fetched:"
         : result.Held ? "Already shared and unchanged:"
         : result.Existing ? "Joined" : result.Proposed ? "Proposed" : "Added";
 }

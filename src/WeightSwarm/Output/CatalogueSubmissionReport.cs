@@ -38,7 +38,7 @@ internal static class CatalogueSubmissionReport
         var byState = reply.Models.ToLookup(model => model.State);
         if (reply.Models.Count == 0) text.Line("This node has no models to offer to the catalogue.");
         Write("catalogued", "now in the catalogue.");
-        Write("offered", "offered. To check the status: weightswarm proposals");
+        Write("offered", "offered to the catalogue. To check the status: weightswarm proposals");
         Write("refused", "refused by a curator. To ask again: weightswarm network offer MODEL");
         Write("not-offered", "not offered. To offer: weightswarm network offer MODEL, or --all");
         if (byState["not-offered"].Any(model => model.Restriction == "private"))

@@ -5,7 +5,7 @@ namespace WeightSwarm.Cli.Output;
 /// <summary>Writes the git objects that prove a model's files belong to a commit, as a git repository.</summary>
 internal static class CommitProofWriter
 {
-    /// <summary>Creates the repository. Throws if the folder exists and is not empty.</summary>
+    /// <summary>Writes the proof as a bare git repository. Throws if the folder exists and is not empty.</summary>
     public static void Write(string folder, ProofInfo proof)
     {
         if (Directory.Exists(folder) && Directory.EnumerateFileSystemEntries(folder).Any())

@@ -28,8 +28,8 @@ internal static class DeclineRulesReport
             : $"It matches {Plural.Format(added.Models.Count, "catalogued model")}: {FormatModels(added.Models)}");
         if (added.Held.Count == 0) return;
         text.Line();
-        text.Line("This node already stores models that match the rule. It keeps and shares these copies, and they " +
-            "still count:");
+        text.Line("This node already stores matching models. It keeps and shares them, and the network still counts " +
+            "them:");
         foreach (var held in added.Held)
             text.Line(
                 $"  {held.Model}@{DisplayFormatter.Abbreviate(held.Revision)}: {Plural.Format(held.Slices, "part")}, "

@@ -31,8 +31,8 @@ internal static class DiagnosticReport
     }
 
     /// <summary>
-    /// Returns the diagnostic with its suggested commands completed by <see cref="SuggestedCommandRewriter"/>. Text
-    /// output does this by itself, but JSON output does not.
+    /// Adds the sudo, program path and <c>--state</c> that this user needs to the commands that a diagnostic suggests.
+    /// JSON output needs this call; <see cref="TextOutput"/> adds them automatically.
     /// </summary>
     public static TroubleInfo CompleteCommands(CliSession session, TroubleInfo diagnostic)
     {

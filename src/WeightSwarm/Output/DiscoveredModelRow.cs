@@ -27,7 +27,9 @@ internal sealed record DiscoveredModelRow(DiscoveredModel Model, StandingInfo St
     /// <summary>The licence in the model's files or, failing that, on Hugging Face; empty if unknown.</summary>
     public string Licence => Model.Licence.Length > 0 ? Model.Licence : Status.Licence;
 
-    /// <summary>Message that says whether the name or the licence is missing, and how to supply it.</summary>
+    /// <summary>
+    /// Message that tells the user how to supply the model's missing name or, if it has one, licence.
+    /// </summary>
     public string UnknownNotice => HasNoName
         ? $"Cannot identify {Title}: add it with 'weightswarm add PATH --name ORG/MODEL'"
         : $"The licence of {Title} is unknown: share it with `weightswarm adopt {ShellQuoting.Quote(Title)} " +
@@ -53,7 +55,7 @@ internal sealed record DiscoveredModelRow(DiscoveredModel Model, StandingInfo St
         : Model.Problem.Length > 0 ? $"cannot be shared: {Model.Problem}"
         : !Model.HasWeights ? "has no weight files"
         : Status.IsTooSmall
-            ? $"has too little of the catalogued model {Status.Model} to share: 'weightswarm restore " +
+            ? $"is too small a part of the catalogued model {Status.Model} to be shared: 'weightswarm restore " +
                 $"{ShellQuoting.Quote(Status.Model)} DIR' downloads the rest"
         : "";
 

@@ -33,13 +33,14 @@ internal static class GitCommitProofReport
     /// <summary>Writes the commit, the files it covers, and how to confirm it independently.</summary>
     public static void Write(TextOutput text, ModelInfo model, ProofInfo proof)
     {
-        text.Line($"The files of {model.Name} match this commit (verified offline just now).");
+        text.Line($"The files of {model.Name} match the Git commit below (verified offline just now).");
         text.Line();
         text.Field("Commit", proof.Commit);
         if (proof.Title.Length > 0) text.Field("Title", proof.Title);
         text.Field("Committed", FormatAttribution(proof.Committer, proof.CommittedMs));
         if (proof.Author != proof.Committer) text.Field("Authored", FormatAttribution(proof.Author, proof.AuthoredMs));
-        text.Field("Signature", proof.Signed ? "the commit has one; git can verify it with the signer's key" : "none");
+        text.Field(
+            "Signature", proof.Signed ? "the commit is signed; git can verify it with the signer's key" : "none");
         text.Field("Covers", $"{Plural.Format(proof.Files, "file")}, {ByteSize.FormatCompact(proof.Bytes)}: " +
             $"{proof.FilesBySha256} identified by SHA-256, {proof.Files - proof.FilesBySha256} by git's own hash");
         text.Field("Compared", FormatCompared(proof));

@@ -31,11 +31,13 @@ internal static class LastReadTimesReport
                 "than these");
     }
 
-    /// <summary>Formats when a model was last read ("3 days ago") and how many parts may be damaged.</summary>
+    /// <summary>
+    /// Formats when this node last read a model from disk ("3 days ago"), and how many of its slices may be damaged.
+    /// </summary>
     public static string Format(ModelReadInfo read, DateTimeOffset now)
     {
         var suspect = read.SlicesDoubted == 0 ? ""
-            : $"; {Plural.Format(read.SlicesDoubted, "part")} suspect, being re-verified and repaired";
+            : $"; {Plural.Format(read.SlicesDoubted, "part")} possibly damaged, being re-verified and repaired";
         return DisplayFormatter.FormatAge(read.ReadMs, now) + suspect;
     }
 

@@ -21,7 +21,7 @@ internal static class LossProbabilityFormatter
     /// <summary>States the assumption behind the loss estimate: how long a node stays in the network.</summary>
     public static string DescribeBasis(LifetimeInfo lifetime) => lifetime.Days == 0
         ? $"Chance of loss: {lifetime.Words}"
-        : $"Chance of loss: {lifetime.Words}, and nodes leave independently of each other; see " +
+        : $"Chance of loss: {lifetime.Words}; nodes are assumed to leave independently of each other; see " +
             "docs/internals/durability.md";
 
     /// <summary>Writes the assumed node lifetime as JSON, or nothing if the daemon did not report it.</summary>

@@ -103,7 +103,7 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
         }
     }
 
-    /// <summary>Lists the models whose status at their download origin has changed, most recent first.</summary>
+    /// <summary>Lists the models whose availability at the URL they came from has changed, most recent first.</summary>
     private void WriteOrigins(TextOutput text, DateTimeOffset now)
     {
         var changed = reply.Models.Where(UpstreamStatusFormatter.HasChanged)
@@ -114,8 +114,8 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
         foreach (var model in changed.Take(shown))
             text.Line($"{GetName(model)} {UpstreamStatusFormatter.DescribeChange(model, now)}");
         if (changed.Count > shown)
-            text.Line($"The download source changed for {Plural.Format(changed.Count - shown, "more model")}; " +
-                "see `weightswarm health --wide`");
+            text.Line("Availability at the original download URL changed for " +
+                $"{Plural.Format(changed.Count - shown, "more model")}; see `weightswarm health --wide`");
     }
 
     private string Summarise()
@@ -123,7 +123,7 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
         var (all, unsafeCount) = (reply.Models.Count, reply.Models.Count(model => GetRisk(model) != "safe"));
         var incomplete = reply.Models.Count(model => model.Missing is not null);
         var missingNote = incomplete == 0 ? "" : all == 1
-            ? " It is missing files." : $" {incomplete} {(incomplete == 1 ? "is" : "are")} missing files.";
+            ? " Some of its files are missing." : $" {incomplete} {(incomplete == 1 ? "is" : "are")} missing files.";
         var summary = (all, unsafeCount) switch
         {
             (0, _) when reply.ModelsUnlisted > 0 => "This node has no catalogued models.",
@@ -137,7 +137,9 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
         return summary + missingNote;
     }
 
-    /// <summary>Returns the model's risk level, downgrading "safe" if loss within a year is too likely.</summary>
+    /// <summary>
+    /// Returns the model's risk level; "safe" becomes "not safe" if loss within a year is too likely.
+    /// </summary>
     private static string GetRisk(ModelHealth model) =>
         model.Risk == "safe" && model is { HasLossWithinAYear: true, LossWithinAYear: > MaxSafeLoss }
             ? "not safe" : model.Risk;
@@ -209,8 +211,8 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
         if (!model.HasSpareNode) return $"{copies}, no spare node: {Invite}";
         return model.Counted < model.TargetCopies
             ? $"{copies}; `weightswarm why {ShellQuoting.Quote(model.Name)}` shows what happens next"
-            : $"{copies}, but too few to make loss within a year unlikely; request more copies with `weightswarm add " +
-                "--copies`";
+            : $"{copies}, but the chance of loss within a year is still high; request more copies with `weightswarm " +
+                "add --copies`";
     }
 
     private string DescribeNextCopy(NextCopyInfo next, bool hasStarted)

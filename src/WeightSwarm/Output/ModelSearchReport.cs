@@ -27,7 +27,7 @@ internal static class ModelSearchReport
     private static string DescribeMatch(string by) => by switch
     {
         "other-revision" => "This revision is not in the network, but another one is:",
-        "source" => "Found under another name:",
+        "source" => "The network has this model under another name:",
         "relative" => "This model is not in the network, but these derive from it or need it:",
         _ => "",
     };

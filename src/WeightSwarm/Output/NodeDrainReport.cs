@@ -57,8 +57,8 @@ internal static class NodeDrainReport
             text.Line($"Recovered {Plural.Format(reply.SlicesBack, "part")} from the trash; the network counts these " +
                 "copies again.");
         if (reply.DeadlineMs > 0)
-            text.Line($"Deadline {FormatTimeUntil(reply.DeadlineMs, now)}: any data not handed over by then is " +
-                "deleted anyway.");
+            text.Line($"Deadline {FormatTimeUntil(reply.DeadlineMs, now)}: data is then deleted even if other nodes " +
+                "have not copied it.");
         if (reply is { Draining: true, SlicesInPlace: > 0 })
             text.Line($"Your own files ({Plural.Format(reply.SlicesInPlace, "part")}) are kept and remain shared.");
         if (reply.Draining) text.Notes(reply.Advice);

@@ -4,7 +4,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>Prints how the node is reached from outside its machine or container, and what is missing.</summary>
+/// <summary>Prints how to reach the node from outside its machine or container, and any setup still needed.</summary>
 internal static class RemoteAccessReport
 {
     public static UserLocation LocateUser(CliSession session)
@@ -71,9 +71,9 @@ internal static class RemoteAccessReport
                 : $"Remote access needs a valid password in {reply.PasswordFile}; the daemon's log has the details.");
         else if (inContainer && reply.Url.StartsWith("http://127.0.0.1:", StringComparison.Ordinal))
             session.PrintHint(
-                "The address works on the container's host, if the port is published under the same number. On "
-                + "another machine, replace 127.0.0.1 with the host's name. To have that address printed, set "
-                + $"{SettingTable.DashboardUrl.Variable}.");
+                "The address works on the container's host, if the port is published under the same number. On " +
+                "another machine, replace 127.0.0.1 with the host's name. To make this command print the host's " +
+                $"name, set {SettingTable.DashboardUrl.Variable}.");
         else if (reply is { Listen.Length: > 0, Url.Length: 0 })
             session.PrintHint(
                 $"The dashboard listens on {reply.Listen}, but no URL for it is known to work from where you are. If " +
@@ -91,8 +91,8 @@ internal static class RemoteAccessReport
         }
         else if (reply.EndpointPrivate)
             session.PrintHint(
-                "This address works only inside the container: this node is not in a public network, so the LAN port " +
-                "serves no models. Restore the model to a volume instead.");
+                "This address works only inside the container: the LAN port serves models only if this node is in a " +
+                "public network. Restore the model you need to a volume instead.");
         else if (!isOpen)
             session.PrintHint(
                 "This address works only inside the container. For programs outside it, create the container with "

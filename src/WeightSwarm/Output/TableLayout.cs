@@ -17,7 +17,9 @@ internal sealed class TableLayout
     private readonly int[]? _widths;
     private readonly Table _table;
 
-    /// <summary>A <paramref name="width"/> (in columns) of <see cref="int.MaxValue"/> means no limit.</summary>
+    /// <summary>
+    /// Fits a table into <paramref name="width"/> characters; <see cref="int.MaxValue"/> is unlimited.
+    /// </summary>
     public TableLayout(Table table, int width)
     {
         (_table, _width) = (table, width);

@@ -5,7 +5,9 @@ namespace WeightSwarm.Cli.Output;
 /// <summary>Describes a model's availability at its download origin (the URL that it came from).</summary>
 internal static class UpstreamStatusFormatter
 {
-    /// <summary>Whether the model's replica target was raised because of a change at its download origin.</summary>
+    /// <summary>
+    /// Whether the model's availability at the URL it came from has changed so that it gets extra replicas.
+    /// </summary>
     public static bool HasChanged(ModelHealth model) => model.Origin is { ExtraCopies: > 0 };
 
     /// <summary>

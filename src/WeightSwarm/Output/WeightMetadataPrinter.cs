@@ -42,7 +42,8 @@ internal static class WeightMetadataPrinter
         text.Field("Shards", $"{facts.ShardsPresent} of {facts.ShardsExpected} present{FormatMissing(facts)}");
         text.Field("Hazards", string.Join(", ", facts.Hazards));
         if (facts.BrokenFiles > 0)
-            text.Field("Broken", $"{Plural.Format(facts.BrokenFiles, "weight file")}, kept unchanged");
+            text.Field("Broken", $"{Plural.Format(facts.BrokenFiles, "weight file")} in an invalid format, stored " +
+                "unchanged");
         if (facts.MadeFrom.Count > 0) text.Field("Made from", string.Join(", ", facts.MadeFrom));
     }
 

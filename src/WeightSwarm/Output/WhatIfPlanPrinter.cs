@@ -60,8 +60,8 @@ internal static class WhatIfPlanPrinter
         if (reply.Draws == 1) return;
         text.Line("worst:  " + FormatTotals(reply.Worst));
         if (reply.Models.Any(model => model.HasDrawsLost)) text.Line("mean:   " + FormatMeanLoss(reply));
-        text.Line($"{reply.Draws} random draws of the nodes to lose, with seed {reply.Seed}; median and worst " +
-            "are computed for each model");
+        text.Line($"{reply.Draws} random draws of which nodes are lost, with seed {reply.Seed}; the median and worst " +
+            "outcomes are computed for each model");
     }
 
     private static void WriteSingleOutcome(TextOutput text, WhatIfReply reply)
@@ -109,7 +109,7 @@ internal static class WhatIfPlanPrinter
         $"{totals.Thin} thin, {totals.Endangered} endangered, {totals.Critical} critical, {totals.Lost} lost; "
         + (totals.BytesToCopy == 0 ? "nothing to copy" : $"{ByteSize.FormatCompact(totals.BytesToCopy)} to copy")
         + (totals.BytesUnplaced > 0
-            ? $"; {ByteSize.FormatCompact(totals.BytesUnplaced)} lacks free space or a source"
+            ? $"; {ByteSize.FormatCompact(totals.BytesUnplaced)} has no source or nowhere to go"
             : totals.BytesToCopy > 0 ? ", with enough free space for it" : "");
 
     private static string FormatSize(ulong bytes) => bytes == 0 ? "-" : ByteSize.FormatCompact(bytes);

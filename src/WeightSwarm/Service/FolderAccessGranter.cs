@@ -97,7 +97,7 @@ internal sealed class FolderAccessGranter(CliSession session, HostMachine machin
 
     private static CliException AddHint(CliException error) => new(error.ExitCode, error.Code, error.Message)
     {
-        Details = ["With --yes, this command gives the service access to the folder and continues."],
+        Details = ["Repeat this command with --yes to give the service access to the folder."],
     };
 
     private static IEnumerable<string> Describe(FolderWriteGrant folder)

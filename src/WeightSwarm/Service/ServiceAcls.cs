@@ -32,7 +32,8 @@ internal sealed class ServiceAcls(HostMachine machine)
     /// <summary>Returns the ACL entries that the service's user still needs to read the given files.</summary>
     /// <param name="root">The real path of the folder, or of a single file.</param>
     /// <param name="files">The files.</param>
-    /// <param name="caller">The user who ran sudo, who can give only the rights that they have; null for root.</param>
+    /// <param name="caller">The user who ran sudo, or null for root. Files that this user cannot read are left
+    /// out.</param>
     public IReadOnlyList<ServiceAcl> FindToRead(string root, IEnumerable<string> files, UnixUser? caller)
     {
         var owner = FileOwner.GetUserId(machine.ResolvePath(root));

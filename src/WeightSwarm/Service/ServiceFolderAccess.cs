@@ -22,8 +22,8 @@ internal sealed record FolderWriteGrant(string Path, bool Exists, string Line)
 internal sealed record FolderReadGrant(string Path, IReadOnlyList<string> Binds, IReadOnlyList<ServiceAcl> Acls);
 
 /// <summary>
-/// Gives the system service access to the user's folders. Never changes the owner of an existing folder or the rights
-/// of other users: if the service's user does not own a folder, the service gets a subfolder.
+/// Gives the system service access to a user's folders, without changing an existing folder's owner or other users'
+/// rights. To write to a folder that its account does not own, the service is given a new subfolder there.
 /// </summary>
 internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> log, CancellationToken cancellation)
 {
@@ -110,7 +110,7 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
     /// <param name="path">The absolute path of a folder or file.</param>
     /// <param name="files">The absolute paths of the files.</param>
     /// <param name="caller">The user who ran sudo; null for root.</param>
-    /// <exception cref="CliException">The path is missing, is a whole home folder, or is closed to the
+    /// <exception cref="CliException">The path is missing, is a whole home folder, or cannot be read by the
     /// caller.</exception>
     public FolderReadGrant ChooseReadable(string path, IReadOnlyList<string> files, UnixUser? caller)
     {

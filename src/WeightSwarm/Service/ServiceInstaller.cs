@@ -92,8 +92,8 @@ internal sealed class ServiceInstaller(HostMachine machine, Action<string> log, 
     }
 
     /// <summary>
-    /// Removes the copy made by <see cref="InstallAsync"/>. Call this last: the program may be running from that copy
-    /// and cannot load further assemblies afterwards.
+    /// Removes the program files that <see cref="InstallAsync"/> installed. Call this last: this process may be running
+    /// from them, and cannot load further assemblies afterwards.
     /// </summary>
     public void RemoveProgram() => _program.RemoveCopy();
 

@@ -1,6 +1,6 @@
 namespace WeightSwarm.Cli.Service;
 
-/// <summary>The systemd unit file that packages also ship, with the program's path filled in.</summary>
+/// <summary>The service's systemd unit file. It differs from the packaged one only in the program's path.</summary>
 internal static class SystemdServiceUnit
 {
     public const string Name = "weightswarm.service";
@@ -11,7 +11,9 @@ internal static class SystemdServiceUnit
     /// <summary>Where a package installs the unit.</summary>
     public const string PackagedPath = "/usr/lib/systemd/system/" + Name;
 
-    /// <summary>The service's state folder. Also root's default, so that root's commands find the service.</summary>
+    /// <summary>
+    /// The service's state folder. Commands run as root use it by default, so they reach the service.
+    /// </summary>
     public const string StateFolder = Node.State.Store.StateFolder.SystemPath;
 
     private const string PackagedProgram = "/usr/bin/weightswarm";

@@ -7,7 +7,7 @@ namespace WeightSwarm.Cli.Setup;
 /// <param name="MountPoint">Absolute path.</param>
 /// <param name="Type">The kernel's name for the file system, such as ext4.</param>
 /// <param name="FreeBytes">Space available to an ordinary user.</param>
-/// <param name="HoldsState">Whether the state folder, and so the default donation, is on it.</param>
+/// <param name="HoldsState">Whether it holds the state folder, which contains the default donated folder.</param>
 internal sealed record Disk(string MountPoint, string Type, long FreeBytes, bool HoldsState);
 
 /// <summary>Lists the mounted file systems on which the user could donate disk space.</summary>

@@ -26,7 +26,8 @@ internal sealed class DonationStep(CliSession session, HostMachine machine, Setu
         if (status.Donations.Count > 0 && options.Folder is null)
         {
             prompt.Introduce($"This node donates {SetupReport.FormatDonations(status.Donations)}.");
-            if (!await prompt.ConfirmAsync("Donate another disk, or resize a donation?", fallback: false)) return [];
+            if (!await prompt.ConfirmAsync("Donate space on another disk, or change the amount?", fallback: false))
+                return [];
         }
         // A container's disk was chosen when its volume was mounted.
         var disks = options.Folder is null && prompt.IsInteractive && !Container.IsCurrent

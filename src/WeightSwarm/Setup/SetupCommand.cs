@@ -29,7 +29,8 @@ internal static class SetupCommand
         var donate = CreateOption(
             "--donate", "SIZE", "Space to donate: a size (500GB), a share of the free space (50%, all), or 'none'");
         var folder = CreateOption(
-            "--folder", "PATH", "Folder or disk to donate space in (default: 'donation' in the state folder)");
+            "--folder", "PATH", "Folder or disk for the donated space (default: a folder named 'donation' in the " +
+                "state folder)");
         var user = CreateOption("--user", "USER", "Let USER control the service without sudo; 'none' skips this step");
         var singleCopy = new Option<string>("--single-copy")
         {
@@ -38,8 +39,8 @@ internal static class SetupCommand
         var yes = new Option<bool>("--yes", "-y")
         {
             Description = "Do not ask questions. Unless other options or an earlier setup say otherwise, create a " +
-                "public network, donate half of the free space and give the sudo user access. Also let the service " +
-                "write to --folder",
+                "public network, donate half of the free space and let the user who ran sudo control the service. " +
+                "The service also gets write access to --folder",
         };
         var command = new Command("setup", "Set up this node: its network, its disk space and your access to it")
         {
@@ -132,8 +133,8 @@ internal static class SetupCommand
         {
             prompt.Introduce(
                 "Until someone joins, each model has a single copy. If you will use this machine on its own, you can " +
-                "accept this to turn off the warning about it.");
-            if (await prompt.ConfirmAsync("Accept having a single copy?", fallback: false)) answer = true;
+                "turn off the warning about this.");
+            if (await prompt.ConfirmAsync("Turn off the single-copy warning?", fallback: false)) answer = true;
         }
         if (answer is true && !isAlone) session.PrintHint("--single-copy is ignored: the network has other nodes.");
         else if (answer is { } acknowledged)

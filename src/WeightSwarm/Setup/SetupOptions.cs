@@ -1,6 +1,6 @@
 namespace WeightSwarm.Cli.Setup;
 
-/// <summary>The command-line options of <c>setup</c>. A null value was not given, and may be prompted for.</summary>
+/// <summary>The command-line options of <c>setup</c>. An omitted option is null, and may be prompted for.</summary>
 internal sealed record SetupOptions
 {
     /// <summary>The value of <c>--donate</c> and <c>--user</c> that skips the step.</summary>
@@ -24,7 +24,7 @@ internal sealed record SetupOptions
     /// <summary>Absolute path of the donated folder.</summary>
     public string? Folder { get; init; }
 
-    /// <summary>The account to give access to the service, or <see cref="None"/>.</summary>
+    /// <summary>The account that will be allowed to control the service, or <see cref="None"/>.</summary>
     public string? User { get; init; }
 
     public bool? SingleCopy { get; init; }

@@ -38,7 +38,8 @@ internal static class SetupReport
                 text.Field("Donated", status.Donations.Count == 0 ? "nothing" : FormatDonations(status.Donations));
                 foreach (var warning in warnings) text.Field("Warning", warning);
                 if (user is not null) text.Field("Access", $"{user} can run weightswarm without sudo");
-                if (HasSingleCopy(status)) text.Field("Copies", "one of each model; you have turned off the warning");
+                if (HasSingleCopy(status))
+                    text.Field("Copies", "one of each model; you have turned off the single-copy warning");
                 text.Field("Reachable", reachability.Text);
                 text.Notes(reachability.Advice);
                 text.Line();

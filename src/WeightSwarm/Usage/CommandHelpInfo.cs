@@ -60,7 +60,7 @@ internal sealed record ArgumentHelpInfo(
     public bool IsPath => _paths.Contains(Name)
         || Description.Split(' ', ',', ';', ':').Any(word => _paths.Contains(word));
 
-    /// <summary>Whether the value names a catalogued model, so that the shell can complete model names.</summary>
+    /// <summary>Whether this argument takes a catalogued model's name, which the shell can then complete.</summary>
     public bool IsModel => Name == "MODEL" && !IsPath;
 
     public static ArgumentHelpInfo From(Argument argument) => new(

@@ -56,7 +56,7 @@ public class DeclineTests
             Rule 2: this node declines models that match: licence CC-BY-NC-* and larger than 10.0 GB (no room).
             It matches 2 catalogued models: org/model@r1, org/other@r2
 
-            This node already stores models that match the rule. It keeps and shares these copies, and they still count:
+            This node already stores matching models. It keeps and shares them, and the network still counts them:
               org/model@r1: 2 parts, 2 GB
             To move a donated folder's data to other nodes and empty it: weightswarm donate 0 PATH
 

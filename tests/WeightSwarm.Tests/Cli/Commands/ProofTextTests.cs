@@ -18,7 +18,7 @@ public sealed class ProofTextTests
         var reply = new ShowReply { Model = Samples.Model(), Proof = CreateProof(compared: 2) };
         Assert.Equal(
             $"""
-            The files of org/model match this commit (verified offline just now).
+            The files of org/model match the Git commit below (verified offline just now).
 
             Commit:      {_commit}
             Title:       Upload

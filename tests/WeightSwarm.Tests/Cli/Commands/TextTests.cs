@@ -29,7 +29,7 @@ public class TextTests
         Assert.Contains("active, incomplete\n", ls.Out, StringComparison.Ordinal);
         Assert.Contains(line, ls.Out, StringComparison.Ordinal);
         var result = await FakeDaemon.Run(new HealthReply { Models = { health } }, "health");
-        Assert.StartsWith("The model is safe. It is missing files.\n", result.Out);
+        Assert.StartsWith("The model is safe. Some of its files are missing.\n", result.Out);
         Assert.Contains("   safe, incomplete   ", result.Out, StringComparison.Ordinal);
         Assert.Contains(line, result.Out, StringComparison.Ordinal);
     }
@@ -56,7 +56,7 @@ public class TextTests
         Assert.Equal((0, ""), (result.Code, result.Error));
         Assert.Equal("""
             Draining: 12 parts (1.1 GB) left to hand over.
-            Deadline in 1 day: any data not handed over by then is deleted anyway.
+            Deadline in 1 day: data is then deleted even if other nodes have not copied it.
             Your own files (3 parts) are kept and remain shared.
 
             FOLDER          GIVEN     USED   PARTS    TRASH   STAYS FREE   DISK FREE   STATE
@@ -100,7 +100,7 @@ public class TextTests
             Dtypes:      BF16 8,030,261,248 (16.1 GB)
             Shards:      3 of 4 present; incomplete; missing: model-00002-of-00004.safetensors
             Hazards:     contains-pickle
-            Broken:      1 weight file, kept unchanged
+            Broken:      1 weight file in an invalid format, stored unchanged
 
             """, (await FakeDaemon.Run(reply, "show", "m")).Out, StringComparison.Ordinal);
     }

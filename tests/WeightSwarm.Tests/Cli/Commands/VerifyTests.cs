@@ -81,7 +81,7 @@ public class VerifyTests
         var result = await FakeDaemon.Run(reply, "verify");
         Assert.Equal((6, ""), (result.Code, result.Error));
         Assert.Equal("""
-            org/model@r1: 1 part already suspect, being re-verified and repaired
+            org/model@r1: 1 part flagged earlier as possibly damaged, being re-verified and repaired
             org/model@r1: 2 parts, 2 GB read, no errors
 
             """, result.Out);
@@ -114,7 +114,7 @@ public class VerifyTests
         newer.ReadMs = (ulong)(DateTimeOffset.UtcNow - TimeSpan.FromDays(3.5)).ToUnixTimeMilliseconds();
         var reply = new StatusReply { NodeId = Samples.NodeA, Ports = new Ports(), Reads = { newer, Samples.Read() } };
         Assert.Matches(
-            @"\nLast read:   org/model@r1: \d+ days ago; 1 part suspect, being re-verified and repaired\n" +
+            @"\nLast read:   org/model@r1: \d+ days ago; 1 part possibly damaged, being re-verified and repaired\n" +
             @"Last read:   org/newer@r1: 3 days ago\n", (await FakeDaemon.Run(reply, "status", "--wide")).Out);
     }
 

@@ -36,7 +36,7 @@ public class LossProbabilityFormatterTests
         Assert.DoesNotContain("180 days", text.Out, StringComparison.Ordinal);
         var wide = await FakeDaemon.Run(reply, "health", "--wide");
         Assert.Contains(
-            "\nChance of loss: a node stays 180 days, and nodes leave independently of each other; see " +
+            "\nChance of loss: a node stays 180 days; nodes are assumed to leave independently of each other; see " +
             "docs/internals/durability.md\n",
             wide.Out, StringComparison.Ordinal);
         var json = await FakeDaemon.Run(reply, "health", "--json");
