@@ -19,8 +19,8 @@ internal sealed class CatalogueService(SigningKeySelector keys, SwarmCoreWorkQue
     public void Dispose() => _writing.Dispose();
 
     /// <summary>
-    /// Writes a catalogue entry. A model that is already listed keeps its original date, because models are charged to
-    /// the signing key's size budget in date order.
+    /// Writes a catalogue entry. A model that is already listed keeps the date on which it was added, because a
+    /// curator's size limit is allotted to its oldest models first.
     /// </summary>
     public Task WriteAsync(CatalogueSigningKey key, Entry entry, CancellationToken cancellation) => WriteAsync(
         key, entry.ModelId,

@@ -48,8 +48,9 @@ internal sealed class CuratorPermissionService(
     }
 
     /// <summary>
-    /// Removes a curator, given by node id or id prefix. The founder re-signs the entries, including withdrawn ones,
-    /// that the curator added before <paramref name="sinceMs"/> (Unix milliseconds; 0 for all). Later ones are dropped.
+    /// Removes a curator, given by node id or id prefix. Entries that the curator added before
+    /// <paramref name="sinceMs"/> (Unix milliseconds; 0 for all), even withdrawn ones, are re-signed with the network
+    /// founder's key. Entries added later are dropped.
     /// </summary>
     /// <exception cref="CommandException">This node lacks the founder's key, or the node is not a curator.</exception>
     public async Task<CuratorRemovalResult> RemoveAsync(string node, long sinceMs, CancellationToken cancellation)
@@ -92,8 +93,9 @@ internal sealed class CuratorPermissionService(
     }
 
     /// <summary>
-    /// Builds the founder's replacement for a removed curator's entry. Returns null if the founder already has its own,
-    /// or if <paramref name="kept"/> is a withdrawal and another author still lists the model.
+    /// Builds the entry that the founder signs to take over <paramref name="kept"/> from a removed curator. Returns
+    /// null if the founder already has an entry for the model, or if the curator withdrew a model that another key
+    /// still lists.
     /// </summary>
     private static V1.Entry? ComposeTakeover(SwarmCore core, NodeId founder, AuthoredCatalogueEntry kept)
     {

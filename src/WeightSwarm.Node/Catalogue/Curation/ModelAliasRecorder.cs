@@ -10,8 +10,8 @@ internal sealed class ModelAliasRecorder(SigningKeySelector keys, CatalogueServi
     /// <summary>
     /// Adds any new aliases to a catalogue entry and re-signs it. Returns the current entry, and a note if a requested
     /// alias could not be recorded. <paramref name="isRequested"/> means that the user asked for the aliases by adding
-    /// the model from Hugging Face. Without it, the founder leaves a curator's entry alone, because the curator could
-    /// no longer withdraw an entry that the founder re-signed.
+    /// the model from Hugging Face. Only then does the network's founder re-sign an entry written by a curator, because
+    /// the curator can no longer withdraw it afterwards.
     /// </summary>
     public async Task<(Entry Entry, string Note)> RecordAsync(
         Entry entry, ModelAliases seen, bool isRequested, CancellationToken cancellation)
@@ -30,8 +30,8 @@ internal sealed class ModelAliasRecorder(SigningKeySelector keys, CatalogueServi
     }
 
     /// <summary>
-    /// Adds the aliases seen for <paramref name="commit"/> to an entry that has the same files, possibly under another
-    /// commit. Returns the updated entry.
+    /// Adds the branches, tags and former names of <paramref name="commit"/> to an entry with identical files. The
+    /// entry may name a different commit. Returns the updated entry.
     /// </summary>
     public async Task<Entry> RecordSameFilesAsync(
         Entry entry, string commit, ModelAliases seen, CancellationToken cancellation)
@@ -43,9 +43,9 @@ internal sealed class ModelAliasRecorder(SigningKeySelector keys, CatalogueServi
     }
 
     /// <summary>
-    /// Whether the branches and tags of <paramref name="commit"/> may point to an entry that has the same files. False
-    /// if the entry belongs to another commit that is split over several entries: the names would resolve to all of
-    /// those, and their files may differ between the two commits.
+    /// Whether the branches and tags of <paramref name="commit"/> may point to an entry with identical files. They may
+    /// not if the entry is one of several that each hold part of a different commit. A branch would then select the
+    /// other entries too, whose files may have changed between the two commits.
     /// </summary>
     internal static bool CanStandIn(Entry entry, string commit, IEnumerable<Entry> catalogued) =>
         entry.Completeness == CommitCompleteness.Commit || entry.Revision.StartsWith(commit, StringComparison.Ordinal)
@@ -55,7 +55,7 @@ internal sealed class ModelAliasRecorder(SigningKeySelector keys, CatalogueServi
         $"the catalogue will not list the model as {name}: only the founder or the model's curator can add a name";
 
     /// <summary>
-    /// Returns whether any alias is new, and an example by which the model cannot be found yet, or null.
+    /// Returns whether any alias is new, and one alias that does not find the model yet (null if all do).
     /// </summary>
     private static (bool IsNew, string? Unknown) Compare(SwarmCore core, Entry entry, ModelAliases seen)
     {

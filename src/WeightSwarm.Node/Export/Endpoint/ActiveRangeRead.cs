@@ -32,7 +32,7 @@ internal sealed class ActiveRangeRead : IDisposable
     public SliceReadRequest Slices { get; private set; }
 
     /// <summary>
-    /// A subscription to gossip about who holds the model, which ends with the read; null if no slice is missing.
+    /// Keeps this node informed of the model's holders until the read is disposed; null if no slice is missing.
     /// </summary>
     public IDisposable? Interest { get; set; }
 

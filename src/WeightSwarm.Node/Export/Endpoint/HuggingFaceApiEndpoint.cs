@@ -93,9 +93,7 @@ internal sealed class HuggingFaceApiEndpoint(
         }
     }
 
-    /// <summary>
-    /// Whether the response may need files that the commit has on Hugging Face but the catalogue lacks.
-    /// </summary>
+    /// <summary>Whether the request may concern files that exist on Hugging Face but were not catalogued.</summary>
     private static async Task<bool> NeedsHubAsync(
         HttpContext context, ServedModelRevision revision, HuggingFaceRequestPath target) => target.Operation switch
         {

@@ -4,8 +4,8 @@ using WeightSwarm.Core.Content.Models;
 namespace WeightSwarm.Node.Export.Endpoint;
 
 /// <summary>
-/// Writes Hugging Face API responses about a model and its files. They never mention alternatives to the plain file
-/// URLs, such as chunked storage, because clients would use them.
+/// Writes Hugging Face API responses about a model and its files. The responses omit other download methods, such as
+/// Xet chunked storage, because clients would prefer them and this node serves only plain file URLs.
 /// </summary>
 internal static class HuggingFaceApiJsonWriter
 {

@@ -31,16 +31,16 @@ internal sealed record HuggingFaceFallbackRequest(string[] Parts)
     public bool MayBeAbsent { get; init; }
 
     /// <summary>
-    /// The X-Repo-Commit header to send to the client for a model revision that has no Git commit. If null, the
-    /// upstream server's header is passed on.
+    /// The commit id that this node generated for a revision whose Git commit is unknown. It replaces the upstream
+    /// server's X-Repo-Commit header; null keeps that header.
     /// </summary>
     public string? OwnCommit { get; init; }
 }
 
 /// <summary>
 /// Proxies read requests to the Hugging Face-compatible server in <c>hub.fallback</c>, with only the client's
-/// credentials, and stores nothing. Redirecting would not work: clients read a file's metadata from the first absolute
-/// redirect, and drop their token when the host changes. Thread-safe.
+/// credentials, and stores nothing. Redirecting would not work: clients would expect the file's metadata in the
+/// redirect's own headers, and would not send their token to the other host. Thread-safe.
 /// </summary>
 internal sealed class HuggingFaceFallbackProxy(LiveSettings settings, DaemonOptions options, Clock clock) : IDisposable
 {

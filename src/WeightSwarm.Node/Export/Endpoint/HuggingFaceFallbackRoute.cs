@@ -10,7 +10,7 @@ internal static class HuggingFaceFallbackRoute
     public static bool IsPathsInfo(string[] parts) =>
         parts is ["api", _, _, "paths-info", _] or ["api", _, _, _, "paths-info", _];
 
-    /// <summary>Whether decoded path segments name a read of a Hugging Face repository.</summary>
+    /// <summary>Whether a URL, given as decoded path segments, reads from a Hugging Face repository.</summary>
     public static bool IsForwardable(string[] parts) => parts.All(IsPlain) && parts
         is ["api", "models" or "datasets" or "spaces", _, ..] or ["api", "whoami-v2"]
         or [not "api", "resolve" or "raw", _, _, ..] or [not "api", _, "resolve" or "raw", _, _, ..]

@@ -25,7 +25,6 @@ internal static class HuggingFaceResponseRelay
         "X-Xet-Refresh-Route",
     ];
 
-    /// <summary>Returns a header's value; null if the response has none.</summary>
     public static string? GetHeader(HttpResponseMessage response, string name) =>
         response.Headers.NonValidated.TryGetValues(name, out var values)
         || response.Content.Headers.NonValidated.TryGetValues(name, out values)

@@ -25,7 +25,7 @@ internal sealed class ModelEndpointException(int status, string code, string mes
     /// <summary>Whether the catalogue lacks the model or file, but Hugging Face or a mirror may have it.</summary>
     public bool IsUncatalogued { get; init; }
 
-    /// <summary>Whether the catalogue lacks the whole model or revision.</summary>
+    /// <summary>Whether the model or revision is not in the catalogue at all.</summary>
     public bool IsUnknownRevision => code is RepoNotFoundCode or RevisionNotFoundCode;
 
     /// <summary>Whether the data is catalogued, but this node cannot supply it now.</summary>
@@ -50,9 +50,9 @@ internal sealed class ModelEndpointException(int status, string code, string mes
         };
 
     /// <summary>
-    /// Creates the error for a file that the catalogue lacks but the Git commit may have, or does have if
-    /// <paramref name="isInCommit"/>. It uses the code for a missing file, the only error that clients tolerate for
-    /// optional files.
+    /// Creates the error for a file that was not catalogued but may exist in the Git commit.
+    /// <paramref name="isInCommit"/> means that it is known to exist there. The error has the code for a missing file,
+    /// the only one that clients tolerate for optional files.
     /// </summary>
     public static ModelEndpointException FileNotPreserved(CataloguedRevision revision, string path, bool isInCommit)
     {
@@ -70,7 +70,7 @@ internal sealed class ModelEndpointException(int status, string code, string mes
     public static ModelEndpointException Unavailable(string message) =>
         new(StatusCodes.Status503ServiceUnavailable, "", message);
 
-    /// <summary>Returns this error with another remedy at the end of its messages.</summary>
+    /// <summary>Returns a copy with a remedy appended to its message, and to its warning if it has one.</summary>
     public ModelEndpointException WithRemedy(string remedy) => new(status, code, $"{Message}; {remedy}")
     {
         AbsentFromCommit = AbsentFromCommit,

@@ -58,8 +58,9 @@ internal sealed class OllamaRegistryHandler(
             return;
         }
         throw CreateNotFoundError(revisions, available.Count == 0
-            ? $"{revisions[0].Model} has no preserved GGUF file, and Ollama loads only GGUF"
-            : $"{revisions[0].Model} has no preserved tag '{tag}', only {string.Join(", ", available.Distinct())}");
+            ? $"this network stores no GGUF file of {revisions[0].Model}, and Ollama loads only GGUF"
+            : $"this network stores no tag '{tag}' of {revisions[0].Model}, only " +
+                string.Join(", ", available.Distinct()));
     }
 
     private Task SendManifestAsync(HttpContext context, ServedModelRevision revision, string weights)
@@ -94,8 +95,8 @@ internal sealed class OllamaRegistryHandler(
                 unavailable ??= error;
                 context.Response.Clear();
             }
-        throw unavailable
-            ?? CreateNotFoundError(revisions, $"{revisions[0].Model} has no preserved file with the digest {digest}");
+        throw unavailable ?? CreateNotFoundError(
+            revisions, $"this network stores no file of {revisions[0].Model} with the digest {digest}");
     }
 
     private async Task<bool> TrySendBlobAsync(HttpContext context, ServedModelRevision revision, Hash256 hash)

@@ -108,7 +108,8 @@ internal sealed class OnDemandFetcher(
     public void Dispose() => _prioritising.Dispose();
 
     /// <summary>
-    /// Starts fetching a read's missing slices. Returns the value for <see cref="ActiveRangeRead.Interest"/>.
+    /// Starts fetching a read's missing slices. Returns a subscription to the model's holders; null if no slice is
+    /// missing.
     /// </summary>
     private async Task<IDisposable?> FetchAsync(ActiveRangeRead read, HttpContext context)
     {
@@ -218,7 +219,7 @@ internal sealed class OnDemandFetcher(
         if (GetMissingBytes() == 0) return false;
         if (table.FindShared(entry) is { InPlace: true })
             throw CreateNoSpaceError(
-                $"this node shares {entry.Model} from its owner's own files, and cannot download into them");
+                $"this node shares {entry.Model} directly from the user's files, which it never writes to");
         if (GetMissingBytes() <= GetFreeBytes()) return false;
         // On the replica loop, no slice is between its reservation or deletion and the report of it to SwarmCore.
         var (cache, free, bytes) = await queue.InvokeAsync(async stopping => (

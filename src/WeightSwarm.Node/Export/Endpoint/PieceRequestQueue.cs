@@ -1,8 +1,8 @@
 namespace WeightSwarm.Node.Export.Endpoint;
 
 /// <summary>
-/// Orders the pieces of one model that readers are waiting for, so that they share the bandwidth. The pieces that block
-/// a reader come first, in order of their first request, and the read-ahead of all readers follows in turns.
+/// Orders the pieces of one model that readers (HTTP requests) are waiting for, so that they share the bandwidth.
+/// Pieces that block a reader come first, in the order first requested. The readers' next pieces follow, round-robin.
 /// Thread-safe.
 /// </summary>
 internal sealed class PieceRequestQueue
@@ -30,7 +30,7 @@ internal sealed class PieceRequestQueue
         }
     }
 
-    /// <summary>Removes a reader that was added with the same arguments.</summary>
+    /// <summary>Undoes one call to <see cref="Add"/> with the same arguments.</summary>
     public void Remove(int piece, int end)
     {
         lock (_lock) _readers.Remove((piece, end));

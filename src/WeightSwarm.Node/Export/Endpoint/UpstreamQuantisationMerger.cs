@@ -10,8 +10,9 @@ namespace WeightSwarm.Node.Export.Endpoint;
 internal static class UpstreamQuantisationMerger
 {
     /// <summary>
-    /// Returns this node's file list for a model, followed by the other GGUF files in the upstream repository. Returns
-    /// null if the two have no GGUF file in common, because an unrelated repository may have the same name.
+    /// Returns this node's file list for a model, with the upstream repository's other GGUF files appended. Returns
+    /// null if no upstream GGUF file has the hash of a catalogued file: that repository may be an unrelated one with
+    /// the same name.
     /// </summary>
     public static JsonArray? Merge(ServedModelRevision revision, Action<Utf8JsonWriter> writeOwn, JsonArray hub)
     {

@@ -72,7 +72,10 @@ internal sealed class ModelRestorer(
         QueueLimit = int.MaxValue,
     });
 
-    /// <summary>Defines how a restore's pieces are delivered: written to a staging folder or sent to the CLI.</summary>
+    /// <summary>
+    /// The steps that differ between a restore into a staging folder and one streamed to the CLI: how local pieces are
+    /// copied, and how the rest are downloaded.
+    /// </summary>
     private sealed record FetchPlan(
         ValidatedModelMetadata Content, string StagingFolder, Func<LocalPieceReader, Task<LocalCopyResult>> CopyLocal,
         Func<ITorrentEngine, RestoreDownloader> CreateDownloader)

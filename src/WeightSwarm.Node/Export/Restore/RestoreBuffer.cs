@@ -9,14 +9,14 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Node.Export.Restore;
 
 /// <summary>
-/// Buffers a restore's download on its way from the daemon to the CLI. The torrent engine writes a window of pieces
-/// to sparse files in the state folder, and each piece is deallocated once sent, so a model of any size needs at most
-/// 512 MiB there, and at most a quarter of the free space.
+/// Holds downloaded pieces on disk until the daemon has sent them to the CLI. The torrent engine writes a window of
+/// pieces to sparse files in the state folder, and each piece is deallocated once sent. A model of any size therefore
+/// uses at most 512 MiB, and at most a quarter of the free space.
 /// </summary>
 internal sealed class RestoreBuffer : IDisposable
 {
     /// <summary>
-    /// torrent engine settings for a buffered restore. Uploads are disabled, because pieces are deleted without the
+    /// Torrent engine settings for a buffered restore. Uploads are disabled, because pieces are deleted without the
     /// engine's knowledge once sent to the CLI. Peers stay connected between batches of pieces, because reconnecting
     /// takes up to 30 seconds.
     /// </summary>
@@ -70,7 +70,8 @@ internal sealed class RestoreBuffer : IDisposable
             CommandExitCode.NoSpace, "no-space",
             $"the file system of {state.FolderPath} cannot punch holes in files, so the daemon needs " +
             $"{ByteSize.Format(FreeSpaceDivisor * needed)} free there to buffer {content.Entry.Model}; restore " +
-            "fewer files at a time with --files, or into a folder of the daemon's user, which needs no buffer");
+            "fewer files at a time with --files, or into a folder of the daemon's user, where the daemon writes them " +
+            "directly");
     }
 
     /// <summary>The temporary folder to which the torrent engine writes downloaded pieces.</summary>

@@ -6,8 +6,8 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Node.Export.Restore;
 
 /// <summary>
-/// Connects a restore's torrent, identified by <paramref name="key"/>, to the nodes that store the model. Returns true
-/// if the model's original URL should be used too, because too few online nodes have a wanted slice.
+/// Connects the torrent identified by <paramref name="key"/> to the nodes that store the model. Returns true if a
+/// wanted slice has too few online holders, so that the download origin is needed as well.
 /// </summary>
 internal delegate Task<bool> RestoreSourceConnector(string key, CancellationToken cancellation);
 
@@ -50,8 +50,8 @@ internal sealed class RestoreDownloader(
     public bool ReceivedCorruptPiece => _bans.MayHaveBans;
 
     /// <summary>
-    /// Returns true when every wanted piece is written, or false if no data arrives within <paramref name="timeout"/>.
-    /// Verified pieces are saved on cancellation.
+    /// Runs the download. Returns true once every wanted piece is written, or false if no data arrives for
+    /// <paramref name="timeout"/>. Verified pieces are saved on cancellation.
     /// </summary>
     /// <exception cref="CommandException">The disk is full or faulty.</exception>
     public async Task<bool> RunAsync(RestoreSourceConnector sources, TimeSpan timeout, CancellationToken cancellation)
@@ -63,7 +63,6 @@ internal sealed class RestoreDownloader(
         return end == DownloadAttemptOutcome.Done;
     }
 
-    /// <summary>Runs one download attempt, from adding the torrent to the engine until removing it.</summary>
     private async Task<DownloadAttemptOutcome> RunRoundAsync(
         TorrentPoller poller, RestoreSourceConnector sources, TimeSpan timeout, CancellationToken cancellation)
     {

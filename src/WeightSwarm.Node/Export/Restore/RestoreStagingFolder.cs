@@ -156,7 +156,8 @@ internal sealed class RestoreStagingFolder : IDisposable
     }
 
     /// <summary>
-    /// Tries to remove the empty staging folder. True if it is gone, or another restore has reopened it.
+    /// Tries to remove the empty staging folder. Returns true if no retry is needed: the folder is gone, or another
+    /// restore now uses it.
     /// </summary>
     private bool TryRemoveFolder()
     {

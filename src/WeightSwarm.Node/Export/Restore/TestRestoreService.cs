@@ -31,7 +31,7 @@ internal sealed class TestRestoreService(
         if (fitting.Length == 0)
             throw new CommandException(
                 CommandExitCode.NoSpace, "no-space",
-                $"{folder} has {ByteSize.Format(free)} free, and every model is larger; choose a " +
+                $"no catalogued model fits in the {ByteSize.Format(free)} free in {folder}; choose a " +
                 "folder on another volume with --into DIR");
         return fitting[Random.Shared.Next(fitting.Length)];
     }

@@ -25,7 +25,8 @@ public static class OllamaLayoutBuilder
 
     /// <summary>
     /// Builds Ollama's folder layout for a GGUF file and an optional vision projector. A model imported from Ollama
-    /// keeps its original name, tag and other layers. The manifest is the last item of the result's <c>Texts</c>.
+    /// keeps its original name, tag and other layers. The manifest is the last of the generated metadata files
+    /// (<see cref="ToolCacheLayout.Texts"/>).
     /// </summary>
     public static ToolCacheLayout Create(LocateReply model, LocatedFileInfo weights, LocatedFileInfo? projector)
     {

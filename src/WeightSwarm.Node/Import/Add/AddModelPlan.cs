@@ -27,7 +27,7 @@ internal sealed record AddModelPlan(
     /// </summary>
     public CommitCompleteness Extent { get; init; }
 
-    /// <summary>The commit's branches and tags and the model's former name, from Hugging Face or its cache.</summary>
+    /// <summary>The model's other names (branches, tags, a former name), from Hugging Face or its cache.</summary>
     public ModelAliases Aliases { get; init; } = ModelAliases.None;
 
     /// <summary>The name inferred from the path, possibly without an organisation; empty if there is none.</summary>

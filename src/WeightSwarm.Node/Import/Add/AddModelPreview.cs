@@ -8,11 +8,12 @@ namespace WeightSwarm.Node.Import.Add;
 /// <param name="Path">The model's own path, which may be inside the requested one.</param>
 /// <param name="Plan">Name, licence and files; null if the model cannot be added.</param>
 /// <param name="IsHeld">Whether this node already serves the model, unchanged.</param>
-/// <param name="Match">The entry already served, or one with the same file count and size; null if new.</param>
+/// <param name="Match">The catalogue entry under which this node serves the files, or else one with the same file count
+/// and size; null if the model is new.</param>
 /// <param name="Problem">Why the model cannot be added; null if it can.</param>
 internal sealed record AddModelPreview(
     string Path, AddModelPlan? Plan, bool IsHeld, Entry? Match, CommandException? Problem)
 {
-    /// <summary>Other models named in the card and configuration files; null if this one cannot be added.</summary>
+    /// <summary>The models that the model card and configuration refer to; null if <c>Problem</c> is set.</summary>
     public RelatedModels? Related { get; init; }
 }

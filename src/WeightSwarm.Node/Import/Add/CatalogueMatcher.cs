@@ -33,9 +33,9 @@ internal sealed class CatalogueMatcher(SwarmCoreWorkQueue inbox, NodeStore store
         cancellation);
 
     /// <summary>
-    /// Drops the named candidates that are another subset of the same Git commit: the folder has a file that the entry
-    /// lacks, and the files in both have equal sizes. The folder is not a damaged copy of such an entry, so it may be
-    /// added separately.
+    /// Removes from <c>Named</c> the entries that hold a different selection of the same Git commit's files. That is
+    /// the case if the folder has a file that the entry lacks, and the files they share have equal sizes. The folder is
+    /// then not a damaged copy of the entry, so it may be added separately.
     /// </summary>
     public async Task<CatalogueMatchCandidates> ExcludeSelectionsAsync(
         CatalogueMatchCandidates candidates, FolderScanResult scan, CancellationToken cancellation)
@@ -54,8 +54,9 @@ internal sealed class CatalogueMatcher(SwarmCoreWorkQueue inbox, NodeStore store
     }
 
     /// <summary>
-    /// Returns the catalogue entry and its files if this node already seeds the whole folder and no file has changed
-    /// since it was hashed; otherwise null. The entry may include files that the current scan excluded.
+    /// Finds the catalogue entry under which this node already seeds the whole folder; null if there is none, or if a
+    /// file has changed since it was hashed. The returned scan lists that entry's files, including any that
+    /// <paramref name="scan"/> skipped.
     /// </summary>
     public async Task<(Entry Entry, FolderScanResult Scan)?> FindServedAsync(
         FolderScanResult scan, CancellationToken cancellation)
@@ -137,7 +138,7 @@ internal sealed class CatalogueMatcher(SwarmCoreWorkQueue inbox, NodeStore store
             ?? $"{request.Name} (no reachable node has its file list)";
         return new CommandException(
             CommandExitCode.VerificationFailed, "differs",
-            $"'{request.Path}' does not match the catalogued {difference}; fix the files to share them as a copy, " +
+            $"'{request.Path}' does not match the catalogued model {difference}; fix the files so that they match, " +
             "or add them as a new revision with --revision and --licence");
     }
 

@@ -14,8 +14,8 @@ namespace WeightSwarm.Node.Import.Add;
 internal static class DonatedFileGuard
 {
     /// <summary>
-    /// Throws if the files are in a donated folder or, unless forced, look as if they were copied from one. Returns a
-    /// warning for any other sparse file, because its holes may be missing data.
+    /// Throws if the scanned files are in a donated folder or, unless forced, look as if they were copied from one.
+    /// Otherwise returns a warning if a file is sparse, because its holes may be missing data.
     /// </summary>
     public static IEnumerable<string> Run(FolderScanResult scan, bool force)
     {

@@ -11,8 +11,8 @@ namespace WeightSwarm.Node.Import.Add;
 internal static class FileFilterPatternCheck
 {
     /// <summary>Returns a warning for each pattern that matches no files.</summary>
-    /// <exception cref="CommandException">An <c>--include</c> pattern adds nothing and matches only some of the files,
-    /// so the user probably expected it to leave out the rest.</exception>
+    /// <exception cref="CommandException">An <c>--include</c> pattern matches some, but not all, of the files that are
+    /// added anyway, and no others. The user probably expected it to leave out the rest.</exception>
     public static IEnumerable<string> Run(AddModelRequest request, FolderScanResult scan)
     {
         foreach (var pattern in request.Exclude)

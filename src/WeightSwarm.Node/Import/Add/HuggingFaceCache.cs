@@ -68,8 +68,8 @@ internal static class HuggingFaceCache
     }
 
     /// <summary>
-    /// Returns the branches and tags that point at a cache snapshot's commit; none if the path is not a snapshot. Each
-    /// has its ref file's modification time, so a stale cache does not override newer data from Hugging Face.
+    /// Returns the branches and tags that point at a cache snapshot's commit; none if the path is not a snapshot. They
+    /// are dated by their files' modification times, so that newer data from Hugging Face wins over a stale cache.
     /// </summary>
     public static ModelAliases ReadRefs(string path, string commit)
     {

@@ -85,7 +85,8 @@ internal sealed class ModelAdder(
     }
 
     /// <summary>
-    /// Seeds the folder as a catalogued model that it matches once skipped files are included; null if there is none.
+    /// Checks whether the folder matches a catalogued model when files that the scan skipped are counted too. If so,
+    /// seeds it as a replica of that model; otherwise returns null.
     /// </summary>
     private async Task<AddModelResult?> TryJoinWithSpareFilesAsync(PendingModelAdd add, CancellationToken cancellation)
     {

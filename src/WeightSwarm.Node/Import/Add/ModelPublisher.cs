@@ -43,8 +43,8 @@ internal sealed class ModelPublisher(
     }
 
     /// <summary>
-    /// Seeds a new model and catalogues it, signed with <paramref name="key"/>. Without a key, proposes it to the
-    /// curators. Returns the entry and notes for the owner.
+    /// Seeds a new model, and signs its catalogue entry with <paramref name="key"/>. Without a key, submits the model
+    /// for approval instead. Returns the entry and messages for the user.
     /// </summary>
     public async Task<(Entry Entry, IReadOnlyList<string> Notes)> PublishAsync(
         PendingModelAdd add, CatalogueSigningKey? key, string licence, ModelInspectionResult inspection,
@@ -67,7 +67,7 @@ internal sealed class ModelPublisher(
         };
         if (key?.Curator is { } curator)
             notes.AddRange(entry.Aliases.Names.Except(entry.Aliases.LimitToScope(curator.Scope).Names)
-                .Select(other => $"the model's former name {other} is ignored: it is outside this curator's scope"));
+                .Select(other => $"the model's former name {other} is ignored: this node may not catalogue that name"));
         if (completeness == CommitCompleteness.Unconfirmed)
             notes.Add("Hugging Face may have more files for this revision; to check and add the " +
                 $"rest, run `weightswarm add {ShellQuoting.Quote($"{entry.Model}@{entry.Revision}")}`");

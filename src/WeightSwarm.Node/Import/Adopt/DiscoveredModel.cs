@@ -16,7 +16,10 @@ public sealed record DiscoveredModelFile(string Path, string FullPath, long Byte
 /// <param name="Path">Absolute path.</param>
 public sealed record ToolCacheFolder(string Tool, string Path)
 {
-    /// <summary>LM Studio's model folder, with links resolved, if it overlaps this folder; otherwise empty.</summary>
+    /// <summary>
+    /// LM Studio's model folder, with links resolved, if it equals, contains or lies inside <see cref="Path"/>;
+    /// otherwise empty. Models below it are named after their ORG/MODEL subfolders.
+    /// </summary>
     internal string LmStudioRoot { get; init; } = "";
 }
 
@@ -25,7 +28,7 @@ public sealed record ToolCacheFolder(string Tool, string Path)
 /// </summary>
 public sealed record DiscoveredModel
 {
-    /// <summary>The program's model folder in which this model was found.</summary>
+    /// <summary>The searched folder in which this model was found, such as Ollama's.</summary>
     public required ToolCacheFolder Store { get; init; }
 
     /// <summary>The model's name as ORG/MODEL; empty if unknown.</summary>

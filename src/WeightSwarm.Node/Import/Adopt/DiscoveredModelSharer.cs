@@ -21,8 +21,8 @@ internal sealed class DiscoveredModelSharer(
     private readonly ModelAliasRecorder _aliases = new(keys, catalogue, inbox);
 
     /// <summary>
-    /// Starts sharing a model; the result is on disk on return. The caller must be able to read the files. A non-empty
-    /// licence overrides the model's own. If cancelled, nothing is shared.
+    /// Starts sharing a model, and saves that durably before returning. The caller must be able to read the files. A
+    /// non-empty licence overrides the model's own. If cancelled, nothing is shared.
     /// </summary>
     /// <exception cref="CommandException">The model cannot be shared; nothing was changed.</exception>
     public async Task<AddModelResult> AdoptAsync(
@@ -85,7 +85,10 @@ internal sealed class DiscoveredModelSharer(
         Hash256.Compute(Encoding.ASCII.GetBytes(string.Concat(model.Files.Select(file => file.Sha256))))
             .ToString()[..8];
 
-    /// <summary>Whether the folder has exactly the catalogued files at their paths, so it needs no links.</summary>
+    /// <summary>
+    /// Whether the folder has exactly the catalogued files at their catalogued paths. If not, it is shared through a
+    /// folder of symbolic links.
+    /// </summary>
     private static bool MatchesCataloguedLayout(LocallyAvailableModelFiles coverage, DiscoveredModel model) =>
         model.IsPlain
         && coverage.Entry.Files == model.Files.Length && coverage.Files.All(file => file.Key == file.Value.Path);

@@ -23,8 +23,8 @@ public static class KnownToolCaches
 
     /// <summary>
     /// Returns the absolute path of the model folder that a known program currently uses: the configured one, else the
-    /// first default that exists, else the default it would create. Null if no variable is set and
-    /// <paramref name="home"/> is empty.
+    /// first default that exists, else the default it would create. Null if no location can be derived from
+    /// <paramref name="environment"/> or <paramref name="home"/>.
     /// </summary>
     public static string? FindActive(string tool, Func<string, string?> environment, string home)
     {

@@ -32,7 +32,7 @@ internal sealed class LocalSliceSeeder(ReplicaWorkQueue replica, NodeStore store
         if (coverage.GetSlices().IsEmpty)
             throw new CommandException(
                 CommandExitCode.Incomplete, "less-than-a-slice",
-                $"{entry.Model} is shared in {entry.Slices} parts, and the local files contain no complete part: " +
+                $"the local files do not completely cover any of the {entry.Slices} parts of {entry.Model}: " +
                 $"`weightswarm restore {ShellQuoting.Quote(entry.Model)} {ShellQuoting.Quote(path)}` " +
                 "downloads the rest");
         if (store.Models.List().Any(local => !local.InPlace && local.Key.Model == entry.ModelId))
@@ -89,7 +89,7 @@ internal sealed class LocalSliceSeeder(ReplicaWorkQueue replica, NodeStore store
             file => file.Bytes > 0 && !coverage.Files.ContainsKey(file.Path))
             .Select(file => file.Path).ToList();
         var more = missing.Count > MaxListed ? $" and {missing.Count - MaxListed} more" : "";
-        return $"{slices.Count} of the model's {coverage.Entry.Slices} parts are shared; this node lacks "
+        return $"this node shares {slices.Count} of the model's {coverage.Entry.Slices} parts; it lacks these files: "
             + string.Join(", ", missing.Take(MaxListed)) + more;
     }
 }

@@ -80,7 +80,6 @@ internal static class ModelFolderReader
             ? Path.GetFileName(target)
             : "";
 
-    /// <summary>Lists the links whose targets were deleted.</summary>
     private static ImmutableArray<string> ListBrokenLinks(string path) => !Directory.Exists(path) ? [] :
     [
         .. Directory.EnumerateFiles(path, "*", SearchOption.AllDirectories)

@@ -22,7 +22,6 @@ internal static class OllamaCacheReader
     public static bool IsMetadata(DiscoveredModelFile file) =>
         Path.GetExtension(file.Path) is ".json" or ".txt" || file.Path.StartsWith("LICENSE", StringComparison.Ordinal);
 
-    /// <summary>Returns the relative path of a blob.</summary>
     public static string GetBlobPath(string sha256) => $"blobs/sha256-{sha256}";
 
     /// <summary>Reads the models in a store folder. Tags with identical content yield one model.</summary>

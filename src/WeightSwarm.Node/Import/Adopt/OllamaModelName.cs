@@ -29,7 +29,7 @@ internal sealed record OllamaModelName(string Host, string Namespace, string Mod
         $"{(!IsInDefaultRegistry ? Namespace : Namespace == Library ? "ollama" : $"ollama.{Namespace}")}/{Model}",
         out _)?.ToString() ?? "";
 
-    /// <summary>The model's name without a trailing "-GGUF", with which its file names usually start.</summary>
+    /// <summary>The usual prefix of the model's file names: its name without a trailing "-GGUF".</summary>
     public string Stem => Model.EndsWith("-GGUF", StringComparison.OrdinalIgnoreCase) ? Model[..^5] : Model;
 
     /// <summary>Parses a full name. Returns null unless every part is safe in a path and in a command.</summary>

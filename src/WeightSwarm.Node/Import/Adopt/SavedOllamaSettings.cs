@@ -7,9 +7,9 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Import.Adopt;
 
 /// <summary>
-/// Stores the Ollama settings (name, template, parameters) of models that were imported from Ollama but catalogued as
-/// Hugging Face files, which lack those settings. They are stored on this node only, in one file per model name and
-/// GGUF file, because different models can have the same weights.
+/// Stores the Ollama settings (name, template, parameters) of models that Ollama pulled from Hugging Face. The
+/// catalogue has only such a model's GGUF files, so the settings are kept on this node alone. They are keyed by both
+/// the model's name and its weights' hash, because different models can have the same weights.
 /// </summary>
 internal static class SavedOllamaSettings
 {

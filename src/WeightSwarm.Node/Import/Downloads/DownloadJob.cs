@@ -45,7 +45,7 @@ internal sealed class DownloadJob(StoredDownloadJob stored, HuggingFaceConnectio
 
     public bool NeedsToken { get; set; }
 
-    /// <summary>Whether the server rejected the access token and served the files without it.</summary>
+    /// <summary>Whether the server rejected the access token, so that the files were downloaded anonymously.</summary>
     public bool IsTokenRejected { get; set; }
 
     /// <summary>

@@ -34,7 +34,6 @@ internal sealed class DownloadedRangeLog : IDisposable
         lock (_lock) return _done.Contains((file, range));
     }
 
-    /// <summary>Records that a range is on disk.</summary>
     public void Add(int file, int range)
     {
         lock (_lock)

@@ -74,8 +74,8 @@ internal sealed class GitCommitCatalogueMatcher(
     }
 
     /// <summary>
-    /// Records the plan's branches, tags and former names once the model is downloaded. They go to the catalogue entry
-    /// <paramref name="added"/> or, if that is null, to the entry with the plan's revision.
+    /// Records a downloaded model's branches, tags and former names in the catalogue entry <paramref name="added"/> or,
+    /// if that is null, in the entry with the revision of <paramref name="plan"/>.
     /// </summary>
     internal async Task RecordAliasesAsync(
         HuggingFaceAddPlan plan, CancellationToken cancellation, Entry? added = null)

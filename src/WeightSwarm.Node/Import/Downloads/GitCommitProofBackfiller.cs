@@ -22,8 +22,8 @@ internal sealed class GitCommitProofBackfiller(
     private readonly CommitFetcher _commits = new(options, origins, clock);
 
     /// <summary>
-    /// Adds proof that a model's files match their Git commit to its existing catalogue entry. The commit is fetched
-    /// from the server that the model is being added from. Returns a note for the user, or an empty string.
+    /// Adds the missing commit proof to a model's catalogue entry. The commit is fetched from the server that the model
+    /// is being added from. Returns a note for the user, or an empty string.
     /// </summary>
     public async Task<string> AddAsync(
         HuggingFaceAddPlan plan, HuggingFaceConnection access, CancellationToken cancellation)

@@ -46,7 +46,10 @@ internal sealed class HuggingFaceDownloader(
         };
     }
 
-    /// <summary>Finds files that an earlier run downloaded and moved, but did not finish adding as a model.</summary>
+    /// <summary>
+    /// Returns the model's final folder if an interrupted run had already moved the downloaded files there; otherwise
+    /// null.
+    /// </summary>
     private string? FindMovedFolder(Donation donation, string torrent) =>
         ModelName.IsCommit(torrent) && !ledger.UsesSliceFiles(donation.Id)
             ? store.Models.List().Where(local => local.Donation == donation.Id)

@@ -6,8 +6,8 @@ namespace WeightSwarm.Node.Import.Downloads;
 
 /// <summary>
 /// Fetches a model's metadata from Hugging Face or a mirror and starts the download. The lookup normally runs as part
-/// of the command. If the server rate-limits it, which lasts minutes, it becomes a background job. The download then
-/// keeps that job's number.
+/// of the command. A server's rate limit lasts minutes, so a lookup that hits one becomes a background job. The
+/// download then keeps that job's number.
 /// </summary>
 internal sealed class HuggingFaceLookupRunner(
     DownloadJobManager jobs, HuggingFaceAddPlanner planner, DownloadStorageSelector donations,
@@ -120,7 +120,7 @@ internal sealed class HuggingFaceLookupRunner(
         foreach (var job in earlier.Where(job => ToStoredLookup(request).IsSame(job.Stored.Lookup)))
         {
             await job.StopAsync(new CommandException(
-                CommandExitCode.Failure, "cancelled", $"a later 'add' of {job.Stored.Model} replaced this one"));
+                CommandExitCode.Failure, "cancelled", $"this job was replaced by a later 'add' of {job.Stored.Model}"));
             jobs.Forget(job);
         }
     }
@@ -160,7 +160,7 @@ internal sealed class HuggingFaceLookupRunner(
         }
     }
 
-    /// <summary>Ends a rate-limited lookup, so that it continues as a background job.</summary>
+    /// <summary>Aborts a rate-limited lookup, which the caller then restarts as a background job.</summary>
     private sealed class RateLimitedException(TimeSpan wait) : Exception("the server's rate limit is reached")
     {
         public TimeSpan Wait => wait;

@@ -167,7 +167,7 @@ internal sealed class ModelDownload(
             if (_hashFailures.AddOrUpdate(file, 1, (_, times) => times + 1) == MaxHashFailures)
                 throw new CommandException(
                     CommandExitCode.VerificationFailed, "wrong-bytes",
-                    $"the data that Hugging Face sends for '{model.Files[file].Path}' does not match its listed " +
+                    $"the data that the server sent for '{model.Files[file].Path}' does not match its listed " +
                     $"hash: {fault}");
             progress.Add(-model.Files[file].Bytes, isFetched: false);
             StartFile(file);

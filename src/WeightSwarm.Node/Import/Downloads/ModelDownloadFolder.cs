@@ -26,7 +26,9 @@ internal sealed record ModelDownloadFolder(string Path)
 
     private string ListPath => System.IO.Path.Combine(Path, "list.json");
 
-    /// <summary>Returns the download folder for a model revision or a torrent.</summary>
+    /// <summary>
+    /// Returns the folder to download a model to. For a torrent, pass its info-hash as <paramref name="revision"/>.
+    /// </summary>
     public static ModelDownloadFolder For(string donation, ModelName name, string revision) =>
         new(System.IO.Path.Combine(
         DonatedFolderStructure.GetModelsFolder(donation), $"{name.Organisation}--{name.Model}@{revision}"));
@@ -37,8 +39,9 @@ internal sealed record ModelDownloadFolder(string Path)
             .Sum(file => FileMetadata.Read(file)?.AllocatedBytes ?? 0);
 
     /// <summary>
-    /// Creates or reuses the folder. Empties it if it was created for other files. Another mirror may describe the same
-    /// files differently, so only their paths and sizes are compared; their content is verified later.
+    /// Creates the folder, or reuses it if it holds a partial download of the same files; otherwise empties it. Only
+    /// paths and sizes are compared, because the earlier download may have used a server with other metadata. The
+    /// content is verified later.
     /// </summary>
     public void Prepare(HuggingFaceModel model)
     {
@@ -61,7 +64,7 @@ internal sealed record ModelDownloadFolder(string Path)
     /// <summary>Reads the file list of a Hugging Face download; null if it is missing or unreadable.</summary>
     public HuggingFaceModel? ReadModel() => Read(DownloadJobJsonContext.Default.HuggingFaceModel);
 
-    /// <summary>Reads the file list of a torrent download; null if it is missing or unreadable.</summary>
+    /// <summary>Reads the saved .torrent, trackers and peers; null if they are missing or unreadable.</summary>
     public StoredTorrentSource? ReadTorrent() => Read(DownloadJobJsonContext.Default.StoredTorrentSource);
 
     private void Write<T>(T list, JsonTypeInfo<T> typeInfo)

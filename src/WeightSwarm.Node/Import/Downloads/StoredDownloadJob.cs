@@ -65,7 +65,7 @@ internal sealed record StoredDownloadJob(
         Proxy = access.Proxy == ProxyEnvironmentVariables.None ? null : access.Proxy.WithoutCredentials(),
     };
 
-    /// <summary>Returns the job's saved download server and proxy, which have no credentials.</summary>
+    /// <summary>Returns the job's server and proxy. Their token and password were not saved.</summary>
     public HuggingFaceConnection RestoreAccess() =>
         new(Hub, Token: "", Proxy ?? ProxyEnvironmentVariables.None) { IsRestored = true };
 }

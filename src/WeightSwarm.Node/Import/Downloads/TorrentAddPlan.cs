@@ -26,8 +26,7 @@ internal sealed record StoredTorrentSource(
 
 /// <summary>
 /// The plan for adding a model from a third-party torrent. <c>Licence</c> is an SPDX identifier, or empty to read it
-/// from the torrent's model card. <c>Magnet</c> is a magnet link with only the info-hash. <c>List</c> holds the
-/// .torrent, trackers and peers, which are saved so that the download can resume.
+/// from the torrent's model card. <c>Magnet</c> is a magnet link with only the info-hash.
 /// </summary>
 internal sealed record TorrentAddPlan(
     ModelName Name, string Licence, string Magnet, StoredTorrentSource List,
@@ -36,8 +35,8 @@ internal sealed record TorrentAddPlan(
     public long Bytes => Files.Sum(file => file.Bytes);
 
     /// <summary>
-    /// The catalogue entry under which this torrent was added earlier, if the network still holds all of its data; null
-    /// if it must be downloaded.
+    /// The catalogue entry created by an earlier <c>add</c> of this torrent, if every slice of it is still available
+    /// from some node. Null means that the torrent has to be downloaded.
     /// </summary>
     public Entry? Preserved { get; init; }
 

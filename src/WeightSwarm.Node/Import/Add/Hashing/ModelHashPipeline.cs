@@ -77,7 +77,6 @@ internal sealed class ModelHashPipeline
 
     public IReadOnlyList<Hash256> GetSha256Hashes() => [.. _files.Select(file => file.Sha256)];
 
-    /// <summary>Returns each file's hashes in a form that can be cached for a later run.</summary>
     public IEnumerable<CachedFileHashes> GetJournalEntries() => _files.Select(file => file.ToJournalEntry());
 
     /// <summary>Hashes all files. Returns null on success, otherwise the failure.</summary>

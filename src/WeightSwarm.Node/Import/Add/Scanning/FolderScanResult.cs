@@ -14,8 +14,8 @@ internal sealed record ScannedFile(string Path, string FullPath, FileChangeStamp
     public bool IsIncluded { get; init; }
 
     /// <summary>
-    /// Describes a credential in this file, if the file is kept because the model needs it and Hugging Face has already
-    /// published it; otherwise null.
+    /// A description of a credential found in this file; usually null. Such a file stays in the model only if the model
+    /// needs it and Hugging Face has already published it.
     /// </summary>
     public string? PublishedSecret { get; init; }
 

@@ -112,7 +112,7 @@ internal sealed class ModelFolderScanner(string root, ModelFileFilter filter)
             return FailAsUnsuitable($"'{full}' is a symbolic link to a folder that contains it; delete the link");
         if (_treeRoots.Exists(treeRoot => IsWithin(target, treeRoot)))
         {
-            _leftOut.Add(new SkippedPath(path, FileSkipReason.Junk, "a symbolic link to an included folder"));
+            _leftOut.Add(new SkippedPath(path, FileSkipReason.Junk, "a symbolic link to another folder of the model"));
             return null;
         }
         _treeRoots.Add(target);
@@ -123,8 +123,8 @@ internal sealed class ModelFolderScanner(string root, ModelFileFilter filter)
         path == folder || path.StartsWith(folder.TrimEnd('/') + "/", StringComparison.Ordinal);
 
     /// <summary>
-    /// Processes a skipped entry: keeps a file only if <c>--include</c> matches it, and returns a folder to be searched
-    /// for such files. Ignores errors.
+    /// Processes a file or folder that is skipped by default. A file is added to the model only if <c>--include</c>
+    /// matches it. A folder is returned, to be searched for such files. Ignores errors.
     /// </summary>
     private PendingFolder? VisitLeftOut(string full, string path)
     {
@@ -148,7 +148,7 @@ internal sealed class ModelFolderScanner(string root, ModelFileFilter filter)
         return null;
     }
 
-    /// <summary>Removes files that contain secrets. Runs after the file names and count are accepted.</summary>
+    /// <summary>Leaves files that contain secrets out of the result. Runs once the listing has succeeded.</summary>
     private void RemoveSecrets(CancellationToken cancellation)
     {
         var kept = 0;
@@ -179,9 +179,9 @@ internal sealed class ModelFolderScanner(string root, ModelFileFilter filter)
         _files.RemoveRange(kept, _files.Count - kept);
     }
 
-    /// <summary>Opens the file and, if it is small, searches it for a secret.</summary>
     private static string? FindSecret(ScannedFile file)
     {
+        // Open even a file that is not searched, to find permission errors early.
         using var bytes = FileRangeReader.Open((file.FullPath, file.Bytes));
         if (file.Bytes is 0 or > SecretScanner.MaxSearchedBytes) return null;
         return SecretScanner.Find(bytes.Read(0, (int)file.Bytes));
