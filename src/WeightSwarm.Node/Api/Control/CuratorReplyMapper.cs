@@ -1,4 +1,3 @@
-using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Core.Swarm.Migration;
