@@ -22,7 +22,8 @@ internal static class AuditReplyMapper
     }
 
     /// <summary>
-    /// Adds each replica's audit status to a <c>why</c> reply, and explains it for those that count towards the target.
+    /// Marks each replica in a <c>why</c> reply as audited or not. For a counted replica, also appends its audit status
+    /// to the reason text.
     /// </summary>
     public static void AddTo(WhyReply reply, AuditSnapshot audits, ModelReplicationSnapshot model)
     {

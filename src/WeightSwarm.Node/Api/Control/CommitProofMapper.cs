@@ -17,16 +17,17 @@ internal static class CommitProofMapper
     private const long MaxFileBytes = 1 << 20, MaxTotalBytes = 64 << 20;
 
     /// <summary>
-    /// Maps a commit proof, and throws <see cref="CommandException"/> if it is missing or invalid. The reply includes
-    /// the Git objects unless <paramref name="getPath"/>, which locates a complete local file, is null.
+    /// Converts a valid commit proof to a reply. If <paramref name="getPath"/> is given, which locates a complete local
+    /// file, the reply also includes the Git objects.
     /// </summary>
+    /// <exception cref="CommandException">The proof is missing or invalid.</exception>
     public static ProofInfo Map(Entry entry, CommitProofResult found, Func<ManifestFile, string?>? getPath)
     {
         if (found.IsRejected)
             throw new CommandException(
                 CommandExitCode.VerificationFailed, "proof-refused",
-                $"{entry.Model} could not be proven to match its Git commit: {found.Problem}. The model itself is " +
-                "unchanged since it was catalogued");
+                $"{entry.Model} could not be proven to match its Git commit: {found.Problem}. Only its origin " +
+                "is in doubt: the model has not changed since it was catalogued");
         if (found.Problem.Length > 0)
             throw new CommandException(
                 CommandExitCode.Incomplete, "proof-not-here", $"{entry.Model}: {found.Problem}; try again later");

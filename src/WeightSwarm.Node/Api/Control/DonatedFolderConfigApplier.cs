@@ -10,9 +10,9 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>
-/// Donates the folders listed in the configuration. A size set with <c>donate</c> overrides the configured one until
-/// both are equal again or, if an environment variable configures the size, until that variable changes. A folder that
-/// is removed from the configuration stays donated.
+/// Donates the folders listed in the configuration. A size set with <c>donate</c> overrides the configured size. The
+/// override ends when the two sizes are equal again, or when an environment variable that sets the size changes. A
+/// folder that is removed from the configuration stays donated.
 /// </summary>
 internal sealed partial class DonatedFolderConfigApplier(
     LiveSettings settings, DonatedSpaceHandler donations, DonationLedger ledger, NodeStore store,
@@ -93,8 +93,8 @@ internal sealed partial class DonatedFolderConfigApplier(
         .FirstOrDefault(size => size.Place.Source == SettingSource.Environment)?.Values[0] as long?;
 
     /// <summary>
-    /// Whether a missing folder may be created, which is safe only directly under a container volume's mount point.
-    /// Elsewhere its disk may be unmounted, and the folder would end up on another disk.
+    /// Whether a missing folder may be created, which is safe only directly under a container volume's mount point. Any
+    /// other folder may be missing because its disk is not mounted, and creating it would fill the wrong disk.
     /// </summary>
     private static bool MayCreate(string path) => Container.IsCurrent
         && (MountEntry.Find(path)?.Point == Path.GetDirectoryName(path)
@@ -137,7 +137,9 @@ internal sealed partial class DonatedFolderConfigApplier(
         }
     }
 
-    /// <summary>Saves the applied size. Any later difference from it must come from a command.</summary>
+    /// <summary>
+    /// Records the folder size that the configuration set. If the size differs later, <c>donate</c> has changed it.
+    /// </summary>
     private void SaveAppliedSize(string path, long bytes, bool isFromEnvironment)
     {
         if (ledger.Find(path) is { } applied)

@@ -28,8 +28,8 @@ internal sealed class DonatedSpaceHandler(
             throw CommandException.NotWritable(notPersistent);
         if (request.TakeOver && (bytes == 0 || request.DeadlineS > 0))
             throw CommandException.Usage(
-                "bad-take-over", "--take-over keeps all models in the folder, so it requires a size above 0 and " +
-                "cannot be used with --deadline");
+                "bad-take-over", "--take-over reuses another node's donated folder and keeps all its models, so it " +
+                "requires a size above 0 and cannot be used with --deadline, which is for taking space back");
 
         List<string> warnings = [];
         var result = request.TakeOver ? await takeOver.RunAsync(bytes, request.Path, warnings, cancellation)
@@ -40,7 +40,8 @@ internal sealed class DonatedSpaceHandler(
             if (result.Warning.Length > 0) reply.Warnings.Add(result.Warning);
             reply.Warnings.AddRange(warnings);
             if (request.TakeOver && result.Outcome == DonateOutcome.Created)
-                reply.Notes.Add($"{result.Message}. The copies in it count once verified: see `weightswarm ls`");
+                reply.Notes.Add(
+                    $"{result.Message}. The network counts the folder's copies once verified: see `weightswarm ls`");
             if (result.Outcome is DonateOutcome.Forgotten or DonateOutcome.Moved) reply.Notes.Add(result.Message);
             if (bytes > 0) reply.Notes.AddRange(FailureDomainWarnings.Build(await inbox.GetViewAsync(cancellation)));
             return reply;
@@ -89,7 +90,9 @@ internal sealed class DonatedSpaceHandler(
             return change;
         }).Unwrap();
 
-    /// <summary>Converts a share of the free space to bytes, rounded down to whole megabytes for readability.</summary>
+    /// <summary>
+    /// Converts the requested percentage of the volume's free space to bytes, rounded down to whole megabytes.
+    /// </summary>
     private long ComputeShareBytes(DonateRequest request)
     {
         if (request.Share > FullShare)

@@ -12,7 +12,9 @@ internal static class FailureDomainWarnings
 {
     private const string Invite = "Invite someone at another location: `weightswarm invite`";
 
-    /// <summary>Returns no warnings while <paramref name="view"/> is null, before the network rules arrive.</summary>
+    /// <summary>
+    /// Warns if this node is alone, or shares a failure domain with other nodes. Empty if the view is null.
+    /// </summary>
     public static IEnumerable<string> Build(SwarmView? view)
     {
         if (view is null) return [];
@@ -30,7 +32,7 @@ internal static class FailureDomainWarnings
         return
         [
             $"All nodes of this network {Shared}. {Invite}",
-            "For testing, the founder can have every machine counted separately: " +
+            "For testing, the founder can make every machine's copy count as a separate one: " +
             "`weightswarm network set --domains node`",
         ];
     }

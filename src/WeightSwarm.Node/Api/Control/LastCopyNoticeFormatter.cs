@@ -5,7 +5,9 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>Formats the status sentence about models whose last copies are on this node.</summary>
 public static class LastCopyNoticeFormatter
 {
-    /// <summary>Returns the sentence; empty if this node has none of the last two copies of any model.</summary>
+    /// <summary>
+    /// Says for how many models this node has the last copy or one of the last two; empty if there is no such model.
+    /// </summary>
     public static string Format(StatusReply reply)
     {
         var (models, only, last) = (reply.ModelsHeld, reply.ModelsOnlyHere, reply.ModelsLastCopies);

@@ -54,8 +54,8 @@ internal sealed class LeaveNetworkHandler(
             yield return $"Without the other members, this node cannot restore " +
                 $"{SentenceFormatter.JoinFirst(incomplete)}.";
         if (KnowsOthers(core) && !core.Peers.Any())
-            yield return "No member is connected to learn that this node is leaving, so the network will rely on its "
-                + $"copies for up to {DurationFormatter.Format(view.Policy.Timings.LeaseTtlMs)}.";
+            yield return "No member is connected, so this node cannot announce that it is leaving. The network will "
+                + $"still count the copies here for up to {DurationFormatter.Format(view.Policy.Timings.LeaseTtlMs)}.";
     }
 
     private IEnumerable<string> GetLocalWarnings()

@@ -44,7 +44,10 @@ internal sealed class ModelDependencyMapper
                 Set(health.Entry.Model, IsPartial(health) ? "partial" : HealthReport.FormatRisk(health.Risk));
     }
 
-    /// <summary>Maps a model's dependencies. <paramref name="related"/> is null if it was never inspected.</summary>
+    /// <summary>
+    /// Lists the models that a model requires, each with its state in the network. Empty for null, which means that the
+    /// model's files were never inspected.
+    /// </summary>
     public IEnumerable<NeededInfo> Map(RelatedModels? related) => GetNeeded(related).Select(needed => new NeededInfo
     {
         Model = needed.Model,
@@ -65,7 +68,8 @@ internal sealed class ModelDependencyMapper
         (int)health.Risk + (health.Risk == ModelLossRisk.Lost ? 100 : IsPartial(health) ? 10 : 0);
 
     /// <summary>
-    /// Whether a model is available but has only some of its repository's files, shown by a '+' in its revision.
+    /// Whether a model is not lost, but was added with only some of its repository's files. The revision of such a
+    /// model contains a '+'.
     /// </summary>
     private static bool IsPartial(ModelHealth health) => health.Risk != ModelLossRisk.Lost
         && health.Entry.Revision.Contains('+', StringComparison.Ordinal);

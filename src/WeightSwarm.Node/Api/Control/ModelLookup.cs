@@ -35,7 +35,7 @@ internal static class ModelLookup
         return GetSingle(name, found, entries);
     }
 
-    /// <summary>Returns all models that match a name, with the priorities of <see cref="FindEntry"/>.</summary>
+    /// <summary>Returns the models that match a name; <see cref="FindEntry"/> describes which are preferred.</summary>
     public static ImmutableArray<Entry> FindAll(
         SwarmSnapshot? swarm, NodeStore store, string name, bool prefersCatalogue = true)
     {
@@ -60,7 +60,7 @@ internal static class ModelLookup
         return GetSingle(name, ModelReferenceResolver.Find(name, entries), entries);
     }
 
-    /// <summary>Lists the local models that the catalogue does not list, by name.</summary>
+    /// <summary>Lists the local models that are not in the catalogue, sorted by name.</summary>
     public static IEnumerable<Entry> ListUnlisted(SwarmSnapshot? swarm, NodeStore store) =>
         store.Entries.Snapshot.Values.Where(entry => swarm?.View?.Find(entry.ModelId) is null)
             .OrderBy(entry => entry.Model, StringComparer.Ordinal).ThenBy(entry => entry.ModelId);

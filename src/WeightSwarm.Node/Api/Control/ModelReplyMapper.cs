@@ -13,7 +13,10 @@ namespace WeightSwarm.Node.Api.Control;
 
 internal static class ModelReplyMapper
 {
-    /// <summary>Describes a model. If it is not catalogued, its stored slices come from the replica table.</summary>
+    /// <summary>
+    /// Builds a model's summary for a reply. <see cref="SwarmCore"/> tracks only catalogued models, so for any other
+    /// the slices stored on this node are read from <paramref name="table"/>.
+    /// </summary>
     public static ModelInfo Describe(SwarmCore? core, Core.Content.Models.Entry entry, ReplicaTable table)
     {
         var info = Map(core, entry);

@@ -15,8 +15,8 @@ internal sealed record ModelReportSnapshot(
     public SwarmView View => Reach.View;
 
     /// <summary>
-    /// Takes a snapshot with the audit results of one model, or of all if <paramref name="model"/> is null. Returns
-    /// null without a network or its rules.
+    /// Takes a snapshot that includes the replica audit results for one model, or for all if <paramref name="model"/>
+    /// is null. Returns null if the node has no network, or has not received the network rules yet.
     /// </summary>
     public static ModelReportSnapshot? FromCore(SwarmCore? core, Hash256? model) =>
         PeerReachability.FromCore(core) is { } reach

@@ -77,7 +77,7 @@ internal sealed class NetworkCommandHandler(
             reply.Notes.Add("Someone else also added this model, and the target they set takes precedence; " +
                 "the network's founder can overrule it");
         if (after.Origin.HasChanged) reply.Notes.Add(
-            "The target includes extra copies, because the model's origin no longer offers it unchanged");
+            "The network keeps extra copies, because the site that the model came from has changed or removed it");
         if (after.IsFounderEntry && !before.IsFounderEntry)
             reply.Notes.Add("The model's catalogue entry now belongs to the founder, so whoever added the model " +
                 "can no longer change or withdraw it");
@@ -104,7 +104,8 @@ internal sealed class NetworkCommandHandler(
     private static Policy Apply(CreateNetworkRequest request, Policy defaults)
     {
         var timings = request.Pace.Length == 0 ? defaults.Timings : TimingProfile.FindByName(request.Pace)
-            ?? throw CommandException.Usage("bad-pace", $"--pace must be real or drill, not '{request.Pace}'");
+            ?? throw CommandException.Usage(
+                "bad-pace", $"--pace must be real (normal timers) or drill (short test timers), not '{request.Pace}'");
         var slice = request.SliceBytes == 0 ? defaults.SliceBytes : (long)request.SliceBytes;
         if (slice is < 1 << 20 or > 1L << 40)
             throw CommandException.Usage("bad-slice", $"--slice {request.SliceBytes} is outside 1 MiB to 1 TiB");

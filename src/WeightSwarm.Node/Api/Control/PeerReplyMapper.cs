@@ -61,7 +61,6 @@ internal static class PeerReplyMapper
             : addresses.Count > 0 ? addresses[0].ToString() : "";
     }
 
-    /// <summary>Classifies a node by how long it has been unreachable, using the network's timeouts.</summary>
     private static string ClassifyLiveness(SwarmCore core, long absentMs)
     {
         var timings = core.Charter?.Policy.Timings;

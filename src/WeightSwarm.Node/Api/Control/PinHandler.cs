@@ -72,7 +72,8 @@ internal sealed class PinHandler(
         var model = ModelLookup.Find(core.Snapshot, name);
         var entry = model.Entry;
         if (store.Drain.Get() is not null)
-            throw CreateError("draining", entry, "this node is draining. Stop that with `weightswarm drain cancel`");
+            throw CreateError(
+                "draining", entry, "this node is moving its copies away; to cancel, run `weightswarm drain cancel`");
         if (core.Declines.FindMatchingRule(entry) is not null || store.Unshared.List().Contains(entry.ModelId))
             throw CreateError(
                 "declined", entry, "this node is set not to store it. " +
@@ -80,9 +81,9 @@ internal sealed class PinHandler(
         var missing = GetMissingBytes(core, entry);
         if (missing == 0) return entry;
         if (model.Holders.Any(holder => holder.Node == core.Self && holder.InPlace))
-            throw CreateError("in-place", entry, "your own folder has only some of its parts, and this node " +
-                $"never writes there. Run `weightswarm restore {ShellQuoting.Quote(name)} DIR` to get a complete " +
-                "copy, and add that instead");
+            throw CreateError("in-place", entry, "the folder that you added has only part of the model, and " +
+                $"this node never writes there. Run `weightswarm restore {ShellQuoting.Quote(name)} DIR` to get a " +
+                "complete copy, and add DIR instead");
         freeBytes += core.GetCacheSpace(new SliceReadRequest(entry.ModelId, 0, entry.Slices - 1)).SpareBytes;
         // A pin on a model that has left the catalogue fetches nothing.
         var promised = ListPinned(core)

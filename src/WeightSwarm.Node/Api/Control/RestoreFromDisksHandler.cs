@@ -9,9 +9,9 @@ namespace WeightSwarm.Node.Api.Control;
 public static class RestoreFromDisksHandler
 {
     /// <summary>
-    /// Restores a model from the given disks into a folder, or verifies that folder. If the disks lack some data,
-    /// returns the missing byte ranges, and the result names only the model and folder. Accesses the folder with the
-    /// permissions of <c>user</c>, unless that is null.
+    /// Restores a model from the given disks into a folder or, with <c>request.Verify</c>, only verifies that folder.
+    /// Accesses the folder with the permissions of <c>user</c>, unless that is null. If the disks lack some data,
+    /// <c>Missing</c> lists its byte ranges, and only the model and folder are set in <c>Result</c>.
     /// </summary>
     /// <exception cref="CommandException">The request cannot be carried out.</exception>
     /// <exception cref="IOException">The target's disk fails.</exception>

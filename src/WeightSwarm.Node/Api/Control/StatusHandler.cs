@@ -55,7 +55,10 @@ internal sealed class StatusHandler(
     public Task<PeersReply> PeersAsync(CancellationToken cancellation) =>
         inbox.QueryNetworkAsync(core => PeerReplyMapper.Map(core, clock.Now), cancellation);
 
-    /// <summary>Fills in the fields that need the event loop, and returns the network state for the rest.</summary>
+    /// <summary>
+    /// Fills in the fields that must be read from <see cref="SwarmCore"/> on its event loop. Returns a snapshot from
+    /// which the other fields can be computed on any thread.
+    /// </summary>
     private static SwarmSnapshot? AddCoreState(SwarmCore? core, StatusReply reply)
     {
         if (core is null) return null;

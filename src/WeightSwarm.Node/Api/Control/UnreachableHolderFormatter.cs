@@ -9,7 +9,9 @@ namespace WeightSwarm.Node.Api.Control;
 /// </summary>
 public static class UnreachableHolderFormatter
 {
-    /// <summary>The risk level of a model with enough copies, if this node can reach no holder of some slice.</summary>
+    /// <summary>
+    /// The <c>Risk</c> value of a model that has enough copies, but a slice whose holders this node cannot reach.
+    /// </summary>
     public const string Risk = "unreachable";
 
     /// <summary>Reason code for a holder that is online but cannot be reached directly or through a relay.</summary>

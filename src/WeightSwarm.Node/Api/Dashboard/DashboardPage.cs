@@ -11,7 +11,7 @@ internal sealed record DashboardPage(string Title, Html Main)
     /// <summary>The time between automatic updates; 0 for none.</summary>
     public int RefreshSeconds { get; init; } = 5;
 
-    /// <summary>An error, shown above the content if there is any. It determines the HTTP status.</summary>
+    /// <summary>An error to show above the page's content; null for none. It determines the HTTP status.</summary>
     public CommandException? Problem { get; init; }
 
     /// <summary>Whether the user may make changes.</summary>

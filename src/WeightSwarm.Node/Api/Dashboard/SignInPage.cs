@@ -11,7 +11,7 @@ internal static class SignInPage
 {
     public const string FormPath = "/sign-in", SignOutPath = "/sign-out";
 
-    /// <summary>Sends the form, with an error message in which backticks mark code; empty for none.</summary>
+    /// <summary>Sends the form. <paramref name="error"/> may be empty; backticks in it mark code.</summary>
     public static Task SendFormAsync(HttpContext context, int status, string error)
     {
         // The status requires this header. Browsers show the page if they do not know the scheme.

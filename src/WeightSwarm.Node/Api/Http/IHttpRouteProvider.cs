@@ -7,15 +7,16 @@ namespace WeightSwarm.Node.Api.Http;
 internal interface IHttpRouteProvider
 {
     /// <summary>
-    /// Maps the component's routes; called for both the local and the remote server. A GET handler must change nothing,
-    /// because any user of this machine can call it. Other methods arrive only from a signed-in user's forms.
+    /// Maps the component's routes, once on <see cref="LoopbackHttpServer"/> and once on
+    /// <see cref="RemoteDashboardServer"/>. A GET handler must change nothing, because any user of this machine can
+    /// call it. Other methods arrive only from a signed-in user's forms.
     /// </summary>
     void Map(WebApplication app);
 }
 
-/// <summary>The middleware that keeps remote users who have not signed in away from all routes.</summary>
+/// <summary>The middleware that requires remote users to sign in before they reach any route.</summary>
 internal interface IRemoteSignIn
 {
-    /// <summary>Passes a signed-in user's request on, and responds to any other itself.</summary>
+    /// <summary>Passes the request on if the user is signed in; otherwise handles the sign-in.</summary>
     Task HandleAsync(HttpContext context, PasswordHash password, RequestDelegate next);
 }

@@ -18,7 +18,7 @@ internal static class MetricDefinitions
     public static readonly MetricDefinition
         BuildInfo = new("weightswarm_build_info", "always 1", "the running version") { Label = "version" },
         NeedAttention = new("weightswarm_things_need_owner", "count",
-            "problems that need attention; absent for a minute after startup"),
+            "problems that need attention; not reported in the first minute after startup"),
         Diagnostics = new("weightswarm_troubles", "count",
             "number of current problems; omitted if there are none")
         { Label = "name, gravity" },
@@ -39,11 +39,11 @@ internal static class MetricDefinitions
         Held = new("weightswarm_slices_held", "count", "model parts held by this node"),
         Fetching = new("weightswarm_slices_fetching", "count", "model parts being downloaded"),
         LastCheck = new("weightswarm_last_check_timestamp_seconds", "Unix time",
-            "when a part last passed a hash check; 0 if never"),
+            "when any part last passed a hash check; 0 if never"),
         OldestCheck = new("weightswarm_oldest_check_timestamp_seconds", "Unix time",
-            "earliest time at which a stored part was last verified");
+            "when the least recently verified part was verified");
 
-    /// <summary>Counters since the daemon started.</summary>
+    /// <summary>Bytes transferred or read since the daemon started.</summary>
     public static readonly MetricDefinition
         Received = new(
             "weightswarm_torrent_received_bytes_total", "bytes", "received over BitTorrent, including wasted bytes"),

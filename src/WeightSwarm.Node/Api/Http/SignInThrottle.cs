@@ -3,9 +3,10 @@ using WeightSwarm.Node.Platform.Runtime;
 namespace WeightSwarm.Node.Api.Http;
 
 /// <summary>
-/// Limits password attempts. Each client gets five, and then waits between attempts, from 5 seconds doubling up to 5
-/// minutes. Clients that have never signed in also share one rate limit, which bounds the guesses, the hashing and the
-/// size of the table however many addresses an attacker has. A rejected attempt does not extend a wait. Thread-safe.
+/// Limits password attempts. After five attempts, a client must wait before each further one, from 5 seconds doubling
+/// up to 5 minutes. Clients that have never signed in also share one rate limit. That bounds the guesses, the CPU time
+/// for password hashing and the number of tracked clients, however many addresses an attacker has. A rejected attempt
+/// does not extend a wait. Thread-safe.
 /// </summary>
 internal sealed class SignInThrottle(Clock clock)
 {

@@ -19,8 +19,8 @@ public static partial class Container
 
     /// <summary>Advice for when a command finds no daemon, without a final full stop.</summary>
     public const string StartAdvice =
-        "Run commands in the daemon's own container, with docker exec or podman exec. If this is that container, its " +
-        "log shows why the daemon is not running";
+        "Run commands in the daemon's own container, with docker exec or podman exec. If you already do, the " +
+        "container's log shows why the daemon is not running";
 
     /// <summary>Advice for when a command is denied access to the control socket, without a final full stop.</summary>
     public const string UserAdvice = "Run the command as the container's own user, without --user";
@@ -31,7 +31,7 @@ public static partial class Container
     /// <summary>Whether this process runs in the WeightSwarm container image.</summary>
     public static bool IsCurrent { get; } = IsSet(Environment.GetEnvironmentVariable);
 
-    /// <summary>Completes the advice "mount the disk" for a container or an ordinary host.</summary>
+    /// <summary>The text to append to "mount the disk" in a message, which says how to do so.</summary>
     internal static string MountAdvice => IsCurrent
         ? " on the host, and start the container again with the same volumes as before"
         : ", for example with `sudo mount -a`";

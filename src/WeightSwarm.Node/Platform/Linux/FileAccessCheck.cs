@@ -73,7 +73,8 @@ internal static class FileAccessCheck
         RealPaths.ListParents(folder).LastOrDefault(parent => IsDenied(parent, Search));
 
     /// <summary>
-    /// Whether <c>chown</c> alone grants access: another user owns the path, and may read and write it.
+    /// Whether <c>chown</c> without <c>chmod</c> would give this process access: the path belongs to another user, and
+    /// its mode already lets its owner read and write.
     /// </summary>
     private static bool HasOwnerPermissions(string path)
     {

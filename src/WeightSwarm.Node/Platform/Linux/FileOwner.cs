@@ -42,8 +42,8 @@ public static class FileOwner
     }
 
     /// <summary>
-    /// Gives the group the owner's permissions if this process is the system service. The group's members administer
-    /// the node and must be able to read, move and delete the files it writes for them.
+    /// Copies a file's owner permissions to its group, if this process is the system service. Members of the service's
+    /// group administer the node, and must be able to read, move and delete files such as restored models.
     /// </summary>
     public static void ShareWithGroup(string path)
     {

@@ -30,7 +30,10 @@ internal static class FileSystemIdentifier
         : "remount the disk read-write with `sudo mount -o remount,rw \"$(findmnt -fno TARGET -T " +
             $"{ShellQuoting.Quote(path)})\"`; if that fails, the disk has errors: see `sudo dmesg`";
 
-    /// <summary>Finds the file system id of a statx(2) mount id in proc_pid_mountinfo(5) lines, or null.</summary>
+    /// <summary>
+    /// Looks up a mount id from statx(2) in the lines of /proc/self/mountinfo. Returns the id of its file system; null
+    /// if it is not listed.
+    /// </summary>
     internal static ulong? GetId(ulong mount, IEnumerable<string> mounts)
     {
         var start = FormattableString.Invariant($"{mount} ");

@@ -15,7 +15,7 @@ public static class RealPaths
         return rest == "." ? Posix.RealPath(existing) : Path.Combine(Posix.RealPath(existing), rest);
     }
 
-    /// <summary>Opens a resolved path with O_PATH, and checks that no link has been put into it since.</summary>
+    /// <summary>Opens a path with O_PATH, and checks that it still contains no symbolic link.</summary>
     /// <exception cref="IOException">The path cannot be opened, or contains a symbolic link.</exception>
     internal static SafeFileHandle Open(string realPath)
     {

@@ -60,18 +60,20 @@ public sealed class ServiceSandbox
             $"the service is not allowed to write to '{path}'";
         var own = FindServiceFolderAbove(path) is { } folder ? $"use the service's folder {folder}, or " : "";
         return $"{problem}: {own}run `sudo weightswarm service install --folder {ShellQuoting.Quote(path)}`, which " +
-            "creates a folder it can write to and prints its path";
+            "gives the service a writable folder there and prints that folder's path";
     }
 
-    /// <summary>Explains why an absolute path is unfit for permanent data, with a fix; null if it is fit.</summary>
+    /// <summary>
+    /// Returns an error message if the service was given a path in a temporary folder; otherwise null.
+    /// </summary>
     public string? ExplainNotPersistent(string path) => _isService && _temporary.Any(folder => IsWithin(path, folder))
         ? $"'{path}' is temporary and the system deletes its contents: choose another folder"
         : null;
 
     /// <summary>
-    /// Returns the folder that the daemon should write to for an absolute path. That is the path itself, unless it is
-    /// not writable or, for the system service, belongs to another user. Then its <c>weightswarm</c> subfolder is
-    /// returned, if that exists and is writable.
+    /// Returns the folder that the daemon should write to, given an absolute path. Normally that is the path itself.
+    /// Its <c>weightswarm</c> subfolder, if present and writable, is used instead when the path is not writable, or
+    /// when this is the system service and the path belongs to another user.
     /// </summary>
     public static string ResolveServiceFolder(string path)
     {

@@ -28,7 +28,10 @@ internal static class SparseFiles
         Libc.Seek(file, offset, SeekHole) is >= 0 and var found ? found
         : Marshal.GetLastPInvokeError() == NoMoreData ? offset : RandomAccess.GetLength(file);
 
-    /// <summary>Returns the offset of a file's first hole; null if it has none, even if it is compressed.</summary>
+    /// <summary>
+    /// Returns the offset of a file's first hole; null if it has none. A compressed file also occupies less than its
+    /// size, but is not mistaken for a sparse one.
+    /// </summary>
     public static long? FindHole(string path)
     {
         if (FileMetadata.Read(path) is not { Kind: FileKind.File } stat || stat.AllocatedBytes >= stat.Bytes)

@@ -4,9 +4,9 @@ using Microsoft.Win32.SafeHandles;
 namespace WeightSwarm.Node.Platform.Linux;
 
 /// <summary>
-/// An open folder in which root can write without being redirected by another user's symbolic links. Root accesses it
-/// as the folder's owner or, if the path led through a user's link, as that user. Other processes use their own
-/// permissions.
+/// An open folder in which root can write without being redirected by another user's symbolic links. Root takes on the
+/// permissions of the folder's owner. If the path led through a user's link, root takes on that user's permissions
+/// instead. Processes other than root keep their own permissions.
 /// </summary>
 public sealed class SymlinkSafeFolder : IDisposable
 {
@@ -56,7 +56,7 @@ public sealed class SymlinkSafeFolder : IDisposable
 
     /// <summary>Opens a subfolder, following links; null if there is none.</summary>
     /// <exception cref="IOException">It is not a folder, or its links form a loop.</exception>
-    /// <exception cref="UnauthorizedAccessException">The owner of a link may not reach its target.</exception>
+    /// <exception cref="UnauthorizedAccessException">A link's owner has no permission to access its target.</exception>
     public SymlinkSafeFolder? Open(string name)
     {
         var links = 0;
@@ -127,6 +127,6 @@ public sealed class SymlinkSafeFolder : IDisposable
     private UnauthorizedAccessException CreateAccessDenied(string name, UnixUser user, Exception? cause) => new(
         $"user {user.Id} has no access to '{System.IO.Path.Combine(Path, name)}'"
             + (user.Id == FileOwner.CurrentUserId ? ""
-                : "; root acts as that user, who owns the folder or a symbolic link to it"),
+                : "; root uses that user's permissions, because the user owns the folder or a symbolic link to it"),
         cause);
 }

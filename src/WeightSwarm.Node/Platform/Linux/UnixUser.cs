@@ -11,7 +11,7 @@ public sealed record UnixUser(uint Id, ImmutableArray<uint> Groups)
     // getpwuid(3) and getpwnam(3) return a static buffer.
     private static readonly Lock _accounts = new();
 
-    /// <summary>The user without any rights.</summary>
+    /// <summary>The unprivileged account <c>nobody</c>.</summary>
     public static UnixUser Nobody { get; } = new(NobodyId, [NobodyId]);
 
     /// <summary>The account's name; empty if it was not looked up, or there is no account.</summary>

@@ -1,8 +1,8 @@
 namespace WeightSwarm.Node.Platform.Linux;
 
 /// <summary>
-/// Reads the kernel's read-ahead size for a volume, which is only 128 KiB on most disks. Where it is large enough,
-/// kernel read-ahead is preferable to explicit prefetching: it uses large pages and a third of the CPU time.
+/// Reads the kernel's read-ahead size for a volume, typically 128 KiB. On volumes with a large size, callers should
+/// rely on kernel read-ahead, which uses large pages and a third of the CPU time of explicit prefetching.
 /// </summary>
 internal static class VolumeReadAhead
 {

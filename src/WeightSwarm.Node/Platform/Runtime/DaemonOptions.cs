@@ -37,8 +37,8 @@ public sealed record DaemonOptions
 
     /// <summary>
     /// The loopback address at which this machine reaches the gossip and BitTorrent ports, even while the listen
-    /// interface is down. For a daemon bound to one interface, it is a 127.254.x.x address hashed from
-    /// <see cref="ListenText"/>, so that daemons bound to different addresses can use the same ports.
+    /// interface is down. If <see cref="IsBound"/>, it is 127.254.x.x, derived from a hash of <see cref="ListenText"/>,
+    /// so that daemons on different addresses can use the same ports.
     /// </summary>
     public IPAddress LocalAddress => ListensOnAllAddresses ? IPAddress.Loopback : IsLoopbackOnly ? Listen
         : new IPAddress([127, 254, .. Hash256.Compute(Encoding.UTF8.GetBytes(ListenText)).ToArray().AsSpan(0, 2)]);
@@ -97,7 +97,7 @@ public sealed record DaemonOptions
     /// <summary>DHT bootstrap nodes as HOST:PORT. If empty, the well-known mainline DHT nodes are used.</summary>
     public IReadOnlyList<string> DhtNodes { get; init; } = [];
 
-    /// <summary>Whether the owner allows download origins that resolve to this machine or private addresses.</summary>
+    /// <summary>Whether a model's download URL may resolve to this machine or to a private address.</summary>
     public bool LocalOrigins { get; init; }
 
     /// <summary>The proxies, used only for requests to Hugging Face or a mirror that the owner chose.</summary>

@@ -75,7 +75,10 @@ internal sealed record FileDescriptorBudget(int Limit, int RuntimeDescriptors = 
     /// <summary>Maximum number of inotify(7) instances. All of a user's programs share a limit of 128.</summary>
     public int FolderWatchers => Math.Min(GetShare(2), 32);
 
-    /// <summary>Returns the connection limit for each of the LAN model server and the remote dashboard.</summary>
+    /// <summary>
+    /// Returns the connection limit of the LAN model server and of the remote dashboard, which split one allowance if
+    /// both are enabled.
+    /// </summary>
     public int GetLanConnections(DaemonOptions options) =>
         options is { LanPort: not null, DashboardListen: not null } ? HttpConnections / 2 : HttpConnections;
 

@@ -34,7 +34,7 @@ internal static class NodeIdPrefixResolver
             $"{command}` lists them");
     }
 
-    /// <summary>Formats the node ids that match an ambiguous prefix, shortened as far as they stay distinct.</summary>
+    /// <summary>Formats the matching node ids, each cut to the shortest length that keeps them distinct.</summary>
     private static string FormatCandidates(List<string> ids)
     {
         var length = BriefLength;

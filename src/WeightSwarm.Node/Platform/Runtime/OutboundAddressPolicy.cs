@@ -39,9 +39,11 @@ internal sealed record OutboundAddressPolicy(bool Public, bool Private, bool Loo
 
     /// <summary>Derives the permitted address ranges from the daemon's listen address and options.</summary>
     /// <param name="listen">The listen address. A daemon on loopback connects only to loopback.</param>
-    /// <param name="drill">Whether the network uses the test timing profile. That allows loopback origins, but only for
-    /// a daemon that listens on loopback: a remote founder must not be able to enable them.</param>
-    /// <param name="allowLocal">Whether the owner allows origins on this machine and in private address ranges.</param>
+    /// <param name="drill">Whether the network uses test timers, which allows download URLs on this machine. Ignored
+    /// unless the daemon listens on loopback, so that a network's founder cannot enable this on others'
+    /// machines.</param>
+    /// <param name="allowLocal">Whether the owner allows download URLs on this machine and at private
+    /// addresses.</param>
     public static OutboundAddressPolicy Create(IPAddress listen, bool drill, bool allowLocal)
     {
         var loopbackOnly = IPAddress.IsLoopback(listen);

@@ -29,7 +29,8 @@ internal sealed class AddModelActions(ModelDownloadHandler downloads, LiveSettin
             {
                 Problem = new CommandException(
                     CommandExitCode.Failure, "changed",
-                    "the model or the network has changed since you looked it up, so nothing was added: check again"),
+                    "nothing was added, because the model has changed since you looked it up, or the network has "
+                        + "changed between public and private: check again"),
             });
         using var call = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         var events = new FirstEventListener();

@@ -10,7 +10,9 @@ internal static class AddModelPreviewPage
 {
     private const int MaxFiles = 12;
 
-    /// <summary>Returns the previewed revision, licence and network privacy as one string, to detect changes.</summary>
+    /// <summary>
+    /// Returns a string that changes if the model's revision or licence does, or whether the network is private.
+    /// </summary>
     public static string GetTerms(PreviewReply preview) =>
         $"{preview.Models[0].Name}@{preview.Models[0].Revision} {preview.Models[0].Licence} {preview.PrivateNetwork}";
 

@@ -6,8 +6,8 @@ namespace WeightSwarm.Node.Api.Dashboard.Donating;
 
 /// <summary>A folder that may be donated through the dashboard.</summary>
 /// <param name="Path">Absolute; need not exist yet.</param>
-/// <param name="MaxBytes">The largest size that fits on its volume now.</param>
-/// <param name="QuotaBytes">The size donated in it; 0 if none.</param>
+/// <param name="MaxBytes">The most space that its volume allows to be donated now.</param>
+/// <param name="QuotaBytes">The space already donated in this folder; 0 if none.</param>
 internal sealed record DonatableFolder(string Path, long MaxBytes, long QuotaBytes);
 
 /// <summary>

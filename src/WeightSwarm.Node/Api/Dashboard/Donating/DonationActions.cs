@@ -8,8 +8,8 @@ namespace WeightSwarm.Node.Api.Dashboard.Donating;
 
 /// <summary>
 /// Donates disk space or takes it back, as <c>donate</c> does. Browsers and remote users may choose only folders from
-/// <see cref="DonatableFolderFinder"/>. A local script may name any folder: it got its sign-in link from the control
-/// socket, where it could do the same.
+/// <see cref="DonatableFolderFinder"/>. A local script may name any folder, because a script that can sign in has
+/// access to the control socket, and so could run <c>donate</c> itself.
 /// </summary>
 internal sealed class DonationActions(DonatedSpaceHandler donations, DonatableFolderFinder folders)
 {

@@ -7,7 +7,9 @@ internal readonly record struct FormValues(IFormCollection Fields)
 {
     public static FormValues None => new(FormCollection.Empty);
 
-    /// <summary>Whether a program other than a browser posted the form to the loopback port.</summary>
+    /// <summary>
+    /// Whether the form came from a script on this machine, rather than from a browser or a remote user.
+    /// </summary>
     public bool IsFromLocalScript { get; init; }
 
     /// <summary>A field's text without surrounding white space; empty if the field is absent.</summary>

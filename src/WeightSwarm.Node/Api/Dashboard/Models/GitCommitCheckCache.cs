@@ -16,7 +16,10 @@ internal sealed class GitCommitCheckCache(ModelCommandHandler models, Clock cloc
 
     private readonly ConcurrentDictionary<string, (long Since, Task<ProofInfo> Proof)> _checks = new();
 
-    /// <summary>Returns the result for an info-hash, starting the check if needed; null while it is running.</summary>
+    /// <summary>
+    /// Returns whether the model with this info-hash matches its Git commit. Starts that check if no result is cached,
+    /// and returns null while it is running.
+    /// </summary>
     public ProofInfo? GetOrStartCheck(string model)
     {
         if (_checks.TryGetValue(model, out var check) && clock.Time.GetElapsedTime(check.Since) < _lifetime)

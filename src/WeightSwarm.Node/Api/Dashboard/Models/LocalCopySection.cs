@@ -9,8 +9,8 @@ namespace WeightSwarm.Node.Api.Dashboard.Models;
 internal static class LocalCopySection
 {
     /// <summary>
-    /// Renders the section. <paramref name="name"/> identifies the model in commands. <paramref name="removalRule"/> is
-    /// the decline rule that <c>unshare</c> added, if any.
+    /// <paramref name="name"/> identifies the model in suggested commands. If the user has removed the model,
+    /// <paramref name="removalRule"/> is the number of the rule that stops this node from fetching it again.
     /// </summary>
     public static Html Render(ModelInfo model, string name, int? removalRule, DashboardActionControls controls)
     {

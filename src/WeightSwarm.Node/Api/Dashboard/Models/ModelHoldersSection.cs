@@ -53,9 +53,6 @@ internal static class ModelHoldersSection
         })}</ul></li>
         """);
 
-    /// <summary>
-    /// Describes a holder's number of slices, its time offline and why its copy does not count, if so.
-    /// </summary>
     private static string DescribeHolder(ModelSliceStateBar row, HolderInfo? holder, WhyReply why, string node)
     {
         var has = row.Held == row.Kinds.Length ? "all parts"

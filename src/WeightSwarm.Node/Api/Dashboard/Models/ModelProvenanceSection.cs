@@ -17,7 +17,7 @@ internal static class ModelProvenanceSection
         <dl class="facts">
         {RenderRow("Source", RenderAddress(show.Model.Source))}
         {(show.Model.Origin == show.Model.Source
-            ? Html.None : RenderRow("Files at", RenderAddress(show.Model.Origin)))}
+            ? Html.None : RenderRow("Download URL", RenderAddress(show.Model.Origin)))}
         {RenderRow(
             "Last check",
             origin is null ? "" : $"{DashboardTimeFormatter.FormatAge(origin.LookedMs, now)}: it {origin.Words}")}

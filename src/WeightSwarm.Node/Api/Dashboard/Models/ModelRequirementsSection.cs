@@ -33,12 +33,12 @@ internal static class ModelRequirementsSection
     {
         "none" => "not in this network's catalogue",
         "lost" => "all copies are lost",
-        "unwatched" => "preserved by other nodes",
-        "partial" => "only some of its files are preserved",
+        "unwatched" => "in the catalogue; other nodes track its copies",
+        "partial" => "the network stores only some files of that model",
         "proposed" => "proposed",
         "fetching" => "being downloaded",
         "safe" => "preserved",
-        _ => "preserved, but with too few copies",
+        _ => "the network stores too few copies of it",
     };
 
     private static Html Render(ModelFactsInfo facts) => Html.Of($"""
@@ -58,7 +58,7 @@ internal static class ModelRequirementsSection
 
     private static string DescribeHazards(ModelFactsInfo facts) =>
         facts.Hazards.Contains("dangerous-pickle")
-            ? "Loading this model's files can run code on your machine, and some appear to contain such code."
+            ? "Some of this model's files appear to contain code that would run on your machine when you load them."
         : facts.Hazards.Contains("contains-pickle") ? "Loading some of this model's files can run code on your machine."
         : facts.Hazards.Contains("contains-code") ? "This model includes its own code." : "";
 }

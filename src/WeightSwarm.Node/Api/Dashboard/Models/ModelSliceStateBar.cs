@@ -37,7 +37,7 @@ internal sealed record ModelSliceStateBar(string[] Kinds)
         return runs;
     }
 
-    /// <summary>Returns alt text for the row, such as "3 parts audited, 1 part downloading".</summary>
+    /// <summary>Returns this bar's alt text, such as "3 parts audited, 1 part downloading".</summary>
     public string Describe() => string.Join(", ", AllKinds
         .Select(kind => (Count: Kinds.Count(k => k == kind.Kind), kind.Words)).Where(kind => kind.Count > 0)
         .Select(kind => $"{Plural.Format(kind.Count, "part")} {kind.Words}"));

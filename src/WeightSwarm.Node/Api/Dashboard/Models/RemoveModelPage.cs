@@ -26,7 +26,7 @@ internal static class RemoveModelPage
                 {(waiting.Folders.Count == 0 ? Html.None : Html.Of($"""
                     <p>The network immediately loses the copy in your own folder, even if it is the last one.</p>
                     """))}
-                <p>This node will not fetch it again, until you allow that.</p>
+                <p>This node will not fetch it again unless you allow it.</p>
                 {DashboardActionControls.Owner.Form("remove", "Remove", "", id)}</section>
                 """))}
             {(!now.InDonation ? Html.None : Html.Of($"""

@@ -32,9 +32,10 @@ internal static class ReplicaCountHistorySection
         var first = Math.Min(past[0].SinceMs, nowMs - 1);
         var max = Math.Max(target, Math.Max(copies, past.Max(row => row.Copies)));
         var worst = past.Reverse().MinBy(row => row.Copies)!;
+        var current = Plural.Format(copies, "copy", "copies");
         var summary = worst.Copies < copies
-            ? $"{copies} now; the lowest was {worst.Copies} ({FormatDay(worst.SinceMs, now)})."
-            : past.Any(row => row.Copies > copies) ? $"{copies} now, the lowest so far."
+            ? $"{current} now; the fewest was {worst.Copies} ({FormatDay(worst.SinceMs, now)})."
+            : past.Any(row => row.Copies > copies) ? $"{current} now, the fewest so far."
             : $"Steady at {copies}.";
         return Html.Of($"""
             <p class="small">{summary}</p>

@@ -58,7 +58,7 @@ internal static class DonatedSpaceSection
     {
         "present" => $"This disk has {ByteSize.Format(donation.VolumeFreeBytes)} free; " +
             $"{ByteSize.Format(donation.ReserveBytes)} is always kept free for you.",
-        "returning" => "You are taking this space back; the copies in it move to other nodes first.",
+        "returning" => "You get this space back once the copies in it have moved to other nodes.",
         "draining" => $"This disk is failing; its copies are moving to other nodes. {donation.Reason}",
         _ => $"This folder is currently unavailable: {donation.Reason}",
     };

@@ -7,7 +7,7 @@ internal static class StoredModelsSection
 {
     private const int MaxShown = 5;
 
-    /// <summary>Renders the section. <paramref name="held"/> must list the models most at risk first.</summary>
+    /// <summary><paramref name="held"/> must list the models most at risk first.</summary>
     public static Html Render(IReadOnlyList<ModelRow> held, DashboardActionControls controls, DateTimeOffset now) =>
         held.Count == 0 ? Html.None : Html.Of($"""
             <section class="models" aria-labelledby="models">

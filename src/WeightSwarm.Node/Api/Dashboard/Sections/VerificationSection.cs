@@ -24,7 +24,7 @@ internal static class VerificationSection
     {
         if (reads.Count == 0) return "Nothing is stored yet.";
         var suspect = reads.Sum(read => read.SlicesDoubted);
-        if (suspect > 0) return $"{Plural.Format(suspect, "part")} may be damaged; verifying or downloading again.";
+        if (suspect > 0) return $"{Plural.Format(suspect, "part")} may be damaged; a check or repair is in progress.";
         var oldest = reads.Min(read => read.ReadMs);
         return oldest == 0 ? "Verification is in progress; some files have not been checked yet."
             : $"All verified; oldest check {DashboardTimeFormatter.FormatAge(oldest, now)}.";
