@@ -114,9 +114,9 @@ internal sealed class AdvertisedEndpoints(
         options.ListenAddresses.Contains(IPAddress.IPv6Any) ? LocalIPv6Addresses.Read() : [];
 
     /// <summary>
-    /// Pairs one of this node's addresses with the ports that peers must dial. IPv4 gets the external ports, and IPv6,
-    /// which has no NAT, the listen ports. Configured ports apply to an IPv6 address only if it is the node's only
-    /// address or that of <c>--announce-host</c>.
+    /// Pairs one of this node's addresses with the ports that peers must dial. IPv4 gets the external ports. IPv6 has
+    /// no NAT, so it gets the listen ports, except that configured ports override them if the address is the node's
+    /// only one or belongs to <c>--announce-host</c>.
     /// </summary>
     private OwnEndpoint WithOutsidePorts(IPAddress address, bool isOnly)
     {

@@ -18,7 +18,9 @@ internal sealed class DhtLookupSchedule
     private bool _wasAlone = true;
     private int _port;
 
-    /// <summary>Whether a round is due at this monotonic time. A new port makes one due immediately.</summary>
+    /// <summary>
+    /// Whether a DHT round is due at this monotonic time. It is due as soon as the gossip port changes.
+    /// </summary>
     public bool IsDue(long nowMs, bool alone, int port)
     {
         if (alone && !_wasAlone || port != _port) (_waitMs, _dueMs) = (FirstWaitMs, nowMs);

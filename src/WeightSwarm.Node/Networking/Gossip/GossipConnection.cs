@@ -3,8 +3,8 @@ using Microsoft.AspNetCore.Connections;
 namespace WeightSwarm.Node.Networking.Gossip;
 
 /// <summary>
-/// The connection that carries an inbound gossip stream. Waits for one of the limited TLS handshake slots, and is
-/// closed if the peer is banned, so that the peer cannot keep sending on it.
+/// Manages one inbound connection to the gossip port: holds its TLS handshake slot, and closes it if the peer is
+/// banned, so that the peer cannot keep sending on it.
 /// </summary>
 internal sealed class GossipConnection : IDisposable
 {

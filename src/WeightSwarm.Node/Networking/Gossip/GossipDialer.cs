@@ -10,7 +10,7 @@ namespace WeightSwarm.Node.Networking.Gossip;
 internal sealed class OutboundGossipCall(
     NodeId peer, GrpcChannel channel, AsyncDuplexStreamingCall<Frame, Frame> call) : IAsyncDisposable
 {
-    /// <summary>Response header by which a listening node declares that it accepts proof of membership.</summary>
+    /// <summary>Response header by which a listening node declares that it supports proofs of membership.</summary>
     public const string ProofHeader = "weightswarm-membership";
 
     public required bool AcceptsProof { get; init; }

@@ -87,7 +87,7 @@ internal sealed partial class HostNameResolver(
         return new ResolverInputs(core.Network, core.PublicIPv4, intervalMs, peers);
     }
 
-    /// <summary>Saves connected members' host names, to find them again after their records expire.</summary>
+    /// <summary>Saves connected members' host names, to find them again after their gossip records expire.</summary>
     private void LearnNames(ResolverInputs now)
     {
         // A loopback-only daemon looks up no name that its owner did not enter.

@@ -79,7 +79,7 @@ internal sealed class NetworkMembershipService(
         RefreshDescription();
     }
 
-    /// <summary>Sets this node's owner and location. Stores the change durably and announces it immediately.</summary>
+    /// <summary>Durably sets this node's failure domain labels, and announces them immediately.</summary>
     public void SetLabels(FailureDomainLabels labels)
     {
         store.Labels.Save(labels);
@@ -98,8 +98,8 @@ internal sealed class NetworkMembershipService(
     /// <summary>The error for an <c>add</c> that was started in a network which the node has left since.</summary>
     public static CommandException NetworkChanged(string model) => new(
         CommandExitCode.Incomplete, "network-changed",
-        $"this node left its network while {model} was being added; to publish it in another network, run the same " +
-        "'add' there, which resumes the work");
+        $"this node left its network while {model} was being added; to publish it in another network, join that " +
+        "network and run the same 'add' again, which resumes the work");
 
     private Task StartCoreAsync(NetworkId network, ImmutableArray<InviteBootstrapPeer> peers)
     {

@@ -17,12 +17,12 @@ internal sealed class PeerMetadataFetcher(
     // Responses identify the content, not the requester, so requests for one hash must be serialised.
     private readonly ConcurrentDictionary<Hash256, Task> _pendingFetches = new();
 
-    /// <summary>Returns the content and saves it in the store; null if no reachable peer has it.</summary>
-    /// <param name="hash">SHA-256 of the content.</param>
-    /// <param name="maxBytes">Larger content is rejected before it is downloaded.</param>
-    /// <param name="holders">Nodes expected to have the content; dialled if no connected peer has it.</param>
-    /// <param name="cancellation">Cancels the wait.</param>
-    /// <param name="isValid">Optional validation in addition to the hash check. Rejected content is not stored.</param>
+    /// <summary>
+    /// Returns the content with this SHA-256 and saves it in the store; null if no reachable peer has it. The
+    /// <paramref name="holders"/> are dialled if no connected peer has it. Content larger than
+    /// <paramref name="maxBytes"/> is not downloaded, and content that <paramref name="isValid"/> rejects is not
+    /// stored.
+    /// </summary>
     public async Task<byte[]?> GetAsync(
         Hash256 hash, long maxBytes, IReadOnlyList<NodeId> holders, CancellationToken cancellation,
         Func<byte[], bool>? isValid = null)

@@ -7,7 +7,7 @@ namespace WeightSwarm.Node.Networking.Gossip;
 /// <param name="ExternalTorrentPort">The router's port that is forwarded to BitTorrent; null if none.</param>
 internal sealed record ReachabilityState(long? DhtNodes, int Found, int? ExternalPort, int? ExternalTorrentPort)
 {
-    /// <summary>Number of torrents that this node announces in the DHT; a v1 torrent counts separately.</summary>
+    /// <summary>Number of torrents that this node announces in the DHT; two for a model with a v1 variant.</summary>
     public int Announced { get; init; }
 
     /// <summary>Interval between announcements of a torrent, in milliseconds.</summary>

@@ -100,7 +100,7 @@ internal sealed class HuggingFaceClient(
         }
     }
 
-    /// <summary>Makes one attempt. Returns an error if a retry may succeed, and throws otherwise.</summary>
+    /// <summary>Sends a request once. A temporary failure is returned as an error; a permanent one is thrown.</summary>
     private async Task<(T? Answer, WebSeedError? Error)> TryRequestAsync<T>(
         Uri url, Func<HttpResponseMessage, CancellationToken, Task<T>> read, CancellationToken cancellation)
     {

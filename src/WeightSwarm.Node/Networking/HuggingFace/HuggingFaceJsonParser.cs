@@ -104,7 +104,7 @@ internal static class HuggingFaceJsonParser
         GetValue(entry, "size") is { ValueKind: JsonValueKind.Number } size && size.TryGetInt64(out var bytes)
             ? bytes : -1;
 
-    /// <summary>Reads the licences from the model card, or else from the tags, which exist without a card.</summary>
+    /// <summary>Reads the licences from the model card or, if it names none, from the repository's tags.</summary>
     private static ImmutableArray<string> ReadLicences(JsonElement card, JsonElement root)
     {
         const string Tag = "license:";

@@ -5,10 +5,10 @@ using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Networking.HuggingFace;
 
-/// <summary>The requested model and the server to get it from, determined without any network request.</summary>
-/// <param name="Hub">The hub to contact.</param>
-/// <param name="Model">ORG/MODEL, or just MODEL for old repositories, as the user wrote it.</param>
-/// <param name="Revision">A branch, tag or commit; empty for the main branch.</param>
+/// <summary>
+/// The requested model and the server to get it from, determined without any network request. <c>Model</c> is ORG/MODEL
+/// (or MODEL, for old repositories) as the user wrote it. An empty revision means the main branch.
+/// </summary>
 internal sealed record HuggingFaceModelReference(HuggingFaceServerUrl Hub, string Model, string Revision)
 {
     private static readonly string[] _publicHosts = ["huggingface.co", "www.huggingface.co", "hf.co"];

@@ -5,10 +5,9 @@ namespace WeightSwarm.Node.Networking.Manifests;
 
 /// <summary>
 /// Finds files in the locally stored manifests. The first search reads them all and keeps a Bloom filter of each, of
-/// four bytes per file. Later searches read only the manifests that may match. Thread-safe.
+/// four bytes per file, up to <paramref name="maxBytes"/> in total. Later searches read only the manifests that may
+/// match or have no filter. Thread-safe.
 /// </summary>
-/// <param name="store">The stored manifests.</param>
-/// <param name="maxBytes">Limit on the total size of the filters. Manifests beyond it are read at every search.</param>
 internal sealed class ManifestFileIndex(ContentAddressedStore store, int maxBytes = 8 << 20)
 {
     // At most about one search in 1,000 reads a given manifest needlessly.
@@ -17,16 +16,13 @@ internal sealed class ManifestFileIndex(ContentAddressedStore store, int maxByte
     private readonly Lock _lock = new();
     private Dictionary<Hash256, byte[]> _filters = [];
 
-    /// <summary>The total size of the manifests' Bloom filters, in bytes.</summary>
+    /// <summary>The memory that the index uses for its filters, in bytes.</summary>
     public int Bytes { get; private set; }
 
     /// <summary>
     /// Returns the models with matching files, and the models that could not be searched because their manifests are
-    /// not stored locally.
+    /// not stored locally. Pass the whole catalogue, because manifests outside it are dropped from the index.
     /// </summary>
-    /// <param name="catalogue">The whole catalogue; manifests outside it are dropped from the index.</param>
-    /// <param name="query">The files to find.</param>
-    /// <param name="cancellation">Cancels the search.</param>
     public (List<(Entry, ImmutableArray<ManifestFile>)> Matches, List<Entry> Absent) Find(
         IReadOnlyCollection<Entry> catalogue, ManifestFileQuery query, CancellationToken cancellation)
     {

@@ -52,8 +52,8 @@ internal readonly record struct ModelCatalogueStatus(ModelCatalogueState State, 
     }
 
     /// <summary>
-    /// Whether this node may seed and advertise its replicas of the model: the network seeds it, and the locally stored
-    /// entry has the same slice boundaries as the network's.
+    /// Whether this node may seed and advertise its replicas of the model: <see cref="IsSeeded"/> is true, and the
+    /// locally stored entry has the same slice boundaries as the network's.
     /// </summary>
     public bool CanSeed(Entry local) => IsSeeded && LocalCatalogueEntryStore.HaveSameSlices(Entry!, local);
 }

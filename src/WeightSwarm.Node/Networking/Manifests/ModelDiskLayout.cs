@@ -19,8 +19,8 @@ internal sealed record StoredModelFile(string Path, long Bytes, int FirstPiece, 
 internal sealed class ModelDiskLayout
 {
     /// <summary>
-    /// The file in a save folder that holds the slice size, in pieces, at which its files were split. Needed once the
-    /// catalogue entry's slice size changes.
+    /// The name of the file that records how many pieces a slice had when the files in a model's folder were split. It
+    /// is needed once the catalogue entry's slice size changes.
     /// </summary>
     public const string SliceSizeFileName = ".slice-pieces";
 

@@ -4,8 +4,8 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Networking.Manifests;
 
 /// <summary>
-/// Tracks the models that callers currently need. In a very large network, a node learns who stores a model only if it
-/// subscribes to that model.
+/// Counts this node's subscriptions to each model. In a very large network, a node learns who stores a model only while
+/// it is subscribed to it.
 /// </summary>
 internal sealed class ModelSubscriptionTracker(SwarmCoreWorkQueue inbox)
 {

@@ -4,13 +4,10 @@ using WeightSwarm.Node.Platform.Runtime;
 namespace WeightSwarm.Node.Networking.Origins;
 
 /// <summary>
-/// Decides how a server is reached, directly or through a proxy, and opens the connection. A direct connection goes
-/// only to permitted IP addresses, checked after DNS resolution. Thread-safe.
+/// Opens connections to servers, directly or through a proxy. A direct connection goes only to IP addresses that
+/// <paramref name="rule"/> allows at that moment, checked after DNS resolution. A proxy resolves host names itself and
+/// so bypasses that check; pass <paramref name="proxies"/> only for a server that the owner chose. Thread-safe.
 /// </summary>
-/// <param name="rule">Evaluated for each connection.</param>
-/// <param name="connector">Opens the connections.</param>
-/// <param name="proxies">Null to connect directly. Pass null unless the owner chose the server, because a proxy
-/// resolves host names itself and so bypasses the rule.</param>
 internal sealed class OutboundHttpConnector(
     Func<OutboundAddressPolicy> rule, InterfaceBoundConnector connector, ProxySettings? proxies = null)
 {

@@ -8,8 +8,8 @@ namespace WeightSwarm.Node.Networking.Origins;
 
 /// <summary>
 /// A reverse proxy between the torrent engines and the download origins, on 127.0.0.1 behind an unguessable path. An
-/// engine treats any error status as a missing file and follows redirects anywhere, so it gets either exactly the
-/// requested range or no response, which makes it retry.
+/// engine would follow any redirect and take any error status for a missing file. The proxy therefore passes on
+/// neither: it sends exactly the requested range, or drops the connection so that the engine retries.
 /// </summary>
 internal sealed class WebSeedProxyServer(WebSeedRegistry origins) : IsolatedWebServer("web-seed")
 {

@@ -78,7 +78,7 @@ internal sealed partial class WebSeedRangeProxy(
         LogDiagnostic(model.Name, model.Origin, error.Detail, health.GetRemainingBackoffMs(now));
     }
 
-    /// <summary>Suspends a download origin that sent a corrupt piece. The torrent engine rejects the piece.</summary>
+    /// <summary>Suspends a download origin that sent a corrupt piece. Returns false, to end the request.</summary>
     private bool OnBadPiece(ModelWebSeedState model, int piece)
     {
         var error = new WebSeedError(WebSeedErrorKind.WrongBytes, $"piece {piece} failed its hash check");

@@ -11,8 +11,9 @@ namespace WeightSwarm.Node.Networking.Origins;
 internal sealed record WebSeedWarning(string Origin, string Text);
 
 /// <summary>
-/// Tracks the health of download origins, and issues the secret tokens in the <see cref="WebSeedProxyServer"/> URLs
-/// that lead to them. An origin is not contacted until a torrent engine requests data. Thread-safe.
+/// Tracks the health of download origins (the URLs that models came from). Also issues the secret tokens with which
+/// torrent engines reach them through <see cref="WebSeedProxyServer"/>. An origin is not contacted until an engine
+/// requests data. Thread-safe.
 /// </summary>
 internal sealed class WebSeedRegistry : IDisposable
 {
@@ -46,7 +47,7 @@ internal sealed class WebSeedRegistry : IDisposable
     /// <summary>The network's timing profile; defaults to the normal, real-time profile.</summary>
     public TimingProfile Timings { get => _timings; set => _timings = value; }
 
-    /// <summary>Current warnings about download origins, for the node's owner.</summary>
+    /// <summary>Warnings for the node's owner about model URLs that are currently failing.</summary>
     public IReadOnlyList<WebSeedWarning> Warnings =>
     [
         .. _models.Values.Select(GetWarning).OfType<WebSeedWarning>().Distinct()
@@ -72,7 +73,7 @@ internal sealed class WebSeedRegistry : IDisposable
         var address = isLocalhost ? IPAddress.Loopback
             : IPAddress.TryParse(origin.Host, out var literal) ? literal : null;
         return address is null || rule.Allows(address) ? null
-            : "is not on the internet, and nodes do not fetch from local addresses unless started with --local-origins";
+            : "is a local or private address, which nodes do not fetch from unless started with --local-origins";
     }
 
     /// <summary>Whether the catalogue entry has a download origin that is believed to be usable now.</summary>

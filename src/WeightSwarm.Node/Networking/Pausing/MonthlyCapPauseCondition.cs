@@ -2,7 +2,7 @@ using WeightSwarm.Node.Networking.Torrents;
 
 namespace WeightSwarm.Node.Networking.Pausing;
 
-/// <summary>Pauses work from reaching the monthly traffic cap until next month or a higher cap.</summary>
+/// <summary>Pauses work once the monthly traffic cap is reached, until the month ends or the cap is raised.</summary>
 internal sealed class MonthlyCapPauseCondition(MonthlyTrafficCounter traffic) : IPauseCondition
 {
     public const string Name = "monthly-cap";

@@ -194,7 +194,9 @@ internal sealed class BandwidthLimiter : IDisposable
         public void Dispose() => bandwidth.Leave(member);
     }
 
-    /// <summary>Adds a consumer's bytes to the monthly total, each only once. Thread-safe.</summary>
+    /// <summary>
+    /// Tracks a consumer's cumulative byte count and adds each increase to the monthly total. Thread-safe.
+    /// </summary>
     private sealed class RecordedTrafficTotals(MonthlyTrafficCounter monthly)
     {
         private readonly Lock _lock = new();

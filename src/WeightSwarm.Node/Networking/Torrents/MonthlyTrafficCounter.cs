@@ -16,17 +16,17 @@ internal sealed record MonthlyUsage(long Bytes, long RelayedBytes, long CapBytes
     public bool IsCapReached => CapBytes > 0 && Bytes >= CapBytes;
 
     /// <summary>
-    /// The rate limit, in bytes per second each way, that prevents overshooting the monthly cap; 0 for none. It is a
-    /// quarter of the remaining bytes, because traffic is measured every second and libtorrent may send three seconds'
-    /// worth in one burst. A floor keeps it from approaching zero before the cap is reached.
+    /// The rate limit, in bytes per second each way, that prevents overshooting the monthly cap; 0 for none. It allows
+    /// a quarter of the remaining bytes per second, because traffic is measured every second and libtorrent may send
+    /// three seconds' worth in one burst. It has a minimum, so that transfers do reach the cap.
     /// </summary>
     public int MaxRate => CapBytes == 0 || (CapBytes - Bytes) / 4 >= int.MaxValue ? 0
         : (int)Math.Max((CapBytes - Bytes) / 4, Math.Clamp(CapBytes / 100, MinTailRate, MaxTailRate));
 }
 
 /// <summary>
-/// Counts the traffic of the calendar month in local time, across restarts. If the clock moves to another month and
-/// later returns, the total is restored, including the traffic in between. Thread-safe.
+/// Counts the traffic of the calendar month in local time, across restarts. If the clock jumps to another month and
+/// back, counting continues from the earlier total plus the traffic since the jump. Thread-safe.
 /// </summary>
 internal sealed class MonthlyTrafficCounter
 {
@@ -142,8 +142,8 @@ internal sealed class MonthlyTrafficCounter
     private static int GetMonth(DateTimeOffset local) => local.Year * 12 + local.Month - 1;
 
     /// <summary>
-    /// Adds <paramref name="bytes"/> and the bytes relayed since the last call to this month's total, after switching
-    /// totals if the month has changed. Returns the current local time.
+    /// Rolls the total over if the month has changed, then adds <paramref name="bytes"/> and the bytes relayed since
+    /// the last call. Returns the local time from which it took the month.
     /// </summary>
     private DateTimeOffset Update(long bytes)
     {

@@ -7,8 +7,8 @@ namespace WeightSwarm.Node.Networking.Torrents;
 internal static class RateLimitAllocator
 {
     /// <summary>
-    /// Each torrent engine's minimum share is the rate limit divided by this number. An idle engine signals demand by
-    /// using up that share.
+    /// Each torrent engine's minimum share is the rate limit divided by this number. An engine that starts to transfer
+    /// uses up that share, which shows that it needs more.
     /// </summary>
     private const int MinShareDivisor = 100;
 

@@ -37,8 +37,8 @@ internal sealed class NatConnectBackRequester(SwarmCoreWorkQueue inbox, GossipSt
     }
 
     /// <summary>
-    /// Returns the BitTorrent port that a peer should dial: the router's external port if the peer has a public IPv4
-    /// address or is reached through a relay, otherwise the local port.
+    /// Returns the BitTorrent port that a peer should dial. A peer beyond this node's router (one with a public IPv4
+    /// address, or a relayed one) gets the router's external port, and any other the local port.
     /// </summary>
     private static int GetPortForPeer(GossipStream stream, ITorrentEngine engine)
     {

@@ -33,8 +33,9 @@ internal sealed class Relay(
     public void SetRate(int rate) => ChangeLimits(limits => limits with { Own = rate });
 
     /// <summary>
-    /// Connects a member to another and forwards their bytes until either disconnects. <paramref name="model"/> is null
-    /// for gossip. Returns the reason if the request is rejected, otherwise null.
+    /// Forwards bytes between the caller and the target until either disconnects. <paramref name="model"/> is the model
+    /// whose data they transfer, or null for a gossip stream. Returns the reason if the request is rejected, otherwise
+    /// null.
     /// </summary>
     public async Task<string?> RunAsync(
         TunnelConnection caller, NodeId target, Hash256? model, CancellationToken cancellation)

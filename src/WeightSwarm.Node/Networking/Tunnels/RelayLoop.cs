@@ -8,8 +8,8 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Networking.Tunnels;
 
 /// <summary>
-/// Keeps this node's offer to relay in step with its settings, pause state and reachability. A node behind NAT instead
-/// stays connected to the relay through which other nodes reach it.
+/// Starts and stops relaying for others as this node's settings, pause state and reachability change. If this node is
+/// behind NAT, keeps it connected to the relay through which others reach it.
 /// </summary>
 internal sealed class RelayLoop(
     RelayPolicy policy, LiveSettings settings, SwarmCoreWorkQueue inbox, Relay relay,

@@ -6,7 +6,7 @@ internal enum RelayPriority
     /// <summary>Lowest: data of a model whose slices all have at least two online replicas on other nodes.</summary>
     Normal,
 
-    /// <summary>Middle: data of any other model, which may be about to lose its last replica.</summary>
+    /// <summary>Middle: data of a model that has a slice with fewer than two online replicas on other nodes.</summary>
     LastCopy,
 
     /// <summary>Highest: metadata, audits and proofs of possession, which are small and have deadlines.</summary>

@@ -33,8 +33,8 @@ internal sealed class ReplicaPeerConnector(
     private readonly Dictionary<(int EnginePort, Hash256 Model), Download> _downloads = [];
 
     /// <summary>
-    /// Takes the next step in connecting the torrent <paramref name="key"/> to the nodes that store the
-    /// <paramref name="wanted"/> slices. Call it about once a second until the download is complete.
+    /// Connects the torrent <paramref name="key"/> to the nodes that store the <paramref name="wanted"/> slices, by
+    /// whichever methods are due. Call it about once a second until the download is complete.
     /// </summary>
     public async Task ConnectAsync(
         ITorrentEngine engine, string key, Hash256 model, IReadOnlyList<int> wanted, CancellationToken cancellation)

@@ -19,7 +19,7 @@ internal sealed partial class TunnelAcceptor(
     // Offers that are being answered. Until the inner handshake, only the offering peer is known.
     private readonly TunnelQuota _answering = new(total: 16, perNode: 8);
 
-    /// <summary>Connects back, in the background, to a peer that requested a tunnel over gossip.</summary>
+    /// <summary>Handles a gossip message in which a peer asks for a tunnel, by dialling it in the background.</summary>
     public void OnOffer(NodeId peer, TunnelOffer offer)
     {
         if (offer.Ticket.Length == TunnelRendezvous.TicketBytes && !options.IsLoopbackOnly)

@@ -15,9 +15,9 @@ internal sealed partial class TunnelDialer(
     private const int MaxRelaysTried = 3;
 
     /// <summary>
-    /// Returns the routes to the target, best first. A route is the node that accepts the TCP connection: the target,
-    /// this node (the target connects back) or a relay. Gossip gets only relays, since a direct gossip stream needs no
-    /// tunnel.
+    /// Lists the nodes at which a tunnel to the target can be set up, best first: the target itself, this node (the
+    /// target connects back) or relays. Unless the tunnel is for data, only relays are listed, since direct gossip
+    /// needs no tunnel.
     /// </summary>
     public static IReadOnlyList<NodeId> GetRoutes(SwarmCore? core, NodeId target, bool forData)
     {

@@ -19,7 +19,7 @@ internal sealed class TunnelRetrySchedule
     /// <summary>The time of the last call to <see cref="Update"/>.</summary>
     public long UpdatedMs { get; private set; } = long.MinValue / 2;
 
-    /// <summary>How long the download has been running since it was last idle.</summary>
+    /// <summary>The time since the download started or last resumed.</summary>
     public long ActiveMs => UpdatedMs - _activeSinceMs;
 
     /// <summary>Records the download's totals: all payload bytes received, and bytes of complete pieces.</summary>
@@ -32,8 +32,8 @@ internal sealed class TunnelRetrySchedule
     }
 
     /// <summary>
-    /// Whether the download should now try a tunnel to a peer. True if no data has arrived for
-    /// <paramref name="graceMs"/> and the backoff from the last attempt has ended.
+    /// Whether the download should open another tunnel: no data has arrived for <paramref name="graceMs"/>, and the
+    /// backoff from the last attempt has ended.
     /// </summary>
     public bool IsDue(long graceMs) => UpdatedMs - _quietSinceMs >= graceMs && UpdatedMs >= _retryAtMs;
 

@@ -8,10 +8,7 @@ using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Networking.Tunnels;
 
-/// <summary>A TLS connection of the tunnel protocol. Disposing of it closes everything beneath it.</summary>
-/// <param name="stream">The decrypted bytes.</param>
-/// <param name="peer">The node that the TLS handshake authenticated.</param>
-/// <param name="close">Releases the connection.</param>
+/// <summary>A tunnel's TLS stream and its authenticated peer. Disposal closes everything beneath the stream.</summary>
 internal sealed class TunnelConnection(Stream stream, NodeId peer, Action close) : IDisposable
 {
     public Stream Stream => stream;
