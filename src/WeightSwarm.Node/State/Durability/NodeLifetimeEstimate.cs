@@ -9,8 +9,8 @@ internal sealed record NodeLifetimeObservations(int Nodes, int Departed, double 
 
 /// <summary>
 /// Estimates how long a node stays in the network on average: observed node-days divided by departures. This is the
-/// maximum-likelihood estimate for censored exponential lifetimes. A prior of one departure in 180 days is added, and
-/// is used alone until the observations carry as much weight.
+/// maximum-likelihood estimate for censored exponential lifetimes. A prior of one departure in 180 days is added. Until
+/// one departure or 180 node-days have been observed, only the prior is used.
 /// </summary>
 /// <param name="Days">Mean lifetime in days.</param>
 /// <param name="IsMeasured">Whether the observations carry at least as much weight as the prior.</param>
@@ -20,7 +20,7 @@ internal sealed record NodeLifetimeEstimate(double Days, bool IsMeasured, NodeLi
     /// <summary>The prior: one departure in this many node-days, which is also the assumed mean lifetime.</summary>
     public const double AssumedDays = 180;
 
-    /// <summary>Upper limit on the estimate, since computers are replaced at least this often.</summary>
+    /// <summary>Upper limit on the estimated lifetime: ten years, within which most computers are replaced.</summary>
     public const double MaxDays = 3650;
 
     public static NodeLifetimeEstimate FromRecord(NodeLifetimeObservations record)

@@ -20,7 +20,9 @@ internal sealed class ReplicaLossMarkovChain(double lifetimeDays, Func<int, doub
     /// </summary>
     public double ComputeLossWithin(int copies, double days) => ComputeLossWithin(days)[copies];
 
-    /// <summary>Returns the probability of losing all replicas within the days, by initial replica count.</summary>
+    /// <summary>
+    /// Returns, for each initial replica count, the probability of losing all replicas in the period.
+    /// </summary>
     public double[] ComputeLossWithin(double days)
     {
         var (loss, repair) = ComputeRates();

@@ -13,7 +13,9 @@ internal sealed class InviteEnvironmentVariables(Func<string, string?> environme
 
     private const int MaxFileBytes = 64 * 1024;
 
-    /// <summary>The variable that is set, <see cref="InviteFile"/> or else <see cref="Invite"/>; or null.</summary>
+    /// <summary>
+    /// The name of the variable that supplies the invite; null if neither is set. The file takes precedence.
+    /// </summary>
     public string? Source => IsSet(InviteFile) ? InviteFile : IsSet(Invite) ? Invite : null;
 
     /// <summary>Extra peer addresses to dial when joining, as with <c>network join --at</c>.</summary>

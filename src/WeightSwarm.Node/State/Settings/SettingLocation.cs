@@ -30,8 +30,8 @@ public readonly record struct SettingLocation(SettingSource Source, string Name,
 }
 
 /// <summary>
-/// An error in one setting's value or in one line of the configuration file. The setting's name is empty if unknown,
-/// the value is as written and may be empty, and the message includes the remedy.
+/// An error in one setting's value or in one line of the configuration file. <c>Setting</c> is empty if unknown,
+/// <c>Value</c> is the text as written and may be empty, and <c>Problem</c> includes the remedy.
 /// </summary>
 public sealed record SettingError(SettingLocation Place, string Setting, string Value, string Problem)
 {

@@ -61,7 +61,7 @@ public static class SettingTable
     /// <summary>Whether models may be downloaded from URLs on this machine or at private addresses.</summary>
     public static Setting LocalOrigins { get; } = new(
         "network.local-origins", SettingValueType.Boolean, "false",
-        "Also allow downloads from model origins on this machine or at private IP addresses")
+        "Also download models from URLs that point to this machine or to a private IP address")
     {
         Variable = "WEIGHTSWARM_LOCAL_ORIGINS",
         Flag = "--local-origins",
@@ -90,7 +90,7 @@ public static class SettingTable
     /// <summary>The address and port at which the dashboard is served to other machines.</summary>
     public static Setting DashboardListen { get; } = new(
         "dashboard.listen", SettingValueType.ListenEndPoint, "",
-        "Listen address and port for opening the dashboard and metrics from other machines, behind a login; give " +
+        "Address and port on which other machines can open the dashboard and metrics after logging in; give " +
         "only a port to listen on all addresses; disabled if not set")
     {
         Variable = "WEIGHTSWARM_DASHBOARD_LISTEN",
@@ -185,12 +185,12 @@ public static class SettingTable
     /// <summary>Overrides <see cref="Upload"/> during the scheduled times.</summary>
     public static Setting ScheduleUpload { get; } = CreateScheduleSetting(
         "upload", SettingValueType.Rate, "500 kB/s",
-        "Maximum upload rate during this section's times; if not set, the usual limit applies");
+        "Maximum upload rate at the times given in 'when'; if not set, the usual limit applies");
 
     /// <summary>Overrides <see cref="Download"/> during the scheduled times.</summary>
     public static Setting ScheduleDownload { get; } = CreateScheduleSetting(
         "download", SettingValueType.Rate, "2 MB/s",
-        "Maximum download rate during this section's times; if not set, the usual limit applies");
+        "Maximum download rate at the times given in 'when'; if not set, the usual limit applies");
 
     /// <summary>Whether this node relays for members that cannot reach each other.</summary>
     public static Setting Relay { get; } = new(
@@ -282,7 +282,7 @@ public static class SettingTable
         Example = "https://huggingface.co",
     };
 
-    /// <summary>The Hugging Face server or mirror from which the dashboard adds models. It can use no other.</summary>
+    /// <summary>The only Hugging Face server or mirror from which the dashboard may add models.</summary>
     public static Setting DashboardHub { get; } = new(
         "dashboard.hub", SettingValueType.ServerUrl, "https://huggingface.co",
         "Hugging Face server or mirror from which the dashboard adds models")

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace WeightSwarm.Node.State.Settings;
 
-/// <summary>Explains common TOML syntax errors to users who may not know the format by name.</summary>
+/// <summary>Explains common syntax errors in the configuration file to users who do not know TOML.</summary>
 internal static partial class TomlErrorExplainer
 {
     /// <summary>The replacement character that the decoder substitutes for invalid UTF-8.</summary>

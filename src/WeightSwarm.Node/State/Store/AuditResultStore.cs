@@ -3,12 +3,10 @@ using WeightSwarm.Core.Protocol.Proofs;
 
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>A peer's signed response that failed a storage audit, together with the challenge it answered.</summary>
-/// <param name="Copy">The audited replica.</param>
-/// <param name="AtMs">Unix milliseconds.</param>
-/// <param name="Fault">A description of the failure.</param>
-/// <param name="Challenge">The Challenge message as sent.</param>
-/// <param name="Answer">The Answer message as received, signed by the holder.</param>
+/// <summary>
+/// Evidence that a peer's replica failed a storage audit: the Challenge message as sent, and the Answer message as
+/// received, signed by that peer. The time is in Unix milliseconds.
+/// </summary>
 internal sealed record FailedAuditEvidence(ReplicaKey Copy, long AtMs, string Fault, byte[] Challenge, byte[] Answer);
 
 /// <summary>Persists the results of the audits that this node runs on peers' replicas. Thread-safe.</summary>

@@ -10,7 +10,7 @@ namespace WeightSwarm.Node.State.Store;
 /// </summary>
 internal enum CatalogueSubmissionRestriction
 {
-    /// <summary>No restriction: the model is included when the owner submits all local models to a network.</summary>
+    /// <summary>The model may be submitted without being selected explicitly.</summary>
     None = 0,
     /// <summary>The model comes from a private network.</summary>
     Private = 1,

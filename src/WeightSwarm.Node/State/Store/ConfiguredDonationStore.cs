@@ -7,8 +7,8 @@ namespace WeightSwarm.Node.State.Store;
 internal sealed record ConfiguredFolderQuota(Guid Id, long Bytes);
 
 /// <summary>
-/// The quota that WEIGHTSWARM_DONATE last specified for a donated folder, whether or not it could be applied.
-/// <c>Superseded</c> is the quota from an earlier CLI command that it overrides but has not yet replaced, if any.
+/// The quota that WEIGHTSWARM_DONATE last specified for a donated folder. While that quota is not yet applied,
+/// <c>Superseded</c> is the one that a CLI command had set before, if any.
 /// </summary>
 internal sealed record DonateVariableQuota(long Bytes, long? Superseded);
 
@@ -17,7 +17,7 @@ internal sealed class ConfiguredDonationStore(Database database)
 {
     private const string Prefix = "configured-donation:", VariablePrefix = "donation-variable:";
 
-    /// <summary>Returns the donated folder set up for a path in the configuration; null if none yet.</summary>
+    /// <summary>Returns what the configuration last applied to the folder at this path; null if nothing yet.</summary>
     public ConfiguredFolderQuota? Get(string path) =>
         database.Read(session => session.GetMetaText(Prefix + path))?.Split(' ') is { } parts
             ? new ConfiguredFolderQuota(Guid.Parse(parts[0]), long.Parse(parts[1], CultureInfo.InvariantCulture))

@@ -58,8 +58,8 @@ internal static class CorruptDatabaseRecovery
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or SqliteException)
         {
             throw new DatabaseCorruptException(
-                path, damage.Detail, $"The file cannot be replaced: {e.Message.TrimEnd('.')}. Check the disk, the " +
-                "free space and the permissions of its folder, and start the daemon again", e);
+                path, damage.Detail, $"The damaged file cannot be replaced: {e.Message.TrimEnd('.')}. Check the " +
+                "disk, the free space and the permissions of its folder, and start the daemon again", e);
         }
     }
 

@@ -16,8 +16,8 @@ internal static class DatabaseErrors
         {
             var type = MountEntry.Find(Posix.RealPath(folder))?.Type ?? "unknown";
             var feature = error.SqliteExtendedErrorCode == CannotMap ? "shared memory mappings" : "file locks";
-            return $"Its file system ({type}) refuses {feature}, which SQLite needs. Put the state folder directly " +
-                "on a local disk, not on a pool or a network share; donations can stay where they are" +
+            return $"The database's file system ({type}) refuses {feature}, which SQLite needs. Put the state folder " +
+                "directly on a local disk, not on a pool or a network share; donated folders can stay where they are" +
                 (type == "fuse.mergerfs" ? ". Or mount the pool with cache.files=auto-full" : "");
         }
         return new[] { path, $"{path}-wal", $"{path}-shm" }.FirstOrDefault(FileAccessCheck.IsWriteDenied) is { } denied

@@ -4,9 +4,9 @@ using Microsoft.Data.Sqlite;
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>
-/// Recovers rows from a corrupt database whose schema table is lost, as in a truncated small file. The pages are placed
-/// after a new first page that defines a single table. That table's root is then pointed at each leaf page in turn, so
-/// that SQLite reads any matching rows.
+/// Recovers rows from a corrupt database whose schema table is lost, as in a truncated small file. In a copy of the
+/// file, the first page is replaced with one that defines a single table. That table's root is then pointed at each
+/// leaf page in turn, so that SQLite reads any matching rows.
 /// </summary>
 internal static class DatabasePageSalvage
 {
@@ -51,8 +51,8 @@ internal static class DatabasePageSalvage
     }
 
     /// <summary>
-    /// Creates a database at <paramref name="head"/> whose first page defines only the given table. Constraints are
-    /// omitted, because their indexes would refer to pages that the corrupt file uses for other data.
+    /// Creates a database file that defines only the given table, to supply the new first page. Constraints are
+    /// omitted, because their indexes would refer to pages that the damaged database uses for other data.
     /// </summary>
     private static void WriteHead(string head, SqlSession session, string table)
     {

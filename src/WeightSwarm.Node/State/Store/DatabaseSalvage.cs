@@ -62,8 +62,8 @@ internal static class DatabaseSalvage
     }
 
     /// <summary>
-    /// Whether a salvaged value looks intact. Lost bytes mostly read as zeros, which never occur in valid text or make
-    /// up a whole id.
+    /// Whether a salvaged value looks intact. Lost bytes mostly read as zeros; valid text has none, and a valid id is
+    /// never all zeros.
     /// </summary>
     private static bool IsPlausible(object value) => value switch
     {

@@ -6,7 +6,7 @@ namespace WeightSwarm.Node.State.Store;
 /// <summary>Creates the schema from Schema.sql, or runs the migrations above the file's user_version.</summary>
 internal static class DatabaseSchema
 {
-    /// <summary>The SQLite application id ("WSwm"), which tells the file from other programs' databases.</summary>
+    /// <summary>The SQLite application id ("WSwm"), which marks a database as belonging to this program.</summary>
     internal const int ApplicationId = 0x5753776D;
 
     private static readonly SortedDictionary<int, string> _migrations = ReadMigrations();

@@ -38,8 +38,8 @@ internal sealed class DeclineRuleStore(Database database)
     });
 
     /// <summary>
-    /// Removes a rule durably; returns false if there is none with that number. If the rule was created when the owner
-    /// stopped sharing a model, that model may be shared again.
+    /// Removes a rule durably; false if there is none with that number. Also ends any <see cref="UnsharedModelStore"/>
+    /// entry that refers to the rule.
     /// </summary>
     public bool Remove(int number) => database.Write(session =>
     {

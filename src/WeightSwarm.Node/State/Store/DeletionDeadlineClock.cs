@@ -35,7 +35,9 @@ internal sealed class DeletionDeadlineClock
 
     private long WallMs => _time.GetUtcNow().ToUnixTimeMilliseconds();
 
-    /// <summary>Returns this clock's current time, for comparison with stored deadlines.</summary>
+    /// <summary>
+    /// Returns this clock's time, as used by stored deadlines: Unix milliseconds minus the ignored jumps.
+    /// </summary>
     public long Read()
     {
         lock (_lock)
@@ -66,7 +68,9 @@ internal sealed class DeletionDeadlineClock
         }
     }
 
-    /// <summary>Converts a stored deadline to Unix milliseconds (at least 1), for display.</summary>
+    /// <summary>
+    /// Converts this clock's time to Unix milliseconds for display; at least 1, so that it never looks unset.
+    /// </summary>
     public long? ToUnixMs(long? storedMs)
     {
         lock (_lock)
@@ -77,7 +81,8 @@ internal sealed class DeletionDeadlineClock
     }
 
     /// <summary>
-    /// Applies the jumps ignored so far if peers confirm the system time, and periodically calls <see cref="Flush"/>.
+    /// If peers confirm the system time, advances this clock by the jumps that it has ignored. Periodically calls
+    /// <see cref="Flush"/>.
     /// </summary>
     /// <param name="confirmedUnixMs">The wall clock reading that peers agree with; null if they do not.</param>
     /// <exception cref="NodeStoreException">The reading cannot be saved.</exception>

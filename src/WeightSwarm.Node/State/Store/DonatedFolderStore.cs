@@ -20,7 +20,7 @@ internal sealed class DonatedFolderStore(Database database, LocalModelFolderStor
 
     /// <summary>
     /// Durably adds the donated folder, or replaces the one with the same id. If its path has changed, its models move
-    /// with it and are scrubbed first, because the new folder may be an incomplete copy.
+    /// with it and go to the front of the scrub queue, because the new folder may be an incomplete copy.
     /// </summary>
     public void Save(Donation donation) => database.Write(session =>
     {
@@ -64,7 +64,7 @@ internal sealed class DonatedFolderStore(Database database, LocalModelFolderStor
         return (Math.Min(max, session.GetMeta(GetMinGenerationKey(id)) ?? max), max);
     });
 
-    /// <summary>Durably saves the range that <see cref="GetGenerations"/> returns.</summary>
+    /// <summary>Durably saves the range of generation numbers expected in a donated folder's marker file.</summary>
     public void SaveGenerations(Guid id, long min, long max) => database.Write(session =>
     {
         session.SetMeta(GetMinGenerationKey(id), min == max ? null : min);

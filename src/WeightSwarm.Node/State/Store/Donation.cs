@@ -19,7 +19,7 @@ internal sealed record Donation(
     /// </summary>
     public long? DeadlineMs { get; init; }
 
-    /// <summary>Returns a copy with new limits that is neither being returned nor evacuated.</summary>
+    /// <summary>Returns this donated folder with new limits, cancelling any take-back or evacuation.</summary>
     public Donation Renew(long quotaBytes, long reserveBytes, long? deadlineMs) => this with
     {
         QuotaBytes = quotaBytes,
@@ -32,8 +32,6 @@ internal sealed record Donation(
 
 /// <summary>
 /// The state of a donated folder whose disk has failed: it accepts no new data, and its replicas are moved to other
-/// storage.
+/// storage. <c>SinceMs</c> is in Unix milliseconds, and <c>Reason</c> describes the failure.
 /// </summary>
-/// <param name="SinceMs">Unix milliseconds.</param>
-/// <param name="Reason">A description of the disk failure.</param>
 internal sealed record FailedDiskEvacuation(long SinceMs, string Reason);

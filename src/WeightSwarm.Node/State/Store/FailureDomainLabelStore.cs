@@ -1,10 +1,9 @@
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>Labels that the owner gives a node so that replicas can be spread across failure domains.</summary>
-/// <param name="Operator">The node's operator; empty if unspecified.</param>
-/// <param name="Site">The node's location; empty if unspecified.</param>
-/// <param name="Asn">The node's autonomous system number; 0 if unspecified.</param>
-/// <param name="Country">The country as upper-case ISO 3166-1 alpha-2; empty if unspecified.</param>
+/// <summary>
+/// Labels that the owner gives a node so that replicas can be spread across failure domains: operator, location,
+/// autonomous system number and country (upper-case ISO 3166-1 alpha-2). Each is empty or 0 if unspecified.
+/// </summary>
 internal sealed record FailureDomainLabels(string Operator, string Site, uint Asn, string Country)
 {
     public static FailureDomainLabels None { get; } = new("", "", 0, "");

@@ -8,11 +8,10 @@ namespace WeightSwarm.Node.State.Store;
 /// <param name="Subject">Its meaning depends on the kind; at most 64 bytes.</param>
 internal sealed record StoredRecordKey(NodeId Author, uint Kind, ReadOnlyMemory<byte> Subject);
 
-/// <summary>A signed gossip record that this node has accepted, in its stored form. Immutable.</summary>
-/// <param name="Key">The record's author, kind and subject.</param>
-/// <param name="Seq">The author's sequence number.</param>
-/// <param name="ExpiresMs">Expiry time, Unix milliseconds.</param>
-/// <param name="Envelope">The bytes as received.</param>
+/// <summary>
+/// An accepted gossip record in its stored form: its author's sequence number, its expiry in Unix milliseconds and the
+/// signed bytes as received. Immutable.
+/// </summary>
 internal sealed record StoredRecord(StoredRecordKey Key, ulong Seq, long ExpiresMs, ReadOnlyMemory<byte> Envelope);
 
 /// <summary>

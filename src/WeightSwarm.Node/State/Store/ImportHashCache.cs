@@ -1,9 +1,9 @@
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>The key of cached hashes: the torrent's name and the parameters that affect hashing.</summary>
-/// <param name="Torrent">The torrent's name.</param>
-/// <param name="PieceLength">Piece length in bytes.</param>
-/// <param name="Padded">Whether the last v1 piece of each file is padded with zeros.</param>
+/// <summary>
+/// The key of cached hashes: the torrent's name, its piece length in bytes, and whether the last v1 piece of each file
+/// is padded with zeros.
+/// </summary>
 internal sealed record ImportHashCacheKey(string Torrent, long PieceLength, bool Padded);
 
 /// <summary>One file's cached hashes from an unfinished <c>add</c>; valid only while it is unchanged.</summary>

@@ -3,9 +3,9 @@ using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>Identifies a model in one folder. Several folders can each store part of the same model.</summary>
-/// <param name="Model">Model id.</param>
-/// <param name="Folder">The torrent's save folder, as an absolute path.</param>
+/// <summary>
+/// A model's id and the absolute path of a folder with its files. Several folders can each store part of one model.
+/// </summary>
 internal sealed record LocalModelKey(Hash256 Model, string Folder)
 {
     /// <summary>Returns the SQL parameters <c>$model</c> and <c>$folder</c>.</summary>
@@ -13,13 +13,9 @@ internal sealed record LocalModelKey(Hash256 Model, string Folder)
 }
 
 /// <summary>
-/// The size, modification time and inode that a file had when it was hashed. Used for the user's own files, which are
-/// seeded where they are. If any value changes, the node stops advertising that data.
+/// The size, modification time (Unix nanoseconds) and inode that one of the user's own files had when it was hashed. If
+/// any value changes, the node stops advertising that data. The path is relative to the folder and uses '/'.
 /// </summary>
-/// <param name="Path">Relative to the folder, with '/' as the separator.</param>
-/// <param name="Bytes">Size.</param>
-/// <param name="ModifiedNs">Modification time, Unix nanoseconds.</param>
-/// <param name="Inode">Inode number.</param>
 internal sealed record UserFileFingerprint(string Path, long Bytes, long ModifiedNs, ulong Inode)
 {
     internal static UserFileFingerprint FromStamp(string path, FileChangeStamp stamp) =>

@@ -2,7 +2,9 @@ using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>The key of a flag or value stored for a local model's folder. The names are persisted.</summary>
+/// <summary>
+/// The kinds of state recorded for a local model's folder; some carry a value. The names are persisted.
+/// </summary>
 internal enum ModelFolderFlag
 {
     /// <summary>The folder may have complete model slices that the database lacks, and must be scanned.</summary>
@@ -11,9 +13,9 @@ internal enum ModelFolderFlag
     Delete,
     /// <summary>The owner took back the donated space, so this catalogued model must move to other nodes.</summary>
     Handover,
-    /// <summary>Its value is a bitmap of the slices that are only partly present after a slice size change.</summary>
+    /// <summary>Stores a bitmap of the slices that a change of slice size left only partly present.</summary>
     Partial,
-    /// <summary>Its value is the slice size, in pieces, that the folder had before the first change.</summary>
+    /// <summary>Stores the folder's original slice size, in pieces, once the model's slice size has changed.</summary>
     Cut,
 }
 

@@ -11,8 +11,8 @@ internal sealed record MonthTraffic(int Month, long Bytes, long RelayedBytes)
 
 /// <summary>The monthly traffic total, with the data needed to undo a month rollover caused by a wrong clock.</summary>
 /// <param name="Current">The month that the clock shows.</param>
-/// <param name="Previous">The total to restore if the clock returns to the previous month; null if none. It keeps
-/// counting traffic.</param>
+/// <param name="Previous">The total to restore if the clock returns to the previous month; null if none. New traffic is
+/// added to both totals.</param>
 /// <param name="ChangedMs">When the month last changed, in Unix milliseconds.</param>
 internal sealed record MonthlyTrafficState(MonthTraffic Current, MonthTraffic? Previous, long ChangedMs);
 

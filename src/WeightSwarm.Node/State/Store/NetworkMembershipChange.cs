@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.State.Store;
 /// </summary>
 internal sealed record NetworkMembershipChange(NetworkId? Network)
 {
-    /// <summary>The first peers to dial.</summary>
+    /// <summary>The bootstrap peers from the invite.</summary>
     public IReadOnlyList<InviteBootstrapPeer> Peers { get; init; } = [];
     /// <summary>The signed network rules and catalogue entries of a newly created network.</summary>
     public IReadOnlyList<Record> Records { get; init; } = [];

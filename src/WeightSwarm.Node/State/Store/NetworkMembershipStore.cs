@@ -95,12 +95,12 @@ internal sealed class NetworkMembershipStore(Database database, TimeProvider tim
             string.Join('\n', update(ReadHostNames(session, network)).Select(n => $"{n.Name} {n.Node?.Hash}"))));
 
     /// <summary>
-    /// Whether WEIGHTSWARM_INVITE or WEIGHTSWARM_INVITE_FILE has ever been applied for this network, even if the node
-    /// was already a member or has left since.
+    /// Whether the daemon has ever acted on an invite to this network from WEIGHTSWARM_INVITE or
+    /// WEIGHTSWARM_INVITE_FILE. It remains true after the node leaves.
     /// </summary>
     public bool IsConfigured(NetworkId network) => database.GetMeta(GetConfiguredKey(network)) is not null;
 
-    /// <summary>Durably sets <see cref="IsConfigured"/>, which stays set after the node leaves.</summary>
+    /// <summary>Durably records that an invite from the environment was applied, even to an existing member.</summary>
     public void SetConfigured(NetworkId network) => database.SetMeta(GetConfiguredKey(network), 1);
 
     private static string GetConfiguredKey(NetworkId network) => $"configured-invite:{network}";

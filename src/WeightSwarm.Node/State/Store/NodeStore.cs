@@ -72,7 +72,9 @@ internal sealed class NodeStore : IDisposable
     /// <exception cref="NodeStoreException">The database cannot be opened, or has a newer version.</exception>
     public static NodeStore Open(string folder, TimeProvider time) => Open(folder, time, PowerCutRecovery.ReadBootId());
 
-    /// <summary>Opens or creates the node's database with an explicit kernel boot id, which detects reboots.</summary>
+    /// <summary>
+    /// Opens or creates the store, given the kernel's boot id. A changed id means that the system rebooted.
+    /// </summary>
     internal static NodeStore Open(string folder, TimeProvider time, string bootId)
     {
         var (database, rescued) = OpenOrRescue(Path.Combine(folder, DatabaseName), time);
@@ -96,7 +98,7 @@ internal sealed class NodeStore : IDisposable
     /// </summary>
     public int SuspectSliceCount { get; }
 
-    /// <summary>Whether this start rebuilt the database without a backup, requiring a rescan of the disks.</summary>
+    /// <summary>Whether the database was rebuilt at startup without a backup, so the disks must be rescanned.</summary>
     public bool WasRebuilt { get; }
 
     /// <summary>Details of the last recovery from corruption; null if there was none or it has been cleared.</summary>
@@ -142,8 +144,8 @@ internal sealed class NodeStore : IDisposable
     public ContentAddressedStore Content { get; }
 
     /// <summary>
-    /// Waits for a change to data that cannot be restored from the disks or from other nodes, counting changes since
-    /// the last successful wait. Returns false after <paramref name="timeout"/>.
+    /// Waits for a change to data that cannot be restored from the disks or from other nodes. Returns true immediately
+    /// if there was one since the last successful wait, and false after <paramref name="timeout"/>.
     /// </summary>
     public Task<bool> WaitForIrreplaceableChangeAsync(TimeSpan timeout, CancellationToken cancellation) =>
         _irreplaceableChanged.WaitAsync(timeout, cancellation);

@@ -43,7 +43,7 @@ internal sealed class NotificationStore(Database database)
             session.Execute($"DELETE FROM {table} WHERE address = $address", ("$address", address));
     });
 
-    /// <summary>Removes a kind of problem from every recipient's history.</summary>
+    /// <summary>Forgets that any recipient was notified of problems with this name.</summary>
     public void ForgetProblem(string name) =>
         database.Write("DELETE FROM told_trouble WHERE name = $name", ("$name", name));
 

@@ -5,20 +5,22 @@ using WeightSwarm.Node.State.Durability;
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>
-/// Computes statistics on how long peers stay in the network. A peer counts from its second day, since many join only
-/// briefly, and has departed after 30 days of absence. The latest 30 days are therefore left out. They are measured
-/// back from the last contact with any peer, so the statistics do not advance while this node is off. Thread-safe.
+/// Computes statistics on how long peers stay in the network. A peer's first day is ignored, since many join only
+/// briefly. A peer has departed after 30 days of absence, so observation ends at a cut-off 30 days before the last
+/// contact with any peer. The statistics therefore do not advance while this node is off. Thread-safe.
 /// </summary>
 internal sealed class PeerChurnStatisticsStore(Database database)
 {
     private const long DayMs = 86_400_000;
 
-    /// <summary>SQL for the milliseconds from a peer's second day to its last contact or the cut-off.</summary>
+    /// <summary>
+    /// SQL for the milliseconds that a peer was observed, without its first day and up to <c>$until</c>.
+    /// </summary>
     private const string ObservedMsSql = "max(0, min(last_ms, $until) - first_ms - $day)";
 
     /// <summary>
-    /// Loads the observations. Early in a run (two lease renewal intervals), before all peers have been heard from, the
-    /// cut-off stays where the previous run left it. Times are Unix milliseconds.
+    /// Loads the totals of observed node lifetimes. For two lease renewal intervals after startup, not all peers have
+    /// been heard from, so observation ends where it did in the previous run. Times are Unix milliseconds.
     /// </summary>
     public NodeLifetimeObservations Load(long startedMs, long nowMs)
     {
@@ -38,7 +40,7 @@ internal sealed class PeerChurnStatisticsStore(Database database)
         });
     }
 
-    /// <summary>Deletes nodes not heard from for 30 days, after adding them to the lifetime totals.</summary>
+    /// <summary>Deletes nodes not heard from for 30 days, after adding them to the all-time totals.</summary>
     internal static void Prune(Database database, long nowMs) => database.Write(session =>
     {
         var beforeMs = nowMs - TimingProfile.Real.LostMs;

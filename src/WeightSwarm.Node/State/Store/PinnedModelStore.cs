@@ -1,6 +1,6 @@
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>Stores the models of which the owner wants a whole copy on this node. Thread-safe.</summary>
+/// <summary>Stores the pinned models, which this node must keep in full at its owner's request. Thread-safe.</summary>
 internal sealed class PinnedModelStore(Database database)
 {
     // The key prefix in the meta table.

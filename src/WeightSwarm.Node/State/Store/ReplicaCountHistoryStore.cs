@@ -12,10 +12,10 @@ internal sealed record ReplicaCountHistoryEntry(Hash256 Model, long SinceMs, int
 /// </summary>
 internal sealed class ReplicaCountHistoryStore(Database database)
 {
-    /// <summary>Changes within this time are merged into one row.</summary>
+    /// <summary>One hour. Changes to a model's replica count within that period share one row.</summary>
     public const long HourMs = 3_600_000;
 
-    /// <summary>After this time, even an unchanged count gets a new row.</summary>
+    /// <summary>Thirty days. A model whose replica count is unchanged for that long gets a new row anyway.</summary>
     public const long MonthMs = 30 * 24 * HourMs;
 
     private const long RetentionMs = 13 * MonthMs;

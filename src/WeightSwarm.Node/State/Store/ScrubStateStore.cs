@@ -35,8 +35,9 @@ internal sealed class ScrubStateStore(Database database, TimeProvider time)
     public long UrgentRequests => Interlocked.Read(ref _urgentRequests);
 
     /// <summary>
-    /// Visits the verified slices of one model, or of all if it is null. The slices of a folder are consecutive and
-    /// share one key object. The database is locked meanwhile.
+    /// Calls <paramref name="visit"/> with the scrub times of each verified slice of a model, or of all models if it is
+    /// null. A folder's slices are consecutive and have the same <see cref="LocalModelKey"/> instance. The database is
+    /// locked meanwhile.
     /// </summary>
     public void VisitReadTimes(Hash256? model, Action<SliceScrubTime> visit)
     {

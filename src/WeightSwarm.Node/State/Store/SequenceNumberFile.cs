@@ -10,7 +10,9 @@ internal sealed class SequenceNumberFile(string path)
 {
     private const int Digits = 19; // of the largest 64-bit integer
 
-    /// <summary>Returns the mark, below which any number may be in use; 0 if the file is missing or invalid.</summary>
+    /// <summary>
+    /// Returns the stored number, below which any may be in use; 0 if the file is missing or invalid.
+    /// </summary>
     internal long Read()
     {
         try
@@ -25,7 +27,7 @@ internal sealed class SequenceNumberFile(string path)
         }
     }
 
-    /// <summary>Durably overwrites the mark in place. The write fits in one sector, so it is atomic.</summary>
+    /// <summary>Durably overwrites the number in place. The write fits in one sector, so it is atomic.</summary>
     /// <exception cref="NodeStoreException">The file cannot be written.</exception>
     internal void Write(long reserved)
     {

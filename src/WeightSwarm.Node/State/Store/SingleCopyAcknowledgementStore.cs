@@ -7,6 +7,8 @@ internal sealed class SingleCopyAcknowledgementStore(Database database)
 
     public bool IsSetFor(NetworkId network) => database.Read(session => session.GetMetaText(Key)) == network.ToString();
 
-    /// <summary>Durably sets the one network in which single copies are accepted; null for none.</summary>
+    /// <summary>
+    /// Durably records the one network for which the owner accepts having no redundancy; null for none.
+    /// </summary>
     public void Save(NetworkId? network) => database.SetMeta(Key, network?.ToString());
 }

@@ -7,9 +7,11 @@ internal sealed class SpaceShortageStore(Database database)
 {
     private const string Prefix = "short_for_ms:";
 
-    /// <summary>Returns the shortage's duration in milliseconds of daemon uptime; 0 if there is none.</summary>
+    /// <summary>
+    /// Returns how long the folder has lacked free space, in milliseconds of daemon uptime; 0 if it has enough.
+    /// </summary>
     public long Get(Guid donation) => database.GetMeta(Prefix + donation) ?? 0;
 
-    /// <summary>Saves the shortage's duration; 0 ends the shortage.</summary>
+    /// <summary>Saves how long the folder has lacked free space; 0 once it has enough again.</summary>
     public void Save(Guid donation, long ms) => database.SetMeta(Prefix + donation, ms == 0 ? null : ms);
 }

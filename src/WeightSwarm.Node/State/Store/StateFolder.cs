@@ -90,7 +90,9 @@ public sealed class StateFolder : IDisposable
         File.Delete(ControlSocketPath);
     }
 
-    /// <summary>Releases the lock but keeps its file, or two daemons could lock different files.</summary>
+    /// <summary>
+    /// Releases the lock. The lock file stays, because otherwise two daemons could lock different files.
+    /// </summary>
     public void Dispose() => _lock.Dispose();
 
     private static FileStream AcquireLock(string folder)

@@ -2,28 +2,30 @@ namespace WeightSwarm.Node.State.Store;
 
 /// <summary>
 /// Stores the models that the owner has stopped sharing, whose replicas in donated folders move to other nodes. Each
-/// has the number of a decline rule, which keeps this node from fetching the model again. Thread-safe.
+/// refers, by rule number, to a rule that refuses to host it, so that this node does not fetch it again. Thread-safe.
 /// </summary>
 internal sealed class UnsharedModelStore(Database database)
 {
-    /// <summary>The key prefix in the <c>meta</c> table. The value is the decline rule's number.</summary>
+    /// <summary>The prefix of the <c>meta</c> keys that map a model id to its rule number.</summary>
     internal const string Prefix = "unshared:";
 
     /// <summary>
-    /// The first number of the local decline rules. These cover one model each, are not published, and do not count
-    /// towards the maximum number of rules.
+    /// Rule numbers from this one up denote local rules. These refuse one model each, are not published, and do not
+    /// count towards the maximum number of rules.
     /// </summary>
     internal const int FirstLocalRule = 100_001;
 
     public IReadOnlySet<Hash256> List() => database.ListMetaModels(Prefix).ToHashSet();
 
-    /// <summary>Returns the number of a model's decline rule; null if the model is shared.</summary>
+    /// <summary>Returns the number of the rule that stops a model from being shared; null if it is shared.</summary>
     internal int? GetRule(Hash256 model) => (int?)database.GetMeta(Prefix + model);
 
-    /// <summary>Durably marks a model as unshared for as long as the given decline rule exists.</summary>
+    /// <summary>Durably stops sharing a model for as long as the rule with this number exists.</summary>
     public void Add(Hash256 model, int rule) => database.SetMeta(Prefix + model, rule);
 
-    /// <summary>Marks a model as unshared under a new local rule, unless it is marked; returns its rule.</summary>
+    /// <summary>
+    /// Stops sharing a model and returns its rule number. Creates a local rule if the model has no rule yet.
+    /// </summary>
     internal int AddWithLocalRule(Hash256 model) => database.Write(session =>
     {
         session.Execute(
@@ -32,11 +34,11 @@ internal sealed class UnsharedModelStore(Database database)
         return (int)session.GetMeta(Prefix + model)!.Value;
     });
 
-    /// <summary>Lists the local decline rules by number. Model ids are in hex.</summary>
+    /// <summary>Lists the unpublished rules that each stop sharing one model (id in hex), in numerical order.</summary>
     internal IReadOnlyList<(int Number, string Model)> ListLocalRules() => database.Read(session => session.Query(
         $"SELECT value, substr(key, {Prefix.Length + 1}) FROM meta WHERE key GLOB '{Prefix}*' "
             + $"AND value >= {FirstLocalRule} ORDER BY value", row => (row.GetInt32(0), row.GetString(1))));
 
-    /// <summary>Removes a model's mark, if any, so that it is shared again.</summary>
+    /// <summary>Resumes sharing a model. Does nothing if it is already shared.</summary>
     public void Remove(Hash256 model) => database.SetMeta(Prefix + model, null);
 }
