@@ -133,9 +133,10 @@ public sealed record TorrentEngineOptions
     /// <summary>The listen endpoint. Port 0 picks a free port; :: means all IPv4 and IPv6 addresses.</summary>
     public required IPEndPoint Listen { get; init; }
     /// <summary>
-    /// If set, all traffic with other machines uses one interface. The engine polls this function for the interface's
-    /// state, which is null while it is down. <see cref="Listen"/> must then be an IPv4 loopback address, and the
-    /// engine also listens on the same port of the interface. TCP to 127.0.0.0/8 always works.
+    /// Restricts all traffic with other machines to one network interface. The engine polls this function for the
+    /// interface's state, which is null while it is down. If set, <see cref="Listen"/> must be an IPv4 loopback
+    /// address; the engine listens on its port both there and on the interface. TCP connections to 127.0.0.0/8 work
+    /// even while the interface is down.
     /// </summary>
     public Func<BoundNetworkInterface?>? FindInterface { get; init; }
     /// <summary>
@@ -207,8 +208,8 @@ public sealed record TorrentSpec
     /// </summary>
     public int SlicePieces { get; init; }
     /// <summary>
-    /// All save folders of a torrent that spans 2 to 256 of them, starting with <see cref="SaveFolder"/>; otherwise
-    /// empty. File errors always name a path in the first one.
+    /// The 2 to 256 folders over which the torrent's pieces are spread, starting with <see cref="SaveFolder"/>; empty
+    /// if it uses only that one. A file error reports its path under the first folder, whichever folder failed.
     /// </summary>
     public IReadOnlyList<TorrentSaveFolder> Folders { get; init; } = [];
     /// <summary>For each piece, the index of the one entry of <see cref="Folders"/> that stores it.</summary>
@@ -269,7 +270,7 @@ public enum TorrentState
     Finished,
     /// <summary>The torrent has every piece.</summary>
     Seeding,
-    /// <summary>Stopped by a file error; see the status.</summary>
+    /// <summary>A file error stopped the torrent; <see cref="TorrentStatus.Error"/> describes it.</summary>
     Error,
 }
 

@@ -45,16 +45,16 @@ public static unsafe class LibtorrentMetainfo
     {
         NativeLibraryCheck.Run();
         using var pins = new PinnedMemoryScope();
-        var natives = new NativeNewMetainfoFile[files.Count];
+        var natives = new NativeMetainfoInputFile[files.Count];
         for (var i = 0; i < files.Count; i++)
-            natives[i] = new NativeNewMetainfoFile
+            natives[i] = new NativeMetainfoInputFile
             {
                 Path = pins.Pin(files[i].Path),
                 Length = files[i].Length,
                 PieceHashes = pins.Pin(files[i].PieceHashes),
             };
         var nameSpan = pins.Pin(name);
-        fixed (NativeNewMetainfoFile* first = natives)
+        fixed (NativeMetainfoInputFile* first = natives)
         fixed (byte* hashes = v1Hashes)
         {
             NativeError error;

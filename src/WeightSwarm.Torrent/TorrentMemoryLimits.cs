@@ -16,12 +16,15 @@ public sealed record TorrentMemoryLimits
     /// <summary>The memory limit for the torrents that are loaded at the request of a single IP address.</summary>
     public long PerAddressBytes { get; init; } = 40 << 20;
 
-    /// <summary>The memory use at which no more torrents are loaded for peers. Downloads are always loaded.</summary>
+    /// <summary>
+    /// The memory use at which peers' requests no longer cause torrents to be loaded. Torrents that are downloading are
+    /// loaded regardless.
+    /// </summary>
     public long HardBytes { get; init; } = 64 << 20;
 
     /// <summary>
-    /// The memory limit for the Merkle trees of files being downloaded; further files take turns. A file of 8 GB needs
-    /// 32 MiB, and one of 68 GB needs 256 MiB.
+    /// The memory limit for the Merkle trees of files being downloaded. Files that do not fit wait until memory is
+    /// freed. A file of 8 GB needs 32 MiB, and one of 68 GB needs 256 MiB.
     /// </summary>
     public long TreeBytes { get; init; } = 288 << 20;
 
@@ -39,9 +42,9 @@ public sealed record TorrentMemoryLimits
     public TimeSpan IdleTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>The clock for idle timeouts. The default never advances, so that nothing is unloaded.</summary>
-    public TimeProvider Time { get; init; } = new StoppedClock();
+    public TimeProvider Time { get; init; } = new FrozenTimeProvider();
 
-    private sealed class StoppedClock : TimeProvider
+    private sealed class FrozenTimeProvider : TimeProvider
     {
         public override long GetTimestamp() => 0;
 

@@ -26,7 +26,7 @@ internal sealed class FlushWaitQueue
     }
 
     /// <summary>
-    /// Counts a flush that libtorrent starts unasked, so that its report completes no request too early.
+    /// Records that libtorrent started a flush by itself, so that its report is not mistaken for a requested one.
     /// </summary>
     public void Expect()
     {

@@ -94,7 +94,8 @@ internal sealed class LoadedTorrent(
     }
 
     /// <summary>
-    /// Ends a check. Returns the verified pieces to report, and whether <see cref="TorrentFinished"/> was deferred.
+    /// Records that libtorrent has checked the torrent's files. Returns the verified pieces to report, and whether the
+    /// download finished during the check, in which case <see cref="TorrentFinished"/> must be raised now.
     /// </summary>
     public (List<int> Pieces, bool Finished) EndCheck(bool[] have)
     {
@@ -129,8 +130,8 @@ internal sealed class LoadedTorrent(
     }
 
     /// <summary>
-    /// Records that the download has finished. Returns true if <see cref="TorrentFinished"/> must be raised now, or
-    /// false if it waits for the end of a check.
+    /// Records that the download has finished. Returns true if <see cref="TorrentFinished"/> must be raised now. While
+    /// the files are being checked it returns false, and the event is raised after <see cref="EndCheck"/>.
     /// </summary>
     public bool Finish()
     {

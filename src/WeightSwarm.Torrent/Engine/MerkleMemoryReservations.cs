@@ -8,12 +8,12 @@ namespace WeightSwarm.Torrent.Engine;
 internal sealed class MerkleMemoryReservations(
     RegisteredTorrent owner, MerkleTreeMemoryBudget budget, TorrentMemoryLimits limits)
 {
-    private readonly HashSet<TorrentFile> _admitted = [];
-    private readonly List<TorrentFile> _waiting = [];
-    private long _budgetedBytes, _turnStartedAt;
+    private readonly HashSet<FilePieceRange> _admitted = [];
+    private readonly List<FilePieceRange> _waiting = [];
+    private long _budgetedBytes, _firstReservedAt;
 
     /// <summary>A file's range of pieces, and the size of its Merkle tree.</summary>
-    private readonly record struct TorrentFile(int Start, int End, long TreeBytes);
+    private readonly record struct FilePieceRange(int Start, int End, long TreeBytes);
 
     /// <summary>Whether <see cref="Admit"/> has let any file start downloading. Thread-safe.</summary>
     public bool Any { get; private set; }
@@ -22,7 +22,7 @@ internal sealed class MerkleMemoryReservations(
     public bool UsesBudget => Interlocked.Read(ref _budgetedBytes) > 0;
 
     /// <summary>The time since the torrent first reserved memory for Merkle trees. Thread-safe.</summary>
-    public TimeSpan TurnAge => limits.Time.GetElapsedTime(Interlocked.Read(ref _turnStartedAt));
+    public TimeSpan ReservationAge => limits.Time.GetElapsedTime(Interlocked.Read(ref _firstReservedAt));
 
     /// <summary>The first piece of the next file that is waiting for memory; null if none is.</summary>
     public int? NextWaitingPiece => _waiting.Count > 0 ? _waiting[0].Start : null;
@@ -37,10 +37,10 @@ internal sealed class MerkleMemoryReservations(
     public void Admit(Span<byte> priorities, Func<int, int, bool> isFetchingIn, int firstPiece)
     {
         if (owner.Stored is not { } stored) return;
-        List<TorrentFile> wanted = [];
+        List<FilePieceRange> wanted = [];
         for (var (index, start) = (0, 0); index < stored.FilePieces.Count; start += stored.FilePieces[index++])
             if (start + stored.FilePieces[index] is var end && end > start && isFetchingIn(start, end))
-                wanted.Add(new TorrentFile(start, end, TorrentMemoryEstimate.ForTree(stored, index)));
+                wanted.Add(new FilePieceRange(start, end, TorrentMemoryEstimate.ForTree(stored, index)));
         _waiting.Clear();
         var canFetch = false;
         foreach (var file in wanted.OrderBy(file => file.Start < firstPiece))
@@ -60,12 +60,12 @@ internal sealed class MerkleMemoryReservations(
     /// <summary>Releases the memory reserved for this torrent's Merkle trees. Idempotent and thread-safe.</summary>
     public void Release() => budget.Release(Interlocked.Exchange(ref _budgetedBytes, 0));
 
-    private bool TryAdmit(TorrentFile file)
+    private bool TryAdmit(FilePieceRange file)
     {
         if (file.TreeBytes > limits.SmallTreeBytes)
         {
             if (!budget.TryReserve(owner, file.TreeBytes)) return false;
-            if (!UsesBudget) Interlocked.Exchange(ref _turnStartedAt, limits.Time.GetTimestamp());
+            if (!UsesBudget) Interlocked.Exchange(ref _firstReservedAt, limits.Time.GetTimestamp());
             Interlocked.Add(ref _budgetedBytes, file.TreeBytes);
         }
         return _admitted.Add(file);

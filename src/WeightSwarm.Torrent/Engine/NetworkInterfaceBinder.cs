@@ -3,8 +3,8 @@ using WeightSwarm.Torrent.Interop;
 namespace WeightSwarm.Torrent.Engine;
 
 /// <summary>
-/// Keeps a session's sockets on <see cref="TorrentEngineOptions.FindInterface"/> as the interface comes, goes and
-/// changes its addresses. Thread-safe.
+/// Keeps a session's sockets bound to one network interface as it comes, goes and changes its addresses. Polls
+/// <see cref="TorrentEngineOptions.FindInterface"/> for the interface's state. Thread-safe.
 /// </summary>
 internal sealed class NetworkInterfaceBinder : IDisposable
 {

@@ -36,8 +36,8 @@ internal sealed class OutgoingUtpToggle(NativeTorrentSession session, TorrentEng
     }
 
     /// <summary>
-    /// Applies the uTP setting that is due now, since <see cref="Request"/> and <see cref="OnCutOff"/> last only for a
-    /// while. Call before connecting.
+    /// Updates libtorrent's uTP setting, undoing a <see cref="Request"/> or <see cref="OnCutOff"/> that has expired.
+    /// Call before connecting.
     /// </summary>
     public void Update()
     {

@@ -3,11 +3,10 @@ using System.Net;
 namespace WeightSwarm.Torrent.Engine;
 
 /// <summary>Lets peers that require an encrypted handshake reach unloaded torrents. Thread-safe.</summary>
-/// <remarks>That handshake hides the info-hash, so it fails unless libtorrent has the torrent. Most clients then retry
-/// in plaintext. If an address keeps connecting without revealing an info-hash, every unloaded torrent gets a
-/// placeholder: a torrent with only its info-hashes. The peer's next attempt reaches a placeholder, which loads the
-/// real torrent, and the attempt after that succeeds. Placeholders are temporary, because they also make a plaintext
-/// peer's first attempt fail.</remarks>
+/// <remarks>An encrypted handshake hides the info-hash, so it fails unless libtorrent has the torrent. Most clients
+/// then retry in plaintext. If one does not, this class adds a placeholder (a torrent with only its info-hashes) for
+/// every unloaded torrent. When the peer connects to a placeholder, the real torrent is loaded, ready for the peer's
+/// next attempt. Placeholders are temporary, because they also make a plaintext peer's first attempt fail.</remarks>
 internal sealed class PlaceholderTorrentManager(
     TorrentTable torrents, TorrentLoader loader, OutgoingUtpToggle utp, TorrentMemoryLimits limits)
 {
@@ -45,7 +44,7 @@ internal sealed class PlaceholderTorrentManager(
         }
     }
 
-    /// <summary>Queues a torrent for loading, because a peer has connected to its placeholder.</summary>
+    /// <summary>Queues a torrent for loading, because a peer has connected to its info-hash-only placeholder.</summary>
     public void OnPlaceholderReached(RegisteredTorrent torrent, IPEndPoint peer)
     {
         OnNamed(peer.Address);
@@ -55,7 +54,8 @@ internal sealed class PlaceholderTorrentManager(
     }
 
     /// <summary>
-    /// Loads the queued torrents, and adds or removes placeholders. Call about once a second, not concurrently.
+    /// Loads the torrents that peers asked for, and adds or removes the info-hash-only placeholders. Call about once a
+    /// second, not concurrently.
     /// </summary>
     public void Update()
     {

@@ -56,7 +56,9 @@ internal sealed class RegisteredTorrent
     public OnDiskMetainfo? Stored => _spec.Stored;
     public bool IsPrivate => _spec.Private;
 
-    /// <summary>The estimated memory while loaded; 0 for an always-loaded torrent, which no limit applies to.</summary>
+    /// <summary>
+    /// The estimated memory use when loaded; 0 if the torrent is always loaded and so exempt from limits.
+    /// </summary>
     public long Bytes { get; }
 
     /// <summary>The torrent in libtorrent; null while it is unloading or idle.</summary>
@@ -265,7 +267,10 @@ internal sealed class RegisteredTorrent
         }
     }
 
-    /// <summary>Adds or removes the torrent's placeholder; see <see cref="PlaceholderTorrentManager"/>.</summary>
+    /// <summary>
+    /// Adds or removes the info-hash-only torrent that stands in for this one while it is unloaded. See
+    /// <see cref="PlaceholderTorrentManager"/>.
+    /// </summary>
     public void SetPlaceholder(bool isWanted)
     {
         lock (_lock)

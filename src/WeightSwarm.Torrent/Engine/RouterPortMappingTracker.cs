@@ -28,12 +28,11 @@ internal sealed class RouterPortMappingTracker
     }
 
     /// <summary>
-    /// Records a request to forward <paramref name="port"/>, with libtorrent's mapping numbers for it
-    /// (<paramref name="others"/>) and for the engine's port (<paramref name="own"/>).
+    /// Records libtorrent's mapping numbers for <paramref name="port"/> and for the engine's own port.
     /// </summary>
-    public void RecordRequest(int port, IEnumerable<int> others, IEnumerable<int> own)
+    public void RecordRequest(int port, IEnumerable<int> portMappings, IEnumerable<int> engineMappings)
     {
-        lock (_lock) (_otherPort, _others, _own) = (port, [.. others], [.. own]);
+        lock (_lock) (_otherPort, _others, _own) = (port, [.. portMappings], [.. engineMappings]);
     }
 
     /// <summary>Clears all requested port mappings and returns their libtorrent mapping numbers.</summary>

@@ -12,7 +12,7 @@ internal sealed class RunLengthPieceMap
 
     private RunLengthPieceMap(EqualValueRange[] runs) => _runs = runs;
 
-    /// <summary>The pieces from <c>Start</c> up to, but not including, <c>End</c>.</summary>
+    /// <summary>A run of torrent pieces that have the same value. <c>End</c> is exclusive.</summary>
     private readonly record struct EqualValueRange(int Start, int End, byte Value);
 
     public static RunLengthPieceMap Empty { get; } = new([]);
@@ -47,12 +47,12 @@ internal sealed class RunLengthPieceMap
         return flags;
     }
 
-    /// <summary>Whether any piece in a range is non-zero in this map but zero in <paramref name="present"/>.</summary>
+    /// <summary>Whether any piece in a range is wanted (non-zero here) but not <paramref name="present"/>.</summary>
     public bool HasSetPieceMissingFrom(RunLengthPieceMap present, int start, int end) => present._runs.Any(absent =>
         absent.Value == 0 && _runs.Any(run => run.Value != 0
             && Math.Max(start, Math.Max(run.Start, absent.Start)) < Math.Min(end, Math.Min(run.End, absent.End))));
 
-    /// <summary>Whether any piece in a range is non-zero in this map but false in <paramref name="present"/>.</summary>
+    /// <summary>Whether any piece in a range is wanted (non-zero here) but not <paramref name="present"/>.</summary>
     public bool HasSetPieceMissingFrom(ReadOnlySpan<bool> present, int start, int end)
     {
         foreach (var run in _runs)

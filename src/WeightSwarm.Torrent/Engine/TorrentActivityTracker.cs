@@ -19,10 +19,10 @@ internal sealed class TorrentActivityTracker(TimeProvider time)
     public bool AwaitsPeer { get; set; }
 
     /// <summary>
-    /// The timestamp at which the torrent became due to be unloaded, to free its Merkle tree memory for waiting
-    /// downloads; null if it is not due.
+    /// When it was decided to unload the torrent because other downloads are waiting for its Merkle tree memory; null
+    /// if it may stay loaded.
     /// </summary>
-    public long? TurnEndedAt { get; set; }
+    public long? UnloadDueAt { get; set; }
 
     /// <summary>The time since the last transfer or request.</summary>
     public TimeSpan IdleTime => time.GetElapsedTime(Volatile.Read(ref _activeAt));

@@ -90,7 +90,7 @@ internal sealed class TorrentLoader(TorrentTable torrents, TorrentMemoryLimits l
     /// reservation must then be released, or it would block downloads to every other disk.
     /// </summary>
     private bool IsStuck(LoadedTorrent torrent) => torrent.Reservations.UsesBudget && (torrent.Error.Length > 0
-        || torrent.Usage.TurnEndedAt is { } ended
+        || torrent.Usage.UnloadDueAt is { } ended
         && limits.Time.GetElapsedTime(ended) >= limits.IdleTimeout * TurnFactor);
 
     private bool TryUnload(LoadedTorrent torrent, RegisteredTorrent[] waiting, bool isOverSoftLimit)
@@ -101,16 +101,16 @@ internal sealed class TorrentLoader(TorrentTable torrents, TorrentMemoryLimits l
         if (isFetching) usage.OnFetching();
         _needsCollection |= stale >= limits.StaleTreeBytes;
         var isInTheWay = waiting.Length > 0 && torrent.Reservations.UsesBudget;
-        if (!isInTheWay) usage.TurnEndedAt = null;
+        if (!isInTheWay) usage.UnloadDueAt = null;
         if (!isInTheWay && (isFetching ? stale < limits.StaleTreeBytes : KeepsAll && stale < NegligibleTreeBytes))
             return false;
         var status = owner.GetStatus();
         usage.OnStatus(status);
-        var turn = torrent.Reservations.TurnAge;
+        var turn = torrent.Reservations.ReservationAge;
         var isTurnOver = isInTheWay && (stale > limits.SmallTreeBytes
             || turn >= limits.IdleTimeout && usage.IdleTime >= limits.IdleTimeout
             || turn >= limits.IdleTimeout * TurnFactor && waiting.Any(other => other != owner));
-        if (isTurnOver) usage.TurnEndedAt ??= limits.Time.GetTimestamp();
+        if (isTurnOver) usage.UnloadDueAt ??= limits.Time.GetTimestamp();
         // Without a wait, a large tree would be rebuilt between one slice of its file and the next.
         if (isTurnOver || stale >= limits.StaleTreeBytes && (isFetching || usage.SinceFetching >= limits.IdleTimeout))
             return owner.TryUnload(status, reloads: isFetching || status.Peers > 0);

@@ -36,7 +36,7 @@ internal sealed class TorrentTable(NativeTorrentSession session, TorrentMemoryLi
 
     public int StoredCount => Volatile.Read(ref _storedCount);
 
-    /// <summary>The estimated memory of <see cref="Stored"/> if all were loaded.</summary>
+    /// <summary>The estimated memory that the <see cref="Stored"/> torrents would use if all were loaded.</summary>
     public long StoredBytes => Interlocked.Read(ref _storedBytes);
 
     /// <summary>Returns the hashes by which peers name a torrent, in 40 hex digits each.</summary>
@@ -88,7 +88,7 @@ internal sealed class TorrentTable(NativeTorrentSession session, TorrentMemoryLi
         [.. _retries.Select(pair => pair.Key).Where(torrent => _retries.TryRemove(torrent, out _))];
 
     /// <summary>Adds a torrent, as <see cref="ITorrentEngine.AddAsync"/> does.</summary>
-    /// <returns>The torrent's key, and whether it is new and was left idle.</returns>
+    /// <returns>The torrent's key, and whether it is new and was not loaded into libtorrent.</returns>
     public (string Key, bool IsIdle) Add(TorrentSpec spec)
     {
         CheckFolder(spec);

@@ -93,7 +93,7 @@ internal static unsafe partial class NativeMethods
 
     [LibraryImport(Library)]
     public static partial int ws_metainfo_create(
-        NativeSpan name, long pieceLength, NativeNewMetainfoFile* files, long fileCount, NativeSpan v1Hashes,
+        NativeSpan name, long pieceLength, NativeMetainfoInputFile* files, long fileCount, NativeSpan v1Hashes,
         NativeBuffer* metainfo, NativeError* error);
 
     [LibraryImport(Library)]

@@ -52,7 +52,7 @@ internal sealed unsafe class NativeTorrentSession : IDisposable
     }
 
     /// <summary>
-    /// Returns a wrapper for the torrent whose caller-chosen id is <paramref name="tag"/>, added or not.
+    /// Returns a wrapper for the torrent with this caller-chosen id, which need not be in the session yet.
     /// </summary>
     public NativeTorrent GetTorrent(ulong tag) => new(_handle, tag);
 

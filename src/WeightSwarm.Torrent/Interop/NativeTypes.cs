@@ -207,7 +207,7 @@ internal unsafe struct NativePeer
 }
 
 [StructLayout(LayoutKind.Sequential)]
-internal struct NativeNewMetainfoFile
+internal struct NativeMetainfoInputFile
 {
     public NativeSpan Path;
     public long Length;

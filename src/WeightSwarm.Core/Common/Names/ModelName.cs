@@ -46,8 +46,9 @@ public sealed record ModelName
     public static bool IsCommit(string revision) => revision.Length == 40 && revision.All(char.IsAsciiHexDigitLower);
 
     /// <summary>
-    /// Returns the torrent's name: the commit if the revision is one, otherwise ORG--MODEL. Using the commit makes a
-    /// hub's file URLs match "base/commit/path" (BEP 19) and gives everyone who adds it the same info-hash.
+    /// Returns the torrent's name: the revision if it is a commit hash, otherwise ORG--MODEL. With the commit as its
+    /// name, the torrent can use Hugging Face as a web seed (BEP 19), and its info-hash does not depend on the model's
+    /// name.
     /// </summary>
     public string GetTorrentName(string revision) => IsCommit(revision) ? revision : $"{Organisation}--{Model}";
 
@@ -73,7 +74,7 @@ public sealed record ModelName
             if (!char.IsAsciiLetterOrDigit(c) && c is not ('.' or '_' or '-'))
                 return $"has the character U+{(int)c:X4}, which is not allowed";
         if (part[0] is '-' or '.' || part[^1] is '-' or '.')
-            return "has an organisation or model that starts or ends with '-' or '.'";
+            return "has an organisation name or model name that starts or ends with '-' or '.'";
         if (part.Contains("--", StringComparison.Ordinal)) return "has '--'";
         return part.Contains("..", StringComparison.Ordinal) ? "has '..'" : null;
     }

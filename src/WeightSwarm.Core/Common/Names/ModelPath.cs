@@ -25,7 +25,7 @@ public static class ModelPath
         if (segments.Length > MaxSegments) return $"has {segments.Length} segments; {MaxSegments} is the limit";
         if (Encoding.UTF8.GetByteCount(path) > MaxPathBytes) return $"is longer than {MaxPathBytes} bytes";
         if (segments[0].Equals(".pad", StringComparison.OrdinalIgnoreCase))
-            return "is in .pad, which is reserved for padding files";
+            return "is in the folder '.pad', which is reserved for padding files";
         foreach (var segment in segments)
             if (ValidateSegment(segment) is { } error)
                 return error;

@@ -24,7 +24,7 @@ public sealed record Charter(string Name, ImmutableArray<Curator> Curators, Poli
 /// <param name="BudgetBytes">Maximum total size of its active entries; 0 for no limit.</param>
 public sealed record Curator(ImmutableArray<byte> PublicKey, long ExpiresMs, string Scope, long BudgetBytes)
 {
-    /// <summary>The key's id.</summary>
+    /// <summary>The curator's id: the SHA-256 of <see cref="PublicKey"/>.</summary>
     public NodeId Key { get; } = NodeId.FromPublicKey(PublicKey.AsSpan());
 
     /// <summary>Whether this key's permission to add models has expired at a time in Unix milliseconds.</summary>

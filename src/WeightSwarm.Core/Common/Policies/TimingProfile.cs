@@ -3,7 +3,7 @@ namespace WeightSwarm.Core.Common.Policies;
 /// <summary>How urgently a model slice needs another replica. U0 is most urgent: only one is left.</summary>
 public enum RepairUrgency
 {
-    /// <summary>At most one replica is on a recently seen node.</summary>
+    /// <summary>Most urgent: recently seen nodes store at most one replica of the slice.</summary>
     U0 = 0,
     /// <summary>Only two replicas, or fewer than a third of the target, are on recently seen nodes.</summary>
     U1 = 1,
@@ -84,8 +84,8 @@ public sealed record TimingProfile
     public required long EntrySettleMs { get; init; }
     /// <summary>
     /// How long surplus replicas are kept after someone other than the network's founder changes a model's catalogue
-    /// entry. Long enough for the founder to notice a stolen key. Models added within this period also have a lower
-    /// replication priority than all older ones.
+    /// entry. Long enough for the founder to notice a stolen key. A model also has a lower replication priority than
+    /// older ones until it has been in the catalogue for this long.
     /// </summary>
     public required long CuratorSettleMs { get; init; }
     /// <summary>Interval between audits of each replica.</summary>
@@ -106,7 +106,10 @@ public sealed record TimingProfile
     public required long TrashMs { get; init; }
     /// <summary>Approximate time that background verification takes to re-read every stored byte.</summary>
     public required long ScrubMs { get; init; }
-    /// <summary>Period after startup during which a node draws no conclusions about its peers' state.</summary>
+    /// <summary>
+    /// Period after startup during which a node is still learning about its peers, so it does not yet treat them or
+    /// their replicas as missing.
+    /// </summary>
     public required long StartupQuietMs { get; init; }
     /// <summary>Time offline after which a node, and every replica on it, is considered lost.</summary>
     public required long LostMs { get; init; }
@@ -140,8 +143,8 @@ public sealed record TimingProfile
     /// <summary>Approximate interval between a node's checks that a model is still at its download origin.</summary>
     public required long OriginCheckMs { get; init; }
     /// <summary>
-    /// Spacing between different nodes' first checks of a download origin: each waits this long times its rank among
-    /// the checking nodes. Also the minimum interval between one node's checks.
+    /// Staggers the nodes that check whether a model is still at its download origin: each delays its first check by
+    /// this long times its position among them. Also the minimum interval between one node's checks.
     /// </summary>
     public required long OriginStepMs { get; init; }
     /// <summary>Interval between periodic ticks of the protocol state machine.</summary>
@@ -165,7 +168,10 @@ public sealed record TimingProfile
     /// <summary>The fetch timers for <see cref="RepairUrgency.U3"/>: the replicas are badly spread.</summary>
     public required ReplicaFetchDelays U3 { get; init; }
 
-    /// <summary>Returns the fetch timers for an urgency; those of U3 for <see cref="RepairUrgency.None"/>.</summary>
+    /// <summary>
+    /// Returns the delays before fetching a missing replica at an urgency. <see cref="RepairUrgency.None"/> gets those
+    /// of the lowest urgency, <see cref="U3"/>.
+    /// </summary>
     public ReplicaFetchDelays GetFetchDelays(RepairUrgency urgency) => urgency switch
     {
         RepairUrgency.U0 => U0,

@@ -17,7 +17,7 @@ internal static class GgmlType
         return bytes > 0;
     }
 
-    /// <summary>Whether llama.cpp forks used this type before ggml did, with a different block size.</summary>
+    /// <summary>Whether some llama.cpp forks use this type number with a different block size from ggml's.</summary>
     public static bool DiffersInForks(uint type) => type is 41 or 42;
 
     /// <summary>

@@ -17,7 +17,7 @@ internal sealed class GgufMetadataParser(ulong count, bool isWide)
 
     public ulong Remaining { get; private set; } = count;
     public bool IsDone => Remaining == 0 && _arrays.Count == 0;
-    /// <summary>The parse error, or null. It lies at the start of the last input to <see cref="Consume"/>.</summary>
+    /// <summary>The parse error, or null. Its offset is where the last <see cref="Consume"/> call started.</summary>
     public string? Error { get; private set; }
     /// <summary>Number of bytes of an unneeded value that the caller must skip after <see cref="Consume"/>.</summary>
     public long BytesToSkip { get; private set; }
@@ -130,7 +130,9 @@ internal sealed class GgufMetadataParser(ulong count, bool isWide)
         return true;
     }
 
-    /// <summary>Continues the innermost unfinished array of strings or arrays. Returns the bytes consumed.</summary>
+    /// <summary>
+    /// Resumes parsing an array whose elements are strings or nested arrays. Returns the bytes consumed.
+    /// </summary>
     private int ReadElements(ref ByteCursor cursor, long bytesRemaining)
     {
         var (type, left, depth) = _arrays.Pop();

@@ -4,7 +4,7 @@ namespace WeightSwarm.Core.Content.Formats;
 
 /// <summary>
 /// Parses the counts, key-value pairs and tensors of a GGUF header, versions 1 to 3, in either byte order
-/// (ggml/docs/gguf.md). Strings may be as long as ggml allows; one tokenizer is stored as a single 17 MB string.
+/// (ggml/docs/gguf.md). Strings may be as long as ggml allows, because real files contain strings of 17 MB.
 /// </summary>
 public sealed class GgufParser(string file, long fileBytes) : StreamingFileParser(file, MaxItemBytes)
 {
@@ -29,7 +29,7 @@ public sealed class GgufParser(string file, long fileBytes) : StreamingFileParse
     private GgufMetadataParser? _keys;
     private GgufTensorListParser? _tensors;
 
-    /// <summary>The tensor totals. Also set if the file is truncated after its header.</summary>
+    /// <summary>The tensor, parameter and byte counts. Also set if the file is truncated after its header.</summary>
     public TensorTotals Totals { get; private set; } = TensorTotals.None;
     /// <summary>The value of general.architecture, or empty. See <see cref="ModelWeightMetadata"/>.</summary>
     public string Architecture => _keys?.Architecture ?? "";

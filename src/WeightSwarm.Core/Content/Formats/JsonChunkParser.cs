@@ -20,8 +20,8 @@ public abstract class JsonChunkParser(string file) : StreamingFileParser(file, M
     protected override int Consume(ReadOnlySpan<byte> window, bool isLast) => ConsumeJson(window, isLast);
 
     /// <summary>
-    /// Parses the next chunk of JSON and returns the number of bytes consumed. Unlike <see cref="Consume"/>, it also
-    /// suits files in which only one section is JSON.
+    /// Parses the next chunk of JSON and returns the number of bytes consumed. If only one section of a file is JSON,
+    /// override <see cref="Consume"/> and call this for that section.
     /// </summary>
     private protected int ConsumeJson(ReadOnlySpan<byte> window, bool isLast)
     {

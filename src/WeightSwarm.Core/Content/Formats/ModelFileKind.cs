@@ -89,8 +89,8 @@ public static class ModelFileClassifier
     }
 
     /// <summary>
-    /// Whether the path names a config, tokenizer or Python file. Such files are checked in case a failed download
-    /// saved a server's error page in their place.
+    /// Whether the path names a config, tokenizer or Python file. Callers inspect such files because a failed download
+    /// may have saved a server's error page under that name.
     /// </summary>
     public static bool IsMachineGenerated(string path)
     {

@@ -60,7 +60,8 @@ public sealed record ModelInspectionResult(
     }
 
     /// <summary>
-    /// Counts missing shards from the total in the file headers, for files whose names have no shard number.
+    /// Counts the shards that are missing from sets whose file names are not numbered. The files' headers give the
+    /// expected number.
     /// </summary>
     private static int CountMissingSplits(IReadOnlyList<FileInspectionResult> files) =>
         files.Where(f => f.Splits > 1 && ShardFileName.Parse(f.Path) is null).GroupBy(f => (f.Folder, f.Splits))
@@ -116,8 +117,8 @@ public sealed record ModelInspectionResult(
         start => name.StartsWith(start, StringComparison.OrdinalIgnoreCase));
 
     /// <summary>
-    /// Counts the weight files present, recognised by their headers or by their names as shards or external tensor
-    /// files. If there are none, counts all files of a type that can hold weights.
+    /// Counts the weight files present: safetensors, GGUF and ONNX files, numbered shards, and files that an index or
+    /// another weight file refers to. If there are none, counts all files of a type that can hold weights.
     /// </summary>
     private static int CountPresent(
         IReadOnlyList<FileInspectionResult> files, List<WeightShardIndexEntry> indexed,

@@ -13,7 +13,9 @@ public sealed record ModelWeightMetadata
     public const int MaxMissing = 8;
     /// <summary>Maximum combined size of the missing files' names, in UTF-8 bytes.</summary>
     public const int MaxMissingBytes = 1024;
-    /// <summary>The name of the last item in <see cref="Dtypes"/> when it sums the dtypes over the limit.</summary>
+    /// <summary>
+    /// The dtype name under which the smallest dtypes are summed if there are more than <see cref="MaxDtypes"/>.
+    /// </summary>
     public const string OtherDtypes = "other";
 
     /// <summary>
@@ -41,7 +43,9 @@ public sealed record ModelWeightMetadata
     /// <summary>Other models that this one requires or was derived from.</summary>
     public RelatedModels Related { get; init; } = RelatedModels.None;
 
-    /// <summary>Returns the valid paths that fit in <see cref="Missing"/>, in order.</summary>
+    /// <summary>
+    /// Returns the first valid paths, up to <see cref="MaxMissing"/> paths and <see cref="MaxMissingBytes"/> bytes.
+    /// </summary>
     internal static ImmutableArray<string> LimitMissing(IEnumerable<string> paths)
     {
         var left = MaxMissingBytes;
@@ -63,7 +67,7 @@ public sealed record ModelWeightMetadata
     }
 }
 
-/// <summary>Safety labels that users should see before loading a model.</summary>
+/// <summary>The labels that tell users whether loading a model can run code on their machine.</summary>
 public static class ModelSafetyLabels
 {
     /// <summary>Nothing in the model runs code when it is loaded.</summary>

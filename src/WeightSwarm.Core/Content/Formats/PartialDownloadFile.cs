@@ -56,7 +56,8 @@ internal sealed record PartialDownloadFile(string? TargetPath)
             if (HuggingFacePartialDownload.IsMatch(path)) continue;
             if (Parse(path, known.Contains) is not { } partial) continue;
             yield return partial.TargetPath is { } target && known.Contains(target)
-                ? FormatError.ForFile(target, $"the download has not finished: '{path}' is still there")
+                ? FormatError.ForFile(
+                    target, $"the download has not finished: its temporary file '{path}' still exists")
                 : FormatError.ForFile(path, "the file is left over from an unfinished download");
         }
     }

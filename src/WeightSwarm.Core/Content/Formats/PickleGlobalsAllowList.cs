@@ -31,7 +31,10 @@ internal static class PickleGlobalsAllowList
         "Level", "Backend", "Kwargs", "Samplers",
     ];
 
-    /// <summary>Whether a global looks like a trainer's settings class, or a date or path type used in one.</summary>
+    /// <summary>
+    /// Whether an imported Python name looks like a training library's configuration class, such as TrainingArguments,
+    /// or is a date or path type that such classes use.
+    /// </summary>
     private static bool IsSetting(string module, string name) =>
         module == "datetime" && name is "timedelta" or "datetime"
         || module == "pathlib" && name is "PosixPath" or "PurePosixPath" or "WindowsPath"

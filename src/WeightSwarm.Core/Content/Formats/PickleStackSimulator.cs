@@ -203,7 +203,7 @@ internal sealed class PickleStackSimulator
     private void Mark()
     {
         if (_marks.Count < MaxStackDepth) _marks.Push(_stack.Count);
-        else FailAnalysis(string.Create(CultureInfo.InvariantCulture, $"it nests over {MaxStackDepth} MARK opcodes"));
+        else FailAnalysis($"it has more than {MaxStackDepth} nested MARK opcodes");
     }
 
     private void Pop()

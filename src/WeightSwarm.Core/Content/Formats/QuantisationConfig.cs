@@ -19,7 +19,7 @@ public sealed record QuantisationConfig
     public int Bits { get; init; }
     /// <summary>The "load_in_4bit" flag of bitsandbytes.</summary>
     public bool IsIn4Bit { get; init; }
-    /// <summary>The "format" of compressed-tensors, such as pack-quantized.</summary>
+    /// <summary>The "format" value, such as pack-quantized. Used only if the method is "compressed-tensors".</summary>
     public string Format { get; init; } = "";
     /// <summary>
     /// The "expert_dtype" of a mixture-of-experts model's expert weights, such as fp4; empty if absent.

@@ -4,14 +4,14 @@ namespace WeightSwarm.Core.Content.Formats;
 
 /// <summary>
 /// Another model (ORG/MODEL) that is required to run this one, such as an adapter's base model.
-/// <paramref name="Parts"/> names the components used, such as "base-model" or "tokenizer": one or more labels of a-z
-/// and '-', each at most <see cref="MaxPartLength"/> characters.
+/// <paramref name="Parts"/> names the one or more components that it supplies, such as "base-model" or "tokenizer".
+/// Component names use only a-z and '-'.
 /// </summary>
 public sealed record RequiredModel(string Model, ImmutableArray<string> Parts)
 {
-    /// <summary>Maximum length of a label in <see cref="Parts"/>, in characters.</summary>
+    /// <summary>Maximum length of a component name, such as "tokenizer", in characters.</summary>
     public const int MaxPartLength = 32;
-    /// <summary>Maximum number of labels in <see cref="Parts"/>.</summary>
+    /// <summary>Maximum number of components that one required model supplies.</summary>
     public const int MaxParts = 8;
 
     internal static bool IsValidPart(string text) =>
@@ -27,12 +27,14 @@ public sealed record RelatedModels(ImmutableArray<RequiredModel> Required, Immut
     /// <summary>No related models.</summary>
     public static readonly RelatedModels None = new([], []);
 
-    /// <summary>Maximum number of models in each of the two lists.</summary>
+    /// <summary>Maximum number of models in <see cref="Required"/>, and in <see cref="DerivedFrom"/>.</summary>
     public const int MaxModels = 8;
-    /// <summary>Maximum combined length of all names and labels, in characters.</summary>
+    /// <summary>Maximum combined length of all model and component names, in characters.</summary>
     public const int MaxCharacters = 1024;
 
-    /// <summary>Creates the lists, dropping invalid names and labels, and any models over the size limits.</summary>
+    /// <summary>
+    /// Creates an instance, dropping invalid model and component names and whatever exceeds the limits.
+    /// </summary>
     public static RelatedModels Create(IEnumerable<RequiredModel> needed, IEnumerable<string> madeFrom)
     {
         var left = MaxCharacters;

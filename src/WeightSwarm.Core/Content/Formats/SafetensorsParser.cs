@@ -27,7 +27,7 @@ public sealed class SafetensorsParser(string file, long fileBytes, QuantisationC
 
     private enum TensorField { None, Dtype, Shape, Offsets, Other }
 
-    /// <summary>The tensor totals. Also set if the file is truncated after its header.</summary>
+    /// <summary>The tensor, parameter and byte counts. Also set if the file is truncated after its header.</summary>
     public TensorTotals Totals { get; private set; } = TensorTotals.None;
 
     /// <inheritdoc/>

@@ -53,7 +53,9 @@ internal struct SafetensorsTensorEntry()
     }
 }
 
-/// <summary>Checks a safetensors file for duplicate tensor names, gaps and overlaps, in 32 bytes per tensor.</summary>
+/// <summary>
+/// Checks a safetensors file for duplicate tensor names, gaps and overlaps. Uses 32 bytes of memory per tensor.
+/// </summary>
 internal sealed class TensorRangeValidator
 {
     private readonly List<TensorRange> _ranges = [];
@@ -69,7 +71,10 @@ internal sealed class TensorRangeValidator
         End = Math.Max(End, tensor.End);
     }
 
-    /// <summary>Returns the first error and the file offset of the tensor's name, or null.</summary>
+    /// <summary>
+    /// Describes the first duplicate name, gap or overlap, or returns null. <paramref name="at"/> is the file offset of
+    /// the offending tensor's name.
+    /// </summary>
     public string? Validate(out long at)
     {
         at = 0;
@@ -87,7 +92,7 @@ internal sealed class TensorRangeValidator
         {
             at = range.NameOffset;
             if (range.Start > covered)
-                return $"no tensor covers data bytes {covered} to {range.Start}, just before this tensor";
+                return $"no tensor covers data bytes {covered} to {range.Start}, where this tensor starts";
             if (range.Start < covered)
                 return $"this tensor starts at data offset {range.Start}, inside one that ends at {covered}";
             covered = range.End;

@@ -40,7 +40,7 @@ public sealed class ZipDirectoryParser(string file, ZipEndRecord end)
             return 0;
         }
         if (window.Length < HeaderBytes) return 0;
-        if (!window.StartsWith("PK\u0001\u0002"u8)) Fail(Position, "the archive's directory is damaged here");
+        if (!window.StartsWith("PK\u0001\u0002"u8)) Fail(Position, "the archive's directory is damaged");
         var name = BinaryPrimitives.ReadUInt16LittleEndian(window[28..]);
         var extra = BinaryPrimitives.ReadUInt16LittleEndian(window[30..]);
         var entryBytes = HeaderBytes + name + extra;

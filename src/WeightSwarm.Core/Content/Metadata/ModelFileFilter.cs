@@ -64,8 +64,8 @@ public sealed class ModelFileFilter
         !_excluded.IsEmpty && GetPathAndParents(path).Any(part => _excluded.Any(glob => glob.Matches(part)));
 
     /// <summary>
-    /// Whether an include pattern matches the path itself or one of its parent folders. A parent counts only if it
-    /// would otherwise be skipped.
+    /// Whether an include pattern matches the path itself, or a parent folder that is skipped by default. A match on an
+    /// ordinary parent folder does not count.
     /// </summary>
     public bool IsIncluded(string path) => !_included.IsEmpty && GetPathAndParents(path).Any(part =>
         (part == path || IsSkippedByDefault(part))

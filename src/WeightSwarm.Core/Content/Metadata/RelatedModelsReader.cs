@@ -212,7 +212,10 @@ internal sealed class RelatedModelsBuilder(string self)
     /// <summary>Whether a required model is recorded for a component, such as "tokenizer".</summary>
     public bool HasPart(string part) => _needed.Exists(item => item.Part == part);
 
-    /// <summary>Records the model that supplies a component, unless <paramref name="text"/> names no model.</summary>
+    /// <summary>
+    /// Records that this model takes a component, such as "tokenizer", from the model that <paramref name="text"/>
+    /// names. Ignores text that is not a model name.
+    /// </summary>
     public void AddRequired(string text, string part)
     {
         if (HuggingFaceNameParser.Parse(text) is { } model) _needed.Add((model, part));

@@ -5,6 +5,6 @@ namespace WeightSwarm.Core.Content.Models;
 /// these dates.
 /// </summary>
 /// <param name="AddedMs">When the model was first catalogued.</param>
-/// <param name="AddedSeq">The order in which the curator's entries use up its storage budget; lowest first.</param>
+/// <param name="AddedSeq">A sequence number. Entries count against their signer's storage budget in this order.</param>
 /// <param name="ChangedMs">When the entry's current content was first signed.</param>
 public readonly record struct CatalogueEntryDates(long AddedMs, ulong AddedSeq, long ChangedMs);

@@ -10,6 +10,6 @@ namespace WeightSwarm.Core.Content.Models;
 public sealed record CatalogueProposal(
     NodeId Proposer, Entry Entry, string Note, long ProposedMs, string? RejectionReason)
 {
-    /// <summary>Maximum number of open proposals per node; beyond that, only the newest are considered.</summary>
+    /// <summary>Maximum number of models that one node may have proposed at a time. Older ones are ignored.</summary>
     public const int MaxPerProposer = 16;
 }

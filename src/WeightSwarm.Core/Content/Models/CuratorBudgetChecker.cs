@@ -8,8 +8,8 @@ namespace WeightSwarm.Core.Content.Models;
 public sealed record AuthoredCatalogueEntry(NodeId Author, Entry Entry, CatalogueEntryDates Dates)
 {
     /// <summary>
-    /// Whether this is a withdrawal that the founder took over from a removed curator. Unlike the founder's own
-    /// withdrawals, it does not override other curators' entries for the model.
+    /// Whether a curator withdrew the model, and the founder re-signed that withdrawal when removing the curator.
+    /// Unlike the founder's own withdrawals, it does not override other curators' entries for the model.
     /// </summary>
     public bool IsInherited { get; init; }
 }

@@ -7,12 +7,12 @@ namespace WeightSwarm.Core.Content.Models;
 public static class CuratorRevocationPolicy
 {
     /// <summary>
-    /// Returns the entry for the founder to sign in place of a revoked key's entry, or null to drop it.
+    /// Returns a revoked curator's entry as the network's founder should re-sign it, or null to drop it.
     /// </summary>
     /// <param name="entry">The curator's entry.</param>
-    /// <param name="isWithinBudget">False if the entry exceeds the curator's storage budget. Such an entry is dropped,
-    /// because the founder's signature would exempt it from the budget.</param>
-    /// <param name="sinceMs">When the key was stolen, Unix milliseconds; 0 if it was not.</param>
+    /// <param name="isWithinBudget">Whether the entry fits in the curator's storage budget. If not, it is dropped: the
+    /// founder has no budget, so re-signing would get it replicated.</param>
+    /// <param name="sinceMs">When the key was stolen, in Unix milliseconds; 0 if it was not.</param>
     public static Entry? Decide(AuthoredCatalogueEntry entry, bool isWithinBudget, long sinceMs)
     {
         if (!isWithinBudget) return null;

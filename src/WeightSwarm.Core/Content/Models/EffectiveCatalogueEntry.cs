@@ -4,8 +4,8 @@ using WeightSwarm.Core.Common.Policies;
 namespace WeightSwarm.Core.Content.Models;
 
 /// <summary>The catalogue entry that applies to a model when several authors may have published one.</summary>
-/// <param name="Entry">The founder's entry if there is one. Otherwise that of the smallest key, with the highest
-/// replica target that any curator requests.</param>
+/// <param name="Entry">The entry signed by the network's founder, if any. Otherwise that of the curator with the lowest
+/// key id, with its replica target raised to the highest that any curator requests.</param>
 /// <param name="Author">The author of that entry.</param>
 /// <param name="ChangedMs">Time of the latest change to any of the entries, in Unix milliseconds.</param>
 /// <param name="AddedMs">Time the model was first catalogued, in Unix milliseconds.</param>
@@ -14,7 +14,7 @@ internal sealed record EffectiveCatalogueEntry(Entry Entry, NodeId Author, long 
     /// <summary>
     /// Selects the entry that applies to a model; null if all are withdrawn or over budget. The founder's entry or
     /// withdrawal overrides all others. Curators can withdraw only their own entries. Without a founder's entry, the
-    /// curators' aliases are merged, each limited to its curator's scope.
+    /// result has every curator's aliases for the model, except names outside that curator's permitted prefix.
     /// </summary>
     public static EffectiveCatalogueEntry? Select(
         IReadOnlyCollection<AuthoredCatalogueEntry> entries, NodeId founder, CuratorBudgetChecker curation,

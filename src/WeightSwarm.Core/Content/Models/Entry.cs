@@ -87,11 +87,11 @@ public enum CommitCompleteness
     /// <summary>Not recorded: the revision is not a Git commit, or version 0.1 wrote the catalogue entry.</summary>
     Unknown,
     /// <summary>
-    /// Every file of the commit, except those that <see cref="Metadata.SkippedFileNames"/> lists or that contain
-    /// secrets.
+    /// The model has every file of the Git commit, except those that <see cref="Metadata.SkippedFileNames"/> lists or
+    /// that contain secrets.
     /// </summary>
     Commit,
-    /// <summary>Some of the commit's files.</summary>
+    /// <summary>The model has only selected files of the Git commit.</summary>
     Selection,
     /// <summary>Possibly incomplete: the files came from a cache or download without the commit's file list.</summary>
     Unconfirmed,

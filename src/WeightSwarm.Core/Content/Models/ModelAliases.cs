@@ -24,7 +24,7 @@ public sealed record GitRef(string Name, bool IsTag, long SeenMs)
 /// Alternative names for a catalogued model: Git branches and tags, and other model names. Immutable, and small enough
 /// to be stored in the model's catalogue entry.
 /// </summary>
-/// <param name="Refs">The references that pointed at its revision, starting with the one it was added by.</param>
+/// <param name="Refs">The branches and tags of the model's revision. The first was used to add the model.</param>
 /// <param name="Names">Other names of the model, such as the one it had before it was renamed.</param>
 public sealed record ModelAliases(ImmutableArray<GitRef> Refs, ImmutableArray<string> Names)
 {
@@ -34,8 +34,8 @@ public sealed record ModelAliases(ImmutableArray<GitRef> Refs, ImmutableArray<st
     public static ModelAliases None { get; } = new([], []);
 
     /// <summary>
-    /// Creates aliases from untrusted input, most important first. Drops invalid names, duplicates and whatever exceeds
-    /// the size limits. The first reference and "main" come first, so that they are the last to be dropped.
+    /// Creates aliases from untrusted lists, which must be in descending order of importance. Drops invalid names,
+    /// duplicates and whatever exceeds the size limits. The first Git reference and "main" are dropped last.
     /// </summary>
     public static ModelAliases Create(IEnumerable<GitRef> refs, IEnumerable<string> names)
     {

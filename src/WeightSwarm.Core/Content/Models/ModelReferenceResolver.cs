@@ -63,7 +63,9 @@ public static class ModelReferenceResolver
             || ModelName.IsCommit(commit) && entry.Model == one.Model && entry.Revision.Split('+')[0] == commit)];
     }
 
-    /// <summary>Removes entries with only some files of a Git commit, if another entry has the whole commit.</summary>
+    /// <summary>
+    /// Removes each catalogue entry that covers only part of a Git commit if another entry covers all of that commit.
+    /// </summary>
     public static ImmutableArray<Entry> PreferCompleteCommits(ImmutableArray<Entry> found) => found.RemoveAll(entry =>
         entry.Completeness != CommitCompleteness.Commit
         && found.Any(complete => complete.Completeness == CommitCompleteness.Commit && complete.Model == entry.Model

@@ -4,7 +4,7 @@ namespace WeightSwarm.Core.Content.Models;
 
 /// <summary>How a model's torrent pieces are grouped into model slices, as its catalogue entry records.</summary>
 /// <param name="PiecesPerSlice">Number of pieces per slice, at least 1. The last slice may have fewer.</param>
-/// <param name="SliceLeaves">File bytes of each slice, rounded up to 16 KiB leaves. Has one element per slice.</param>
+/// <param name="SliceLeaves">The size of each slice without padding, in units of 16 KiB, rounded up.</param>
 public sealed record SliceLayout(int PiecesPerSlice, ImmutableArray<int> SliceLeaves)
 {
     /// <summary>Maximum number of slices per model. A model that would exceed it gets larger slices.</summary>

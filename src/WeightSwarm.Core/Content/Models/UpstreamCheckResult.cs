@@ -15,7 +15,7 @@ public enum DownloadOriginState
     Moved = 3,
     /// <summary>The licence has changed.</summary>
     LicenceChanged = 4,
-    /// <summary>The origin has different weights under the model's name.</summary>
+    /// <summary>The server now has weights under the model's name that differ from the catalogued ones.</summary>
     Replaced = 5,
     /// <summary>Access requires accepting terms or logging in.</summary>
     Gated = 6,
@@ -39,8 +39,8 @@ public sealed record UpstreamCheckResult(DownloadOriginState State, string Detai
     public const string AlwaysGated = "gated";
 
     /// <summary>
-    /// The <see cref="Detail"/> of a model that was public but now requires a login. Omitted if the catalogue entry has
-    /// a download origin, which already shows that the model was public.
+    /// The <see cref="Detail"/> value which means that the model was public but now requires a login. It is not set if
+    /// the catalogue entry has a download origin, which already shows that the model was public.
     /// </summary>
     public const string WasPublic = "was-public";
 
