@@ -107,8 +107,8 @@ public sealed record TimingProfile
     /// <summary>Approximate time that background verification takes to re-read every stored byte.</summary>
     public required long ScrubMs { get; init; }
     /// <summary>
-    /// Period after startup during which a node is still learning about its peers, so it does not yet treat them or
-    /// their replicas as missing.
+    /// Period after startup in which a node is still discovering its peers, so it neither audits them nor reports them
+    /// down.
     /// </summary>
     public required long StartupQuietMs { get; init; }
     /// <summary>Time offline after which a node, and every replica on it, is considered lost.</summary>
