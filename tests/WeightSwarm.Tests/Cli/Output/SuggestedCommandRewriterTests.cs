@@ -5,7 +5,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Tests.Cli.Output;
 
-/// <summary>What a message suggests can be pasted.</summary>
+/// <summary>Commands that a message suggests work when pasted into a shell.</summary>
 public sealed class SuggestedCommandRewriterTests
 {
     private static readonly Func<string, bool> _isCommand = word => word is "ls" or "donate" or "service";

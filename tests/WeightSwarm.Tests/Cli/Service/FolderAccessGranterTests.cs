@@ -6,7 +6,9 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Tests.Cli.Service;
 
-/// <summary>How commands open a folder to the sandboxed service. tests/service does the same under systemd.</summary>
+/// <summary>
+/// Commands grant the sandboxed service access to a folder. tests/service tests the same under systemd.
+/// </summary>
 public sealed class FolderAccessGranterTests : IAsyncLifetime, IDisposable
 {
     private const string Disk = "/media/ann/my disk", Restart = "systemctl restart weightswarm.service";

@@ -9,7 +9,7 @@ using Record = WeightSwarm.Core.Protocol.Records.Record;
 
 namespace WeightSwarm.Tests.Core.Content.Models;
 
-/// <summary>An entry's weight facts survive serialisation and are checked against their limits.</summary>
+/// <summary>An entry's weight metadata survives serialisation and is checked against its limits.</summary>
 public sealed class EntryFactsTests : IDisposable
 {
     private readonly NodeKey _key = NodeKey.Generate();

@@ -51,7 +51,7 @@ public sealed class AuditTimeWindowsTests(ITestOutputHelper output)
         network.Run(Day);
         output.WriteLine($"{nodes} nodes, older holder: the last audit is {network.Audits.Max() / Minute} min in");
         AssertStaysFresh(network, days: 2);
-        // Each auditor finds the limit at most once per window.
+        // Each auditor hits the rate limit at most once per window.
         Assert.InRange(network.Dropped, 1, 3 * 3 * (nodes - 1));
     }
 
@@ -83,7 +83,7 @@ public sealed class AuditTimeWindowsTests(ITestOutputHelper output)
 
     [Theory]
     [InlineData(1, 3)]
-    // The holder's first restart triggers larger audits, which take the place of the turns on the next two days.
+    // The holder's first restart triggers larger audits, which replace the routine ones on the next two days.
     [InlineData(0, 5)]
     public void Turns_ThatOutlastTheTimeOnline_ContinueInTheNextRound(int partTimeNode, int days)
     {

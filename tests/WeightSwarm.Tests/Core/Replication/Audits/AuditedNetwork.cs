@@ -36,7 +36,10 @@ internal sealed class AuditedNetwork
     private readonly ChallengeRateLimiter _limit;
     private readonly PriorityQueue<(Member Auditor, CoreOutput.AuditChallengeRequest Request), long> _timeouts = new();
 
-    /// <summary>The holder stores all slices, a multiple of 190. The last <paramref name="older"/> are older.</summary>
+    /// <summary>
+    /// Creates a network whose holder stores all <paramref name="slices"/>, a multiple of 190. The last
+    /// <paramref name="older"/> nodes audit like older daemons.
+    /// </summary>
     public AuditedNetwork(int nodes, int slices, int copies = 1, int older = 0)
     {
         _members = [.. Enumerable.Range(0, nodes).Select(n => new Member(new SimKey(7, n)))];

@@ -6,7 +6,7 @@ using WeightSwarm.Core.Replication.Audits;
 
 namespace WeightSwarm.Tests.Core.Replication.Audits;
 
-/// <summary>Takes the routine turns of a daemon without audit windows, which are spread over each epoch.</summary>
+/// <summary>Simulates an older daemon without audit windows, whose routine audits are spread over each epoch.</summary>
 internal sealed class OlderAuditor
 {
     private static readonly TimingProfile _timings = TimingProfile.Real;
@@ -27,12 +27,12 @@ internal sealed class OlderAuditor
 
     public AuditTracker Tracker { get; } = new();
 
-    /// <summary>Returns the time of an auditor's turn, in Unix milliseconds; `first_due_ms` in the vectors.</summary>
+    /// <summary>Returns when an auditor's audit is due, in Unix milliseconds; `first_due_ms` in the vectors.</summary>
     public static long GetDueMs(ReplicaKey copy, long epoch, int rank) =>
         AuditSchedule.GetStartMs(copy, epoch, _timings) + AuditSchedule.GetJitterMs(copy, _timings.AuditMs / 3) +
         rank * _timings.AuditMs / 3;
 
-    /// <summary>Takes the turns that are due, which all pass, and returns how many were not skipped.</summary>
+    /// <summary>Runs the audits that are due, which all pass, and returns how many were not skipped.</summary>
     public int Audit(long unixMs, GossipRecordSet reports)
     {
         var audits = 0;

@@ -9,7 +9,10 @@ using Xunit.Abstractions;
 
 namespace WeightSwarm.Tests.Core.Replication.Planning;
 
-/// <summary>Keepers complete their copies within a budget, other holders trim, and neither undoes the other.</summary>
+/// <summary>
+/// Keepers (the holders that should have the whole model) complete their copies within a budget, other holders trim,
+/// and neither undoes the other.
+/// </summary>
 public sealed class ConsolidationTests(ITestOutputHelper output)
 {
     private const int Slices = 10;

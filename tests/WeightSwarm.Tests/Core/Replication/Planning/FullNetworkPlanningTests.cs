@@ -65,7 +65,7 @@ public sealed class FullNetworkPlanningTests
     [Fact]
     public void DrainDeadline_AlsoEndangersSlicesThatAreNotBlocked()
     {
-        // Slice 0 has a second copy and no taker. Node 2 is still fetching slice 1.
+        // Slice 0 has a second copy and no node to fetch a third. Node 2 is still fetching slice 1.
         var view = new SwarmFixture().WithCopies(2, timings: TimingProfile.Real).With(SwarmFixture.Model(0, slices: 2))
             .Node(1, draining: true).Node(2).Holds(1, 0, 1).Holds(2, 0).Claims(2, slice: 1).SeenBy(1);
 

@@ -25,7 +25,10 @@ internal static class TestDisks
 
     public static ValidatedModelMetadata Content { get; } = CreateContent(2);
 
-    /// <summary>Returns the save folder. With <paramref name="cut"/> pieces per slice, files are as on FAT.</summary>
+    /// <summary>
+    /// Writes the given pieces and returns the save folder. A non-zero <paramref name="cut"/> splits files into slices
+    /// of that many pieces, as on FAT.
+    /// </summary>
     public static string Write(string donation, Range pieces, int cut = 0, bool metadata = true)
     {
         var content = cut == 0 ? Content : CreateContent(cut);

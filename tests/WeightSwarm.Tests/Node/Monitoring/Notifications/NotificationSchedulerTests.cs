@@ -5,7 +5,7 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Tests.Node.Monitoring.Notifications;
 
-/// <summary>Simulates a receiver in virtual time: checks once a minute and records its notifications.</summary>
+/// <summary>Simulates a recipient in virtual time: checks once a minute and records its notifications.</summary>
 public sealed class NotificationSchedulerTests
 {
     private const long Minute = 60_000, Hour = 60 * Minute;

@@ -8,7 +8,7 @@ using WeightSwarm.Tests.Node.State.Store;
 
 namespace WeightSwarm.Tests.Node.Networking.Manifests;
 
-/// <summary>Tests models whose files are cut at slice boundaries.</summary>
+/// <summary>Tests models whose files are split at slice boundaries.</summary>
 public sealed class ModelDiskLayoutTests : IDisposable
 {
     private readonly TempFolder _folder = new();

@@ -7,7 +7,7 @@ using WeightSwarm.Tests.Core.Content.Formats;
 
 namespace WeightSwarm.Tests.Node.Import.Add.Formats;
 
-/// <summary>The facts, errors and hazards that <c>add</c> reports for a folder on disk.</summary>
+/// <summary>The metadata, errors and hazards that <c>add</c> reports for a folder on disk.</summary>
 public sealed class ModelInspectorTests : IDisposable
 {
     private readonly TempFolder _folder = new();
