@@ -13,7 +13,7 @@ public sealed class ContainerTests
 
     [NamespaceFact]
     [Trait("takes", "long")]
-    public async Task Variables_JoinAnOfflineInviterAndDonate_AndRecreatingLosesNothing()
+    public async Task InviteAndDonateVariables_SetUpTheNode_AndRecreatingItLosesNothing()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 2);
         var original = ModelFolder.Create(swarm.At("model"), seed: 1, shards: 2, ModelFolder.MiB);
@@ -93,7 +93,7 @@ public sealed class ContainerTests
 
     [NamespaceFact]
     [Trait("takes", "long")]
-    public async Task InviteFile_MayBeDeleted_AndDoesNotUndoLeaving()
+    public async Task InviteFile_IsOptionalAfterJoining_AndIsIgnoredAfterLeaving()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 1);
         await using var container = new SimulatedContainer();
@@ -140,7 +140,7 @@ public sealed class ContainerTests
 
     [NamespaceFact]
     [Trait("takes", "long")]
-    public async Task VolumeLeftOut_IsReportedAsUnavailable_AndReturns()
+    public async Task Volume_NotMounted_IsReportedAsUnavailableUntilMountedAgain()
     {
         await using var container = new SimulatedContainer();
         container.Volumes[container.Data] = container.CreateFolder("disk");
@@ -161,7 +161,7 @@ public sealed class ContainerTests
     }
 
     [NamespaceFact]
-    public async Task Ping_FailsWithOne_UnlessTheDaemonResponds()
+    public async Task Ping_DaemonStoppedOrUnresponsive_ExitsWith1()
     {
         await using var container = new SimulatedContainer();
         var down = (await container.ExecAsync("ping")).Failed(1, "daemon-unreachable");

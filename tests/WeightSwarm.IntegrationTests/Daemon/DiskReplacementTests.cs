@@ -63,7 +63,7 @@ public sealed class DiskReplacementTests
     }
 
     [Fact]
-    public async Task ShrunkDonation_MovesPartsToAnother_AndBothServeTheModel()
+    public async Task ShrunkDonation_MovesSlicesToAnotherDonation_AndBothServeTheModel()
     {
         await using var swarm = await StartAsync();
         await swarm[0].KillAsync();
@@ -124,7 +124,7 @@ public sealed class DiskReplacementTests
     }
 
     [Fact]
-    public async Task CopyWithFilledHoles_FitsItsQuotaAgain_AndKeepsItsParts()
+    public async Task Donation_CopiedWithoutSparseHoles_IsMadeSparseAndKeepsItsSlices()
     {
         await using var swarm = await StartAsync(quota: "5MiB", held: 2);
         await swarm[1].KillAsync();
@@ -141,7 +141,7 @@ public sealed class DiskReplacementTests
     }
 
     [Fact]
-    public async Task FilesOfALatePoolMember_AreReportedMissing_ThenServedAgain()
+    public async Task Files_MissingAtStartup_AreReported_AndServedWhenTheyReturn()
     {
         await using var swarm = await StartAsync();
         await swarm[0].KillAsync();

@@ -5,7 +5,7 @@ namespace WeightSwarm.IntegrationTests.Daemon;
 /// <summary>
 /// A daemon fetches a last copy slowly, and the node that would take over challenges it for proof of progress.
 /// </summary>
-[Collection(Alone.Name)]
+[Collection(SerialTests.Name)]
 public sealed class FetchProgressProofTests
 {
     private const string Model = "org/model";

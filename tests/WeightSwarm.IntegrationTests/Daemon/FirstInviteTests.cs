@@ -26,7 +26,7 @@ public sealed class FirstInviteTests
     }
 
     [NamespaceFact]
-    public async Task InviteFromHome_NamesPortsToForward_AndJoinAtThenWorks()
+    public async Task Invite_FromBehindNat_NamesPortsToForward_AndJoinWorksOnceForwarded()
     {
         await using var sites = new NatSites();
         var founder = await sites.StartAsync(
@@ -54,7 +54,7 @@ public sealed class FirstInviteTests
 
     [NamespaceFact]
     [Trait("takes", "long")]
-    public async Task ContainerWithOtherPublishedPorts_NamesThemUntilReachable()
+    public async Task Container_WithRemappedPorts_ReportsThemAsClosedUntilForwarded()
     {
         await using var sites = new NatSites();
         var server = await sites.StartAsync(await sites.Internet.AddServerAsync(0));

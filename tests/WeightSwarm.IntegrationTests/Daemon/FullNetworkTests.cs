@@ -9,7 +9,7 @@ public sealed partial class FullNetworkTests
     private const string Old = "org/old", New = "org/new";
 
     [Fact]
-    public async Task FullNodes_MakeRoomForANewModel_OnceTheFounderAllowsIt()
+    public async Task FullNodes_WithMakeRoomEnabled_FreeSpaceForANewModel()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 4, copies: 4, slice: "8MiB");
         Assert.True((await swarm[0].AskAsync("network")).GetProperty("network").GetProperty("make_room").GetBoolean());
@@ -34,7 +34,7 @@ public sealed partial class FullNetworkTests
     }
 
     [Fact]
-    public async Task Drain_WithFewerNodesThanCopies_NamesAWayOutThatWorks()
+    public async Task Drain_WithFewerNodesThanCopies_SuggestsARemedyThatWorks()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 3, slice: "8MiB");
         await swarm.DonateAsync(1, "100MB");

@@ -13,7 +13,7 @@ namespace WeightSwarm.IntegrationTests.Daemon;
 /// Hostile peers of every kind flood one daemon while two honest nodes keep gossiping through it. The CPU time is only
 /// printed here; <c>tests/bench flood</c> measures it.
 /// </summary>
-[Collection(Alone.Name)]
+[Collection(SerialTests.Name)]
 public sealed class GarbageFloodTests(ITestOutputHelper output)
 {
     private const int Seed = 20_270_401;

@@ -10,7 +10,7 @@ public sealed class LocalRestoreTests
     private const int ShardBytes = 2 * ModelFolder.MiB;
 
     [Fact]
-    public async Task Restore_CopiesOwnPiecesUncounted_AndDownloadsOnlyCorruptAndMissingOnes()
+    public async Task Restore_ReadsLocalPiecesFromDisk_AndDownloadsOnlyCorruptOrMissingOnes()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 3, copies: 3);
         var folder = ModelFolder.Create(swarm.At("model"), seed: 3, shards: 3, ShardBytes);

@@ -64,7 +64,7 @@ public sealed class ModelWithdrawalTests
     }
 
     [Fact]
-    public async Task UnshareNow_AtTheLimitOfRules_DeletesOneRevision_UntilItIsAccepted()
+    public async Task UnshareNow_WithMaxDeclineRules_DeclinesOnlyThatRevisionUntilAccepted()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2);
         var folder = ModelFolder.Create(swarm.At("model"), seed: 2, shards: 1, ModelFolder.MiB);

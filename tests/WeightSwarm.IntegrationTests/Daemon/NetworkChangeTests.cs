@@ -55,7 +55,7 @@ public sealed class NetworkChangeTests
     }
 
     [Fact]
-    public async Task LonePrivateFounder_JoinsAFriend_OffersThroughTheQueue_AndReturns()
+    public async Task SolePrivateFounder_JoinsAnotherNetwork_ProposesItsModels_AndCanReturn()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 1);
         await swarm.AddNodesAsync(1);
@@ -93,7 +93,7 @@ public sealed class NetworkChangeTests
     }
 
     [Fact]
-    public async Task Leave_AtRealTimings_StopsCountingCopyImmediately_AndKeepsItsFiles()
+    public async Task Leave_WithProductionTimings_StopsCountingCopyImmediately_AndKeepsFiles()
     {
         await using var swarm = new Swarm();
         await swarm.AddNodesAsync(2);

@@ -56,7 +56,7 @@ public sealed class RestartTests
     }
 
     [Fact]
-    public async Task Adder_KilledAtAnyMoment_ServesInPlaceAgain()
+    public async Task Daemon_KilledDuringOrAfterAdd_ServesInPlaceAgain()
     {
         var random = new Random(7_741);
         await using var swarm = await Swarm.StartAsync(nodes: 2);

@@ -41,7 +41,7 @@ public sealed class ReturningFolderTests
     }
 
     [Fact]
-    public async Task UnavailableVolume_IsJoinedWithWhatOtherDonationsFetchedMeanwhile()
+    public async Task ReturningVolume_IsCombinedWithSlicesFetchedIntoAnotherDonation()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2, slice: "2MiB");
         ModelFolder.Write(swarm.At("model"), "a.bin", 12 * ModelFolder.MiB, seed: 2);

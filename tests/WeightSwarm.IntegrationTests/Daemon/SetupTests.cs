@@ -32,7 +32,7 @@ public sealed class SetupTests
     }
 
     [Fact]
-    public async Task Setup_NeverLeavesANetwork_OrCallsAPublicOnePrivate()
+    public async Task Setup_InAPublicNetwork_RejectsAnotherNetworkAndThePrivateOption()
     {
         await using var swarm = new Swarm();
         await swarm.AddNodesAsync(2);

@@ -43,7 +43,7 @@ public sealed class StockClientTests(StockClientTests.Fixture fixture) : IClassF
     }
 
     [Fact]
-    public async Task Libtorrent_WithTheMagnetLink_FetchesFromTheAdder()
+    public async Task Libtorrent_WithTheMagnetLink_FetchesFilesServedInPlace()
     {
         var magnet = (await _swarm[1].AskAsync("show", Model)).GetProperty("magnet").GetString()!;
         await StockClient.FetchAsync(magnet, _swarm.At("lt-magnet"), _swarm[0].TorrentPort);

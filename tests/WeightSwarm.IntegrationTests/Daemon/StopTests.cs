@@ -3,7 +3,7 @@ using WeightSwarm.IntegrationTests.Daemon.Support;
 namespace WeightSwarm.IntegrationTests.Daemon;
 
 /// <summary>SIGTERM stops a daemon quickly and cleanly. The test is timed, so it runs alone.</summary>
-[Collection(Alone.Name)]
+[Collection(SerialTests.Name)]
 public sealed class StopTests
 {
     private const string Model = "org/model";

@@ -9,7 +9,7 @@ public sealed class UnavailableVolumeTests
     private const int ShardMiB = 3, Slices = 3 * ShardMiB + 2;
 
     [Fact]
-    public async Task DonationThatVanishes_IsAway_AndServedAgainWhenItIsBack()
+    public async Task MissingDonation_IsUnavailable_AndServedAgainWhenItReturns()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2);
         await AddAsync(swarm);
@@ -44,7 +44,7 @@ public sealed class UnavailableVolumeTests
     }
 
     [Fact]
-    public async Task DonationThatStaysAway_IsReplacedAfterTheGracePeriod()
+    public async Task MissingDonation_AfterTheGracePeriod_IsReplacedByAnotherNode()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 3, copies: 2);
         await AddAsync(swarm);

@@ -15,7 +15,7 @@ public sealed class UnreachableHolderTests
 
     [NamespaceFact]
     [Trait("takes", "long")]
-    public async Task HolderBehindNat_WithoutRelay_IsNamed_AndItsModelIsNotSafe()
+    public async Task HolderBehindNat_WithoutRelay_IsReported_AndItsModelIsNotSafe()
     {
         using var work = new WorkFolder();
         await using var internet = new NatInternet();
@@ -50,7 +50,7 @@ public sealed class UnreachableHolderTests
     }
 
     [NamespaceFact]
-    public async Task HomesThatNeverMeet_NameThePortsToForward()
+    public async Task NodesBehindNat_ThatCannotConnect_ReportThePortsToForward()
     {
         using var work = new WorkFolder();
         await using var internet = new NatInternet();

@@ -39,7 +39,7 @@ public sealed class DiskRecoveryTests
     [Theory]
     [InlineData(0, true)]
     [InlineData(1000, false)]
-    public async Task Add_OfACopyWithFilledHoles_NeedsForce_UnlikeOtherZeros(int zerosBeforeBoundary, bool needsForce)
+    public async Task Add_FileWithZerosAlignedLikeMissingPieces_NeedsForce(int zerosBeforeBoundary, bool needsForce)
     {
         await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
         var folder = swarm.At("org--model");
@@ -56,7 +56,7 @@ public sealed class DiskRecoveryTests
     }
 
     [Fact]
-    public async Task Metadata_IsBackfilledAndRepaired_AndLetsANodeWithoutNetworkTakeOver()
+    public async Task RecoveryMetadata_IsBackfilledAndRepaired_AndAllowsTakeOverWithoutANetwork()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2);
         await swarm.DonateAsync(1, "50MB");

@@ -6,7 +6,7 @@ using WeightSwarm.Node.Storage.Donations;
 namespace WeightSwarm.IntegrationTests.Donations;
 
 /// <summary>Device numbers of mounts are machine-wide, so these tests run alone.</summary>
-[Collection(Alone.Name)]
+[Collection(SerialTests.Name)]
 public sealed class DonationOnBtrfsTests : IDisposable
 {
     private const long Mega = 1_000_000;

@@ -56,7 +56,7 @@ public sealed class DonationOnTmpfsTests : IDisposable
     }
 
     [Fact]
-    public void GetStatus_VolumeUnmountedOrEmpty_IsAwayAndWritesNothing()
+    public void GetStatus_VolumeUnmountedOrEmpty_IsUnavailableAndWritesNothing()
     {
         var donation = _ledger.Donate(10 * Mebi, _volume.Folder).Donation!;
         Assert.Equal(DonatedFolderState.Present, _ledger.GetStatus(donation.Id)!.State);

@@ -12,7 +12,7 @@ public sealed class HangingVolumeTests
     [Theory]
     [InlineData("stale", "")]
     [InlineData("hang", "is not responding")]
-    public async Task UnresponsiveDonation_IsAway_AndIsServedAgainWhenItResponds(string how, string reason)
+    public async Task UnresponsiveDonation_IsUnavailable_UntilItResponds(string how, string reason)
     {
         await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2);
         await using var disk = await CreateFilledDiskAsync(swarm);

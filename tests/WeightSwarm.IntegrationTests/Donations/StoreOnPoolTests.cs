@@ -7,7 +7,7 @@ namespace WeightSwarm.IntegrationTests.Donations;
 public sealed class StoreOnPoolTests
 {
     [NamespaceFact]
-    public async Task Open_WithoutSharedMappings_BlamesTheFileSystem_AndLosesNothing()
+    public async Task Open_WithoutSharedMappings_NamesTheFileSystem_AndLosesNothing()
     {
         await using var disk = await UsbDisk.CreateAsync(16 * ModelFolder.MiB);
         await AssertRefusedAsync();

@@ -9,7 +9,7 @@ namespace WeightSwarm.IntegrationTests.Hubs;
 public sealed class AdoptAndExportTests
 {
     [Fact]
-    public async Task CacheWithoutCard_GetsItsCommitsLicenceFromTheHub_UnlessGated()
+    public async Task Adopt_WithoutModelCard_GetsTheLicenceFromTheHub_AndSkipsGatedModels()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
         var open = Cache("open", 1) with { Licence = "mit" };

@@ -59,7 +59,7 @@ public sealed class HubConnectionTests
     }
 
     [Fact]
-    public async Task RestrictedDaemon_SendsNothingToAProxy()
+    public async Task Daemon_OnLoopbackOrWithItsInterfaceDown_SendsNothingToAProxy()
     {
         using var proxy = new ProxyUnderTest("http://127.0.0.1:9");
         var options = CreateOptions(proxy.Url);

@@ -32,7 +32,7 @@ public sealed class HubTransferTests(LoneDonor donor) : IClassFixture<LoneDonor>
     }
 
     [Fact]
-    public async Task AnotherMirror_ContinuesTheJob_WhereItStopped()
+    public async Task Add_AgainFromAnotherMirror_ResumesTheDownload()
     {
         const int Sent = 300_000;
         var model = CreateModel("switch", seed: 2);
@@ -120,7 +120,7 @@ public sealed class HubTransferTests(LoneDonor donor) : IClassFixture<LoneDonor>
     }
 
     [Fact]
-    public async Task UnacceptedTerms_GiveTheirPage_BeforeAJobStarts()
+    public async Task Add_GatedModelWithUnacceptedTerms_LinksToThem_AndStartsNoJob()
     {
         var model = CreateModel("terms", seed: 8) with { IsGated = true };
         await using var hub = await HubUnderTest.StartAsync(model);
@@ -132,7 +132,7 @@ public sealed class HubTransferTests(LoneDonor donor) : IClassFixture<LoneDonor>
     }
 
     [Fact]
-    public async Task DownloadLimit_HoldsBackTheHub_AndStatusShowsTheTraffic()
+    public async Task DownloadLimit_ThrottlesHubDownloads_AndStatusShowsTheTraffic()
     {
         var model = CreateModel("slow", seed: 9, 8 * ModelFolder.MiB);
         await using var hub = await HubUnderTest.StartAsync(model);

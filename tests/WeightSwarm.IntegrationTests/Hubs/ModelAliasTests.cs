@@ -11,7 +11,7 @@ public sealed class ModelAliasTests
     private const string Model = "org/m";
 
     [Fact]
-    public async Task BranchesAndFormerNames_LeadToTheRevisionThatWasAddedByThem()
+    public async Task BranchOrFormerName_ResolvesToTheRevisionAddedUnderIt()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
         var (first, second) = (CreateRepository(swarm, Model, 1), CreateRepository(swarm, Model, 2));
@@ -67,7 +67,7 @@ public sealed class ModelAliasTests
 
     [Fact]
     [Trait("takes", "long")]
-    public async Task BranchAndAlwaysGatedModel_AreUnchanged_UntilTheyAreRemoved()
+    public async Task Origin_OfABranchOrAlwaysGatedModel_IsReportedUnchangedUntilRemoved()
     {
         await using var swarm = await Swarm.StartAsync(
             nodes: 1, copies: 1, start: new DaemonStart { Options = ["--local-origins"] });

@@ -20,7 +20,7 @@ public sealed class PartialModelTests(PartialModelFixture node) : IClassFixture<
     [InlineData(Proven, "adapter_config.json", true, false)]
     [InlineData(Unproven, Template, false, false)]
     [InlineData(Unproven, "adapter_config.json", false, false)]
-    public async Task MissingFile_NamesTheCommit_OnlyIfProvenAbsent(
+    public async Task MissingFile_HasTheCommitHeader_OnlyIfProvenAbsent(
         string model, string path, bool isAbsent, bool warns)
     {
         await node.SetFallbackAsync("");
@@ -47,7 +47,7 @@ public sealed class PartialModelTests(PartialModelFixture node) : IClassFixture<
     }
 
     [Fact]
-    public async Task CataloguedModel_HasItsTask_AndPassesOnlyTheReadCheck()
+    public async Task CataloguedModel_HasPipelineTag_AndPassesOnlyTheReadAuthCheck()
     {
         await node.SetFallbackAsync("");
         Assert.Contains(

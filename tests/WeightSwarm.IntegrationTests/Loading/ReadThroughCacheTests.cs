@@ -16,7 +16,7 @@ public sealed class ReadThroughCacheTests
     private static readonly HttpClient _client = new(new SocketsHttpHandler { UseProxy = false });
 
     [Fact]
-    public async Task CachedModel_SurvivesARestartAndAPause_ThenMakesRoomForTheNext()
+    public async Task CachedModel_SurvivesARestartAndAPause_ThenIsEvictedForTheNext()
     {
         await using var swarm = await StartWithCachedModelAsync("real");
         await swarm[1].TerminateAsync(TimeSpan.FromMinutes(1));
@@ -37,7 +37,7 @@ public sealed class ReadThroughCacheTests
 
     [Fact]
     [Trait("takes", "long")]
-    public async Task CachedModel_IsKept_IfItsHolderHasOtherBytes()
+    public async Task CachedModel_WhoseHolderIsCorrupt_IsNotEvicted()
     {
         await using var swarm = await StartWithCachedModelAsync("real");
         var path = swarm.At("a", Weights);
@@ -69,7 +69,7 @@ public sealed class ReadThroughCacheTests
 
     [Fact]
     [Trait("takes", "long")]
-    public async Task CachedModel_MakesRoomForAPinnedModel()
+    public async Task CachedModel_IsEvictedForAPinnedModel()
     {
         await using var swarm = await StartWithCachedModelAsync("real");
 
@@ -80,7 +80,7 @@ public sealed class ReadThroughCacheTests
 
     [Fact]
     [Trait("takes", "long")]
-    public async Task CachedModel_DoesNotDelayTheReturnOfADonation()
+    public async Task CachedModel_DoesNotDelayEndingADonation()
     {
         await using var swarm = await StartWithCachedModelAsync("real");
 
@@ -93,7 +93,7 @@ public sealed class ReadThroughCacheTests
 
     [Fact]
     [Trait("takes", "long")]
-    public async Task CachedModel_MakesRoomForAnAddFromTheHub()
+    public async Task CachedModel_IsEvictedForAnAddFromTheHub()
     {
         await using var swarm = await StartWithCachedModelAsync("real");
         ModelFolder.Write(swarm.At("new"), Weights, 12 * ModelFolder.MiB, seed: 3);
@@ -106,7 +106,7 @@ public sealed class ReadThroughCacheTests
 
     [Fact]
     [Trait("takes", "long")]
-    public async Task ParallelReaders_OfMoreThanTheDonation_AllFinish()
+    public async Task ParallelReads_LargerThanTheDonation_AllFinish()
     {
         await using var swarm = await StartWithCachedModelAsync("real");
         var files = Enumerable.Range(0, 5).Select(

@@ -45,7 +45,7 @@ public sealed class NotifyTests
     }
 
     [Fact]
-    public async Task FailingReceiver_FailsNotifyTest_AndBecomesAProblem()
+    public async Task FailingRecipient_FailsNotifyTest_AndBecomesAProblem()
     {
         using var work = new WorkFolder();
         await using var chat = await WebhookSink.StartAsync();
@@ -80,7 +80,7 @@ public sealed class NotifyTests
     }
 
     [Fact]
-    public async Task LoopbackDaemon_RejectsRemoteAndInvalidReceivers()
+    public async Task LoopbackDaemon_RejectsRemoteAndInvalidRecipients()
     {
         using var work = new WorkFolder();
         await using var node = await DaemonProcess.StartAsync(work.At("state"));

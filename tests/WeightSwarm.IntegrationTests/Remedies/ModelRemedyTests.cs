@@ -104,7 +104,7 @@ public sealed class ModelRemedyTests
     [Trait("takes", "long")]
     public async Task NotChecked_Verify()
     {
-        using var calendar = new Calendar();
+        using var calendar = new ShiftedWallClock();
         await using var rig = await RemedyRig.StartAsync();
         // The pause stops the scrub, so that only the command can clear the problem.
         await rig.Node.AskAsync("pause");

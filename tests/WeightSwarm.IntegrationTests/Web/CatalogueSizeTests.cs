@@ -17,7 +17,7 @@ public sealed class CatalogueSizeTests(BrowserFixture fixture, ITestOutputHelper
     public void Dispose() => _folder.Dispose();
 
     [Fact, Trait("takes", "long")]
-    public async Task NoModels_LeadsFromANewNodeToTheAddForm()
+    public async Task Dashboard_WithoutModels_GuidesTheOwnerToTheAddForm()
     {
         await using var node = await InProcessDaemon.StartAsync(_folder.At("state"));
         await using var tab = await SignInAsync(node);

@@ -7,7 +7,7 @@ public sealed class CuratorTermTests
     [Fact]
     public async Task Curator_ReSignsDuringTerm_AndFounderTakesOverAfterwards()
     {
-        using var calendar = new Calendar();
+        using var calendar = new ShiftedWallClock();
         await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 1, start: calendar.Start);
         var (founder, curator) = (swarm[0], swarm[1]);
         await founder.AskAsync("network", "curator", "add", curator.Id, "--for", "365d");

@@ -12,7 +12,7 @@ public sealed class MixedVersionTests
     [Fact]
     public async Task CurrentFounder_KeepsAnOldDaemonWorking_PastTheLease()
     {
-        using var calendar = new Calendar();
+        using var calendar = new ShiftedWallClock();
         await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 3, start: calendar.Start);
         await swarm.AddNodesAsync(1, calendar.Start with { Program = ReleasedProgram.Find(Release) });
         var (founder, current, old) = (swarm[0], swarm[1], swarm[2]);
@@ -69,7 +69,7 @@ public sealed class MixedVersionTests
     [Fact]
     public async Task OldDaemons_WithExpiredCatalogue_AreNotPenalised_AndRecoverAfterFounderUpgrades()
     {
-        using var calendar = new Calendar();
+        using var calendar = new ShiftedWallClock();
         await using var swarm = await Swarm.StartAsync(
             nodes: 2, copies: 3, start: calendar.Start with { Program = ReleasedProgram.Find(Release) });
         await swarm.AddNodesAsync(1, calendar.Start);
@@ -117,7 +117,7 @@ public sealed class MixedVersionTests
     }
 
     [Fact]
-    public async Task FullNetwork_MakesRoomBesideAnOldDaemon()
+    public async Task FullNetwork_WithAnOldDaemon_FreesSpaceForANewModel()
     {
         const string Added = "org/added";
         await using var swarm = await Swarm.StartAsync(nodes: 3, copies: 4, slice: "8MiB");

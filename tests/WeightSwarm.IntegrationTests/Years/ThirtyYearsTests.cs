@@ -10,7 +10,7 @@ public sealed class ThirtyYearsTests
     [Fact]
     public async Task FirstModel_OutlivesItsFounder_EveryNode_ItsNetwork_AndEveryDatabase()
     {
-        using var calendar = new Calendar();
+        using var calendar = new ShiftedWallClock();
         await using var swarm = await Swarm.StartAsync(nodes: 3, copies: 3, start: calendar.Start);
         var original = ModelFolder.Create(swarm.At("model"), seed: 1, shards: 2, ModelFolder.MiB);
         await swarm.DonateAsync(1, "50MB");
@@ -68,7 +68,7 @@ public sealed class ThirtyYearsTests
     }
 
     /// <summary>A new node joins and copies the model, and an old one is destroyed.</summary>
-    private static async Task ReplaceAsync(Swarm swarm, Calendar calendar, int old)
+    private static async Task ReplaceAsync(Swarm swarm, ShiftedWallClock calendar, int old)
     {
         await swarm.AddNodesAsync(1, calendar.Start);
         await swarm[old].InviteAsync(swarm.Nodes[^1]);

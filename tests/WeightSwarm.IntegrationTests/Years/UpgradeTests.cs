@@ -62,7 +62,7 @@ public sealed class UpgradeTests
         await node.AssertRestoresAsync("org/theirs", work.At("theirs"));
     }
 
-    private static Calendar CreateCalendar(int ageInDays) =>
+    private static ShiftedWallClock CreateCalendar(int ageInDays) =>
         new((_writtenAt - TimeProvider.System.GetUtcNow()).Days + ageInDays);
 
     private static Task WaitUntilAllHeldAsync(DaemonProcess node) => Eventually.True(

@@ -11,7 +11,7 @@ public sealed class WrongClockTests
     [InlineData(-20_000, false)]
     public async Task Founder_AfterWrongClock_RecoversAndKeepsAddedModels(int days, bool restarts)
     {
-        using var calendar = new Calendar(days);
+        using var calendar = new ShiftedWallClock(days);
         await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2);
         var (founder, peer) = (swarm[0], swarm[1]);
         var before = ModelFolder.Create(swarm.At("before"), seed: 1, shards: 1, ModelFolder.MiB);
@@ -39,7 +39,7 @@ public sealed class WrongClockTests
     [InlineData(365, 0)]
     public async Task LastAddedRevision_IsMain_RegardlessOfClock(int firstDay, int secondDay)
     {
-        using var calendar = new Calendar(firstDay);
+        using var calendar = new ShiftedWallClock(firstDay);
         await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1, start: calendar.Start);
         var (first, second) = (new string('1', 40), new string('2', 40));
         await AddRevisionAsync(first, seed: 1);
@@ -61,7 +61,7 @@ public sealed class WrongClockTests
     [Fact]
     public async Task FirstHealthReport_AfterOwnLeasesExpired_CountsLocalCopy()
     {
-        using var calendar = new Calendar();
+        using var calendar = new ShiftedWallClock();
         await using var swarm = new Swarm();
         await swarm.AddNodesAsync(1, calendar.Start);
         await swarm[0].AskAsync("network", "create", "default-pace");

@@ -7,7 +7,7 @@ using Xunit.Abstractions;
 namespace WeightSwarm.Tests.Simulation;
 
 /// <summary>A short run of <c>tests/simulate fuzz</c>. Set WEIGHTSWARM_SEED to use another seed.</summary>
-[Collection(MemoryMeasured.Name)]
+[Collection(MemoryMeasuringTests.Name)]
 public sealed class FuzzTests(ITestOutputHelper output)
 {
     private const long InputsPerTarget = 10_000, MaxBytesPerInput = 8 << 20, MaxGrowth = 64 << 20;

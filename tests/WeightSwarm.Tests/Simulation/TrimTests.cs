@@ -12,7 +12,7 @@ public sealed class TrimTests
 
     [Theory]
     [MemberData(nameof(Cells))]
-    public void Ticketed_UnderAllHazards_NeverGoesBelowTheFloor(int drainPercent, int maxSurplus)
+    public void ReleaseRule_UnderAllFaults_NeverGoesBelowTheFloor(int drainPercent, int maxSurplus)
     {
         var setting = new TrimSetting { DrainPercent = drainPercent, MaxSurplus = maxSurplus };
         var tally = TrimTally.Run(setting, 4_000, FirstSeed);
@@ -23,14 +23,14 @@ public sealed class TrimTests
     }
 
     [Fact]
-    public void Ticketed_ByGossipAlone_HoldsWithinItsAssumptions()
+    public void ReleaseRule_WithTicketsOnlyInGossip_HoldsWithinItsAssumptions()
     {
         var setting = new TrimSetting { Rule = TrimRule.TicketedByGossipAlone, PartitionPercent = 0 };
         Assert.Equal(0, TrimTally.Run(setting, 4_000, FirstSeed).BelowFloor);
     }
 
     [Fact]
-    public void Ticketed_WaitShorterThanDelayAndSkew_IsCaught()
+    public void ReleaseRule_WithWaitShorterThanDelayAndSkew_GoesBelowTheFloor()
     {
         var shortWait = new TrimSetting
         {
@@ -41,14 +41,14 @@ public sealed class TrimTests
     }
 
     [Fact]
-    public void Naive_UnderTheSameHazards_IsCaught()
+    public void NaiveRule_UnderTheSameFaults_GoesBelowTheFloor()
     {
         var tally = TrimTally.Run(new TrimSetting { Rule = TrimRule.Naive }, 300, FirstSeed);
         Assert.True(tally.BelowFloor > 100 && tally.BelowTarget > 10);
     }
 
     [Fact]
-    public void Timings_Real_SatisfiesTheTheorem()
+    public void ProductionTimings_MeetTheReleaseRulesAssumptions()
     {
         // Anti-entropy with every neighbour bounds the delay; the allowed clock skew counts twice.
         var timings = TimingProfile.Real;

@@ -13,7 +13,7 @@ public sealed class LibtorrentAddingTests : EngineAddingContract<LibtorrentTestF
 
 public sealed class LibtorrentFetchingTests : EngineFetchingContract<LibtorrentTestFactory>;
 
-public sealed class LibtorrentKeepingTests : EngineKeepingContract<LibtorrentTestFactory>;
+public sealed class LibtorrentStorageTests : EngineStorageContract<LibtorrentTestFactory>;
 
 /// <summary>Creates the libtorrent engines that daemons use.</summary>
 public sealed class LibtorrentTestFactory : ITestEngineFactory
@@ -151,7 +151,7 @@ public sealed class LibtorrentEngineTests : EngineContract<LibtorrentTestFactory
     }
 
     [Fact]
-    public async Task Fetch_Everything_LeavesTheRuntimesSignalsAlone()
+    public async Task Fetch_Everything_KeepsTheRuntimesSignalHandlers()
     {
         // libtorrent's memory-mapped I/O would replace the SIGSEGV handler that raises NullReferenceException.
         var seeder = await StartSeederAsync();

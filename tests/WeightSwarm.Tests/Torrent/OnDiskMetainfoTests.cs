@@ -111,7 +111,7 @@ public sealed class OnDiskMetainfoTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task PeerAskingForEveryTorrent_GetsAllOfThemWithinItsShareOfMemory()
+    public async Task PeerRequestingEveryTorrent_IsServedWithinItsMemoryLimit()
     {
         var holder = await StartHolderAsync(limits => limits with { SoftBytes = 1, PerAddressBytes = 120 << 10 });
         var torrents = Enumerable.Range(0, 9).Select(seed => TestTorrent.Typical(seed, $"model-{seed}")).ToList();

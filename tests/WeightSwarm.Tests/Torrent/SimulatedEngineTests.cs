@@ -6,7 +6,7 @@ public sealed class SimulatedAddingTests : EngineAddingContract<SimulatedTestFac
 
 public sealed class SimulatedFetchingTests : EngineFetchingContract<SimulatedTestFactory>;
 
-public sealed class SimulatedKeepingTests : EngineKeepingContract<SimulatedTestFactory>;
+public sealed class SimulatedStorageTests : EngineStorageContract<SimulatedTestFactory>;
 
 /// <summary>Creates engines that communicate in memory.</summary>
 public sealed class SimulatedTestFactory : ITestEngineFactory

@@ -24,7 +24,7 @@ public sealed class DroppedModelTests
             ModelFolder.Write(swarm.At("model"), "a.bin", 2 * MiB, seed: 1);
             await swarm.AddAsync(0, swarm.At("model"), Dropped);
             await swarm.WaitForCopiesAsync(swarm[0], Dropped, 2);
-            await Curator.SetActiveAsync(swarm[0], node, Dropped, active: false);
+            await FounderRecordPublisher.SetActiveAsync(swarm[0], node, Dropped, active: false);
             await swarm.UntilAsync(
                 async () => (await swarm[0].RunAsync("health", Dropped)).ExitCode == 3, "the model to be dropped");
             if (restarted)
@@ -42,7 +42,7 @@ public sealed class DroppedModelTests
                 ModelFolder.ComputeSha256(FindModelFile(donation)));
 
             // If the model is catalogued again, the existing files are reused.
-            await Curator.SetActiveAsync(swarm[0], node, Dropped, active: true);
+            await FounderRecordPublisher.SetActiveAsync(swarm[0], node, Dropped, active: true);
             await node.AskAsync("donate", "100MB", donation);
             await swarm.WaitForCopiesAsync(swarm[0], Dropped, 2);
             await swarm.UntilAsync(
@@ -72,7 +72,7 @@ public sealed class DroppedModelTests
         }
         await swarm.WaitForCopiesAsync(swarm[0], Dropped, 2);
         await swarm.WaitForCopiesAsync(swarm[0], Kept, 2);
-        await Curator.SetActiveAsync(swarm[0], node, Dropped, active: false);
+        await FounderRecordPublisher.SetActiveAsync(swarm[0], node, Dropped, active: false);
         await swarm.UntilAsync(
             async () => (await node.RunAsync("health", Dropped)).ExitCode == 3, "the model to be dropped");
 

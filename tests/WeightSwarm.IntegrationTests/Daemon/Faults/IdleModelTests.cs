@@ -21,7 +21,7 @@ public sealed class IdleModelTests
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(60);
 
     [Fact]
-    public async Task AfterARestart_StockClientsAndDaemonsFetchAnIdleModel()
+    public async Task IdleModel_AfterRestart_IsServedToStockClientsAndDaemons()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2, slice: "2MiB");
         var folder = await HoldAsync(swarm);
@@ -40,7 +40,7 @@ public sealed class IdleModelTests
     }
 
     [Fact]
-    public async Task WhileModelsAreLoading_CommandsReportTheProgress()
+    public async Task StatusAndDoctor_WhileModelsAreLoading_ReportStartupProgress()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 2, slice: "2MiB");
         await HoldAsync(swarm);

@@ -149,7 +149,7 @@ public sealed class ExportTests : IDisposable
     }
 
     [Fact]
-    public async Task Copy_AlwaysCopies()
+    public async Task CopyOption_CreatesNoHardLinks()
     {
         Assert.Contains("1 copied", (await ExportAsync("lmstudio", "--copy")).Out, StringComparison.Ordinal);
         Assert.Equal(1, FileMetadata.Read(_folder.Path(Weights))!.Links);
@@ -168,7 +168,7 @@ public sealed class ExportTests : IDisposable
     }
 
     [Fact]
-    public async Task Name_FromAnOldDaemon_CannotLeaveTheFolder()
+    public async Task ModelName_WithPathTraversal_IsRejected()
     {
         _model.Model.Name = "../beside";
         Assert.Equal(5, (await ExportAsync("lmstudio")).Code);

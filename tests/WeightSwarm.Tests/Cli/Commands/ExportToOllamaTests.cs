@@ -65,7 +65,7 @@ public sealed class ExportToOllamaTests : IDisposable
     [InlineData("registry.ollama.ai/library/other:latest")]
     [InlineData("../org/m:x")]
     [InlineData("hf.co/org/m:x';id'")]
-    public async Task SourceThatIsNotTheModelsOwnName_IsIgnored(string source)
+    public async Task Source_NotMatchingTheModelName_IsIgnored(string source)
     {
         _model.Model.Source = source;
         AddFiles("m-Q4.gguf");
@@ -97,7 +97,7 @@ public sealed class ExportToOllamaTests : IDisposable
     [Theory]
     [InlineData("lmstudio", "out/org/m")]
     [InlineData("hf-cache", "out/models--org--m/snapshots/c0")]
-    public async Task OneShard_BringsTheOthers_OrFails(string to, string folder)
+    public async Task Export_OneShardSelected_ExportsAllShardsOrFails(string to, string folder)
     {
         AddFiles("m-00001-of-00002.gguf", "q8.gguf");
         Assert.Equal(7, (await ExportAsync(to, "--files", "m-00001*")).Code);

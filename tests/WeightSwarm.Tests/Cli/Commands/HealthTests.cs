@@ -146,7 +146,7 @@ public class HealthTests
     }
 
     [Fact]
-    public async Task WholeCopies_AreInTheJsonAndTheRemarks_ButAreAColumnOnlyOnATerminal()
+    public async Task WholeCopies_AppearInJsonAndNotes_AndAsAColumnOnlyOnATerminal()
     {
         var health = Samples.Health("org/model", "safe", 3);
         health.Whole = 1;

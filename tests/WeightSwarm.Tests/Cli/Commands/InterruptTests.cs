@@ -68,7 +68,7 @@ public class InterruptTests
     [InlineData("network create friends", "network")]
     [InlineData("network join INVITE", "network")]
     [InlineData("network offer --all", "network offer")]
-    public async Task Change_MayStillBeApplied_AndTheErrorSaysHowToCheck(string command, string check)
+    public async Task InterruptedChange_PrintsTheCommandToCheckItsOutcome(string command, string check)
     {
         var (message, _) = await InterruptAsync(
             command.Split(' '), calls: 1, () => throw new InvalidOperationException("no second call is expected"));

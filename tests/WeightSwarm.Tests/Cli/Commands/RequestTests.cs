@@ -130,7 +130,7 @@ public class RequestTests
     }
 
     [Fact]
-    public async Task Add_WithoutLicence_AsksToJoin() => await AssertRequestAsync(
+    public async Task Add_WithoutLicence_SendsNone() => await AssertRequestAsync(
         new AddRequest { Path = "/m", Name = "org/model" }, _added, "add", "/m", "--name", "org/model");
 
     [Fact]

@@ -19,7 +19,7 @@ public sealed class SuggestedCommandRewriterTests
     [InlineData("`weightswarm --state /c ls`", "`sudo weightswarm --state /c ls`")]
     [InlineData("`sudo usermod -aG weightswarm ls`", "`sudo usermod -aG weightswarm ls`")]
     [InlineData("Joined 'weightswarm friends'", "Joined 'weightswarm friends'")]
-    public void UnderSudoWithState_CommandsGetBoth_Once(string text, string completed)
+    public void Complete_WithSudoAndStateFolder_AddsEachOnce(string text, string completed)
     {
         var commands = new SuggestedCommandRewriter(_isCommand) { UsesSudo = true, State = "/a b" };
         Assert.Equal(completed, commands.Complete(text));
@@ -38,7 +38,7 @@ public sealed class SuggestedCommandRewriterTests
         new SuggestedCommandRewriter(_isCommand) { ProgramPath = "/opt/ws/weightswarm" }.Complete("`weightswarm ls`"));
 
     [Fact]
-    public async Task DaemonsError_GetsTheCallersStateOption()
+    public async Task CommandInDaemonError_GetsTheCallersStateOption()
     {
         await using var daemon = await FakeDaemon.StartAsync();
         daemon.Fail(StatusCode.NotFound, "no such model; see `weightswarm ls`");

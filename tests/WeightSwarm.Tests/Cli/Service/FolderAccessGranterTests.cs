@@ -36,7 +36,7 @@ public sealed class FolderAccessGranterTests : IAsyncLifetime, IDisposable
     public void Dispose() => _machine.Dispose();
 
     [Fact]
-    public async Task Donate_OnADesktopDisk_OpensItAndCarriesOn()
+    public async Task Donate_OnADesktopDisk_GrantsAccessAndRetries()
     {
         FailUntilRestart("not-writable", new DonationsReply());
         var result = await RunAsync("\n", "donate", "1GB", Disk);
@@ -65,7 +65,7 @@ public sealed class FolderAccessGranterTests : IAsyncLifetime, IDisposable
     [Theory]
     [InlineData("--json", false)]
     [InlineData("--yes", true)]
-    public async Task Setup_WithoutATerminal_OpensAFolderOnlyWithYes(string option, bool opens)
+    public async Task Setup_WithoutATerminal_GrantsAccessOnlyWithYes(string option, bool opens)
     {
         FailUntilRestart("not-writable", new DonationsReply());
         var donate = _daemon.Control.Replies;
@@ -128,7 +128,7 @@ public sealed class FolderAccessGranterTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task Add_OpensNeitherSkippedFiles_NorTheFoldersOfLinks()
+    public async Task Add_GrantsNoAccessToSkippedFiles_OrFoldersOfLinkTargets()
     {
         FailUntilRestart("unreadable", FilledMessage.Create<AddEvent>());
         string[] closed = [Create("/home/ann/m/.env"), Create("/home/ann/m/.git/config")];
@@ -150,7 +150,7 @@ public sealed class FolderAccessGranterTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task Add_AWholeHomeFolder_IsNotOffered()
+    public async Task Add_EntireHomeFolder_GrantsNoAccess()
     {
         FailUntilRestart("unreadable", new AddEvent());
         var file = Create("/home/ann/w.bin");
@@ -159,7 +159,7 @@ public sealed class FolderAccessGranterTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public void Grant_DoesNotReviveRightsThatTheMaskWithheld()
+    public void Grant_DoesNotRestorePermissionsDisabledByTheAclMask()
     {
         var file = Create("/data/file");
         PosixAcl.Grant(file, _stranger.Id, PosixAcl.Read);

@@ -39,7 +39,7 @@ public class ServiceTests
     }
 
     [Fact]
-    public async Task Install_Twice_LeavesTheUserAndReplacesTheProgram()
+    public async Task Install_Twice_KeepsTheServiceUserAndReplacesTheProgram()
     {
         using var machine = new FakeMachine();
         Assert.Equal(0, (await Run(machine, "install")).Code);
@@ -109,7 +109,7 @@ public class ServiceTests
     }
 
     [Fact]
-    public async Task Install_PackageOverSourceBuild_RemovesItAndHonoursNoStart()
+    public async Task Install_PackageOverSourceBuild_RemovesThatBuildAndHonoursNoStart()
     {
         using var machine = new FakeMachine();
         Assert.Equal(0, (await Run(machine, "install")).Code);

@@ -19,7 +19,7 @@ public sealed class DiskFinderTests
         """;
 
     [Fact]
-    public async Task EachWritableDataDisk_IsListedOnce_AfterThatOfTheStateFolder()
+    public async Task Find_ListsEachWritableDataDiskOnce_WithTheStateDiskFirst()
     {
         using var machine = new FakeMachine();
         Directory.CreateDirectory(machine.Root + "/proc/self");

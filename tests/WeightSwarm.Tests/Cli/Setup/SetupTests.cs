@@ -69,7 +69,7 @@ public sealed class SetupTests : IDisposable
     [InlineData("\n\n")]
     [InlineData("y\n1\n\n\n")]
     [InlineData("y\n1\n0\n\n")]
-    public async Task NodeThatIsSetUp_IsNotChanged_ByEnterOrZero(string answers)
+    public async Task ConfiguredNode_WithEmptyOrZeroAnswers_IsUnchanged(string answers)
     {
         _status.Network = new NetworkInfo { CharterKnown = true };
         _status.Donations.Add(new DonationInfo { Path = "/state/donation", QuotaBytes = 1000, State = "draining" });
@@ -79,7 +79,7 @@ public sealed class SetupTests : IDisposable
     }
 
     [Fact]
-    public async Task Yes_UsesTheDefaultFolder_AndAcknowledgesNothing()
+    public async Task YesOption_UsesTheDefaultFolder_AndAcknowledgesNothing()
     {
         var (result, changes) = await RunAsync(null, "--yes");
         Assert.Equal((0, 2), (result.Code, changes.Count));
@@ -126,7 +126,7 @@ public sealed class SetupTests : IDisposable
     [InlineData(true, "", "reachable")]
     [InlineData(false, "ports-closed", "closed")]
     [InlineData(true, "nobody-online", "no-member")]
-    public void Reachability_IsClaimedOnlyAfterAConnection(bool dialled, string problem, string state)
+    public void Reachability_IsConfirmedOnlyAfterAConnection(bool dialled, string problem, string state)
     {
         _status.Reach = new ReachInfo { Dialled = dialled, OutsidePort = 6890 };
         _status.Troubles.Add(new TroubleInfo { Name = problem });

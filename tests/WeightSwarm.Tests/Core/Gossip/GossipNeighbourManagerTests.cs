@@ -4,7 +4,7 @@ using WeightSwarm.Simulation.World;
 namespace WeightSwarm.Tests.Core.Gossip;
 
 /// <summary>Runs a few real cores on virtual time.</summary>
-public sealed class GossipNeighbourManagerTests
+public sealed class OverlaySimulationTests
 {
     private static readonly Policy _drill = new(3, TimingProfile.Drill, FailureDomainRule.Node, 64 << 20);
 

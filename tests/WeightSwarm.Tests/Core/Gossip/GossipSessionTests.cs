@@ -1,12 +1,12 @@
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Tests.Core.Protocol.Records;
-using static WeightSwarm.Tests.Core.Gossip.CoreBench;
+using static WeightSwarm.Tests.Core.Gossip.CoreRig;
 
 namespace WeightSwarm.Tests.Core.Gossip;
 
 public sealed class GossipSessionTests
 {
-    private readonly CoreBench _bench = new();
+    private readonly CoreRig _bench = new();
 
     [Fact]
     public void NewSession_SendsHelloFirst()

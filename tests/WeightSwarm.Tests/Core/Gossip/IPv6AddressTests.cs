@@ -11,7 +11,7 @@ public sealed class IPv6AddressTests
 {
     private static readonly IPAddress _own = IPAddress.Parse("2a01::1");
 
-    private readonly CoreBench _bench = new();
+    private readonly CoreRig _bench = new();
 
     [Fact]
     public void DualStackNode_AdvertisesIPv6InIpv6PortFieldOnly()
@@ -53,7 +53,7 @@ public sealed class IPv6AddressTests
         var record = RecordEnvelopeCodec.Write(
             new WeightSwarm.Simulation.World.SimKey(7, 3), TestRecords.Network, RecordKind.Node, [], body, 1,
             _bench.Now.UnixMs, 30_000);
-        _bench.Frame(_bench.OpenEstablished(2), CoreBench.Push(record));
+        _bench.Frame(_bench.OpenEstablished(2), CoreRig.Push(record));
 
         var dialled =
             _bench.Ticks(10_000).OfType<CoreOutput.DialPeerRequest>().Select(d => d.Address.ToString()).ToList();

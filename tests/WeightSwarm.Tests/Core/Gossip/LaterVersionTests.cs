@@ -3,7 +3,7 @@ using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Tests.Core.Protocol.Records;
-using static WeightSwarm.Tests.Core.Gossip.CoreBench;
+using static WeightSwarm.Tests.Core.Gossip.CoreRig;
 using Record = WeightSwarm.Core.Protocol.Records.Record;
 
 namespace WeightSwarm.Tests.Core.Gossip;
@@ -11,7 +11,7 @@ namespace WeightSwarm.Tests.Core.Gossip;
 /// <summary>How this version handles records and frames from a later version.</summary>
 public sealed class LaterVersionTests
 {
-    private readonly CoreBench _bench = new();
+    private readonly CoreRig _bench = new();
 
     private Record CreateLaterRecord(
         RecordKind kind = RecordKind.Node, byte[]? subject = null, IMessage? body = null) =>

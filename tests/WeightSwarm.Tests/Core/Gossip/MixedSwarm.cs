@@ -51,8 +51,8 @@ internal sealed class MixedSwarm
         var (local, remote) = (new SessionId(++_lastSession), new SessionId(++_lastSession));
         from.Streams[local] = (to, remote);
         to.Streams[remote] = (from, local);
-        Handle(from, new CoreInput.SessionOpened(local, to.Core.Self, true, CoreBench.GetPeerAddress(to.Number)));
-        Handle(to, new CoreInput.SessionOpened(remote, from.Core.Self, false, CoreBench.GetPeerAddress(from.Number)));
+        Handle(from, new CoreInput.SessionOpened(local, to.Core.Self, true, CoreRig.GetPeerAddress(to.Number)));
+        Handle(to, new CoreInput.SessionOpened(remote, from.Core.Self, false, CoreRig.GetPeerAddress(from.Number)));
         Deliver();
     }
 

@@ -8,7 +8,7 @@ namespace WeightSwarm.Tests.Core.Gossip;
 
 public sealed class PermanentCatalogueTests
 {
-    private readonly CoreBench _bench = new();
+    private readonly CoreRig _bench = new();
 
     [Fact]
     public void RunningNode_KeepsItsCatalogueForThirtyYears()
@@ -38,7 +38,7 @@ public sealed class PermanentCatalogueTests
     [InlineData(true, 0, true)]
     [InlineData(false, 0, false)]
     [InlineData(true, Hour, false)]
-    public void Node_IsCaughtUp_OnlyAfterReconciling_WithItsClockConfirmed(bool reconciles, long offMs, bool expected)
+    public void IsCaughtUp_RequiresReconciliationAndAConfirmedClock(bool reconciles, long offMs, bool expected)
     {
         var session = Connect(keepsCatalogue: true);
         _bench.Frame(session, new V1.Frame { Ping = new V1.Ping { UnixMs = (ulong)(_bench.Now.UnixMs + offMs) } });
@@ -53,7 +53,7 @@ public sealed class PermanentCatalogueTests
     }
 
     [Fact]
-    public void InheritedWithdrawal_HasOnlyACuratorsForce()
+    public void InheritedWithdrawal_CountsAsACurators_NotTheFounders()
     {
         var entry = EntryValue("org/model");
         _bench.Handle(new CoreInput.RecordPublishRequested(Charter(Founder, 2, Policy.Default, Curator(Bob, ""))));
@@ -66,20 +66,20 @@ public sealed class PermanentCatalogueTests
     }
 
     [Fact]
-    public void StoredEntryOfACurator_Returns_WhenAPeerBringsTheLostCharter()
+    public void StoredCuratorEntry_IsListedAgain_WhenAPeerSendsTheLostCharter()
     {
-        var bench = new CoreBench(drill: false);
+        var bench = new CoreRig(drill: false);
         bench.Wait(500 * Day);
         var expired = NodeRecord(Bob, 1, Now.UnixMs);
         var outputs = bench.Handle(new CoreInput.RecordsRestored([Entry(Bob, "org/model").Bytes, expired.Bytes]));
         Assert.Equal(expired.Id, Assert.Single(outputs.OfType<CoreOutput.DeleteRecordRequest>()).Record.Id);
-        bench.Frame(bench.OpenEstablished(3), CoreBench.Push(Charter(Founder, Policy.Default, Curator(Bob, ""))));
+        bench.Frame(bench.OpenEstablished(3), CoreRig.Push(Charter(Founder, Policy.Default, Curator(Bob, ""))));
         Assert.Single(bench.Core.View!.Models);
     }
 
     private SessionId Connect(bool keepsCatalogue)
     {
-        var (session, hello) = (_bench.Open(2).Session, CoreBench.Hello());
+        var (session, hello) = (_bench.Open(2).Session, CoreRig.Hello());
         hello.Hello.KeepsCatalogue = keepsCatalogue;
         _bench.Frame(session, hello);
         return session;
@@ -93,7 +93,7 @@ public sealed class PermanentCatalogueTests
             Reconcile = new RecordSetReconciler(new RecordReconciliationIndex())
             .Start(1, new byte[16])
         };
-        return CoreBench.GetFramesTo(_bench.Frame(session, opening), session)
+        return CoreRig.GetFramesTo(_bench.Frame(session, opening), session)
             .Sum(frame => frame.Push?.Envelopes.Count ?? 0);
     }
 }

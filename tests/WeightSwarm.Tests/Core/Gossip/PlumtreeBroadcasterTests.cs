@@ -3,13 +3,13 @@ using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Protocol.Reconciliation;
 using WeightSwarm.Tests.Core.Protocol.Records;
-using static WeightSwarm.Tests.Core.Gossip.CoreBench;
+using static WeightSwarm.Tests.Core.Gossip.CoreRig;
 
 namespace WeightSwarm.Tests.Core.Gossip;
 
 public sealed class PlumtreeBroadcasterTests
 {
-    private readonly CoreBench _bench = new();
+    private readonly CoreRig _bench = new();
 
     [Fact]
     public void Push_NewRecord_IsForwardedToEagerLinks_AndAnnouncedToLazyOnes()

@@ -6,7 +6,7 @@ using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Simulation.World;
 using WeightSwarm.Tests.Core.Protocol.Records;
 using WeightSwarm.Tests.Protocol;
-using static WeightSwarm.Tests.Core.Gossip.CoreBench;
+using static WeightSwarm.Tests.Core.Gossip.CoreRig;
 using Kind = WeightSwarm.V1.Frame.KindOneofCase;
 
 namespace WeightSwarm.Tests.Core.Gossip;
@@ -15,16 +15,16 @@ public sealed class PrivateHandshakeTests
 {
     private static readonly NodeId _self = TestRecords.Alice.Id, _peer = TestRecords.Bob.Id;
 
-    private readonly CoreBench _bench = new(drill: false);
+    private readonly CoreRig _bench = new(drill: false);
 
     public PrivateHandshakeTests() => _bench.Publish(Policy.Default with { IsPrivate = true });
 
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void SilentCaller_GetsNothing(bool hasCharter)
+    public void SilentDialler_ReceivesNoFrames(bool hasCharter)
     {
-        var bench = hasCharter ? _bench : new CoreBench(drill: false);
+        var bench = hasCharter ? _bench : new CoreRig(drill: false);
         var (session, opened) = bench.Open(2);
         var published =
             bench.Handle(new CoreInput.RecordPublishRequested(TestRecords.Entry(TestRecords.Founder, "org/model")));
@@ -34,7 +34,7 @@ public sealed class PrivateHandshakeTests
     }
 
     [Fact]
-    public void Caller_WithAProofOrAnOldHello_GetsOneHello()
+    public void Dialler_WithAProofOrALegacyHello_ReceivesOneHello()
     {
         var (session, _) = _bench.Open(2);
         Assert.Equal([Kind.Hello], Kinds(_bench.Frame(session, Proof(_peer, _self)), session));

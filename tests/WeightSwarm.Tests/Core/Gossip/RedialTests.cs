@@ -7,9 +7,9 @@ namespace WeightSwarm.Tests.Core.Gossip;
 /// <summary>Dials that follow a command or a change of address, rather than the backoff.</summary>
 public sealed class RedialTests
 {
-    private static readonly IPEndPoint _address = CoreBench.GetPeerAddress(2), _other = CoreBench.GetPeerAddress(3);
+    private static readonly IPEndPoint _address = CoreRig.GetPeerAddress(2), _other = CoreRig.GetPeerAddress(3);
 
-    private readonly CoreBench _bench = new();
+    private readonly CoreRig _bench = new();
 
     [Fact]
     public void DialNow_IgnoresBackoff()
@@ -38,15 +38,15 @@ public sealed class RedialTests
         var (first, _) = _bench.Open(2, outbound: true);
         var second = new SessionId(99);
         var outputs = _bench.Handle(new CoreInput.SessionOpened(second, new SimKey(7, 2).Id, Outbound: true, _other));
-        Assert.NotNull(CoreBench.GetCloseReason(outputs, second));
-        Assert.Null(CoreBench.GetCloseReason(outputs, first));
+        Assert.NotNull(CoreRig.GetCloseReason(outputs, second));
+        Assert.Null(CoreRig.GetCloseReason(outputs, first));
     }
 
     [Fact]
     public void InterfaceChanged_ClosesStreams()
     {
         var session = _bench.OpenEstablished(2, outbound: true);
-        Assert.NotNull(CoreBench.GetCloseReason(_bench.Handle(new CoreInput.NetworkInterfaceChanged()), session));
+        Assert.NotNull(CoreRig.GetCloseReason(_bench.Handle(new CoreInput.NetworkInterfaceChanged()), session));
         Assert.Empty(_bench.Core.Peers);
     }
 

@@ -13,7 +13,7 @@ public sealed class RelayedSessionTests
 {
     private const int Peer = 2;
 
-    private readonly CoreBench _bench = new();
+    private readonly CoreRig _bench = new();
     private readonly SessionId _relayed = new(1000);
 
     [Theory]
@@ -21,7 +21,7 @@ public sealed class RelayedSessionTests
     [InlineData(false)]
     public void RelayedStream_GivesNoAddressAndNoReachability(bool outbound)
     {
-        var hello = CoreBench.Hello();
+        var hello = CoreRig.Hello();
         hello.Hello.GossipPort = 6890;
         List<CoreOutput> outputs = [.. Open(outbound), .. _bench.Frame(_relayed, hello)];
         _bench.Frame(_relayed, new V1.Frame { Reached = new V1.Reached { Dialled = false } });
@@ -31,7 +31,7 @@ public sealed class RelayedSessionTests
         Assert.False(_bench.Core.IsBehindNat);
         Assert.Empty(outputs.OfType<CoreOutput.DialBackRequest>());
         Assert.Empty(outputs.OfType<CoreOutput.PeerReached>());
-        Assert.Empty(CoreBench.GetFramesTo(outputs, _relayed).Single(f => f.Hello is not null).Hello.ObservedIp);
+        Assert.Empty(CoreRig.GetFramesTo(outputs, _relayed).Single(f => f.Hello is not null).Hello.ObservedIp);
     }
 
     [Fact]
@@ -40,11 +40,11 @@ public sealed class RelayedSessionTests
         Open(outbound: true);
         List<CoreOutput> outputs =
         [
-            .. _bench.Frame(_relayed, CoreBench.Hello()), .. _bench.Ticks(1_000),
+            .. _bench.Frame(_relayed, CoreRig.Hello()), .. _bench.Ticks(1_000),
             .. _bench.Frame(_relayed, new V1.Frame { Neighbour = new V1.Neighbour { Active = true } }),
         ];
 
-        var answer = Assert.Single(CoreBench.GetFramesTo(outputs, _relayed), frame => frame.Neighbour is not null);
+        var answer = Assert.Single(CoreRig.GetFramesTo(outputs, _relayed), frame => frame.Neighbour is not null);
         Assert.False(answer.Neighbour.Active);
     }
 
@@ -57,17 +57,17 @@ public sealed class RelayedSessionTests
     {
         if (directFirst) _bench.OpenEstablished(Peer, outbound);
         Open(outbound: true);
-        _bench.Frame(_relayed, CoreBench.Hello());
+        _bench.Frame(_relayed, CoreRig.Hello());
         if (!directFirst) _bench.OpenEstablished(Peer, outbound);
 
         Assert.False(Assert.Single(_bench.Core.Peers).IsRelayed);
     }
 
     [Fact]
-    public void Relays_AreTheDialableMembersThatOfferIt_AndOnlyForNodesThatCanUseThem()
+    public void SelectRelays_ReturnsDialableVolunteers_OnlyForPeersThatSupportRelays()
     {
         const int relay = 3, unwilling = 4, hidden = 5, older = 6;
-        _bench.Frame(_bench.OpenEstablished(Peer), CoreBench.Push(
+        _bench.Frame(_bench.OpenEstablished(Peer), CoreRig.Push(
             Describe(Peer, port: 0, new V1.Node { UsesRelays = true }),
             Describe(relay, port: 6890, new V1.Node { UsesRelays = true, OffersRelay = true }),
             Describe(unwilling, port: 6890, new V1.Node { UsesRelays = true }),

@@ -6,7 +6,7 @@ using WeightSwarm.Core.Protocol.Reconciliation;
 using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Simulation.World;
 using WeightSwarm.Tests.Core.Protocol.Records;
-using static WeightSwarm.Tests.Core.Gossip.CoreBench;
+using static WeightSwarm.Tests.Core.Gossip.CoreRig;
 using Record = WeightSwarm.Core.Protocol.Records.Record;
 
 namespace WeightSwarm.Tests.Core.Gossip;
@@ -18,7 +18,7 @@ public sealed class RenewalPushTests
 {
     private static readonly SimKey _author = new(7, 9);
 
-    private readonly CoreBench _bench = new();
+    private readonly CoreRig _bench = new();
     private readonly Record _node, _holding, _renewal, _fresh;
 
     public RenewalPushTests()

@@ -8,13 +8,13 @@ public sealed class StaleAddressTests
 {
     private const long ConnectTimeoutMs = 10_000;
 
-    private readonly CoreBench _bench = new(drill: false);
+    private readonly CoreRig _bench = new(drill: false);
 
     [Fact]
     public void NewInvite_AmongDeadPeersOfEarlierRuns_IsDialledPromptly()
     {
         var dead = Enumerable.Range(0, 256)
-            .Select(i => new RememberedPeer(NodeId.FromPublicKey([(byte)i]), CoreBench.GetPeerAddress(i)));
+            .Select(i => new RememberedPeer(NodeId.FromPublicKey([(byte)i]), CoreRig.GetPeerAddress(i)));
         _bench.Handle(new CoreInput.PeersRestored(new SavedPeerState { Reached = [.. dead] }));
         TimeOutDials(rounds: 6);
         var invite = IPEndPoint.Parse("10.1.0.1:7000");
@@ -28,12 +28,12 @@ public sealed class StaleAddressTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Address_IsDialled_EvenIfADeadOneHasItsSlot(bool isFromAnInvite)
+    public void Address_InTheSameSlotAsADeadOne_IsStillDialled(bool isFromAnInvite)
     {
         var dead = IPEndPoint.Parse("10.1.0.1:7000");
         Assert.All(Enumerable.Range(7001, 256), port =>
         {
-            var (bench, live) = (new CoreBench(drill: false), new IPEndPoint(dead.Address, port));
+            var (bench, live) = (new CoreRig(drill: false), new IPEndPoint(dead.Address, port));
             bench.Handle(new CoreInput.BootstrapRequested([dead]));
             bench.Handle(
                 isFromAnInvite ? new CoreInput.BootstrapRequested([live]) : new CoreInput.AddressesDiscovered([live]));
@@ -44,7 +44,7 @@ public sealed class StaleAddressTests
     [Fact]
     public void Address_WhoseConnectionThisNodeRejected_IsDialledAgain()
     {
-        var address = CoreBench.GetPeerAddress(2);
+        var address = CoreRig.GetPeerAddress(2);
         _bench.Handle(new CoreInput.BootstrapRequested([address]));
         Assert.Single(_bench.Ticks(100).OfType<CoreOutput.DialPeerRequest>());
         // Four streams per peer are the limit.
@@ -52,7 +52,7 @@ public sealed class StaleAddressTests
 
         var (session, outputs) = _bench.Open(2, outbound: true);
 
-        Assert.NotNull(CoreBench.GetCloseReason(outputs, session));
+        Assert.NotNull(CoreRig.GetCloseReason(outputs, session));
         Assert.Contains(address, TimeOutDials(rounds: 3));
     }
 

@@ -12,7 +12,7 @@ public sealed class FetchRequestTests
     [InlineData("org/declined", false)]
     public void ReaderRequest_StartsAFetch_UnlessTheModelIsDeclined(string model, bool starts)
     {
-        var bench = new CoreBench();
+        var bench = new CoreRig();
         bench.Handle(new CoreInput.NodeDescriptionChanged(new NodeSelfDescription([], "", "", false, "1", 1)
         {
             Declines = [new ModelDeclineRule { Name = "org/declined" }],

@@ -64,7 +64,7 @@ public sealed class LargeCatalogueTests
         Assert.Equal([SliceSet.All(4), SliceSet.All(4)], before.Held.Values);
     }
 
-    private static void AssertGrowth(int factor, Action<CoreBench> work)
+    private static void AssertGrowth(int factor, Action<CoreRig> work)
     {
         // The slack covers differences in what the runtime has optimised so far.
         var limit = factor * Measure(Small) + 20_000;
@@ -88,9 +88,9 @@ public sealed class LargeCatalogueTests
     }
 
     /// <summary>Loads stored entries, finds their slices and publishes the holdings, as the daemon does.</summary>
-    private static CoreBench Start(List<WeightSwarm.Core.Protocol.Records.Record> entries)
+    private static CoreRig Start(List<WeightSwarm.Core.Protocol.Records.Record> entries)
     {
-        var bench = new CoreBench(drill: false);
+        var bench = new CoreRig(drill: false);
         bench.Publish(Policy.Default with { Copies = 1 });
         bench.Handle(new CoreInput.NodeDescriptionChanged(new NodeSelfDescription([], "", "", false, "1", 1)));
         bench.Handle(new CoreInput.RecordsRestored([.. entries.Select(entry => entry.Bytes)]));

@@ -11,7 +11,7 @@ public sealed class OwnEndpointSelectorTests
 {
     private const string Lan = "192.168.1.2", Home = "45.11.1.2", Server = "45.10.1.2", Proxy = "172.17.0.1";
 
-    private readonly CoreBench _bench = new();
+    private readonly CoreRig _bench = new();
 
     [Fact]
     public void BoundToLanAddress_PublishesObservedPublicAddress()
@@ -41,7 +41,7 @@ public sealed class OwnEndpointSelectorTests
         Describe(Lan);
         var session = Dial(2, Server, observed: Home);
         _bench.Frame(session, new V1.Frame { Reached = new V1.Reached { Dialled = false } });
-        _bench.Frame(session, CoreBench.Push(_bench.NodeRecord(3, 1, IPEndPoint.Parse($"{Home}:0"))));
+        _bench.Frame(session, CoreRig.Push(_bench.NodeRecord(3, 1, IPEndPoint.Parse($"{Home}:0"))));
         Assert.Equal([$"{Home} 0 16891", $"{Lan} 0 6891"], GetEndpoints());
     }
 
@@ -94,7 +94,7 @@ public sealed class OwnEndpointSelectorTests
         var session = new SessionId(peer);
         _bench.Handle(new CoreInput.SessionOpened(
             session, new SimKey(7, peer).Id, Outbound: true, IPEndPoint.Parse($"{address}:6890")));
-        var hello = CoreBench.Hello();
+        var hello = CoreRig.Hello();
         hello.Hello.ObservedIp = ByteString.CopyFrom(IPAddress.Parse(observed).GetAddressBytes());
         _bench.Frame(session, hello);
         return session;

@@ -23,11 +23,11 @@ public sealed class RecordLeaseRenewerTests
         new NodeSelfDescription([(IPAddress.Parse("10.0.1.1"), 7000, 7001)], "", "", false, "1", 1));
 
     private readonly SimDisk _disk = new(1L << 40);
-    private readonly CoreBench _bench;
+    private readonly CoreRig _bench;
 
     public RecordLeaseRenewerTests()
     {
-        _bench = new CoreBench(disk: _disk);
+        _bench = new CoreRig(disk: _disk);
         _bench.Handle(_described);
         Hold(1, 0);
         Hold(2, 0, 3);
@@ -158,9 +158,9 @@ public sealed class RecordLeaseRenewerTests
     }
 
     /// <summary>Creates the node's next run, with its stored records and sequence numbers.</summary>
-    private CoreBench Restart()
+    private CoreRig Restart()
     {
-        var next = new CoreBench(disk: _disk);
+        var next = new CoreRig(disk: _disk);
         next.Wait(_bench.Now.UnixMs - next.Now.UnixMs);
         next.Handle(_described);
         next.Handle(new CoreInput.RecordsRestored([.. _bench.Core.Records.Select(r => r.Bytes)]));
@@ -177,7 +177,7 @@ public sealed class RecordLeaseRenewerTests
             var cloned = TestRecords.CreateSigned(
                 TestRecords.Alice, RecordKind.Renewal, [], LeaseRenewalCodec.Write([(ulong)round]), 30_000,
                 (ulong)now + 1, now);
-            _bench.Frame(_bench.OpenEstablished(20 + round), CoreBench.Push(cloned));
+            _bench.Frame(_bench.OpenEstablished(20 + round), CoreRig.Push(cloned));
             Assert.NotNull(_bench.Core.CloneReason);
             var outputs = _bench.Ticks(12 * Second);
             Assert.Empty(GetPublished(outputs, RecordKind.Renewal));
@@ -198,7 +198,7 @@ public sealed class RecordLeaseRenewerTests
         var foreign = TestRecords.CreateSigned(
             TestRecords.Alice, RecordKind.Renewal, [], LeaseRenewalCodec.Write([]), 30_000, newer,
             _bench.Now.UnixMs - 20_000);
-        _bench.Frame(_bench.OpenEstablished(20), CoreBench.Push(foreign));
+        _bench.Frame(_bench.OpenEstablished(20), CoreRig.Push(foreign));
         _bench.Ticks(60 * Second);
         var renewal = Current(RecordKind.Renewal);
         Assert.True(renewal.Seq > newer);
@@ -233,7 +233,7 @@ public sealed class RecordLeaseRenewerTests
         _bench.SetClock(_bench.Now.UnixMs - 86_400 * (long)Second);
         foreach (var old in older)
         {
-            _bench.Frame(session, CoreBench.Push(old));
+            _bench.Frame(session, CoreRig.Push(old));
             var current = _bench.Core.Records.Single(r => r.Key == old.Key);
             Assert.True(current.Seq > old.Seq);
             Assert.InRange(current.IssuedMs, old.IssuedMs, _bench.Now.UnixMs);

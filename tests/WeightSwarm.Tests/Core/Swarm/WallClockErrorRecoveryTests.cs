@@ -43,7 +43,7 @@ public sealed class WallClockErrorRecoveryTests
         node.Ticks(2000);
 
         node.SetClock(Now.UnixMs + Minute);
-        var ping = Assert.Single(CoreBench.GetFramesTo(node.Ticks(100), session), frame => frame.Ping is not null).Ping;
+        var ping = Assert.Single(CoreRig.GetFramesTo(node.Ticks(100), session), frame => frame.Ping is not null).Ping;
         node.Frame(session, new V1.Frame { Pong = new V1.Pong { Nonce = ping.Nonce, UnixMs = ping.UnixMs } });
 
         Assert.True(node.Core.IsClockConfirmed);
@@ -66,7 +66,7 @@ public sealed class WallClockErrorRecoveryTests
 
         node.SetClock(Now.UnixMs + Minute);
         // A peer returns a record from the node's previous run, dated after the start of this run.
-        node.Frame(node.OpenLink(2), CoreBench.Push(NodeRecord(Alice, (ulong)Now.UnixMs, Now.UnixMs)));
+        node.Frame(node.OpenLink(2), CoreRig.Push(NodeRecord(Alice, (ulong)Now.UnixMs, Now.UnixMs)));
         Assert.Empty(NodeSelfCheckDiagnostics.CheckCore(node.Core));
     }
 
@@ -77,7 +77,7 @@ public sealed class WallClockErrorRecoveryTests
         var node = Start(0, CreateSigned(
             Founder, RecordKind.Entry, entry.ModelId.ToArray(), RecordBodyCodec.MapEntry(entry), Day, (ulong)aheadMs,
             aheadMs));
-        var (session, push) = (node.OpenLink(2), CoreBench.Push(Entry(Founder, "org/redated")));
+        var (session, push) = (node.OpenLink(2), CoreRig.Push(Entry(Founder, "org/redated")));
         node.Frame(session, push);
         Assert.Equal("org/misdated", node.Core.View!.Models.Single().Entry.Model);
         Confirm(node, session);
@@ -85,9 +85,9 @@ public sealed class WallClockErrorRecoveryTests
         Assert.Equal("org/redated", node.Core.View!.Models.Single().Entry.Model);
     }
 
-    private CoreBench Start(long offMs, params Record[] stored)
+    private CoreRig Start(long offMs, params Record[] stored)
     {
-        var node = new CoreBench(drill: false, disk: _disk, clockOffsetMs: offMs);
+        var node = new CoreRig(drill: false, disk: _disk, clockOffsetMs: offMs);
         node.Handle(
             new CoreInput.NodeDescriptionChanged(new NodeSelfDescription([], "", "", false, "", node.Now.UnixMs)));
         node.Handle(
@@ -96,9 +96,9 @@ public sealed class WallClockErrorRecoveryTests
         return node;
     }
 
-    private static void Confirm(CoreBench node, SessionId session) =>
+    private static void Confirm(CoreRig node, SessionId session) =>
         node.Frame(session, new V1.Frame { Ping = new V1.Ping { UnixMs = (ulong)node.Now.UnixMs } });
 
-    private static Record OwnRecord(CoreBench node) =>
+    private static Record OwnRecord(CoreRig node) =>
         Assert.Single(node.Core.ListRecords(Alice.Id), r => r.Kind == RecordKind.Node);
 }

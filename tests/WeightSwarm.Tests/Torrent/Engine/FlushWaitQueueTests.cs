@@ -29,7 +29,7 @@ public sealed class FlushWaitQueueTests
     }
 
     [Fact]
-    public void Expect_WhileWaiting_WaitsForOneMore()
+    public void Expect_WhileWaiting_WaitsForOneMoreFlush()
     {
         // The two reports can arrive in either order.
         var waiter = _queue.Enqueue();

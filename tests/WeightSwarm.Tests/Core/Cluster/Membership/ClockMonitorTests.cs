@@ -16,7 +16,7 @@ public sealed class ClockMonitorTests
     private static NodeId Peer(byte number) => new(Hash256.Compute([number]));
 
     [Fact]
-    public void SuspectReason_WithoutPeerClocks_IsNull()
+    public void GetSuspectReason_WithoutPeerClocks_IsNull()
     {
         _monitor.Sample(_now, _timings);
         _monitor.Sample(_now.Plus(1000), _timings);
@@ -27,7 +27,7 @@ public sealed class ClockMonitorTests
     [InlineData(3_600_000)]
     [InlineData(-86_400_000)]
     [InlineData(12L * 365 * 86_400_000)]
-    public void SuspectReason_AfterClockChange_LastsTwoReleaseWaits(long byMs)
+    public void GetSuspectReason_AfterClockChange_LastsTwoReleaseWaits(long byMs)
     {
         _monitor.Sample(_now, _timings);
         var after = new Instant(_now.MonotonicMs + 1000, _now.UnixMs + 1000 + byMs);
@@ -39,7 +39,7 @@ public sealed class ClockMonitorTests
     }
 
     [Fact]
-    public void SuspectReason_SmallCorrection_IsNull()
+    public void GetSuspectReason_SmallCorrection_IsNull()
     {
         _monitor.Sample(_now, _timings);
         _monitor.Sample(new Instant(_now.MonotonicMs + 1000, _now.UnixMs + 1500), _timings);
@@ -47,7 +47,7 @@ public sealed class ClockMonitorTests
     }
 
     [Fact]
-    public void SuspectReason_IsSetOnlyWhileMostPeersDiffer()
+    public void GetSuspectReason_IsSetOnlyWhileMostPeersDiffer()
     {
         var off = _now.UnixMs + _timings.ClockSkewMs + 1;
         _monitor.OnPeerClock(Peer(1), off, _now);
@@ -60,7 +60,7 @@ public sealed class ClockMonitorTests
     }
 
     [Fact]
-    public void PeersAhead_IsMedianOffset_AndIsKeptAfterPeersLeave()
+    public void GetPeersAheadMs_IsMedianOffset_AndIsKeptAfterPeersLeave()
     {
         var hour = TestRecords.Hour;
         Assert.Equal(0, _monitor.GetPeersAheadMs(_now, _timings));

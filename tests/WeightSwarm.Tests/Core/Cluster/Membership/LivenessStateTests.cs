@@ -17,7 +17,7 @@ public sealed class LivenessStateTests
         _state.AddObservation(_monitors[monitor], _subject, down: true, sinceMs, castMs);
 
     [Fact]
-    public void AbsentSince_WithTwoVotesOfEight_IsNull()
+    public void GetAbsentSinceMs_WithTwoVotesOfEight_IsNull()
     {
         VoteDown(0, 5000, 8000);
         VoteDown(1, 5000, 8000);
@@ -25,7 +25,7 @@ public sealed class LivenessStateTests
     }
 
     [Fact]
-    public void AbsentSince_WithThreeVotes_IsThirdEarliestTime()
+    public void GetAbsentSinceMs_WithThreeVotes_IsThirdEarliestTime()
     {
         VoteDown(0, 5000, 8000);
         VoteDown(1, 6000, 8000);
@@ -36,7 +36,7 @@ public sealed class LivenessStateTests
     }
 
     [Fact]
-    public void AbsentSince_IgnoresVotesFromNonMonitors()
+    public void GetAbsentSinceMs_IgnoresVotesFromNonMonitors()
     {
         for (var i = 0; i < 8; i++)
             _state.AddObservation(NodeId.FromPublicKey([100, (byte)i]), _subject, down: true, 5000, 8000);
@@ -44,7 +44,7 @@ public sealed class LivenessStateTests
     }
 
     [Fact]
-    public void AbsentSince_AfterLaterHeartbeat_IsNull()
+    public void GetAbsentSinceMs_AfterLaterHeartbeat_IsNull()
     {
         for (var i = 0; i < 8; i++) VoteDown(i, 5000, 8000);
         Assert.NotNull(AbsentSinceMs);
@@ -55,7 +55,7 @@ public sealed class LivenessStateTests
     }
 
     [Fact]
-    public void AbsentSince_AfterOneRetraction_CountsRemainingVotes()
+    public void GetAbsentSinceMs_AfterOneRetraction_CountsRemainingVotes()
     {
         for (var i = 0; i < 5; i++) VoteDown(i, 5000, 8000);
         _state.AddObservation(_monitors[0], _subject, down: false, 9000, 9000);
@@ -66,7 +66,7 @@ public sealed class LivenessStateTests
     }
 
     [Fact]
-    public void AbsentSince_LocallyObservedSilence_CountsAsOneVote()
+    public void GetAbsentSinceMs_LocallyObservedSilence_CountsAsOneVote()
     {
         _state.MarkAlive(_subject, 4000);
         VoteDown(0, 4500, 8000);
@@ -79,7 +79,7 @@ public sealed class LivenessStateTests
     }
 
     [Fact]
-    public void AbsentSince_WhenMostMonitorsAreSilent_NeedsFewerVotes()
+    public void GetAbsentSinceMs_WhenMostMonitorsAreSilent_NeedsFewerVotes()
     {
         VoteDown(0, 5000, 8000);
         for (var i = 1; i < 8; i++) _state.SetSilent(_monitors[i], true);
@@ -87,7 +87,7 @@ public sealed class LivenessStateTests
     }
 
     [Fact]
-    public void AbsentSince_WhenMonitorsAreReportedDown_NeedsFewerVotes()
+    public void GetAbsentSinceMs_WhenMonitorsAreReportedDown_NeedsFewerVotes()
     {
         VoteDown(0, 5000, 8000);
         VoteDown(1, 5000, 8000);
@@ -99,7 +99,7 @@ public sealed class LivenessStateTests
 
     /// <summary>Each dead node has only one live monitor, so waiting for the other's vote would never end.</summary>
     [Fact]
-    public void AbsentSince_DeadNodesMonitoringEachOther_NeedNoMutualVote()
+    public void GetAbsentSinceMs_DeadNodesMonitoringEachOther_NeedNoMutualVote()
     {
         for (var i = 0; i < 6; i++) _state.SetSilent(_monitors[i], true);
         VoteDown(7, 5000, 8000);
@@ -112,14 +112,14 @@ public sealed class LivenessStateTests
     }
 
     [Fact]
-    public void AbsentSince_ForSelf_IsNull()
+    public void GetAbsentSinceMs_ForSelf_IsNull()
     {
         foreach (var monitor in _monitors) _state.AddObservation(monitor, _self, down: true, 5000, 8000);
         Assert.Null(_state.GetAbsentSinceMs(_self, _monitors));
     }
 
     [Fact]
-    public void AbsentSince_InTwoNodeNetwork_NeedsOneVote()
+    public void GetAbsentSinceMs_InTwoNodeNetwork_NeedsOneVote()
     {
         _state.SetSilent(_subject, true);
         Assert.Equal(1000, _state.GetAbsentSinceMs(_subject, [_self]));

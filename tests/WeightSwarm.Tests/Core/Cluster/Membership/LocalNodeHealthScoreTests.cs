@@ -88,29 +88,29 @@ public sealed class LocalNodeHealthScoreTests
     }
 
     /// <summary>Creates a core that monitors node 3 and has a link to node 2.</summary>
-    private static (CoreBench Bench, SessionId Heard) CreateMonitor()
+    private static (CoreRig Bench, SessionId Heard) CreateMonitor()
     {
-        var bench = new CoreBench();
+        var bench = new CoreRig();
         bench.Handle(new CoreInput.NodeDescriptionChanged(new NodeSelfDescription(
             [(IPAddress.Parse("10.9.9.9"), 7000, 7001)], "", "", false, "test", 0)));
         var heard = bench.OpenLink(2);
         bench.OpenLink(3);
-        bench.Frame(heard, CoreBench.Push(bench.NodeRecord(3, 1, CoreBench.GetPeerAddress(3))));
+        bench.Frame(heard, CoreRig.Push(bench.NodeRecord(3, 1, CoreRig.GetPeerAddress(3))));
         return (bench, heard);
     }
 
-    private static int CountDownVotes(CoreBench bench, SessionId heard, int seconds, long lagMs) =>
+    private static int CountDownVotes(CoreRig bench, SessionId heard, int seconds, long lagMs) =>
         CountObservations(bench, heard, seconds, lagMs, down: true);
 
     /// <summary>Counts this node's observations while node 2 sends heartbeats and node 3 stays silent.</summary>
-    private static int CountObservations(CoreBench bench, SessionId heard, int seconds, long lagMs, bool down)
+    private static int CountObservations(CoreRig bench, SessionId heard, int seconds, long lagMs, bool down)
     {
         List<CoreOutput> outputs = [];
         for (var second = 0; second < seconds; second++)
         {
             if (lagMs > 0) outputs.AddRange(bench.Handle(new CoreInput.EventLoopLagged(lagMs)));
-            var record = bench.NodeRecord(2, (ulong)bench.Now.MonotonicMs, CoreBench.GetPeerAddress(2));
-            outputs.AddRange(bench.Frame(heard, CoreBench.Push(record)));
+            var record = bench.NodeRecord(2, (ulong)bench.Now.MonotonicMs, CoreRig.GetPeerAddress(2));
+            outputs.AddRange(bench.Frame(heard, CoreRig.Push(record)));
             outputs.AddRange(bench.Ticks(1000));
         }
         return outputs.OfType<CoreOutput.SaveRecordRequest>().Count(p =>

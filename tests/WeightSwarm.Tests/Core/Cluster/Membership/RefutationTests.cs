@@ -13,7 +13,7 @@ namespace WeightSwarm.Tests.Core.Cluster.Membership;
 public sealed class RefutationTests
 {
     private static readonly int[] _monitors = [3, 4, 5, 6];
-    private readonly CoreBench _bench = new();
+    private readonly CoreRig _bench = new();
     private readonly SessionId _link;
     private readonly NodeId _subject = new SimKey(7, 9).Id;
 
@@ -21,7 +21,7 @@ public sealed class RefutationTests
     {
         _link = _bench.OpenLink(2);
         foreach (var node in (int[])[.. _monitors, 9])
-            _bench.Frame(_link, CoreBench.Push(_bench.NodeRecord(node, 1, CoreBench.GetPeerAddress(node))));
+            _bench.Frame(_link, CoreRig.Push(_bench.NodeRecord(node, 1, CoreRig.GetPeerAddress(node))));
         _bench.Ticks(1_000);
     }
 
@@ -32,7 +32,7 @@ public sealed class RefutationTests
     private void Push(Record record)
     {
         _bench.Wait(20);
-        _bench.Frame(_link, CoreBench.Push(record));
+        _bench.Frame(_link, CoreRig.Push(record));
     }
 
     [Fact]

@@ -15,11 +15,11 @@ public sealed class FlatHashMapTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void FlatMap_UnderRandomChanges_MatchesDictionary(ulong seed) =>
+    public void Map_UnderRandomChanges_MatchesDictionary(ulong seed) =>
         AssertMatchesDictionary(seed, static number => number);
 
     [Fact]
-    public void FlatMap_WithCollidingKeys_MatchesDictionary() =>
+    public void Map_WithCollidingKeys_MatchesDictionary() =>
         AssertMatchesDictionary(4, static number => new CollidingKey(number));
 
     [Fact]

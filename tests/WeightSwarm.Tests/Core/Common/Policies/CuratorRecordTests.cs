@@ -69,7 +69,7 @@ public sealed class CuratorRecordTests
     }
 
     [Fact]
-    public void Refusal_RequiresCuratorWithModelInScope()
+    public void ProposalRejection_RequiresCuratorWithModelInScope()
     {
         Offer(Charter(Founder, 1, Policy.Default, Curator(Alice, "org/")));
         Assert.Equal(AddRecordResult.Accepted, _set.Offer(CreateRefusal(Alice, "org/model"), Now));

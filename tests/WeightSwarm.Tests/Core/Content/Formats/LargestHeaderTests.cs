@@ -7,7 +7,7 @@ using Xunit.Abstractions;
 
 namespace WeightSwarm.Tests.Core.Content.Formats;
 
-[Collection(MemoryMeasured.Name)]
+[Collection(MemoryMeasuringTests.Name)]
 public class LargestHeaderTests(ITestOutputHelper output)
 {
     /// <summary>

@@ -31,7 +31,7 @@ public class SplitFileSetTests
     public void Parse_OtherName_ReturnsNull(string path) => Assert.Null(SplitFilePartName.Parse(path));
 
     [Fact]
-    public void FromParts_WithTotal_ListsMissingParts()
+    public void FromPaths_WithTotal_ListsMissingParts()
     {
         var split = Assert.Single(SplitFileSet.FromPaths(["X.gguf.part3of4", "X.gguf.part1of4", "a.gguf"]));
         Assert.Equal(["X.gguf.part1of4", "X.gguf.part3of4"], split.Parts.AsEnumerable());
@@ -40,7 +40,7 @@ public class SplitFileSetTests
     }
 
     [Fact]
-    public void FromParts_WithoutTotal_ListsGapsAndNextPath()
+    public void FromPaths_WithoutTotal_ListsGapsAndNextPath()
     {
         var split = Assert.Single(SplitFileSet.FromPaths(["X.gguf-split-b", "X.gguf-split-d"]));
         Assert.Equal(["X.gguf-split-a", "X.gguf-split-c"], split.Missing.AsEnumerable());

@@ -42,7 +42,7 @@ public sealed class ModelFileFilterTests
     [InlineData("Icon\r")]
     [InlineData("__pycache__")]
     [InlineData("model.safetensors:Zone.Identifier")]
-    public void LitterFile_IsSkippedAtAnyDepth(string name)
+    public void JunkFile_IsSkippedAtAnyDepth(string name)
     {
         Assert.Equal(FileSkipReason.Junk, ModelFileFilter.Default.GetSkipReason(name));
         Assert.Equal(FileSkipReason.Junk, ModelFileFilter.Default.GetSkipReason($"a/{name}"));

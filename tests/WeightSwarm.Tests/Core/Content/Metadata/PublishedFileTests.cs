@@ -13,7 +13,7 @@ public sealed class PublishedFileTests
     private const string Apache = "Apache License\nVersion 2.0, January 2004\n";
 
     [Fact]
-    public void LongNameThatStartsLikeAToken_IsNoSecret() =>
+    public void LongNameThatStartsLikeAToken_IsNotASecret() =>
         Assert.Null(SecretScanner.Find("\"out/hf_llama3_8b_instruct_merged_step_2000\""u8));
 
     [Fact]

@@ -86,7 +86,7 @@ public sealed class ModelAliasesTests
     }
 
     [Fact]
-    public void AliasesSignedWithAStolenKey_AreNotTakenOver()
+    public void Aliases_SignedWithAStolenKey_AreDroppedOnRevocation()
     {
         var signed = new AuthoredCatalogueEntry(default, _old, new CatalogueEntryDates(1, 1, ChangedMs: 200));
 
@@ -102,7 +102,7 @@ public sealed class ModelAliasesTests
     }
 
     [Fact]
-    public void Selection_StandsInForAnotherCommit_UnlessThatWouldBringOtherFiles()
+    public void CanStandIn_ForAnotherCommit_UnlessOtherFilesWouldBeServed()
     {
         var whole = _new with { Completeness = CommitCompleteness.Commit };
         var part =

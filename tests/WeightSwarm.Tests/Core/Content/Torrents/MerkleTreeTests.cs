@@ -32,11 +32,11 @@ public sealed class MerkleTreeTests
     [InlineData(0, 3)]
     [InlineData(33, 3)]
     [InlineData(32 * 9, 3)]
-    public void Root_RowThatDoesNotFit_Throws(int bytes, int height) =>
+    public void ComputeRoot_RowThatDoesNotFit_Throws(int bytes, int height) =>
         Assert.Throws<ArgumentException>(() => MerkleTree.ComputeRoot(new byte[bytes], height, default));
 
     [Fact]
-    public void LargeFileRoot_PieceLayer_EqualsRootOverLeaves()
+    public void ComputeLargeFileRoot_FromPieceLayer_EqualsRootOverLeaves()
     {
         // Three pieces of four leaves, the last with only two: the layer is padded with hashes of empty pieces.
         var leaves = CreateRow(10);

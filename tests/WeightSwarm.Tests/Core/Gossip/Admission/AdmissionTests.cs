@@ -5,7 +5,7 @@ using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Simulation.World;
 using WeightSwarm.Tests.Core.Protocol.Records;
-using static WeightSwarm.Tests.Core.Gossip.CoreBench;
+using static WeightSwarm.Tests.Core.Gossip.CoreRig;
 using Record = WeightSwarm.Core.Protocol.Records.Record;
 
 namespace WeightSwarm.Tests.Core.Gossip.Admission;
@@ -13,7 +13,7 @@ namespace WeightSwarm.Tests.Core.Gossip.Admission;
 /// <summary>The traffic that a core admits, and the penalties for peers that send anything else.</summary>
 public sealed class AdmissionTests
 {
-    private readonly CoreBench _bench = new();
+    private readonly CoreRig _bench = new();
 
     private static NodeId Peer(int peer) => new SimKey(7, peer).Id;
 

@@ -57,7 +57,7 @@ public sealed class StreamEvictionPolicyTests
     [Fact]
     public void Core_AtStreamLimit_EvictsOneForNewStream()
     {
-        var bench = new CoreBench();
+        var bench = new CoreRig();
         var first = bench.OpenEstablished(1);
         var peer = 2;
         for (; bench.Core.SessionCount < 80; peer++)

@@ -6,7 +6,7 @@ using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Simulation.World;
 using WeightSwarm.Tests.Core.Protocol.Reconciliation;
 using WeightSwarm.Tests.Core.Protocol.Records;
-using static WeightSwarm.Tests.Core.Gossip.CoreBench;
+using static WeightSwarm.Tests.Core.Gossip.CoreRig;
 using Record = WeightSwarm.Core.Protocol.Records.Record;
 
 namespace WeightSwarm.Tests.Core.Gossip.Buckets;
@@ -14,7 +14,7 @@ namespace WeightSwarm.Tests.Core.Gossip.Buckets;
 public sealed class ShardedCoreTests
 {
     private const int Bits = 3;
-    private readonly CoreBench _bench = new(buckets: new CatalogueShardingRules(4, 3, Bits));
+    private readonly CoreRig _bench = new(buckets: new CatalogueShardingRules(4, 3, Bits));
 
     private static int AssignedBucket => CatalogueShard.GetAssigned(TestRecords.Alice.Id, Bits);
 

@@ -14,7 +14,7 @@ public sealed class RecordReconciliationIndexTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void RecordIndex_RandomAddsAndRemoves_AgreesWithASortedList(ulong seed)
+    public void Index_RandomAddsAndRemoves_AgreesWithASortedList(ulong seed)
     {
         var random = new SplitMix64(seed);
         var index = new RecordReconciliationIndex();
@@ -27,7 +27,7 @@ public sealed class RecordReconciliationIndexTests
     }
 
     [Fact]
-    public void RecordIndex_GrownAndEmptiedInOrder_EndsEmptyAndUsable()
+    public void Index_GrownAndEmptiedInOrder_EndsEmptyAndUsable()
     {
         List<RecordIndexItem> items = Items.CreateMany(new SplitMix64(4), 50_000);
         RecordReconciliationIndex index = Items.CreateIndex(items);

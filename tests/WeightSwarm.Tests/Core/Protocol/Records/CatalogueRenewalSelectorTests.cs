@@ -25,7 +25,7 @@ public sealed class CatalogueRenewalSelectorTests
     }
 
     [Fact]
-    public void LaterRevisions_AreRenewedAfterADueOne_SoThatOldDaemonsKeepTheirMain()
+    public void SelectDue_IncludesLaterRevisions_SoThatOldDaemonsKeepTheirOrder()
     {
         var (first, other, second) = (Write("org/a", 1, day: 0), Write("org/b", 2, day: 9), Write("org/a", 3, day: 10));
         Assert.Equal([first, second], CatalogueRenewalSelector.SelectDue([second, other, first], At(200), Skew));
@@ -82,14 +82,14 @@ public sealed class CatalogueRenewalSelectorTests
     [InlineData(0, false, false)]
     [InlineData(20, true, null)]
     [InlineData(20, false, true)]
-    public void Handover_AfterKeyTheftOnDay10_UsesTheOriginalDate(int day, bool active, bool? keptActive)
+    public void Revocation_AfterKeyTheftOnDay10_UsesTheOriginalDate(int day, bool active, bool? keptActive)
     {
         var renewed = RecordBodyCodec.ReadCuratedEntry(_founder.Renew(Write("org/a", 1, day, active), At(300), Skew));
         Assert.Equal(keptActive, CuratorRevocationPolicy.Decide(renewed, isWithinBudget: true, At(10))?.Active);
     }
 
     [Fact]
-    public void Handover_DropsAnEntryOverTheBudget() => Assert.Null(CuratorRevocationPolicy.Decide(
+    public void Revocation_DropsAnEntryOverTheBudget() => Assert.Null(CuratorRevocationPolicy.Decide(
         RecordBodyCodec.ReadCuratedEntry(Write("org/a", 1, day: 0)), isWithinBudget: false, sinceMs: 0));
 
     private static long At(int day) => Now.UnixMs + day * Day;

@@ -10,7 +10,7 @@ namespace WeightSwarm.Tests.Core.Protocol.Records;
 
 public sealed class MisnamedEntryTests
 {
-    private readonly CoreBench _bench = new();
+    private readonly CoreRig _bench = new();
 
     public static TheoryData<string, string> Misnamed => new()
     {
@@ -27,7 +27,7 @@ public sealed class MisnamedEntryTests
         _bench.Handle(new CoreInput.RecordPublishRequested(Sign(EntryValue("org/good"), seq: 1)));
         Assert.Single(_bench.Core.View!.Models);
 
-        _bench.Frame(_bench.OpenLink(2), CoreBench.Push(_bench.NodeRecord(2), record, proposal));
+        _bench.Frame(_bench.OpenLink(2), CoreRig.Push(_bench.NodeRecord(2), record, proposal));
 
         Assert.Equal(record.Id, _bench.Core.FindRecord(record.Key)?.Id);
         Assert.NotNull(_bench.Core.FindRecord(proposal.Key));

@@ -77,12 +77,12 @@ public sealed class ReplayTests
     [Fact]
     public void Replay_FromAPeer_StoresNothingAndBansThePeer()
     {
-        var bench = new CoreBench(drill: false);
+        var bench = new CoreRig(drill: false);
         bench.SetClock(_now.UnixMs);
         bench.Handle(new CoreInput.RecordsRestored([.. _records.Records.Select(r => r.Bytes)]));
         var session = bench.OpenLink(200);
         List<CoreOutput> outputs = [];
-        foreach (var batch in _history.Chunk(100)) outputs.AddRange(bench.Frame(session, CoreBench.Push(batch)));
+        foreach (var batch in _history.Chunk(100)) outputs.AddRange(bench.Frame(session, CoreRig.Push(batch)));
         Assert.Empty(outputs.OfType<CoreOutput.SaveRecordRequest>());
         Assert.Single(outputs.OfType<CoreOutput.BanPeerRequest>());
         Assert.Equal(_records.Count, bench.Core.Records.Count());

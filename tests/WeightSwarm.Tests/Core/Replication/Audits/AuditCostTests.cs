@@ -26,7 +26,7 @@ public sealed class AuditCostTests(ITestOutputHelper output)
         new GossipRecordSet(TestRecords.Network, TestRecords.Alice));
 
     [Fact]
-    public void Window_AllocatesLittlePerSlice()
+    public void Scan_AllocatesLittlePerSlice()
     {
         var view = _view;
         var bytes = CountAllocatedBytes(() => _runner.Scan(view, _round)) / (Models * Slices);

@@ -61,7 +61,7 @@ public sealed class AuditFreshnessEvaluatorTests
     }
 
     [Fact]
-    public void Evidence_FromReports_CountsOnlyAssignedAuditors()
+    public void AuditStatus_FromReports_CountsOnlyAssignedAuditors()
     {
         var (view, copy) = (TwelveNodeView(), Copy(2, 0));
         Pass(copy, 0);
@@ -80,7 +80,7 @@ public sealed class AuditFreshnessEvaluatorTests
     }
 
     [Fact]
-    public void Evidence_FromTheLastWindowOfARound_LastsTwoPeriods()
+    public void AuditStatus_FromTheLastWindowOfARound_LastsTwoPeriods()
     {
         var (view, period) = (TwelveNodeView(), _timings.AuditMs);
         var passedMs = AuditTimeWindows.GetRoundStartMs(SwarmFixture.Id(2), SwarmFixture.Now.UnixMs, _timings)
@@ -102,7 +102,7 @@ public sealed class AuditFreshnessEvaluatorTests
     [Theory]
     [InlineData(AuditReportCodec.MaxPasses - 1, true)]
     [InlineData(AuditReportCodec.MaxPasses, false)]
-    public void Replica_MissingFromTheReports_IsOverdue_UnlessOneIsFull(int passes, bool isOverdue)
+    public void UnreportedReplica_IsOverdue_UnlessAReportIsAtItsSizeLimit(int passes, bool isOverdue)
     {
         for (var holder = 0; holder < passes; holder++) Pass(Copy(100 + holder, 0), 0);
         var report = CreateReport();
@@ -111,7 +111,7 @@ public sealed class AuditFreshnessEvaluatorTests
     }
 
     [Fact]
-    public void Evidence_FromOldReport_IsStale()
+    public void AuditStatus_FromOldReport_IsStale()
     {
         var (view, copy) = (TwelveNodeView(), Copy(2, 0));
         Pass(copy, 2 * _timings.AuditMs);
@@ -122,7 +122,7 @@ public sealed class AuditFreshnessEvaluatorTests
     }
 
     [Fact]
-    public void Evidence_FromOwnAudits_LastsTwoPeriods()
+    public void AuditStatus_FromOwnAudits_LastsTwoPeriods()
     {
         var view = TwelveNodeView();
         Pass(Copy(2, 0), 2 * _timings.AuditMs - 1);
@@ -133,7 +133,7 @@ public sealed class AuditFreshnessEvaluatorTests
     }
 
     [Fact]
-    public void Evidence_AfterClockSetBack_IsStale()
+    public void AuditStatus_AfterClockSetBack_IsStale()
     {
         Pass(Copy(2, 0), -_timings.ClockSkewMs);
         Pass(Copy(2, 1), -_timings.ClockSkewMs - 1);
@@ -145,7 +145,7 @@ public sealed class AuditFreshnessEvaluatorTests
     [InlineData(StorageChallengeOutcome.Offline)]
     [InlineData(StorageChallengeOutcome.Unknown)]
     [InlineData(StorageChallengeOutcome.NotHeld)]
-    public void Evidence_AfterInconclusiveAudit_IsUnchanged(StorageChallengeOutcome outcome)
+    public void AuditStatus_AfterInconclusiveAudit_IsUnchanged(StorageChallengeOutcome outcome)
     {
         Pass(Copy(2, 0), 100);
         RecordOutcome(Copy(2, 0), outcome);
@@ -155,7 +155,7 @@ public sealed class AuditFreshnessEvaluatorTests
     }
 
     [Fact]
-    public void Evidence_AfterFailedAudit_StaysFailedUntilEnoughLeavesPass()
+    public void AuditStatus_AfterFailedAudit_StaysFailedUntilEnoughLeavesPass()
     {
         Pass(Copy(2, 0), 100);
         RecordOutcome(Copy(2, 0), StorageChallengeOutcome.Failed);
@@ -170,7 +170,7 @@ public sealed class AuditFreshnessEvaluatorTests
 
     /// <summary>A lone node has verified its own copies by reading them.</summary>
     [Fact]
-    public void Evidence_ForOwnCopies_IsOwnUnlessTheVolumeIsAway()
+    public void AuditStatus_ForOwnCopies_IsOwnUnlessTheVolumeIsUnavailable()
     {
         var alone = new SwarmFixture().WithCopies(1).Nodes(1, 1).With(_model).Holds(1, All).SeenBy(1);
         Assert.Equal(ReplicaAuditStatus.Own, GetEvidence(alone, Copy(1, 7)));
@@ -185,7 +185,7 @@ public sealed class AuditFreshnessEvaluatorTests
     /// probation.
     /// </summary>
     [Fact]
-    public void Evidence_WithoutEligibleAuditor_IsNoAuditor()
+    public void AuditStatus_WithoutEligibleAuditor_IsNoAuditor()
     {
         var swarm = new SwarmFixture().WithCopies(2, FailureDomainRule.Subnet).Node(1, subnet: "198.51.100.0/24")
             .With(_model);

@@ -20,7 +20,7 @@ public sealed class AuditRunnerTests
     private const int Peer = 2;
     private static readonly TimingProfile _timings = TimingProfile.Drill;
 
-    private readonly CoreBench _bench = new();
+    private readonly CoreRig _bench = new();
     private readonly Entry _entry = TestRecords.EntryValue("org/model");
     private readonly SessionId _session;
     private long _started = 1;
@@ -42,7 +42,7 @@ public sealed class AuditRunnerTests
     private ReplicaKey Copy(int slice) => new(Holder, _entry.ModelId, slice);
 
     private void PushRecord(RecordKind kind, byte[] subject, IMessage body) =>
-        _bench.Frame(_session, CoreBench.Push(RecordEnvelopeCodec.Write(
+        _bench.Frame(_session, CoreRig.Push(RecordEnvelopeCodec.Write(
             new SimKey(7, Peer), TestRecords.Network, kind, subject, body,
             _seq = Math.Max(_seq + 1, (ulong)_bench.Now.UnixMs), _bench.Now.UnixMs, 30_000)));
 

@@ -71,7 +71,7 @@ public sealed class AuditTimeWindowsTests(ITestOutputHelper output)
     [InlineData(3, 21, 24)]
     [InlineData(8, 11, 14)]
     [InlineData(12, 7, 10)]
-    public void Auditors_OfflineInTheHoldersWindow_MakeUpForIt(int nodes, int fromHour, int untilHour) =>
+    public void Auditors_OfflineInTheHoldersWindow_AuditItLater(int nodes, int fromHour, int untilHour) =>
         AssertStaysFresh(new AuditedNetwork(nodes, Small)
         {
             IsOn = (node, ms) => node == 0 || ms >= fromHour * Hour && ms < untilHour * Hour,
@@ -85,7 +85,7 @@ public sealed class AuditTimeWindowsTests(ITestOutputHelper output)
     [InlineData(1, 3)]
     // The holder's first restart triggers larger audits, which replace the routine ones on the next two days.
     [InlineData(0, 5)]
-    public void Turns_ThatOutlastTheTimeOnline_ContinueInTheNextRound(int partTimeNode, int days)
+    public void Audits_UnfinishedAtShutdown_ContinueInTheNextRound(int partTimeNode, int days)
     {
         var network = new AuditedNetwork(2, TwentyTerabytes)
         {
@@ -100,7 +100,7 @@ public sealed class AuditTimeWindowsTests(ITestOutputHelper output)
         new AuditedNetwork(12, Small) { Suspends = true, IsOn = (_, ms) => ms is >= 17 * Hour and < 23 * Hour });
 
     [Fact]
-    public void BackupAuditors_OnlineOnlyInTheFirstWindow_TakeOverdueTurnsInIt()
+    public void BackupAuditors_OnlineOnlyInTheFirstWindow_RunOverdueAuditsInIt()
     {
         var network = new AuditedNetwork(12, Small) { IsOn = (node, ms) => node == 0 || node < 10 && ms < 2 * Hour };
         AssertAuditedEverySecondDay(network);
@@ -111,7 +111,7 @@ public sealed class AuditTimeWindowsTests(ITestOutputHelper output)
     [InlineData(3)]
     [InlineData(13)]
     [InlineData(21)]
-    public void Auditors_ThatResumeBetweenWindows_LeaveAnAuditedHolderAsleep(int hour)
+    public void Auditors_ThatResumeBetweenWindows_DoNotWakeAnAuditedHolder(int hour)
     {
         var network = new AuditedNetwork(12, Small)
         {

@@ -79,7 +79,7 @@ public sealed class TimedHashChallengerTests
     }
 
     [Fact]
-    public void Update_SkipsOfflineAwayFailedAndSmallCopies()
+    public void Update_SkipsOfflineUnavailableFailedAndSmallCopies()
     {
         Assert.Empty(
             Advance(

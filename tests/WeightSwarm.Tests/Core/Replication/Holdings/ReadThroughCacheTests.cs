@@ -26,7 +26,7 @@ public sealed class ReadThroughCacheTests
 
     private readonly Dictionary<int, SessionId> _peers = [];
     private readonly List<CoreOutput> _outputs = [];
-    private CoreBench _bench = new();
+    private CoreRig _bench = new();
     private ulong _sequence;
 
     public ReadThroughCacheTests() => Start();
@@ -44,7 +44,7 @@ public sealed class ReadThroughCacheTests
     }
 
     [Fact]
-    public void Holding_ThatAReaderAsksFor_StaysAHolding()
+    public void HeldSlice_WhenRead_DoesNotBecomeEvictable()
     {
         Handle(new CoreInput.HeldSlicesReported(_a.ModelId, SliceSet.Create([0]), InPlace: false));
 
@@ -78,7 +78,7 @@ public sealed class ReadThroughCacheTests
     [InlineData(StorageChallengeOutcome.Unknown, 0)]
     [InlineData(StorageChallengeOutcome.Offline, 0)]
     [InlineData(StorageChallengeOutcome.Proven, 1)]
-    public void Slice_ThatNoStayingHolderProves_IsKept(StorageChallengeOutcome outcome, long ticketMs)
+    public void CachedSlice_NotProvenByARemainingHolder_IsKept(StorageChallengeOutcome outcome, long ticketMs)
     {
         Read(_a, 0);
 
@@ -92,7 +92,7 @@ public sealed class ReadThroughCacheTests
     }
 
     [Fact]
-    public void UnprovenSlice_GivesWayToTheNext_AndALateProofIsIgnored()
+    public void Eviction_SkipsAnUnprovenSlice_AndIgnoresItsLateProof()
     {
         Read(_a, 0);
         Read(_b, 0);
@@ -134,7 +134,7 @@ public sealed class ReadThroughCacheTests
     }
 
     [Fact]
-    public void PinOrAdd_PromotesAtOnce_EvenDuringAChallenge()
+    public void PinOrAdd_PromotesCachedSlicesImmediately_EvenDuringAChallenge()
     {
         Read(_a, 0);
         Read(_b, 0);
@@ -163,7 +163,7 @@ public sealed class ReadThroughCacheTests
     }
 
     [Fact]
-    public void HoldersThatVanish_LeaveAHolding()
+    public void CachedSlice_WhenItsHoldersVanish_BecomesAReplica()
     {
         Read(_a, 0);
 
@@ -207,7 +207,7 @@ public sealed class ReadThroughCacheTests
     [Theory]
     [InlineData(StorageChallengeOutcome.Proven)]
     [InlineData(StorageChallengeOutcome.Offline)]
-    public void OwnersDemand_EvictsTheCacheFirst_OrHandsItOver(StorageChallengeOutcome outcome)
+    public void SmallerQuota_EvictsTheCacheFirst_OrHandsItOverIfUnproven(StorageChallengeOutcome outcome)
     {
         Handle(new CoreInput.HeldSlicesReported(_b.ModelId, SliceSet.Create([0]), InPlace: false));
         Read(_a, 0);
@@ -227,7 +227,7 @@ public sealed class ReadThroughCacheTests
     }
 
     [Fact]
-    public void RepairOrAbsenceOfTheDisk_LeavesASliceCached()
+    public void CachedSlice_AfterRepairOrDiskAbsence_StaysCached()
     {
         Read(_a, 0);
 
@@ -245,7 +245,7 @@ public sealed class ReadThroughCacheTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void DroppedModel_ReturnsAsCached_OnlyAfterAFault(bool isFault)
+    public void DroppedModel_IsCachedAgainOnReturn_OnlyIfDroppedByAFault(bool isFault)
     {
         Read(_a, 0);
 
@@ -258,7 +258,7 @@ public sealed class ReadThroughCacheTests
     }
 
     [Fact]
-    public void Download_EvictsFromItsOwnDonation_AndOnlyIfThatIsEnough()
+    public void Download_EvictsOnlyFromItsDonation_AndOnlyIfThatFreesEnough()
     {
         Read(_a, 0);
         Read(_b, 0);
@@ -272,7 +272,7 @@ public sealed class ReadThroughCacheTests
     }
 
     [Fact]
-    public void Restart_KeepsTheMarksAndTheirOrder_ButNoProof()
+    public void Restart_KeepsCachedSlicesAndTheirReadOrder_ButNoProofs()
     {
         Read(_a, 0);
         Read(_b, 0);
@@ -281,7 +281,7 @@ public sealed class ReadThroughCacheTests
         var saved =
             _outputs.OfType<CoreOutput.SaveCacheRecencyRequest>().GroupBy(save => save.Marks.Model, save => save.Marks);
 
-        _bench = new CoreBench();
+        _bench = new CoreRig();
         Handle(new CoreInput.CacheRestored([.. saved.Select(marks => marks.Last())]));
         foreach (var entry in new[] { _a, _b })
             Handle(new CoreInput.HeldSlicesReported(entry.ModelId, SliceSet.Create([0, 1]), InPlace: false));
@@ -311,14 +311,14 @@ public sealed class ReadThroughCacheTests
         foreach (var peer in _holders)
         {
             _peers[peer] = _bench.OpenLink(peer);
-            _bench.Frame(_peers[peer], CoreBench.Push(_bench.NodeRecord(peer, 1, CoreBench.GetPeerAddress(peer))));
+            _bench.Frame(_peers[peer], CoreRig.Push(_bench.NodeRecord(peer, 1, CoreRig.GetPeerAddress(peer))));
             foreach (var entry in new[] { _a, _b, _c }) PushHolding(peer, entry, SliceSet.All(4));
         }
         Advance(TimingProfile.Drill.StartupQuietMs + 200);
     }
 
     private void PushHolding(int peer, Entry entry, SliceSet slices) =>
-        _bench.Frame(_peers[peer], CoreBench.Push(RecordEnvelopeCodec.Write(
+        _bench.Frame(_peers[peer], CoreRig.Push(RecordEnvelopeCodec.Write(
             new SimKey(7, peer), TestRecords.Network, RecordKind.Holding, entry.ModelId.ToArray(),
             new V1.Holding { Verified = ByteString.CopyFrom(slices.ToBitmap()) }, ++_sequence, _bench.Now.UnixMs,
             30_000)));

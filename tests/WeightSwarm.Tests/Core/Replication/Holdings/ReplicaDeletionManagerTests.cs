@@ -21,7 +21,7 @@ public sealed class ReplicaDeletionManagerTests
 {
     private static readonly TimingProfile _timings = TimingProfile.Drill;
 
-    private readonly CoreBench _bench = new();
+    private readonly CoreRig _bench = new();
     private readonly Entry _entry = TestRecords.EntryValue("org/model");
     private readonly Dictionary<int, SessionId> _peers = [];
 
@@ -65,7 +65,7 @@ public sealed class ReplicaDeletionManagerTests
     }
 
     private void PushRecord(int peer, RecordKind kind, byte[] subject, Google.Protobuf.IMessage body) =>
-        _bench.Frame(_peers[peer], CoreBench.Push(RecordEnvelopeCodec.Write(
+        _bench.Frame(_peers[peer], CoreRig.Push(RecordEnvelopeCodec.Write(
             new SimKey(7, peer), TestRecords.Network, kind, subject, body, (ulong)_bench.Now.UnixMs, _bench.Now.UnixMs,
             30_000)));
 
@@ -182,7 +182,7 @@ public sealed class ReplicaDeletionManagerTests
     }
 
     [Fact]
-    public void Demand_ForFewBytes_SelectsAMinimalStableSetOfSlices()
+    public void FreeSpaceRequest_ForFewBytes_SelectsAMinimalStableSetOfSlices()
     {
         Start(2);
         Demand(bytes: _entry.GetSliceBytes(0) + 1);
@@ -235,7 +235,7 @@ public sealed class ReplicaDeletionManagerTests
     }
 
     [Fact]
-    public void InPlace_OwnersFiles_AreNeverReleased()
+    public void FilesServedInPlace_AreNeverReleased()
     {
         Start(2, 3);
         _bench.Handle(new CoreInput.HeldSlicesReported(Model, SliceSet.All(4), InPlace: true));
@@ -352,7 +352,7 @@ public sealed class ReplicaDeletionManagerTests
     }
 
     [Fact]
-    public void MakingRoom_GivesTheFreedSpaceToTheNewModel()
+    public void Rebalancing_GivesTheFreedSpaceToTheNewModel()
     {
         var added = StartFullNetwork();
 
@@ -370,7 +370,7 @@ public sealed class ReplicaDeletionManagerTests
     }
 
     [Fact]
-    public void MakingRoom_TheNewModelIsNotProven_AnnouncesNothing()
+    public void Rebalancing_NewModelIsNotProven_AnnouncesNothing()
     {
         var added = StartFullNetwork();
 
@@ -382,7 +382,7 @@ public sealed class ReplicaDeletionManagerTests
     }
 
     [Fact]
-    public void MakingRoom_OnlyTwoOtherCopiesAreProven_ReleasesNothing()
+    public void Rebalancing_OnlyTwoOtherCopiesAreProven_ReleasesNothing()
     {
         StartFullNetwork();
 

@@ -89,7 +89,7 @@ public sealed class ReplicaDeletionProcedureTests
         ReplicaDeletionAction.None, _rule.Advance(Wanted(), Facts(3) with { MayAnnounce = false }, _start).Action);
 
     [Fact]
-    public void Waiting_BlockedOrCutOff_Waits()
+    public void Waiting_BlockedOrMonitorsUnreachable_Waits()
     {
         var (release, action) =
             _rule.Advance(Wanted(), Facts(3) with { BlockedReason = "the breaker is open" }, _start);

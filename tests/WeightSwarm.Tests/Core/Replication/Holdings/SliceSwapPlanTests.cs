@@ -32,7 +32,7 @@ public sealed class SliceSwapPlanTests
     [InlineData(0, 2)]
     [InlineData(99, 2)]
     [InlineData(100, 1)]
-    public void Releases_OnlyWhatTheFetchesNeed(long freeBytes, int released)
+    public void Create_ReleasesOnlyWhatTheFetchesNeed(long freeBytes, int released)
     {
         var exchange = SliceSwapPlan.Create(Want(150, 50), copies: 1, Spare(4, 100, 100, 100, 100), freeBytes)!;
 
@@ -40,7 +40,7 @@ public sealed class SliceSwapPlanTests
     }
 
     [Fact]
-    public void Fetches_OnlyWhatTheReleasesMakeRoomFor()
+    public void Create_FetchesOnlyWhatFitsInTheFreedSpace()
     {
         var exchange = SliceSwapPlan.Create(Want(100, 100, 100), copies: 1, Spare(4, 100, 100, 20), freeBytes: 0)!;
 
@@ -56,6 +56,6 @@ public sealed class SliceSwapPlanTests
     [Theory]
     [InlineData(2, true)]
     [InlineData(3, false)]
-    public void TheOtherModel_MustHaveTwoCopiesFewer(int copies, bool isExchanged) => Assert.Equal(
+    public void Create_RequiresTheFetchedModelToHaveTwoFewerCopies(int copies, bool isExchanged) => Assert.Equal(
         isExchanged, SliceSwapPlan.Create(Want(100), copies, Spare(3, 100), freeBytes: 0) is not null);
 }

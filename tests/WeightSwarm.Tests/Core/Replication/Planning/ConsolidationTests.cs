@@ -79,7 +79,7 @@ public sealed class ConsolidationTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void Keeper_WithoutRoomOrInAnOutage_FetchesNothing()
+    public void Keeper_WithoutSpaceOrDuringAnOutageOrPause_FetchesNothing()
     {
         var view = CreateSplit().SeenBy(2);
 
@@ -89,7 +89,7 @@ public sealed class ConsolidationTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void Fragment_IsSurplusOnceTheKeepersHaveItsSlices()
+    public void PartialCopy_IsSurplusOnceTheKeepersHaveItsSlices()
     {
         var swarm = CreateSplit(heldByTwo: 8);
 
@@ -98,7 +98,7 @@ public sealed class ConsolidationTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void Fragment_KeepsTheMargin_IfACuratorLoweredTheTarget()
+    public void PartialCopy_IsNotSurplus_IfOnlyACuratorLoweredTheTarget()
     {
         var view = CreateSplit(heldByTwo: Slices).WithCopies(5).SeenBy(3);
         var lowered = view.Models[0] with { Entry = _model with { Copies = 2 } };

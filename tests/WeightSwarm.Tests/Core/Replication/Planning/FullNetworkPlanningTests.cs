@@ -25,7 +25,7 @@ public sealed class FullNetworkPlanningTests
     [InlineData(127, 8, 0)]
     [InlineData(127, 48, 100)]
     [InlineData(0, 0, 100)]
-    public void Shortfall_AsksOnlyForSpaceThatIsCertainlyMissing(long freeGiB, long absentHours, long neededGiB)
+    public void SpaceShortfall_CountsOnlyCertainlyMissingSpace(long freeGiB, long absentHours, long neededGiB)
     {
         var view = CreateSwarm(2).Node(2, absentHours * Hour, PublishedSizeQuantiser.Quantise(freeGiB * GiB)).SeenBy(1);
 
@@ -35,7 +35,7 @@ public sealed class FullNetworkPlanningTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void NoRoomIsMade_WhileANewDonorIsCopying(bool isCopying)
+    public void Rebalancing_WaitsWhileANewDonorIsCopying(bool isCopying)
     {
         var swarm = CreateSwarm(5).Node(2, free: 0).OnProbation(3);
         var view = (isCopying ? swarm.Claims(3, slice: 0, progress: 50) : swarm).SeenBy(2);
@@ -51,7 +51,7 @@ public sealed class FullNetworkPlanningTests
     [Theory]
     [InlineData(0, ReplicationPlanAction.Fetch)]
     [InlineData(2, ReplicationPlanAction.Cancel)]
-    public void FetchIntoRoomMadeForIt_EndsWhenNoHolderIsOnline(long absentHours, ReplicationPlanAction expected)
+    public void Fetch_IntoSpaceFreedForIt_EndsWhenNoHolderIsOnline(long absentHours, ReplicationPlanAction expected)
     {
         var first = SliceSet.Create([0]);
         var own = SwarmFixture.CreateSituation(fetching: first) with { SpaceFreedFor = (_model.ModelId, first) };
@@ -63,7 +63,7 @@ public sealed class FullNetworkPlanningTests
     }
 
     [Fact]
-    public void DrainDeadline_AlsoEndangersSlicesThatAreNotBlocked()
+    public void DrainDeadline_RiskIncludesSlicesStillBeingHandedOver()
     {
         // Slice 0 has a second copy and no node to fetch a third. Node 2 is still fetching slice 1.
         var view = new SwarmFixture().WithCopies(2, timings: TimingProfile.Real).With(SwarmFixture.Model(0, slices: 2))

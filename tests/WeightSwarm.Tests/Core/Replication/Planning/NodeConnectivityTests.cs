@@ -32,7 +32,7 @@ public sealed class NodeConnectivityTests
     }
 
     [Fact]
-    public void OneDialableNode_IsEnough()
+    public void CanConnect_NeedsOnlyOneDialableNode()
     {
         Assert.True(CanConnect(CreateHomes(), 2, Server));
         Assert.False(CanConnect(CreateHomes(), 1, 2));
@@ -47,7 +47,7 @@ public sealed class NodeConnectivityTests
     }
 
     [Fact]
-    public void Stream_ConnectsOnlyItsOwnEnds()
+    public void CanConnect_OpenStream_CountsOnlyForItsTwoEnds()
     {
         Assert.True(CanConnect(CreateHomes(), 1, 2, peers: [2, 3]));
         Assert.False(CanConnect(CreateHomes(), 2, 3, peers: [2, 3]));

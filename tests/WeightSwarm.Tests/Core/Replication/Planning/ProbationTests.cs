@@ -22,7 +22,7 @@ public sealed class ProbationTests
     [InlineData(2, 40, 0, 5, 0)]
     [InlineData(0, 40, 0, 5, 0)]
     [InlineData(0, 2, 0, 2, 3)]
-    public void Count_WithYoungHolders_CountsAThirdUnlessOthersAreTooFew(
+    public void Count_HoldersOnProbation_CountsAThirdUnlessOthersAreTooFew(
         int established, int young, int candidates, int counted, int need)
     {
         var swarm = FiveCopySwarm();
@@ -35,7 +35,7 @@ public sealed class ProbationTests
 
     /// <summary>Anyone can choose an id, so id order must not decide whose copy counts within a subnet.</summary>
     [Fact]
-    public void Count_YoungAndEstablishedInOneSubnet_CountsTheEstablished()
+    public void Count_NewAndEstablishedNodeInOneSubnet_CountsTheEstablished()
     {
         var swarm = FiveCopySwarm().OnProbation(1, "v4:203.0.113.0/24").Holds(1, 0)
             .Node(2, absentMs: 1_000, subnet: "v4:203.0.113.0/24").Holds(2, 0);
@@ -55,7 +55,7 @@ public sealed class ProbationTests
     }
 
     [Fact]
-    public void Count_ClaimsByYoungNodes_HaveTheSameLimit()
+    public void Count_ClaimsByNodesOnProbation_HaveTheSameLimit()
     {
         var swarm = FiveCopySwarm().Node(1).Holds(1, 0);
         for (var i = 0; i < 9; i++) swarm.Node(2 + i);
@@ -83,7 +83,7 @@ public sealed class ProbationTests
 
     /// <summary>A thousand nodes on probation delay nobody, however they rank.</summary>
     [Fact]
-    public void Plan_DoesNotWaitForAThousandYoungNodes()
+    public void Plan_DoesNotWaitForAThousandNodesOnProbation()
     {
         var swarm = FiveCopySwarm().Node(1).Node(2, free: 0).Holds(2, 0);
         for (var i = 0; i < 1000; i++) swarm.OnProbation(1000 + i);
@@ -96,7 +96,7 @@ public sealed class ProbationTests
     [InlineData(6, 0, 6)]
     [InlineData(3, 40, 4)]
     [InlineData(0, 40, 1)]
-    public void Release_ReliesOnYoungNodesForAtMostAThirdOfTheTarget(int established, int young, int relied)
+    public void Release_CountsNodesOnProbationForAtMostAThird(int established, int young, int relied)
     {
         var holders = Enumerable.Range(0, young)
             .Select(i => new PeerReplica(SwarmFixture.Id(i), [], true, OnProbation: true))
@@ -110,7 +110,7 @@ public sealed class ProbationTests
     /// Checks ModelReplicaCounter's guarantee on random networks: enough copies remain if all young nodes disappear.
     /// </summary>
     [Fact]
-    public void Count_WithNoNeed_SurvivesTheLossOfAllYoungNodes()
+    public void Count_WithNoDeficit_SurvivesTheLossOfAllNodesOnProbation()
     {
         var random = new SplitMix64(20261121);
         for (var trial = 0; trial < 3_000; trial++)

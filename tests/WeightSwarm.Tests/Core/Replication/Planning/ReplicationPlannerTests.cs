@@ -29,7 +29,7 @@ public sealed class ReplicationPlannerTests
     }
 
     [Fact]
-    public void Plan_MissingCopyAndNobodyElse_Takes()
+    public void Plan_MissingCopyAndNoOtherCandidate_StartsAFetch()
     {
         var step = GetStepWhenDue(OneSlice());
         Assert.Equal((ReplicationPlanAction.Take, RepairUrgency.U0, Slice), (step.Action, step.Urgency, step.Bytes));
@@ -42,14 +42,14 @@ public sealed class ReplicationPlannerTests
             .Plan(OneSlice(1).SeenBy(1), SwarmFixture.CreateSituation(), SwarmFixture.Now).Steps);
 
     [Fact]
-    public void Plan_HeldAndEnough_Keeps()
+    public void Plan_HeldSliceAtItsTarget_IsKept()
     {
         var step = GetStep(OneSlice(2).Holds(1, 0), SwarmFixture.CreateSituation(held: SliceSet.All(1)));
         Assert.Equal((ReplicationPlanAction.Keep, "held; 2 copies of 2"), (step.Action, step.Reason));
     }
 
     [Fact]
-    public void Plan_FirstInLine_TakesWithinTheJitter()
+    public void Plan_TopRankedCandidate_WaitsOnlyForTheJitter()
     {
         var step = GetStep(OneSlice());
         Assert.Equal(ReplicationPlanAction.Wait, step.Action);
@@ -106,7 +106,7 @@ public sealed class ReplicationPlannerTests
             .DueInMs < 1000;
 
     [Fact]
-    public void Plan_ClassWithConfirmation_WaitsForItFirst()
+    public void Plan_UrgencyWithAConfirmationDelay_WaitsForItFirst()
     {
         var swarm = OneSlice(4).Node(8).Holds(8, 0).Node(7).Holds(7, 0);
         var planner = new ReplicationPlanner();
@@ -132,7 +132,7 @@ public sealed class ReplicationPlannerTests
     }
 
     [Fact]
-    public void Plan_NoSource_IsBlockedAndNotWaitedFor()
+    public void Plan_NoHolderOnline_IsBlockedInsteadOfWaiting()
     {
         var planner = new ReplicationPlanner();
         var swarm = new SwarmFixture().WithCopies(2).With(SwarmFixture.Model(0, 1)).Node(1).Node(9, absentMs: 12_000)
@@ -144,14 +144,14 @@ public sealed class ReplicationPlannerTests
     }
 
     [Fact]
-    public void Plan_NobodyHolds_IsLost()
+    public void Plan_NoHolder_IsLost()
     {
         var step = GetStep(new SwarmFixture().WithCopies(2).With(SwarmFixture.Model(0, 1)).Node(1).Node(9));
         Assert.Equal((ReplicationPlanAction.Blocked, "lost: no known holder"), (step.Action, step.Reason));
     }
 
     [Fact]
-    public void Plan_NobodyHoldsButThereIsAnOrigin_TakesAndCountsNothing()
+    public void Plan_NoHolderButAnOrigin_FetchesAndCountsNoCopy()
     {
         var own = SwarmFixture.CreateSituation() with { Origins = [SwarmFixture.Model(0, 1).ModelId] };
         var swarm = new SwarmFixture().WithCopies(2).With(SwarmFixture.Model(0, 1)).Node(1).Node(9);
@@ -292,7 +292,7 @@ public sealed class ReplicationPlannerTests
     }
 
     [Fact]
-    public void Plan_Draining_TakesNothingAndCancels()
+    public void Plan_Draining_StartsNoFetchAndCancelsRunningOnes()
     {
         var own = SwarmFixture.CreateSituation() with { Draining = true };
         Assert.Equal((ReplicationPlanAction.Blocked, "draining: not accepting new parts"),
@@ -303,7 +303,7 @@ public sealed class ReplicationPlannerTests
     }
 
     [Fact]
-    public void Plan_OwnerClosedTheNode_IsBlocked() =>
+    public void Plan_OwnerStoppedNewSlices_IsBlocked() =>
         Assert.Equal(
             "not accepting new parts, as set by this node's owner", GetStep(OneSlice().Node(1, closed: true)).Reason);
 
@@ -320,7 +320,7 @@ public sealed class ReplicationPlannerTests
     }
 
     [Fact]
-    public void Plan_SpaceForOneSlice_TakesOne()
+    public void Plan_SpaceForOneSlice_FetchesOne()
     {
         var swarm = new SwarmFixture().WithCopies(2).With(SwarmFixture.Model(0, 3)).Node(1).Node(9).Holds(9, 0, 1, 2);
         var planner = new ReplicationPlanner();
@@ -471,7 +471,7 @@ public sealed class ReplicationPlannerTests
     }
 
     [Fact]
-    public void Plan_OwnClaimFromBeforeARestart_DoesNotHoldItBack() =>
+    public void Plan_OwnClaimFromBeforeARestart_DoesNotBlockTheFetch() =>
         Assert.Equal(ReplicationPlanAction.Take, GetStepWhenDue(OneSlice().Claims(1, 0)).Action);
 
     [Fact]

@@ -93,7 +93,7 @@ public sealed class ShardedPlanTests
     }
 
     [Fact]
-    public void Shortfall_TopRankedNodesSubscribeToFillIt()
+    public void UndersubscribedBucket_GainsTheTopRankedNodes()
     {
         static int[] GetBuckets(int node) => [CatalogueShard.GetAssigned(SwarmFixture.Id(node), Bits)];
         var nodes = Enumerable.Range(1, 60).ToList();
@@ -120,7 +120,7 @@ public sealed class ShardedPlanTests
     [Theory]
     [InlineData(5, false)]
     [InlineData(4, true)]
-    public void Shortfall_SubscriberStaysWhileNeeded(int candidates, bool stays)
+    public void UndersubscribedBucket_KeepsASubscriberWhileNeeded(int candidates, bool stays)
     {
         var view = CreateView(CreateSwarm(20), n => n <= candidates ? [_bucket] : [(_bucket + 1) % 8]);
         var own = new LocalShardSubscriptions(SwarmFixture.Id(1), new CatalogueShardingRules(1, 0, Bits), 0);
@@ -129,7 +129,7 @@ public sealed class ShardedPlanTests
     }
 
     [Fact]
-    public void Shortfall_FullNodeDoesNotSubscribe()
+    public void UndersubscribedBucket_DoesNotGainAFullNode()
     {
         var swarm = CreateSwarm(20).Node(1, free: 1);
         var own = new LocalShardSubscriptions(SwarmFixture.Id(1), new CatalogueShardingRules(1, 0, Bits), 0);

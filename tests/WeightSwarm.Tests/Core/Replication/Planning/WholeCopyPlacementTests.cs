@@ -43,7 +43,7 @@ public sealed class WholeCopyPlacementTests
     [InlineData(3, 1)]
     [InlineData(5, 1)]
     [InlineData(5, 4)]
-    public void Loop_DonorsWithRoomForTheModel_EndWithWholeCopies(int copies, int holders)
+    public void Loop_DonorsWithSpaceForTheModel_EndWithWholeCopies(int copies, int holders)
     {
         for (ulong seed = 1; seed <= 2; seed++)
         {
@@ -63,7 +63,7 @@ public sealed class WholeCopyPlacementTests
     }
 
     [Fact]
-    public void Loop_NoDonorHasRoomForTheModel_EachFillsUpBeforeTheNextStarts()
+    public void Loop_NoDonorHasSpaceForTheModel_EachFillsUpBeforeTheNextStarts()
     {
         const ulong Seed = 3;
         var loop = new ClosedLoop(new LoopOptions
@@ -82,7 +82,7 @@ public sealed class WholeCopyPlacementTests
     }
 
     [Fact]
-    public void Order_PutsPartialHoldersFirst_ThenNodesWithRoomForAll()
+    public void Order_PutsPartialHoldersFirst_ThenNodesWithSpaceForTheModel()
     {
         var view = CreateSwarm(3, 4).Node(20, free: 39 * GiB).Holds(20, 0).Node(21, free: 40 * GiB)
             .Node(22, free: 2 * GiB).Holds(22, 1).Node(23, free: 39 * GiB).Node(Worker, free: 0).Node(Viewer, free: 0);
@@ -108,7 +108,7 @@ public sealed class WholeCopyPlacementTests
     }
 
     [Fact]
-    public void Worker_ThatDelivers_IsLeftTheRestUntilAClaimWouldBeOverdue()
+    public void Fetcher_MakingProgress_IsNotReplacedBeforeTheMaxFetchTime()
     {
         var step = _timings.U2.ClaimTtlMs / 2;
 
@@ -121,7 +121,7 @@ public sealed class WholeCopyPlacementTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Worker_ThatStallsOrOnlyReportsProgress_IsReplacedAfterOneClaimLifetime(bool reportsProgress)
+    public void Fetcher_ThatStallsOrOnlyReportsProgress_IsReplacedAfterTheClaimTimeout(bool reportsProgress)
     {
         var ttl = _timings.U1.ClaimTtlMs;
 
@@ -134,7 +134,7 @@ public sealed class WholeCopyPlacementTests
     [Theory]
     [InlineData(3, false)]
     [InlineData(2, true)]
-    public void Worker_ThatIsOffForTheNight_IsAwaitedUnlessTheRepairIsUrgent(int holders, bool isReplaced)
+    public void Fetcher_OfflineOvernight_IsReplacedOnlyIfTheRepairIsUrgent(int holders, bool isReplaced)
     {
         var view = AddWorker(CreateSwarm(holders, holders + 1), 5, 0).Node(Worker, absentMs: Minute).SeenBy(Viewer);
 
@@ -142,7 +142,7 @@ public sealed class WholeCopyPlacementTests
     }
 
     [Fact]
-    public void LastCopy_IsNotLeftToOneWorker_NorToSlowOnes()
+    public void LastCopyRepair_DoesNotRelyOnASingleFetcherOrSlowOnes()
     {
         var alone = FindFirstTakeMs(ms => AddWorker(CreateSwarm(1, 2), 5, ms).SeenBy(Viewer), 5_000, Minute);
         var slow = FindFirstTakeMs(
@@ -154,7 +154,7 @@ public sealed class WholeCopyPlacementTests
     }
 
     [Fact]
-    public void TwoNodes_ThatStartTheSameCopyAtOnce_LeaveItToOne()
+    public void TwoNodes_StartingTheSameCopyConcurrently_OneCancels()
     {
         var swarm = CreateSwarm(3, 4).Claims(Worker, 0).Claims(Viewer, 8);
 
@@ -167,7 +167,7 @@ public sealed class WholeCopyPlacementTests
     }
 
     [Fact]
-    public void Workers_MustProveProgress_HoweverManyTheyAre()
+    public void Fetchers_HoweverMany_MustAllProveProgress()
     {
         var swarm = CreateSwarm(1, 5).Nodes(20, 29).Node(Worker, free: 0);
         for (var node = 20; node < 30; node++) swarm.Claims(node, node, quietMs: _timings.U0.ClaimTtlMs / 2);
@@ -179,7 +179,7 @@ public sealed class WholeCopyPlacementTests
     }
 
     [Fact]
-    public void Node_WithRoomForOneOfTwoModels_StartsOnlyOne()
+    public void Node_WithSpaceForOneOfTwoModels_StartsOnlyOne()
     {
         // This node ranks first for both models, and its claim limit allows all 16 slices.
         const long SliceBytes = GiB / 16;

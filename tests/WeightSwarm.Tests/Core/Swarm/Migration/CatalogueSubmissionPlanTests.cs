@@ -8,7 +8,7 @@ namespace WeightSwarm.Tests.Core.Swarm.Migration;
 
 public sealed class CatalogueSubmissionPlanTests
 {
-    private readonly CatalogueBench _node = new();
+    private readonly CatalogueRig _node = new();
     private readonly List<PendingCatalogueSubmission> _offers = [];
     private readonly HashSet<Hash256> _shared = [];
 
@@ -62,7 +62,7 @@ public sealed class CatalogueSubmissionPlanTests
     }
 
     [Fact]
-    public void Refusal_OutlivesItsRecord_UnlessTheOwnerAsksAgain()
+    public void Rejection_IsRememberedAfterItsRecordExpires_UnlessTheOwnerResubmits()
     {
         var entries = Enqueue(2);
         RunRound();
@@ -117,7 +117,7 @@ public sealed class CatalogueSubmissionPlanTests
 
     private List<Entry> Enqueue(int count)
     {
-        var entries = Enumerable.Range(0, count).Select(CatalogueBench.CreateEntry).ToList();
+        var entries = Enumerable.Range(0, count).Select(CatalogueRig.CreateEntry).ToList();
         _offers.AddRange(entries.Select(entry => new PendingCatalogueSubmission(entry, _node.Bench.Now.UnixMs)));
         _shared.UnionWith(entries.Select(entry => entry.ModelId));
         return entries;

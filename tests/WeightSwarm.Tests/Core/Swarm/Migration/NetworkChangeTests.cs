@@ -12,12 +12,12 @@ namespace WeightSwarm.Tests.Core.Swarm.Migration;
 
 public sealed class NetworkChangeTests
 {
-    private readonly CatalogueBench _node = new();
+    private readonly CatalogueRig _node = new();
 
     [Fact]
     public void Successor_With2000Models_KeepsDatesCopiesAndWithdrawalAuthority()
     {
-        var entries = Enumerable.Range(0, 2004).Select(CatalogueBench.CreateEntry).ToList();
+        var entries = Enumerable.Range(0, 2004).Select(CatalogueRig.CreateEntry).ToList();
         foreach (var entry in entries.Skip(4)) _node.Catalogue(TestRecords.Founder, entry);
         _node.ChangeCharter(c => c with { Curators = [TestRecords.Curator(TestRecords.Bob, "", 0, entries[0].Bytes)] });
         _node.Catalogue(TestRecords.Bob, entries[0] with { Copies = 7 });
@@ -39,11 +39,11 @@ public sealed class NetworkChangeTests
     public void ChangeToSubnetRule_PutsOnlyLaterMembersOnProbation()
     {
         var bench = _node.Bench;
-        bench.Handle(new CoreInput.RecordPublishRequested(bench.NodeRecord(2, 1, CoreBench.GetPeerAddress(2))));
+        bench.Handle(new CoreInput.RecordPublishRequested(bench.NodeRecord(2, 1, CoreRig.GetPeerAddress(2))));
         _node.Advance(2 * TimingProfile.Drill.SettleMs);
         _node.ChangeCharter(
             charter => charter with { Policy = charter.Policy with { Domains = FailureDomainRule.Subnet } });
-        bench.Handle(new CoreInput.RecordPublishRequested(bench.NodeRecord(3, 1, CoreBench.GetPeerAddress(3))));
+        bench.Handle(new CoreInput.RecordPublishRequested(bench.NodeRecord(3, 1, CoreRig.GetPeerAddress(3))));
 
         var nodes = _node.Core.View!.Nodes;
         Assert.False(nodes[new SimKey(7, 2).Id].IsOnProbation(bench.Now));
@@ -53,7 +53,7 @@ public sealed class NetworkChangeTests
     [Fact]
     public void MemberThatLeaves_DisappearsImmediately_WithItsProposals_AndCanReturn()
     {
-        var (bob, entry) = (TestRecords.Bob, CatalogueBench.CreateEntry(0));
+        var (bob, entry) = (TestRecords.Bob, CatalogueRig.CreateEntry(0));
         void Announce(long ttlMs)
         {
             _node.Publish(bob, RecordKind.Node, [], new V1.Node(), ttlMs);

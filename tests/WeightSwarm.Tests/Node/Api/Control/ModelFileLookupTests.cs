@@ -27,7 +27,7 @@ public sealed class ModelFileLookupTests
     [InlineData("", "README.md *Q5_0* *.bin", 2)]
     [InlineData("Q8_0", "", 3)]
     [InlineData("Q6_K", "", 5)]
-    public async Task LatestMainThatHasEverything_IsChosen(string tag, string patterns, int expected) =>
+    public async Task LatestMainCommit_WithAllRequestedFiles_IsChosen(string tag, string patterns, int expected) =>
         Assert.Same(_catalogue[expected - 1].Entry, await FindAsync(tag, patterns));
 
     [Theory]

@@ -126,7 +126,7 @@ public sealed class DashboardCredentialsTests : IDisposable
     }
 
     [Fact]
-    public void Session_NeedsItsOwnPathAndSecret_AndTheOldestGivesWay()
+    public void Session_NeedsItsOwnPathAndSecret_AndTheOldestIsEvicted()
     {
         _credentials.SetPassword(Password);
         var (first, second) = (SignIn(), SignIn());

@@ -6,7 +6,7 @@ namespace WeightSwarm.Tests.Node.Export.Restore;
 public sealed class PieceDownloadWindowTests
 {
     [Fact]
-    public void TerabyteModel_PassesThroughOnce_WithinTheCapacity()
+    public void TerabyteModel_DeliversEachPieceOnce_WithinTheCapacity()
     {
         const int Pieces = 65_536, Capacity = 32;
         var window = new PieceDownloadWindow(Enumerable.Range(0, Pieces), piecesPerSlice: 64, Capacity, run: 1);
@@ -21,7 +21,7 @@ public sealed class PieceDownloadWindowTests
     }
 
     [Fact]
-    public void SlowSlice_KeepsOnlyItsShare()
+    public void SlowSlice_OccupiesOnlyItsShareOfTheWindow()
     {
         var window = new PieceDownloadWindow(Enumerable.Range(0, 200), piecesPerSlice: 100, capacity: 8, run: 2);
         for (var round = 0; round < 10; round++)
@@ -34,7 +34,7 @@ public sealed class PieceDownloadWindowTests
     }
 
     [Fact]
-    public void SliceWithoutASource_GivesWay_AndComesLast()
+    public void SliceWithoutASource_IsDeferredToTheEnd()
     {
         var window = new PieceDownloadWindow(Enumerable.Range(0, 8), piecesPerSlice: 4, capacity: 4, run: 1);
         window.Fill(SliceSet.Empty);

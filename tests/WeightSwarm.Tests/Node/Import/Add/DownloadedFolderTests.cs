@@ -34,7 +34,7 @@ public sealed class DownloadedFolderTests
     [InlineData("LICENSE-CODE", null)]
     [InlineData("code_license.txt", null)]
     [InlineData("LICENSE-CODE LICENSE-MODEL", "MIT")]
-    public void LicenceOfTheCodeAlone_IsNotThatOfTheWeights(string names, string? licence)
+    public void CodeLicence_IsNotAppliedToTheWeights(string names, string? licence)
     {
         using var temp = new TempFolder();
         foreach (var name in names.Split(' ')) temp.Write($"coder/{name}", "MIT License"u8.ToArray());

@@ -74,7 +74,7 @@ public sealed class DiskRestoreTests : IDisposable
     }
 
     [Fact]
-    public void List_SeesHoles_AndSeesDamageOnlyWhenVerifying()
+    public void List_DetectsHoles_AndDetectsDamageOnlyWhenVerifying()
     {
         var disk = Write(_temp.At("a"), ..7);
         Damage(disk, 2);

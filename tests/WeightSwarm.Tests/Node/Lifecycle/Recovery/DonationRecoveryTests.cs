@@ -125,7 +125,7 @@ public sealed class DonationRecoveryTests : IDisposable
     [InlineData(null)]
     [InlineData("not json")]
     [InlineData("{}")]
-    public void TakeOver_WithoutAUsableMarker_DetectsCutFiles(string? marker)
+    public void TakeOver_WithoutAUsableMarker_DetectsPerSliceFiles(string? marker)
     {
         var folder = Write(Donation, ..6, cut: 3);
         if (marker is not null) File.WriteAllText(DonatedFolderMarkerFile.GetPath(Donation), marker);
@@ -140,7 +140,7 @@ public sealed class DonationRecoveryTests : IDisposable
     }
 
     [Fact]
-    public void TakeOver_OfOwnDonationWithoutMarker_DistrustsTheStore()
+    public void TakeOver_OfOwnDonationWithoutMarker_TreatsTheDatabaseAsStale()
     {
         var (id, _) = DonateWithoutMetadata();
         File.Delete(DonatedFolderMarkerFile.GetPath(Donation));

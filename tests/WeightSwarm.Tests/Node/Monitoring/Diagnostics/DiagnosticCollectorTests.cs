@@ -6,7 +6,7 @@ namespace WeightSwarm.Tests.Node.Monitoring.Diagnostics;
 
 public sealed class DiagnosticCollectorTests
 {
-    private readonly JumpingTime _time = new(1_800_000_000_000);
+    private readonly AutoAdvancingTimeProvider _time = new(1_800_000_000_000);
     private readonly FakeSource _source = new();
     private readonly DiagnosticCollector _list;
 

@@ -95,7 +95,7 @@ public sealed class ReachabilityDiagnosticsTests
             StringComparison.Ordinal));
 
     [Fact]
-    public void ClosedPorts_WithRelay_AskForNothing()
+    public void ClosedPorts_WithRelay_NeedNoAction()
     {
         var note = PortDiagnostics.CreateRelayed(6890, 6891);
         Assert.Equal(("ports-closed", Severity.Note, ""), (note.Kind.Name, note.Kind.Severity, note.Command));

@@ -33,7 +33,7 @@ public sealed class StateFolderCheckTests : IDisposable
     }
 
     [Fact]
-    public void RootsFolder_ThatTheDaemonWritesByItsGroup_IsJudgedByTheKeysOwner()
+    public void GroupWritableFolder_OwnedByRoot_IsCheckedAgainstTheKeysOwner()
     {
         // Only root can change a file's owner.
         if (!Environment.IsPrivilegedProcess) return;

@@ -26,6 +26,6 @@ public sealed class VersionDiagnosticsTests
     [InlineData("0.2.0", "0.3.0 0.3.0 0.2.0 0.2.0", true)]
     [InlineData("0.2.0", "newest  1", false)]
     [InlineData("0.2.0", "", false)]
-    public void OldVersion_WhenMoreThanAQuarterOfTheOthersAreNewer(string own, string others, bool isOld) =>
+    public void OldVersion_IsReported_IfOverAQuarterOfPeersAreNewer(string own, string others, bool isOld) =>
         Assert.Equal(isOld, VersionDiagnostics.CheckOldVersion(own, others.Split(' ')) is not null);
 }

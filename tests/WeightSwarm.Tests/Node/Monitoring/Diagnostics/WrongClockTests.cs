@@ -13,7 +13,7 @@ public sealed class WrongClockTests
 {
     private const int Newcomer = 9;
 
-    private readonly CoreBench _bench = new();
+    private readonly CoreRig _bench = new();
     private readonly List<SessionId> _peers = [];
     private long _skewMs;
 
@@ -84,6 +84,6 @@ public sealed class WrongClockTests
     }
 
     /// <summary>Delivers the record of an unknown node through a peer.</summary>
-    private void PushNewcomerRecord() => _bench.Frame(_peers[0], CoreBench.Push(RecordEnvelopeCodec.Write(
+    private void PushNewcomerRecord() => _bench.Frame(_peers[0], CoreRig.Push(RecordEnvelopeCodec.Write(
         new SimKey(7, Newcomer), TestRecords.Network, RecordKind.Node, [], new V1.Node(), 1, TrueMs, 30_000)));
 }

@@ -37,7 +37,7 @@ public sealed class NotificationRecipientTests : IDisposable
         NotificationRecipient.Parse("https://me:secret@chat.example.org/hooks/abc")?.Name);
 
     [Fact]
-    public void Store_KeepsHistory_UntilReceiverIsRemoved()
+    public void Store_KeepsHistory_UntilRecipientIsRemoved()
     {
         var history = new NotificationHistory(5, 7, [new ProblemNotification("disk-full", "/srv", "Full", 5, 2, 0)]);
         using (var store = StoreFiles.Open(_folder))
@@ -60,7 +60,7 @@ public sealed class NotificationRecipientTests : IDisposable
     }
 
     [Fact]
-    public void Shell_IsRejectedAsReceiver() =>
+    public void Shell_IsRejectedAsRecipient() =>
         Assert.Contains(
             "run the message as commands", NotificationCommandRunner.GetFault("/bin/sh"), StringComparison.Ordinal);
 

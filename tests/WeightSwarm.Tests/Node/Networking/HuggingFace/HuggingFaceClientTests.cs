@@ -25,7 +25,7 @@ public sealed class HuggingFaceClientTests
     }
 
     [Fact]
-    public void RateLimitField_WithRequestsLeft_AsksForNoWait()
+    public void RateLimitHeader_WithRequestsLeft_GivesNoDelay()
     {
         using var response = new HttpResponseMessage(HttpStatusCode.ServiceUnavailable);
         response.Headers.Add("RateLimit", "\"api\";r=499;t=280");

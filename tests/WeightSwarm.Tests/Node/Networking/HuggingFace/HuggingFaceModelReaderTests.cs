@@ -30,7 +30,7 @@ public sealed class HuggingFaceModelReaderTests
     }
 
     [Fact]
-    public async Task RateLimitOnTheBranches_IsEndedOnlyByTheCaller()
+    public async Task RateLimitedBranchLookup_WaitsWithTheCallersCancellationToken()
     {
         using var caller = new CancellationTokenSource();
         _getStatus = path => path.EndsWith("/refs", StringComparison.Ordinal) && _waits.Count == 0 ? 429 : 200;
@@ -44,7 +44,7 @@ public sealed class HuggingFaceModelReaderTests
     [Theory]
     [InlineData(true, "no-such-path")]
     [InlineData(false, "hub-unreachable")]
-    public async Task UnreachableHub_IsReportedAsAMissingPath_IfTheNameMayBeOne(bool mayBePath, string code)
+    public async Task UnreachableHub_ForAPathLikeName_IsReportedAsAMissingPath(bool mayBePath, string code)
     {
         _getStatus = _ => 502;
 
@@ -55,7 +55,7 @@ public sealed class HuggingFaceModelReaderTests
     }
 
     [Fact]
-    public async Task LicenceOfTheCodeAlone_IsNotThatOfTheWeights() => Assert.Null((await ReadAsync("")).FileLicence);
+    public async Task CodeLicence_IsNotAppliedToTheWeights() => Assert.Null((await ReadAsync("")).FileLicence);
 
     private async Task<HuggingFaceModel> ReadAsync(
         string revision, bool mayBePath = false, CancellationToken cancellation = default)

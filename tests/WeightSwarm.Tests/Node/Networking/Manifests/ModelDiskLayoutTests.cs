@@ -41,12 +41,12 @@ public sealed class ModelDiskLayoutTests : IDisposable
     }
 
     [Fact]
-    public void Uncut_MatchesTorrentLayout() => Assert.Equal(
+    public void WholeFileLayout_MatchesTheTorrent() => Assert.Equal(
         _model.Metainfo.Files.Select(f => (f.Path, f.Bytes, f.FirstPiece, f.Pieces)),
         ModelDiskLayout.CreateWhole(_model.Metainfo).All.Select(f => (f.Path, f.Bytes, f.FirstPiece, f.Pieces)));
 
     [Fact]
-    public void Cut_HasEveryPieceOnce_AndNoFileInTwoSlices()
+    public void PerSliceLayout_HasEveryPieceOnce_AndNoFileInTwoSlices()
     {
         Assert.Equal(_model.Metainfo.Bytes, Cut.All.Sum(file => file.Bytes));
         Assert.Equal(
@@ -64,7 +64,7 @@ public sealed class ModelDiskLayoutTests : IDisposable
     }
 
     [Fact]
-    public void ArrivedFiles_AreCutAtSliceBoundaries_AndExtraFilesAreDeleted()
+    public void DownloadedFiles_AreSplitAtSliceBoundaries_AndExtraFilesAreDeleted()
     {
         foreach (var file in ModelDiskLayout.CreateWhole(_model.Metainfo).All)
         {

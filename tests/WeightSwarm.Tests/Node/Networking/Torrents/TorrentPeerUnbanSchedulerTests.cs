@@ -13,7 +13,7 @@ public sealed class TorrentPeerUnbanSchedulerTests
     public void WithoutFailedPiece_NoBanIsLifted() => Assert.Equal(Day, SecondsUntilLift(done: 0));
 
     [Fact]
-    public void WhileOthersDeliver_BansStay()
+    public void Bans_WhileDataStillArrives_AreNotLifted()
     {
         _bans.OnPieceFailed();
 
@@ -28,7 +28,7 @@ public sealed class TorrentPeerUnbanSchedulerTests
     }
 
     [Fact]
-    public void Lifts_BackOff_UntilProgressIsMade()
+    public void Unbanning_BacksOff_UntilProgressIsMade()
     {
         var waits = Enumerable.Range(0, 11).Select(_ => FailPieceAndWaitForLift(done: 5)).ToList();
 

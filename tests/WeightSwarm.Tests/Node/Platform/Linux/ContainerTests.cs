@@ -27,7 +27,7 @@ public sealed class ContainerTests
     [InlineData("/data2", "not on a volume")]
     [InlineData("/anonymous/models", "anonymous volume")]
     [InlineData("/data/scratch", "in memory")]
-    public void OtherFolders_AreNot(string path, string reason) =>
+    public void OtherFolders_AreNotPersistent(string path, string reason) =>
         Assert.Contains(reason, Explain(path), StringComparison.Ordinal);
 
     private static string? Explain(string path) => Container.ExplainNotPersistent(path, MountEntry.Find(path, _mounts));

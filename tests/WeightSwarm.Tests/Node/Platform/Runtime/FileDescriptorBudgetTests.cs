@@ -7,7 +7,7 @@ public sealed class FileDescriptorBudgetTests
     [Theory]
     [InlineData(0)]
     [InlineData(224)]
-    public void Shares_AllInUse_FitInEveryLimit(int runtime)
+    public void Budget_FullyUsed_FitsInEveryLimit(int runtime)
     {
         foreach (var limit in Enumerable.Range(256 + runtime, 70_000).Append(int.MaxValue))
         {
@@ -22,7 +22,7 @@ public sealed class FileDescriptorBudgetTests
     }
 
     [Fact]
-    public void Shares_BelowTheMinimum_StayUsable()
+    public void Budget_BelowTheMinimumLimit_StaysUsable()
     {
         var budget = new FileDescriptorBudget(64);
 
@@ -32,7 +32,7 @@ public sealed class FileDescriptorBudgetTests
     }
 
     [Fact]
-    public void Shares_UnderTheServiceLimit_AreNotReduced()
+    public void Budget_WithTheServicesLimit_IsNotReduced()
     {
         var budget = new FileDescriptorBudget(65_536);
 

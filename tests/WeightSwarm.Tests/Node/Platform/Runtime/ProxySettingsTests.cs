@@ -59,7 +59,7 @@ public sealed class ProxySettingsTests
     }
 
     [Fact]
-    public void Caller_PrecedesConfiguration_WhichPrecedesTheDaemonsVariables()
+    public void Precedence_IsCallerThenConfigurationThenDaemonVariables()
     {
         var settings = new ProxySettings { Inherited = Create("inherited") };
         Assert.Equal("http://inherited", $"{settings.Select(_hub)}");
@@ -72,7 +72,7 @@ public sealed class ProxySettingsTests
     }
 
     [Fact]
-    public void StoredProxy_HasNoPassword_AndUsesTheDaemonsForTheSameProxy()
+    public void StoredProxy_HasNoPassword_AndUsesTheDaemonsPasswordForTheSameProxy()
     {
         var given = Create("http://me:secret@proxy:1");
         var settings = new ProxySettings { Caller = given.WithoutCredentials(), Inherited = given };

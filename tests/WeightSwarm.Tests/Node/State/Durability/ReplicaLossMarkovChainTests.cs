@@ -14,7 +14,7 @@ public sealed class ReplicaLossMarkovChainTests
     [InlineData(5, 180, 365)]
     [InlineData(5, 1, 365)]
     [InlineData(64, 1000, 365)]
-    public void LossWithin_WithoutRepair_IsProbabilityThatAllCopiesDie(int copies, double lifetime, double days)
+    public void ComputeLossWithin_WithoutRepair_IsProbabilityThatAllCopiesDie(int copies, double lifetime, double days)
     {
         var chain = new ReplicaLossMarkovChain(lifetime, _ => double.PositiveInfinity, copies);
         var closed = Math.Pow(-Expm1(-days / lifetime), copies);
@@ -23,7 +23,7 @@ public sealed class ReplicaLossMarkovChainTests
 
     /// <summary>Two copies and one repair, solved by hand: x'' + (a + b + c) x' + a c x = 0.</summary>
     [Fact]
-    public void LossWithin_TwoCopiesWithRepair_MatchesClosedForm()
+    public void ComputeLossWithin_TwoCopiesWithRepair_MatchesClosedForm()
     {
         const double lifetime = 20, repair = 5;
         double a = 2 / lifetime, c = 1 / lifetime, b = 1 / repair, s = a + b + c;
@@ -50,7 +50,7 @@ public sealed class ReplicaLossMarkovChainTests
     [InlineData(365, 5, 0.52, 0.005)]
     [InlineData(90, 6, 94, 0.30)]
     [InlineData(180, 6, 1.7, 0.005)]
-    public void LossWithin_OneYear_MatchesReferenceTable(double lifetime, int copies, double flat, double urgent)
+    public void ComputeLossWithin_OneYear_MatchesReferenceTable(double lifetime, int copies, double flat, double urgent)
     {
         var flatChain = new ReplicaLossMarkovChain(lifetime, _ => 3, copies);
         var urgentChain = new ReplicaLossMarkovChain(lifetime, k => RepairDays(copies, k), copies);
@@ -65,7 +65,7 @@ public sealed class ReplicaLossMarkovChainTests
     [InlineData(730, 5, 1e-4)]
     [InlineData(365, 6, 1e-4)]
     [InlineData(730, 6, 1e-6)]
-    public void LossWithin_OneYear_MatchesReferenceOrderOfMagnitude(double lifetime, int copies, double urgent)
+    public void ComputeLossWithin_OneYear_MatchesReferenceOrderOfMagnitude(double lifetime, int copies, double urgent)
     {
         var chain = new ReplicaLossMarkovChain(lifetime, k => RepairDays(copies, k), copies);
         var found = Math.Log10(1e6 * chain.ComputeLossWithin(copies, Year));
@@ -89,7 +89,7 @@ public sealed class ReplicaLossMarkovChainTests
     [InlineData(2, 3, 20, 2)]
     [InlineData(3, 5, 10, 5)]
     [InlineData(4, 4, 60, 1)]
-    public void LossWithin_MatchesMonteCarloSimulation(int seed, int target, double lifetime, int start)
+    public void ComputeLossWithin_MatchesMonteCarloSimulation(int seed, int target, double lifetime, int start)
     {
         const int trials = 40_000;
         const double days = 90;

@@ -7,7 +7,7 @@ namespace WeightSwarm.Tests.Node.State.Store;
 public sealed class CachedSliceStoreTests
 {
     [Fact]
-    public void LatestMarks_SurviveReopening_AndEmptyOnesAreDeleted()
+    public void LatestReadTimes_SurviveReopening_AndEmptySetsAreDeleted()
     {
         using var folder = new TempFolder();
         var (kept, promoted) = (Hash256.Compute("kept"u8), Hash256.Compute("promoted"u8));

@@ -47,7 +47,7 @@ public sealed partial class DatabaseTests : IDisposable
     }
 
     [Fact]
-    public void Open_Version14_KeepsLabels_AndHasNoReceivers()
+    public void Open_Version14_KeepsLabels_AndHasNoNotificationRecipients()
     {
         StoreFiles.RunSql(DatabasePath,
         [
@@ -99,7 +99,7 @@ public sealed partial class DatabaseTests : IDisposable
     }
 
     [Fact]
-    public void Use_DamageWhileOpen_IsReportedAndNothingIsWrittenAfterwards()
+    public void Database_DamagedWhileOpen_ThrowsAndWritesNothingMore()
     {
         FillAndClose();
         var store = StoreFiles.Open(_folder);

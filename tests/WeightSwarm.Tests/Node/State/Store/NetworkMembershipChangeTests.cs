@@ -22,7 +22,7 @@ public sealed class NetworkMembershipChangeTests : IDisposable
             TestRecords.Charter(TestRecords.Founder, Policy.Default), TestRecords.Entry(TestRecords.Founder, "a/b"),
             TestRecords.NodeRecord(TestRecords.Bob, 1, 1),
         ],
-        Offers = [new PendingCatalogueSubmission(CatalogueBench.CreateEntry(0), 1)],
+        Offers = [new PendingCatalogueSubmission(CatalogueRig.CreateEntry(0), 1)],
     };
 
     private readonly TempFolder _folder = new();
@@ -54,7 +54,7 @@ public sealed class NetworkMembershipChangeTests : IDisposable
     {
         using var store = StoreFiles.Open(_folder);
         store.Membership.Replace(_creation);
-        var invalid = new PendingCatalogueSubmission(CatalogueBench.CreateEntry(1) with { Model = null! }, 1);
+        var invalid = new PendingCatalogueSubmission(CatalogueRig.CreateEntry(1) with { Model = null! }, 1);
 
         Assert.Throws<ArgumentNullException>(
             () => store.Membership.Replace(new NetworkMembershipChange(_other) { Offers = [invalid] }));
@@ -69,7 +69,7 @@ public sealed class NetworkMembershipChangeTests : IDisposable
     {
         using var store = StoreFiles.Open(_folder);
         using var key = NodeKey.Generate();
-        var entries = Enumerable.Range(0, 3).Select(CatalogueBench.CreateEntry).ToList();
+        var entries = Enumerable.Range(0, 3).Select(CatalogueRig.CreateEntry).ToList();
         var proposals = entries.Select((entry, index) => RecordEnvelopeCodec.Write(
             key, TestRecords.Network, RecordKind.Proposal, entry.ModelId.ToArray(),
             RecordBodyCodec.MapProposal(entry, ""), (ulong)index + 1, issuedMs: 1, GossipRecordSet.ProposalTtlMs));

@@ -92,7 +92,7 @@ public sealed class PeerReputationStoreTests : IDisposable
     [Fact]
     public void PeersRestored_ReinstatesBansAndScores()
     {
-        var bench = new WeightSwarm.Tests.Core.Gossip.CoreBench();
+        var bench = new WeightSwarm.Tests.Core.Gossip.CoreRig();
         var now = bench.Now.MonotonicMs;
         var saved = new SavedPeerState
         {

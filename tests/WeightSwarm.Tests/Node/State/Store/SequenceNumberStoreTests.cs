@@ -103,7 +103,7 @@ public sealed class SequenceNumberStoreTests : IDisposable
     }
 
     [Fact]
-    public void JumpAbove_OwnRecordFromPeers_MakesTheNextOneLargerAlsoAfterACrash()
+    public void JumpAbove_RaisesTheNextNumber_EvenAfterACrash()
     {
         using var store = StoreFiles.Open(_folder);
         store.Sequence.Next(Now);

@@ -91,11 +91,11 @@ public sealed class StateFolderTests : IDisposable
     [InlineData(false, "relative", "/home/a", "/home/a/.local/state/weightswarm")]
     [InlineData(false, "", "/home/a", "/home/a/.local/state/weightswarm")]
     [InlineData(false, null, "/home/a", "/home/a/.local/state/weightswarm")]
-    public void DefaultPath_DependsOnUserAndEnvironment(bool isRoot, string? xdg, string? home, string path) =>
+    public void GetDefaultPath_DependsOnUserAndEnvironment(bool isRoot, string? xdg, string? home, string path) =>
         Assert.Equal(path, StateFolder.GetDefaultPath(isRoot, name => name == "HOME" ? home : xdg));
 
     [Fact]
-    public void DefaultPath_WithoutHome_SuggestsStateOption() => Assert.Contains(
+    public void GetDefaultPath_WithoutHome_SuggestsStateOption() => Assert.Contains(
         "--state DIR", Assert.Throws<DaemonSetupException>(() => StateFolder.GetDefaultPath(false, _ => null)).Message,
         StringComparison.Ordinal);
 }

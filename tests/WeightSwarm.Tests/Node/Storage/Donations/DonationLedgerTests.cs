@@ -246,7 +246,7 @@ public sealed class DonationLedgerTests : IDisposable
     }
 
     [Fact]
-    public void Donate_Zero_StartsReturn_AndNewQuotaCancelsIt()
+    public void Donate_Zero_StartsEndingTheDonation_AndNewQuotaCancelsThat()
     {
         var donation = Donate(10 * Giga, _disk.At("a"));
         var result = _ledger.Donate(0, _disk.At("a"));

@@ -59,7 +59,7 @@ public sealed class DonationSpaceTests : IDisposable
     [Fact]
     public void WriteFailures_BackOff_UntilAWriteSucceeds()
     {
-        var time = new JumpingTime(StoreFiles.Time.GetUtcNow().ToUnixTimeMilliseconds());
+        var time = new AutoAdvancingTimeProvider(StoreFiles.Time.GetUtcNow().ToUnixTimeMilliseconds());
         var ledger = new DonationLedger(_store.Donations, NodeId.FromPublicKey("n"u8), _folder.Root, _volumes, time);
         var donation = ledger.Donate(10 * Giga, _disk.At("a")).Donation!;
         var available = ledger.GetStatus(donation.Id)!.AvailableBytes;

@@ -64,7 +64,7 @@ public sealed class DeleteModelOperationTests : IAsyncLifetime, IAsyncDisposable
     }
 
     [Fact]
-    public async Task Delete_WhileTheDiskIsAway_HappensWhenItIsBack()
+    public async Task Delete_WhileTheDiskIsUnavailable_HappensWhenItReturns()
     {
         await _rig.HoldAsync(0, 1);
         Directory.Move(_rig.Donation.Path, _rig.At("away"));

@@ -6,13 +6,13 @@ using WeightSwarm.Tests.Support;
 namespace WeightSwarm.Tests.Node.Storage.Replicas;
 
 /// <summary>How the replica loop's work grows with the number of local models, measured in allocated bytes.</summary>
-[Collection(MemoryMeasured.Name)]
+[Collection(MemoryMeasuringTests.Name)]
 public sealed class ManyReplicasTests
 {
     private const int Few = 200, Many = 2000, Polls = 20;
 
     [Fact]
-    public async Task TenTimesTheModels_CostTenTimesAsMuchToLoad_AndLittleMoreAtRest()
+    public async Task TenTimesTheModels_CostTenTimesAsMuchToLoad_AndLittleMoreWhenIdle()
     {
         var (few, many) = (await MeasureAsync(Few), await MeasureAsync(Many));
 

@@ -141,7 +141,7 @@ public sealed class ReplicaLoopTests : IAsyncLifetime, IAsyncDisposable
 
     /// <summary>A slow scrub finds a bad piece, but `verify` overtakes it and gets the piece repaired.</summary>
     [Fact]
-    public async Task BadFinding_FromBeforeRepair_DoesNotWithdrawAgain()
+    public async Task CorruptionReport_FromBeforeRepair_DoesNotWithdrawAgain()
     {
         await _rig.HoldAsync(0, 1);
         await _rig.SeedAsync();
@@ -158,7 +158,7 @@ public sealed class ReplicaLoopTests : IAsyncLifetime, IAsyncDisposable
 
     /// <summary>A scrub reads a slice that has since been repaired, or was never bad.</summary>
     [Fact]
-    public async Task CleanFinding_ForHeldSlice_ChangesNothing()
+    public async Task CleanScrubResult_ForHeldSlice_ChangesNothing()
     {
         await _rig.HoldAsync(0, 1);
         var before = await _rig.GetStepsAsync();

@@ -20,7 +20,7 @@ public sealed class ReplicaReconcilerTests : IAsyncLifetime, IAsyncDisposable
     public ValueTask DisposeAsync() => _rig.DisposeAsync();
 
     [Fact]
-    public async Task StoredEntry_LoadsTheModel_AndOnlyAListingSharesIt()
+    public async Task StoredEntry_LoadsTheModel_ButSharesItOnlyOnceListed()
     {
         await _rig.RecordAsync(0, 1);
         await _rig.SetListingAsync(ModelCatalogueState.Local);
@@ -105,7 +105,7 @@ public sealed class ReplicaReconcilerTests : IAsyncLifetime, IAsyncDisposable
     }
 
     [Fact]
-    public void CutFiles_KeepTheirLayout_UnderAnotherSliceSize()
+    public void PerSliceFiles_KeepTheirLayout_UnderAnotherSliceSize()
     {
         Directory.CreateDirectory(_rig.Key.Folder);
         ModelDiskLayout.SaveSliceSize(_rig.Key.Folder, 4);

@@ -55,7 +55,7 @@ internal sealed class ReplicaRig : IAsyncDisposable
             .AddPlatform(options).AddState(NodeSettings.Read(DaemonConfigSources.Empty)).AddNetworking(options)
             .AddStorage()
             .AddCatalogue().AddImport().AddExport().AddHosting().AddBackgroundServices(options)
-            .AddSingleton<TimeProvider>(new JumpingTime(1_800_000_000_000))
+            .AddSingleton<TimeProvider>(new AutoAdvancingTimeProvider(1_800_000_000_000))
             .AddSingleton<IVolumeInspector>(new FakeVolumes())
             .AddSingleton(engines ?? new RecordingEngineFactory(this))
             .AddSingleton(
@@ -211,7 +211,7 @@ internal sealed class ReplicaRig : IAsyncDisposable
     public Task TickUntilAsync(Func<bool> condition, string what) => WaitUntilAsync(
         () =>
         {
-            ((JumpingTime)Get<TimeProvider>()).Advance(1_000);
+            ((AutoAdvancingTimeProvider)Get<TimeProvider>()).Advance(1_000);
             Queue.Post(new ReplicaWorkQueue.PollReplicasRequest());
             return condition();
         },
@@ -220,7 +220,7 @@ internal sealed class ReplicaRig : IAsyncDisposable
     /// <summary>Runs the periodic update once, and waits for it.</summary>
     public Task TickAsync(long afterMs = 1_000)
     {
-        ((JumpingTime)Get<TimeProvider>()).Advance(afterMs);
+        ((AutoAdvancingTimeProvider)Get<TimeProvider>()).Advance(afterMs);
         Queue.Post(new ReplicaWorkQueue.PollReplicasRequest());
         return Queue.ReconcileAsync();
     }

@@ -24,7 +24,7 @@ public sealed class StoredHashesTests : IAsyncLifetime, IAsyncDisposable
     public ValueTask DisposeAsync() => _rig.DisposeAsync();
 
     [Fact]
-    public async Task LoadedModel_HoldsNoHashes_ButGivesTheSameOnes()
+    public async Task LoadedModel_KeepsNoHashesInMemory_AndReadsThemOnDemand()
     {
         await _rig.HoldAsync(0, 1);
         var (stored, full) = (_rig.Loaded.Content.Metainfo, _rig.Content.Metainfo);

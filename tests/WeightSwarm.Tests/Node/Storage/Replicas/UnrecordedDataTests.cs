@@ -51,7 +51,7 @@ public sealed class UnrecordedDataTests : IAsyncLifetime, IAsyncDisposable
     }
 
     [Fact]
-    public async Task FilledHoles_ArePunched_ButNotBlocksWithData()
+    public async Task ZeroFilledHoles_AreMadeSparseAgain_ButDataIsKept()
     {
         await _rig.RecordAsync(1);
         await using (var file = SharedFile.OpenWrite(_rig.GetFilePath("a"))) file.Write(new byte[SliceBytes]);
@@ -117,7 +117,7 @@ public sealed class UnrecordedDataTests : IAsyncLifetime, IAsyncDisposable
     }
 
     [Fact]
-    public async Task DeadlineThatPassesWhileTheDiskIsAway_IsCancelled()
+    public async Task DeadlineThatPassesWhileTheDiskIsUnavailable_IsCancelled()
     {
         await _rig.HoldAsync(0, 1);
         _rig.Get<DonationLedger>().Donate(0, _rig.Donation.Path, _rig.Store.Deadlines.StartTimer() + 10_000);

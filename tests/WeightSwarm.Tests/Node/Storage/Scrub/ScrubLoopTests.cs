@@ -25,7 +25,7 @@ public sealed class ScrubLoopTests : IDisposable
     private readonly NodeKey _key = NodeKey.Generate();
     private readonly TempFolder _state = new();
     private readonly TempFolder _disk = new();
-    private readonly JumpingTime _time = new(Start);
+    private readonly AutoAdvancingTimeProvider _time = new(Start);
     private readonly FakeVolumes _volumes = new();
     private readonly FakeHolder _holder = new();
     private readonly FakeLoad _load = new();
@@ -96,7 +96,7 @@ public sealed class ScrubLoopTests : IDisposable
     }
 
     [Fact]
-    public async Task Reread_RequestedBetweenRuns_StartsAtOnce()
+    public async Task Reread_RequestedBetweenRuns_StartsImmediately()
     {
         StartJustAfterARun();
         var requestMs = _time.UnixMs + Hour;
@@ -144,7 +144,7 @@ public sealed class ScrubLoopTests : IDisposable
     }
 
     [Fact]
-    public async Task ManyFiles_ThatVanishBetweenRuns_AreAllReportedByTheNextSurvey()
+    public async Task ManyFiles_ThatVanishBetweenRuns_AreAllReportedByTheNextCheck()
     {
         StartWithManyFiles();
         var surveys = 0;

@@ -20,7 +20,7 @@ public sealed class ScrubScheduleTests
     [InlineData("4 TB, filled over two months", 500, 8, 150, 60)]
     [InlineData("4 TB on a slow disk", 500, 8, 15, 0)]
     [InlineData("20 TB, filled at once", 19_000, 1, 150, 0)]
-    public void Schedule_OverAYear_ReadsEveryByteEvery25To35Days_Within20PercentDuty(
+    public void Schedule_OverAYear_ReadsEveryByteEvery25To35Days_AtMost20PercentBusy(
         string scenario, int slices, long sliceGiga, long diskMegabytes, long filledOverDays)
     {
         var volume = new VirtualVolume(
@@ -52,7 +52,7 @@ public sealed class ScrubScheduleTests
     [Theory]
     [InlineData(200, 4)]
     [InlineData(19_000, 1)]
-    public void Schedule_AfterAMonthOffline_CatchesUp_Within20PercentDuty(int slices, long sliceGiga)
+    public void Schedule_AfterAMonthOffline_CatchesUp_AtMost20PercentBusy(int slices, long sliceGiga)
     {
         var volume = new VirtualVolume(_node, Start, slices, sliceGiga * Giga, 150_000_000);
         volume.Run(60 * Day);

@@ -45,7 +45,7 @@ public sealed class HealthReportTests
     }
 
     [Fact]
-    public void Whole_CountsOnlyCompleteCopiesThatCount()
+    public void WholeCopies_ExcludePartialAndUncountedOnes()
     {
         var view = new SwarmFixture().WithCopies(3).With(SwarmFixture.Model(0, slices: 2)).Nodes(1, 3)
             .Node(4, absentMs: 1_000_000).Holds(1, 0, 1).Holds(2, 0).Holds(3, 1).Holds(4, 0, 1).SeenBy(1);
@@ -56,7 +56,7 @@ public sealed class HealthReportTests
     }
 
     [Fact]
-    public void Whole_IsNotDisplacedByAPartialCopyInItsFailureDomain()
+    public void WholeCopy_IsNotDisplacedByAPartialCopyInItsFailureDomain()
     {
         var view = new SwarmFixture().WithCopies(3, FailureDomainRule.Subnet).With(SwarmFixture.Model(0, slices: 2))
             .Node(1, site: "home").Node(2, site: "home").Node(3, site: "home")

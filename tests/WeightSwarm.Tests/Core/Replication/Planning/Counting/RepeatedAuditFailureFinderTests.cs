@@ -62,7 +62,7 @@ public sealed class RepeatedAuditFailureFinderTests
 
     /// <summary>A discredited node is still assigned audits: a bad disk does not make its reports unreliable.</summary>
     [Fact]
-    public void NodeIndex_DiscreditedNode_IsOnProbationButNotYoung()
+    public void PlannerNodeTable_DiscreditedNode_IsOnProbationButNotYoung()
     {
         var nodes = new PlannerNodeTable(
             CreateSwarm(candidates: 3).SeenBy(9).WithFailedAudits([.. Failed(1, 2)]), SwarmFixture.Now);

@@ -60,14 +60,14 @@ public sealed class SliceReplicaCounterTests
     }
 
     [Fact]
-    public void Count_Viewer_IsAlwaysPresent()
+    public void Count_LocalNode_IsAlwaysOnline()
     {
         var count = Explain(OneModel().Node(1, absentMs: 60_000).Holds(1, 0));
         Assert.Equal((1, 1), (count.Durable, count.Online));
     }
 
     [Fact]
-    public void Count_HolderAwayTooLong_IsLost()
+    public void Count_HolderOfflineTooLong_IsLost()
     {
         var count = Explain(OneModel().Node(1).Node(2, absentMs: 400_000).Holds(2, 0));
         Assert.Equal(0, count.Durable);

@@ -12,14 +12,14 @@ public sealed class UniformSliceRangeTests
     private static readonly ModelSlicesOnNode _whole = new(TestRecords.Bob.Id, SliceSet.All(4), SliceSet.Empty, false);
     private static readonly ModelReplicationSnapshot _model = new(TestRecords.EntryValue("org/model"), [_whole], []);
 
-    private readonly SwarmView _view = new CoreBench().Core.View!;
+    private readonly SwarmView _view = new CoreRig().Core.View!;
 
     [Fact]
-    public void WholeCopies_MakeOneRun() =>
+    public void Split_WholeCopies_GivesOneRange() =>
         Assert.Equal([new UniformSliceRange(0, 4)], UniformSliceRange.Split(_model, _view));
 
     [Fact]
-    public void AnythingThatAffectsACount_EndsARun()
+    public void Split_AnyDifferenceThatAffectsACount_EndsTheRange()
     {
         var third = SliceSet.Create([2]);
         UniformSliceRange[] expected = [new(0, 2), new(2, 1), new(3, 1)];

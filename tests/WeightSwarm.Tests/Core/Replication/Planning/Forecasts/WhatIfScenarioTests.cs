@@ -4,7 +4,7 @@ using WeightSwarm.Core.Replication.Planning.Forecasts;
 
 namespace WeightSwarm.Tests.Core.Replication.Planning.Forecasts;
 
-public sealed class WhatIfScenarioTests
+public sealed class PlanWhatIfTests
 {
     private const long Slice = 64 << 20;
 
@@ -81,7 +81,7 @@ public sealed class WhatIfScenarioTests
     }
 
     [Fact]
-    public void Lose_IsDeterministicPerSeed_AndRoundsThePercentageUp()
+    public void DrawLostNodes_IsDeterministicPerSeed_AndRoundsThePercentageUp()
     {
         var view = CreateSwarm(3, 10).SeenBy(1);
         var first = WhatIfScenario.DrawLostNodes(view, 25, seed: 7, draw: 0, SwarmFixture.Now);
@@ -98,7 +98,7 @@ public sealed class WhatIfScenarioTests
     /// Three of ten nodes hold the model and three are lost. All holders are lost in 1 of 120 draws, two or more in 22.
     /// </summary>
     [Fact]
-    public void Lose_ReportsTheMedianAndTheWorstDraw()
+    public void ForLoss_ReportsTheMedianAndTheWorstDraw()
     {
         var report = WhatIfReport.ForLoss(CreateSwarm(3, 10).SeenBy(1), 30, seed: 1, SwarmFixture.Now);
         var model = Assert.Single(report.Models);

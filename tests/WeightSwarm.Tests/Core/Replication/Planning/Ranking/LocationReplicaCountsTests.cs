@@ -183,7 +183,7 @@ public sealed class LocationReplicaCountsTests
     }
 
     [Fact]
-    public void Share_ForCrowdedNode_DescribesTheLimit()
+    public void Rank_NodeOverALocationLimit_DescribesTheLimit()
     {
         var swarm = CreateSwarm(12);
         for (var node = 2; node <= 13; node++) swarm.LocatedIn(node, 3320, "DE");

@@ -10,7 +10,7 @@ public sealed class DonatableFolderFinderTests : IDisposable
     public void Dispose() => _folder.Delete();
 
     [Fact]
-    public void MountPoints_ExcludeTheSystemMemoryAndThoseInUse()
+    public void SelectMountPoints_ExcludesSystemInMemoryAndUsedVolumes()
     {
         string[] mounts =
         [
@@ -25,7 +25,7 @@ public sealed class DonatableFolderFinderTests : IDisposable
     }
 
     [Fact]
-    public void Folder_IsTheMountIfEmpty_ElseItsSubfolder_ButNeverALink()
+    public void ChooseFolder_ReturnsEmptyMountPointOrSubfolder_ButNeverALink()
     {
         var (point, subfolder) = (_folder.FullPath, Path.Combine(_folder.FullPath, "weightswarm"));
         Directory.CreateDirectory(Path.Combine(point, "lost+found"));

@@ -33,7 +33,7 @@ public class CataloguePageTests
         Assert.Contains(expected, Render(_rows, query), StringComparison.Ordinal);
 
     [Fact]
-    public void SearchText_StaysText_InTheFieldAndInLinks()
+    public void SearchText_IsEscaped_InTheFieldAndInLinks()
     {
         var page = Render(_rows, "q=%22%3E%3Cb%3E%26sort%3Dsize");
         Assert.DoesNotContain("\"><b>", page, StringComparison.Ordinal);

@@ -15,7 +15,7 @@ public sealed class ModelInspectorTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public void Inspect_CompleteModel_ReportsFacts()
+    public void Inspect_CompleteModel_ReportsWeightMetadata()
     {
         WriteFile("model-00001-of-00002.safetensors", WeightBytes.SmallSafetensors());
         WriteFile("model-00002-of-00002.safetensors", WeightBytes.Safetensors(("c", "BF16", [100], 200)));
@@ -35,7 +35,7 @@ public sealed class ModelInspectorTests : IDisposable
     }
 
     [Fact]
-    public void Inspect_Gguf_ReportsFacts()
+    public void Inspect_Gguf_ReportsWeightMetadata()
     {
         WriteFile("m.gguf", GgufWriter.Small(3, false));
         var facts = Inspect();
@@ -43,7 +43,7 @@ public sealed class ModelInspectorTests : IDisposable
     }
 
     [Fact]
-    public void Check_TruncatedSafetensors_IsRejectedWithFileOffsetAndReason()
+    public void Validate_TruncatedSafetensors_IsRejectedWithFileOffsetAndReason()
     {
         var complete = WeightBytes.SmallSafetensors();
         WriteFile("d/model.safetensors", complete[..^1]);
@@ -56,7 +56,7 @@ public sealed class ModelInspectorTests : IDisposable
     }
 
     [Fact]
-    public void Check_TruncatedSafetensorsWithForce_IsAcceptedAndCounted()
+    public void Validate_TruncatedSafetensorsWithForce_IsAcceptedAndCounted()
     {
         WriteFile("model.safetensors", WeightBytes.SmallSafetensors()[..^1]);
         WriteFile("other.safetensors", WeightBytes.SmallSafetensors());
@@ -171,7 +171,7 @@ public sealed class ModelInspectorTests : IDisposable
     }
 
     [Fact]
-    public void Inspect_Code_IsNamed()
+    public void Inspect_FilesWithCode_AreReportedAsHazards()
     {
         WriteFile("config.json", """{"auto_map":{"AutoModel":"modeling.X"}}""");
         WriteFile("modeling.py", "class X: pass");

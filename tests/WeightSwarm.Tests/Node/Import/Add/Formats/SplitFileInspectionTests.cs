@@ -17,7 +17,7 @@ public sealed class SplitFileInspectionTests : IDisposable
     [InlineData("m.gguf.part1of3", "m.gguf.part2of3", "m.gguf.part3of3")]
     [InlineData("m.gguf-split-a", "m.gguf-split-b", "m.gguf-split-c")]
     [InlineData("m.gguf.001", "m.gguf.002", "m.gguf.003")]
-    public void Inspect_AllPieces_ReportsFactsOfTheJoinedFile(params string[] names)
+    public void Inspect_AllParts_ReportsMetadataOfTheJoinedFile(params string[] names)
     {
         WriteSplit(names);
         var facts = Inspect();
@@ -32,7 +32,7 @@ public sealed class SplitFileInspectionTests : IDisposable
     [InlineData("m.gguf-split-b", "m.gguf-split-a", "m.gguf-split-b", "m.gguf-split-c")]
     // Only the joined file's header shows that there is a third piece.
     [InlineData("m.gguf-split-c", "m.gguf-split-a", "m.gguf-split-b", "m.gguf-split-c")]
-    public void Inspect_MissingPiece_IsNamed(string missing, params string[] names)
+    public void Inspect_MissingPart_IsReportedByName(string missing, params string[] names)
     {
         WriteSplit(names);
         File.Delete(_folder.Path(missing));
@@ -43,7 +43,7 @@ public sealed class SplitFileInspectionTests : IDisposable
     }
 
     [Fact]
-    public void Inspect_ShortPiece_ReportsErrorInThatPiece()
+    public void Inspect_TruncatedPart_ReportsErrorInThatPart()
     {
         WriteSplit("m.gguf.001", "m.gguf.002", "m.gguf.003");
         _folder.Write("m.gguf.002", new byte[5]);

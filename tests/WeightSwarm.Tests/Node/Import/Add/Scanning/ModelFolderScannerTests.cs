@@ -92,7 +92,7 @@ public sealed class ModelFolderScannerTests : IDisposable
     }
 
     [Fact]
-    public void Run_Inclusions_AreTakenFromLeftOutFolders()
+    public void Run_IncludePattern_SelectsFilesInSkippedFolders()
     {
         _folder.Write("w", [1]);
         _folder.Write(".hidden/a.json", [1]);
@@ -109,14 +109,14 @@ public sealed class ModelFolderScannerTests : IDisposable
     public void Run_NonexistentPath_IsMissing() => AssertFails(FolderScanOutcome.Missing, "none", "check the path");
 
     [Fact]
-    public void Run_NoFile_IsEmpty()
+    public void Run_FolderWithoutFiles_IsEmpty()
     {
         Directory.CreateDirectory(_folder.Path("sub"));
         AssertFails(FolderScanOutcome.Empty, "", "there are no files");
     }
 
     [Fact]
-    public void Run_NoBytes_IsEmpty()
+    public void Run_OnlyEmptyFiles_IsEmpty()
     {
         _folder.Write("a", []);
         AssertFails(FolderScanOutcome.Empty, "", "every file in");

@@ -20,7 +20,7 @@ public class SliceStateMachineTests
     /// A slice is advertised only after it has been flushed to disk, or restored intact from the trash.
     /// </summary>
     [Fact]
-    public void Held_IsReachableOnlyFromSecuringAndTrash() => Assert.Equal(
+    public void Held_IsReachableOnlyFromFlushingAndTrash() => Assert.Equal(
         [SliceState.Flushing, SliceState.Trash],
         Enum.GetValues<SliceState>().Where(from => SliceStateMachine.CanTransition(from, SliceState.Held)));
 

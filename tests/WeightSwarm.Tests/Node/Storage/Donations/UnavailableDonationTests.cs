@@ -6,7 +6,7 @@ using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.Tests.Node.Storage.Donations;
 
-public sealed class DonationAwayTests : IDisposable
+public sealed class UnavailableDonationTests : IDisposable
 {
     private const long Giga = 1_000_000_000;
 
@@ -17,7 +17,7 @@ public sealed class DonationAwayTests : IDisposable
     private readonly Donation _donation;
     private DonationLedger _ledger;
 
-    public DonationAwayTests()
+    public UnavailableDonationTests()
     {
         _store = StoreFiles.Open(_folder);
         _volumes.Add(_disk.Root, device: 1, total: 100 * Giga, free: 50 * Giga);
@@ -50,7 +50,7 @@ public sealed class DonationAwayTests : IDisposable
         (_ledger.GetStatus(_donation.Id)!.State, _ledger.GetStatus(_donation.Id)!.Reason));
 
     [Fact]
-    public void MissingFolder_IsAwayUntilItReturns()
+    public void MissingFolder_IsUnavailableUntilItReturns()
     {
         Directory.Move(_disk.At("a"), _disk.At("elsewhere"));
         AssertAway(_disk.At("a"), $"the folder {_disk.At("a")} is missing");
@@ -59,7 +59,7 @@ public sealed class DonationAwayTests : IDisposable
     }
 
     [Fact]
-    public void EmptyMountPoint_IsAwayAndStaysEmpty()
+    public void EmptyMountPoint_IsUnavailableAndStaysEmpty()
     {
         Directory.Delete(_disk.At("a"), recursive: true);
         Directory.CreateDirectory(_disk.At("a"));
@@ -77,14 +77,14 @@ public sealed class DonationAwayTests : IDisposable
     [InlineData("not json", "cannot be read")]
     [InlineData("null", "is empty")]
     [InlineData("", "cannot be read")]
-    public void ForeignOrBrokenMarker_IsAway(string marker, string fragment)
+    public void ForeignOrBrokenMarker_IsUnavailable(string marker, string fragment)
     {
         File.WriteAllText(_disk.At("a", ".weightswarm-donation"), marker);
         AssertAway(_disk.At("a", ".weightswarm-donation"), fragment);
     }
 
     [Fact]
-    public void HugeMarker_IsAwayWithoutBeingRead()
+    public void HugeMarker_IsUnavailableWithoutBeingRead()
     {
         using (var file = SharedFile.OpenWrite(_disk.At("a", ".weightswarm-donation"))) file.SetLength(1L << 40);
         AssertAway("is not a marker file");
@@ -93,7 +93,7 @@ public sealed class DonationAwayTests : IDisposable
     [Theory]
     [InlineData(true, DonatedFolderState.Draining)]
     [InlineData(false, DonatedFolderState.Present)]
-    internal void UnwritableFolder_IsAvailable_ButTakesNothing(bool isReadOnly, DonatedFolderState expected)
+    internal void UnwritableFolder_IsAvailable_ButGetsNoData(bool isReadOnly, DonatedFolderState expected)
     {
         _volumes.Change(1, v => v with { NotWritableReason = "no writing", IsReadOnly = isReadOnly });
         var status = _ledger.GetStatus(_donation.Id)!;
@@ -105,7 +105,7 @@ public sealed class DonationAwayTests : IDisposable
     }
 
     [Fact]
-    public void SwappedMountPoints_AreSortedOutByDonatingEach()
+    public void SwappedMountPoints_AreResolvedByDonatingEachAgain()
     {
         var other = _ledger.Donate(Giga, _disk.At("b")).Donation!;
         Directory.Move(_disk.At("a"), _disk.At("spare"));
@@ -153,7 +153,7 @@ public sealed class DonationAwayTests : IDisposable
     }
 
     [Fact]
-    public void Forget_WhileAway_ForgetsAndTouchesNothing()
+    public void Forget_WhileUnavailable_ForgetsAndTouchesNothing()
     {
         File.WriteAllText(_disk.At("a", ".weightswarm-donation"), "not json");
         Assert.True(_ledger.Forget(_donation.Id));

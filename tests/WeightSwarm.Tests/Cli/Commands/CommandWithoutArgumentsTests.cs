@@ -4,7 +4,7 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Tests.Cli.Commands;
 
 /// <summary>Commands run without arguments show the current state.</summary>
-public sealed class BareCommandTests
+public sealed class CommandWithoutArgumentsTests
 {
     [Fact]
     public async Task Donate_WithoutArguments_ShowsDonationsAndHints()

@@ -5,7 +5,7 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.IntegrationTests.Daemon.Faults;
 
 /// <summary>Publishes records signed with the founder's key.</summary>
-internal static class Curator
+internal static class FounderRecordPublisher
 {
     private const long EntryTtlMs = 86_400_000;
 

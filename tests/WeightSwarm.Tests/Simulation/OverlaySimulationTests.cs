@@ -6,7 +6,7 @@ namespace WeightSwarm.Tests.Simulation;
 /// <summary>
 /// Gossip targets in simulated time, at sizes that run in seconds. For larger ones: tests/simulate overlay.
 /// </summary>
-public sealed class GossipNeighbourManagerTests
+public sealed class OverlaySimulationTests
 {
     private const long Million = 1_000_000;
 
@@ -53,7 +53,7 @@ public sealed class GossipNeighbourManagerTests
 
     /// <summary>In a sharded network, a joining node receives all node records but few holdings.</summary>
     [Fact]
-    public void Newcomer_InAShardedNetwork_IsSentTheNodesAndItsBuckets()
+    public void Newcomer_InAShardedNetwork_ReceivesNodeRecordsAndOnlyItsBuckets()
     {
         var (unsharded, sharded) = (CreateFigures(), CreateFigures());
         JoinTrial.Run(1, 1_000, false, unsharded, null);

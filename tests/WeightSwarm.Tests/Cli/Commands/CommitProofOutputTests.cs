@@ -3,7 +3,7 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Tests.Cli.Commands;
 
 /// <summary>Commit proofs are explained for readers who know neither git nor hashes.</summary>
-public sealed class ProofTextTests
+public sealed class CommitProofOutputTests
 {
     private const string OtherFiles = "'restore' and 'restore --verify' check the files that have a SHA-256";
     private const string IndependentSource =

@@ -16,19 +16,19 @@ namespace WeightSwarm.Tests.Core.Swarm;
 /// How soon a complete core starts fetches with the real timings, in virtual time. The test acts as the host and as the
 /// one peer, which holds the model.
 /// </summary>
-public sealed class FetchPaceTests
+public sealed class FetchTimingTests
 {
     private const long Second = 1_000, GiB = 1L << 30;
 
     private static readonly TimingProfile _timings = TimingProfile.Real;
 
-    private readonly CoreBench _bench = new(drill: false);
+    private readonly CoreRig _bench = new(drill: false);
     private readonly List<CoreOutput.StartFetchRequest> _running = [];
     private readonly SessionId _peer;
     private Entry _entry = SwarmFixture.Model(0, slices: 1);
     private bool _answersReconciliation = true;
 
-    public FetchPaceTests()
+    public FetchTimingTests()
     {
         _bench.Publish(Policy.Default with { Timings = _timings, Domains = FailureDomainRule.Node, Copies = 2 });
         _bench.Handle(new CoreInput.NodeDescriptionChanged(new NodeSelfDescription([], "", "", false, "1", 1)));
@@ -115,7 +115,7 @@ public sealed class FetchPaceTests
     }
 
     [Fact]
-    public void FetchEnds_NextOnesStartOnTheNextTick_AndTheLastIsAnnouncedAtOnce()
+    public void FetchEnds_NextOnesStartOnTheNextTick_AndTheLastIsAnnouncedImmediately()
     {
         StartWithModel(slices: 40);
         for (var round = 0; round < 3; round++) FinishFetches();
@@ -158,7 +158,7 @@ public sealed class FetchPaceTests
     }
 
     [Fact]
-    public void NodeRecord_ShowsANewDonationAtOnce_ButOnlyAFewTimes()
+    public void NodeRecord_PublishesDonationChangesImmediately_UpToABurstLimit()
     {
         List<ulong> published = [];
         Advance(Second);
@@ -213,7 +213,7 @@ public sealed class FetchPaceTests
         issuedMs: _bench.Now.UnixMs));
 
     private void Push(WeightSwarm.Core.Protocol.Records.Record record) =>
-        Answer(_bench.Frame(_peer, CoreBench.Push(record)));
+        Answer(_bench.Frame(_peer, CoreRig.Push(record)));
 
     /// <summary>Completes the running fetches, and lets one tick pass.</summary>
     private void FinishFetches()
@@ -236,7 +236,7 @@ public sealed class FetchPaceTests
     private void Answer(IReadOnlyList<CoreOutput> outputs)
     {
         _running.AddRange(outputs.OfType<CoreOutput.StartFetchRequest>());
-        foreach (var frame in CoreBench.GetFramesTo(outputs, _peer))
+        foreach (var frame in CoreRig.GetFramesTo(outputs, _peer))
         {
             if (frame.Ping is { } ping)
                 Answer(_bench.Frame(_peer, new V1.Frame

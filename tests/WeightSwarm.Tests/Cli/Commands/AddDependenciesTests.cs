@@ -4,7 +4,7 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Tests.Cli.Commands;
 
 /// <summary><c>add</c> of a model that depends on models the network does not have.</summary>
-public class AddNeededTests
+public class AddDependenciesTests
 {
     private const string Adapter = "org/adapter", Base = "org/base", Code = "org/code", Folder = "/dev";
 

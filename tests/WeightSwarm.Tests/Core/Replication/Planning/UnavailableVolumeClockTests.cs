@@ -3,12 +3,12 @@ using WeightSwarm.Tests.Core.Protocol.Records;
 
 namespace WeightSwarm.Tests.Core.Replication.Planning;
 
-public sealed class AwayClockTests
+public sealed class UnavailableVolumeClockTests
 {
     [Theory]
     [InlineData(1_000, 2)]
     [InlineData(365 * TestRecords.Day, 1)]
-    public void Volume_AwaySinceAFutureDate_CountsOnlyWithinTheClockSkew(long aheadMs, int copies)
+    public void Volume_UnavailableSinceAFutureDate_CountsOnlyWithinTheClockSkew(long aheadMs, int copies)
     {
         var view = new SwarmFixture().WithCopies(3).Nodes(1, 2).With(SwarmFixture.Model(1, slices: 1))
             .Holds(1, 0).HoldsAway(2, -aheadMs, 0).SeenBy(1);

@@ -4,7 +4,7 @@ using WeightSwarm.IntegrationTests.Daemon.Support;
 namespace WeightSwarm.IntegrationTests.Daemon;
 
 /// <summary>Compares the predictions of <c>plan --what-if</c> with what then happens.</summary>
-public sealed class WhatIfScenarioTests
+public sealed class WhatIfPredictionTests
 {
     private const string Model = "org/model";
 

@@ -4,7 +4,7 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Tests.Torrent;
 
 /// <summary>Files stored on disk in parts appear as complete files to other clients.</summary>
-public sealed class CutFilesTests : IDisposable
+public sealed class SplitFileSeedingTests : IDisposable
 {
     private const int SlicePieces = 3;
 

@@ -8,7 +8,7 @@ namespace WeightSwarm.Tests.Core.Content.Formats;
 /// Fuzzes the header parsers: every input is parsed or rejected, with no exception, endless loop or large allocation.
 /// WEIGHTSWARM_LONG=1 runs a million inputs in total; WEIGHTSWARM_SEED sets the seed.
 /// </summary>
-public sealed class MutationTests(ITestOutputHelper output)
+public sealed class HeaderParserFuzzTests(ITestOutputHelper output)
 {
     private const int Parsers = 7;
     private const long MaxAllocated = 1 << 20;
@@ -93,7 +93,7 @@ public sealed class MutationTests(ITestOutputHelper output)
         int accepted = 0, rejected = 0;
         for (var round = 0; round < _rounds; round++)
         {
-            var file = Mutation.Create(samples, random);
+            var file = FileMutator.Create(samples, random);
             try
             {
                 var before = GC.GetAllocatedBytesForCurrentThread();

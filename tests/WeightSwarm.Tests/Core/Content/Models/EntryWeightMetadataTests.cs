@@ -10,7 +10,7 @@ using Record = WeightSwarm.Core.Protocol.Records.Record;
 namespace WeightSwarm.Tests.Core.Content.Models;
 
 /// <summary>An entry's weight metadata survives serialisation and is checked against its limits.</summary>
-public sealed class EntryFactsTests : IDisposable
+public sealed class EntryWeightMetadataTests : IDisposable
 {
     private readonly NodeKey _key = NodeKey.Generate();
 
@@ -30,7 +30,7 @@ public sealed class EntryFactsTests : IDisposable
     public void Dispose() => _key.Dispose();
 
     [Fact]
-    public void Facts_RoundTripThroughRecord()
+    public void WeightMetadata_RoundTripsThroughRecord()
     {
         var read = RecordBodyCodec.MapEntry(CreateRecord(RecordBodyCodec.MapEntry(CreateEntry(_facts))))
             .WeightMetadata!;
@@ -46,7 +46,7 @@ public sealed class EntryFactsTests : IDisposable
     }
 
     [Fact]
-    public void Missing_FromAnotherImplementation_IsSanitised()
+    public void MissingFiles_FromAnotherImplementation_AreSanitised()
     {
         var body = RecordBodyCodec.MapEntry(CreateEntry(_facts));
         body.Facts.Missing.Clear();
@@ -59,7 +59,7 @@ public sealed class EntryFactsTests : IDisposable
     }
 
     [Fact]
-    public void Needed_FromAnotherImplementation_IsSanitised()
+    public void RelatedModels_FromAnotherImplementation_AreSanitised()
     {
         var body = RecordBodyCodec.MapEntry(CreateEntry(_facts));
         body.Facts.Needed.Clear();
@@ -80,11 +80,11 @@ public sealed class EntryFactsTests : IDisposable
     }
 
     [Fact]
-    public void Facts_OfAnOlderEntry_AreNull() =>
+    public void WeightMetadata_AbsentFromAnOlderEntry_IsNull() =>
         Assert.Null(RecordBodyCodec.MapEntry(CreateRecord(RecordBodyCodec.MapEntry(CreateEntry(null)))).WeightMetadata);
 
     [Fact]
-    public void IsWellFormed_FactsBeyondTheirLimits_IsFalse()
+    public void IsWellFormed_WeightMetadataBeyondItsLimits_IsFalse()
     {
         Assert.True(IsWellFormedAfter(_ => { }));
         Assert.False(IsWellFormedAfter(f => f.Parameters++));
@@ -102,7 +102,7 @@ public sealed class EntryFactsTests : IDisposable
     }
 
     [Fact]
-    public void Entry_WithMaxSlicesAndFacts_FitsInEnvelope()
+    public void Entry_WithMaxSlicesAndWeightMetadata_FitsInEnvelope()
     {
         var leaves = Enumerable.Repeat(65_536, 4096).ToArray();
         var facts = _facts with

@@ -5,7 +5,7 @@ namespace WeightSwarm.IntegrationTests.Daemon.Support;
 /// xunit.runner.json.
 /// </summary>
 [CollectionDefinition(Name, DisableParallelization = true)]
-public sealed class Alone
+public sealed class SerialTests
 {
     internal const string Name = "alone";
 }

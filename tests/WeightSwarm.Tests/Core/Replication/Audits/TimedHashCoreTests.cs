@@ -14,12 +14,12 @@ namespace WeightSwarm.Tests.Core.Replication.Audits;
 /// Tests timed challenges in a complete core with drill timings. The test acts as the other holder (peer 2) and the
 /// driver.
 /// </summary>
-public sealed class TimedCoreTests
+public sealed class TimedHashCoreTests
 {
     private const int Peer = 2;
     private static readonly TimingProfile _timings = TimingProfile.Drill;
 
-    private readonly CoreBench _bench = new();
+    private readonly CoreRig _bench = new();
     private readonly SessionId _session;
 
     private readonly Entry _entry = TestRecords.EntryValue("org/model") with
@@ -32,7 +32,7 @@ public sealed class TimedCoreTests
 
     private ulong _seq;
 
-    public TimedCoreTests()
+    public TimedHashCoreTests()
     {
         _bench.Handle(new CoreInput.NodeDescriptionChanged(new NodeSelfDescription(
             [(new System.Net.IPAddress([10, 0, 1, 1]), 7000, 7001)], "", "", false, "1", 1)));
@@ -46,7 +46,7 @@ public sealed class TimedCoreTests
     private ReplicaKey Copy(int slice) => new(new SimKey(7, Peer).Id, _entry.ModelId, slice);
 
     private void PushRecord(RecordKind kind, byte[] subject, IMessage body) =>
-        _bench.Frame(_session, CoreBench.Push(RecordEnvelopeCodec.Write(
+        _bench.Frame(_session, CoreRig.Push(RecordEnvelopeCodec.Write(
             new SimKey(7, Peer), TestRecords.Network, kind, subject, body,
             _seq = Math.Max(_seq + 1, (ulong)_bench.Now.UnixMs), _bench.Now.UnixMs, 30_000)));
 

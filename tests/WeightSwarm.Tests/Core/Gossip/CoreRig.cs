@@ -11,11 +11,11 @@ using WeightSwarm.Tests.Core.Protocol.Records;
 namespace WeightSwarm.Tests.Core.Gossip;
 
 /// <summary>A harness for one core, in which the test acts as its peers, driver and clock.</summary>
-internal sealed class CoreBench
+internal sealed class CoreRig
 {
     private long _lastSession;
 
-    public CoreBench(
+    public CoreRig(
         bool drill = true, CatalogueShardingRules? buckets = null, SimDisk? disk = null, long clockOffsetMs = 0)
     {
         Now = TestRecords.Now with { UnixMs = TestRecords.Now.UnixMs + clockOffsetMs };

@@ -5,7 +5,7 @@ namespace WeightSwarm.Tests.Torrent;
 
 /// <summary>Contract for stored files (checks, flushes, read-only folders, removal) and for rejected calls.</summary>
 /// <inheritdoc cref="EngineContract{TMaker}" path="/typeparam"/>
-public abstract class EngineKeepingContract<TMaker> : EngineContract<TMaker>
+public abstract class EngineStorageContract<TMaker> : EngineContract<TMaker>
     where TMaker : ITestEngineFactory, new()
 {
     [Fact]
@@ -30,7 +30,7 @@ public abstract class EngineKeepingContract<TMaker> : EngineContract<TMaker>
     }
 
     [Fact]
-    public async Task Remove_KnownAndUnknown_KeepsFilesAndForgets()
+    public async Task Remove_Twice_ForgetsTheTorrentAndKeepsItsFiles()
     {
         var engine = await StartSeederAsync();
         var before = TempFolder.Snapshot(Folder.FullPath);

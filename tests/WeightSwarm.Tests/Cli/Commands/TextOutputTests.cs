@@ -3,7 +3,7 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Tests.Cli.Commands;
 
 /// <summary>Human-readable output of the commands.</summary>
-public class TextTests
+public class TextOutputTests
 {
     [Fact]
     public async Task Ls_PrintsATableWithoutBorders()
@@ -35,11 +35,11 @@ public class TextTests
     }
 
     [Fact]
-    public async Task Invite_IsAlone_OnItsLine() =>
+    public async Task Invite_IsPrintedOnItsOwnLine() =>
         Assert.Equal("wsw1abc\n", (await FakeDaemon.Run(new InviteReply { Invite = "wsw1abc" }, "invite")).Out);
 
     [Fact]
-    public async Task Magnet_IsAlone_OnItsLine()
+    public async Task Magnet_IsPrintedOnItsOwnLine()
     {
         var reply = new ShowReply { Model = Samples.Model(), Magnet = "magnet:?xt=x" };
         Assert.Equal("magnet:?xt=x\n", (await FakeDaemon.Run(reply, "show", "m", "--magnet")).Out);
@@ -106,7 +106,7 @@ public class TextTests
     }
 
     [Fact]
-    public async Task Show_EntryWithoutFacts_OmitsWeights()
+    public async Task Show_EntryWithoutWeightMetadata_OmitsWeights()
     {
         var result = await FakeDaemon.Run(new ShowReply { Model = Samples.Model() }, "show", "m");
         Assert.DoesNotContain("Weights:", result.Out, StringComparison.Ordinal);
@@ -119,7 +119,7 @@ public class TextTests
     [InlineData("endangered", 10)]
     [InlineData("critical", 10)]
     [InlineData("lost", 10)]
-    public async Task Health_WorseThanThin_Exits10(string risk, int code)
+    public async Task Health_RiskAboveThin_Exits10(string risk, int code)
     {
         var reply = new HealthReply { Models = { Samples.Health("a/a", "safe", 3), Samples.Health("b/b", risk, 1) } };
         var text = await FakeDaemon.Run(reply, "health");
@@ -234,7 +234,7 @@ public class TextTests
     [InlineData(true, "1", false)]
     [InlineData(true, "", true)]
     [InlineData(false, null, false)]
-    public async Task Colour_IsForTerminalsWithoutNoColor(bool isTerminal, string? noColor, bool coloured)
+    public async Task Colour_IsUsedOnlyOnATerminal_UnlessNoColorIsSet(bool isTerminal, string? noColor, bool coloured)
     {
         await using var daemon = await FakeDaemon.StartAsync();
         daemon.ReplyWith(new HealthReply { Models = { Samples.Health("a/a", "safe", 3) } });

@@ -7,7 +7,7 @@ using WeightSwarm.Tests.Node.State.Store;
 namespace WeightSwarm.Tests.Node.Networking.HuggingFace;
 
 /// <summary>Tests the names that people copy from model pages and other tools. No requests are made.</summary>
-public sealed class TypedModelNameTests
+public sealed class PastedModelNameTests
 {
     private const string Mirror = "https://mirror.example/hf";
     private const string Shards = "m-Q8_0-00001-of-00002.gguf m-Q8_0-00002-of-00002.gguf";
@@ -40,13 +40,13 @@ public sealed class TypedModelNameTests
     [InlineData("folder/")]
     [InlineData("./gpt2")]
     [InlineData("my model")]
-    public void Path_IsNoModelName(string text) => Assert.False(HuggingFaceReferenceDetector.IsModelReference(text));
+    public void Path_IsNotAModelName(string text) => Assert.False(HuggingFaceReferenceDetector.IsModelReference(text));
 
     [Theory]
     [InlineData("org/m:q4_k", "", "LICENSE README.md m-Q4_K.gguf mmproj-F16.gguf")]
     [InlineData("hf.co/org/m/blob/main/m-Q8_0-00002-of-00002.gguf", "", "LICENSE README.md " + Shards)]
     [InlineData("org/m", "*Q4_K_M*", "m-Q4_K_M.gguf")]
-    public void Selection_BringsTheDocuments_UnlessMadeByPatterns(string text, string pattern, string expected) =>
+    public void FileSelection_IncludesDocuments_UnlessMadeByPatterns(string text, string pattern, string expected) =>
         Assert.Equal(expected, string.Join(' ', CreatePlan(text, pattern).Model.Files.Select(file => file.Path)));
 
     [Fact]

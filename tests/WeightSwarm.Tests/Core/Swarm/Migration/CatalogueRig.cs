@@ -13,9 +13,9 @@ using WeightSwarm.Tests.Core.Protocol.Records;
 namespace WeightSwarm.Tests.Core.Swarm.Migration;
 
 /// <summary>A core to which a test publishes the records of any key, one millisecond apart.</summary>
-internal sealed class CatalogueBench
+internal sealed class CatalogueRig
 {
-    public CoreBench Bench { get; } = new();
+    public CoreRig Bench { get; } = new();
 
     public SwarmCore Core => Bench.Core;
 

@@ -8,11 +8,11 @@ namespace WeightSwarm.Tests.Node.Import.Add;
 /// <summary>
 /// Folders without junk files keep the info-hashes of the first release, which computed the values here.
 /// </summary>
-public sealed class ReleasedIdentityTests : IDisposable
+public sealed class InfoHashStabilityTests : IDisposable
 {
     private readonly TempFolder _folder = new();
 
-    public ReleasedIdentityTests()
+    public InfoHashStabilityTests()
     {
         _folder.Write("model.safetensors", CreateWeights(3_000_000, 7));
         _folder.Write("sub/other.safetensors", CreateWeights(5000, 3));

@@ -10,8 +10,8 @@ using WeightSwarm.Tests.Support;
 namespace WeightSwarm.Tests.Core.Gossip;
 
 /// <summary>Fuzzes a core with mutated frames: it must not throw, and its memory use must stay bounded.</summary>
-[Collection(MemoryMeasured.Name)]
-public sealed class MutationTests
+[Collection(MemoryMeasuringTests.Name)]
+public sealed class FrameFuzzTests
 {
     private const ulong Seed = 20_270_115;
     private const int Mutations = 100_000, MaxOutputs = 2_000;
@@ -22,7 +22,7 @@ public sealed class MutationTests
     [Fact]
     public void Handle_MutatedFrames_NeverThrowsAndUsesBoundedMemory()
     {
-        var bench = new CoreBench();
+        var bench = new CoreRig();
         var samples = CreateSampleFrames(bench);
         var peer = 2;
         var session = bench.OpenLink(peer);
@@ -44,7 +44,7 @@ public sealed class MutationTests
     [Fact]
     public void Handle_MutatedBodiesWithValidSignature_NeverThrows()
     {
-        var bench = new CoreBench();
+        var bench = new CoreRig();
         var peer = 2;
         var session = bench.OpenLink(peer);
         var bodies = CreateSampleBodies();
@@ -80,14 +80,14 @@ public sealed class MutationTests
     [InlineData(RecordKind.Charter, "1A001AFFFFFFFF078004")]
     public void Handle_SignedBodyWithHugeLength_IsRejected(RecordKind kind, string body)
     {
-        var bench = new CoreBench();
+        var bench = new CoreRig();
         var session = bench.OpenLink(2);
         var bytes = SignEnvelope(TestRecords.Bob, kind, [], Convert.FromHexString(body), bench.Now, 1);
         Feed(bench, session, new V1.Frame { Push = new V1.Push { Envelopes = { bytes } } }, body);
         Assert.Empty(bench.Core.Peers);
     }
 
-    private static void Feed(CoreBench bench, SessionId session, V1.Frame frame, string context)
+    private static void Feed(CoreRig bench, SessionId session, V1.Frame frame, string context)
     {
         try
         {
@@ -170,14 +170,14 @@ public sealed class MutationTests
         return [.. bytes];
     }
 
-    private static List<byte[]> CreateSampleFrames(CoreBench bench)
+    private static List<byte[]> CreateSampleFrames(CoreRig bench)
     {
         var entry = TestRecords.Entry(TestRecords.Founder, "a/b");
-        var node = bench.NodeRecord(9, 1, CoreBench.GetPeerAddress(9));
+        var node = bench.NodeRecord(9, 1, CoreRig.GetPeerAddress(9));
         var reconciler = new WeightSwarm.Core.Protocol.Reconciliation.RecordSetReconciler(new());
         V1.Frame[] frames =
         [
-            CoreBench.Hello(), CoreBench.Push(node, entry), CoreBench.IHave(node),
+            CoreRig.Hello(), CoreRig.Push(node, entry), CoreRig.IHave(node),
             new() { Graft = new V1.Graft { Ids = { node.Id.Prefix } } }, new() { Prune = new V1.Prune() },
             new() { Ping = new V1.Ping { Nonce = 1 } }, new() { Pong = new V1.Pong { Nonce = 1, UnixMs = 2 } },
             new() { Reconcile = reconciler.Start(1, new byte[16]) },

@@ -6,7 +6,7 @@ namespace WeightSwarm.IntegrationTests.Daemon;
 /// <summary>
 /// Volunteers can decline models. Copies go to other nodes, and the swarm reports when no node is left.
 /// </summary>
-public sealed class ConsentTests
+public sealed class DeclinedModelTests
 {
     private const string Model = "org/model";
 

@@ -8,7 +8,7 @@ using WeightSwarm.Tests.Core.Content.Torrents;
 
 namespace WeightSwarm.Tests.Node.Import.Add;
 
-public sealed class RestoreTests : IDisposable
+public sealed class RestoreVerifyAndPublishTests : IDisposable
 {
     private const int K = 16384;
 
@@ -20,7 +20,7 @@ public sealed class RestoreTests : IDisposable
         ("d/empty", []),
     ];
 
-    public RestoreTests()
+    public RestoreVerifyAndPublishTests()
     {
         var metainfo = MetainfoTests.AssertValid(NaiveTorrent.Build("n", K, _files));
         var sha256 = metainfo.Files.Select(f => Hash256.Compute(_files.Single(g => g.Path == f.Path).Content));
@@ -178,7 +178,7 @@ public sealed class RestoreTests : IDisposable
     }
 
     [Fact]
-    public void Durable_MissingPaths_Throw()
+    public void Flush_MissingPaths_Throws()
     {
         Assert.ThrowsAny<IOException>(() => FileFlusher.FlushFolder(_folder.Path("none")));
         Assert.ThrowsAny<IOException>(() => FileFlusher.FlushFile(_folder.Path("none")));

@@ -7,7 +7,7 @@ using WeightSwarm.Tests.Support;
 namespace WeightSwarm.Tests.Node.Import.Adopt;
 
 /// <summary>Searching the model folders of Ollama, llama.cpp and LM Studio, and ordinary folders.</summary>
-public sealed class OtherStoresTests : IDisposable
+public sealed class LocalModelSearchTests : IDisposable
 {
     private static readonly byte[] _weights = GgufWriter.Small(3, false);
     private static readonly byte[] _apache =

@@ -4,11 +4,11 @@ using WeightSwarm.IntegrationTests.Daemon.Support;
 namespace WeightSwarm.IntegrationTests.Years;
 
 /// <summary>A wall clock for daemons, shifted with libfaketime. Their monotonic clock stays real.</summary>
-internal sealed class Calendar : IDisposable
+internal sealed class ShiftedWallClock : IDisposable
 {
     private readonly WorkFolder _folder = new();
 
-    public Calendar(int days = 0) => Shift(days);
+    public ShiftedWallClock(int days = 0) => Shift(days);
 
     /// <summary>Start options for a daemon that uses this clock.</summary>
     public DaemonStart Start => new()

@@ -3,7 +3,7 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Tests.Cli.Commands;
 
 /// <summary>The <c>plan --what-if</c> command.</summary>
-public class WhatIfScenarioTests
+public class PlanWhatIfTests
 {
     private static WhatIfReply CreateReply(uint draws) => new()
     {

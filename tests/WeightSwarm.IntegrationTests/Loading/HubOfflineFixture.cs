@@ -7,7 +7,7 @@ namespace WeightSwarm.IntegrationTests.Loading;
 /// One node has added a model from a hub that is now gone. A second node has a donation but holds none of the model,
 /// because one copy is enough.
 /// </summary>
-public sealed class HubIsGoneFixture : IAsyncLifetime
+public sealed class HubOfflineFixture : IAsyncLifetime
 {
     public const string Model = "acme/Tiny-1", Weights = "model.safetensors", Gguf = "gguf/tiny-Q4_K_M.gguf",
         Empty = "notes/is empty.txt";

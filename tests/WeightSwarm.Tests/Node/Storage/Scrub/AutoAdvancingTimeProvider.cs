@@ -4,7 +4,7 @@ namespace WeightSwarm.Tests.Node.Storage.Scrub;
 /// Virtual time for a single loop that waits only on timers: each timer fires as soon as it is set, and the clock jumps
 /// to its due time. The clock stops at the end of each run.
 /// </summary>
-internal sealed class JumpingTime(long unixMs) : TimeProvider
+internal sealed class AutoAdvancingTimeProvider(long unixMs) : TimeProvider
 {
     private readonly Lock _lock = new();
     private readonly List<StoppedTimer> _stopped = [];

@@ -3,7 +3,7 @@ using System.Text;
 namespace WeightSwarm.Tests.Core.Content.Formats;
 
 /// <summary>Corrupts files as a disk, a network or an attacker might.</summary>
-internal static class Mutation
+internal static class FileMutator
 {
     private static readonly string[] _numbers =
         ["0", "1", "-1", "255", "2147483648", "4294967296", "9223372036854775807", "18446744073709551615", "1e9"];

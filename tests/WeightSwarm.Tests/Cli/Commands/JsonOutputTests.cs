@@ -4,7 +4,7 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Tests.Cli.Commands;
 
 /// <summary>The complete --json output of each command, which other programs depend on.</summary>
-public class JsonTests
+public class JsonOutputTests
 {
     [Fact]
     public async Task Ls_PrintsTheCatalogue() => await AssertJsonAsync(
