@@ -209,7 +209,7 @@ internal sealed class GossipCoordinator
     }
 
     /// <summary>Handles a protocol violation that the I/O layer detected on an open or just-closed stream.</summary>
-    public void OnViolation(CoreInput.ViolationDetected input, Instant now)
+    public void OnViolation(CoreInput.ProtocolViolationDetected input, Instant now)
     {
         var violation = new ProtocolViolationReport(input.Violation, input.Detail);
         if (_sessions.Find(input.Session) is { } session) Penalise(session, violation, now);

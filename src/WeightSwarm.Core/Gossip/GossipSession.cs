@@ -13,7 +13,7 @@ namespace WeightSwarm.Core.Gossip;
 /// needs is in that component's own object.
 /// </summary>
 internal sealed class GossipSession(
-    SessionId id, NodeId peer, bool outbound, IPEndPoint remote, OverlayLinkCounter links, Instant now)
+    SessionId id, NodeId peer, bool outbound, IPEndPoint remote, GossipNeighbourCounter links, Instant now)
 {
     public SessionId Id { get; } = id;
     public NodeId Peer { get; } = peer;

@@ -12,7 +12,7 @@ internal sealed class GossipSessionTable
     private readonly FlatHashMap<SessionId, GossipSession> _byId = new(salt: 0);
     private readonly FlatHashMap<NodeId, GossipSession> _established = new(salt: 0);
     private readonly SortedDictionary<NodeId, int> _streamsTo = [];
-    private readonly OverlayLinkCounter _links = new();
+    private readonly GossipNeighbourCounter _links = new();
     private GossipSession[]? _all;
 
     /// <summary>All streams, ordered by id. Cached until one opens or closes.</summary>
@@ -25,7 +25,7 @@ internal sealed class GossipSessionTable
     /// <summary>Number of streams to current neighbours in the gossip overlay.</summary>
     public int Links => _links.Refresh(All).Active;
 
-    /// <inheritdoc cref="OverlayLinkCounter.Requested"/>
+    /// <inheritdoc cref="GossipNeighbourCounter.Requested"/>
     public int RequestedLinks => _links.Refresh(All).Requested;
 
     public GossipSession? Find(SessionId id) => _byId.Find(id);
@@ -71,7 +71,7 @@ internal sealed class GossipSessionTable
 }
 
 /// <summary>Caches the number of overlay links, and recounts only after a link changes.</summary>
-internal sealed class OverlayLinkCounter
+internal sealed class GossipNeighbourCounter
 {
     private bool _isStale;
 
@@ -93,7 +93,7 @@ internal sealed class OverlayLinkCounter
     }
 
     /// <summary>Recounts the links to gossip neighbours if any has changed, and returns this instance.</summary>
-    public OverlayLinkCounter Refresh(GossipSession[] all)
+    public GossipNeighbourCounter Refresh(GossipSession[] all)
     {
         if (!_isStale) return this;
         (_isStale, Active, Requested) = (false, 0, 0);

@@ -45,7 +45,7 @@ internal sealed class AuditCoordinator(SwarmComponents parts)
             parts.Audits.ConfirmMismatch(ended.Copy, now);
     }
 
-    public void Restore(CoreInput.AuditsRestored saved)
+    public void Restore(CoreInput.SavedAuditResultsLoaded saved)
     {
         parts.Audits.Restore(saved.Saved);
         if (!parts.Audits.Tracker.Failed.IsEmpty) parts.Views.SetFailedAudits(parts.Audits.Tracker.Failed);

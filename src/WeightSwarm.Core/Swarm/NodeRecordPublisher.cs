@@ -14,7 +14,7 @@ internal sealed class NodeRecordPublisher(
     // Peers accept a burst of 16 node records, and the rest is left for restarts.
     private const int EarlyRecords = 3;
 
-    private NodeSelfDescription? _self;
+    private AdvertisedNodeInfo? _self;
     private long _freeBytes, _donatedBytes;
     // The cached record body, or null if it must be rebuilt, followed by the inputs it was built from.
     private V1.Node? _body;
@@ -34,7 +34,7 @@ internal sealed class NodeRecordPublisher(
     /// </summary>
     public long PublishedMs => _published is null ? long.MaxValue : _publishedMs;
 
-    public void SetDescription(NodeSelfDescription self) => (_self, _body) = (self, null);
+    public void SetDescription(AdvertisedNodeInfo self) => (_self, _body) = (self, null);
 
     public void OnFreeSpaceChanged(CoreInput.CapacityChanged space) =>
         (_freeBytes, _donatedBytes, _body) = (space.FreeBytes, space.DonatedBytes, null);
@@ -92,7 +92,7 @@ internal sealed class NodeRecordPublisher(
         return null;
     }
 
-    private V1.Node GetBody(NodeSelfDescription self)
+    private V1.Node GetBody(AdvertisedNodeInfo self)
     {
         if (endpoints.TakeChange(self)) _body = null;
         var isPrivate = records.Charter?.Policy.IsPrivate == true;
@@ -100,13 +100,13 @@ internal sealed class NodeRecordPublisher(
         return _body ??= BuildBody(self);
     }
 
-    private V1.Node BuildBody(NodeSelfDescription self)
+    private V1.Node BuildBody(AdvertisedNodeInfo self)
     {
         var node = new V1.Node
         {
             // Not quantised: it changes only when the owner sets another size, and is shown to users.
             DonatedBytes = (ulong)Math.Max(0, _donatedBytes),
-            FreeBytes = (ulong)PublishedSizeQuantiser.Quantise(_freeBytes),
+            FreeBytes = (ulong)AdvertisedDiskSizeRounder.Quantise(_freeBytes),
             Operator = self.Operator,
             Site = self.Site,
             HostName = self.HostName,

@@ -23,7 +23,7 @@ internal sealed class OwnEndpointSelector(NodeId id, InboundReachabilityTracker 
     private long _membersVersion;
 
     /// <summary>Returns whether <see cref="Select"/> may have a new result since the previous call.</summary>
-    public bool TakeChange(NodeSelfDescription self)
+    public bool TakeChange(AdvertisedNodeInfo self)
     {
         var reports = (reachability.IPv4, reachability.IPv6, reachability.LanAddresses, reachability.ProxyAddress);
         var version = self.LanEndpoints.IsEmpty ? 0 : members.Version;
@@ -32,7 +32,7 @@ internal sealed class OwnEndpointSelector(NodeId id, InboundReachabilityTracker 
         return true;
     }
 
-    public IReadOnlyList<V1.Endpoint> Select(NodeSelfDescription self)
+    public IReadOnlyList<V1.Endpoint> Select(AdvertisedNodeInfo self)
     {
         List<V1.Endpoint> endpoints =
         [
@@ -47,7 +47,7 @@ internal sealed class OwnEndpointSelector(NodeId id, InboundReachabilityTracker 
         return endpoints;
     }
 
-    private V1.Endpoint? SelectPrimary(NodeSelfDescription self, OwnEndpoint own)
+    private V1.Endpoint? SelectPrimary(AdvertisedNodeInfo self, OwnEndpoint own)
     {
         var path = reachability.GetForFamily(own.Ip);
         var isAnnounced = self.AnnouncedAddresses.Contains(own.Ip);
@@ -67,7 +67,7 @@ internal sealed class OwnEndpointSelector(NodeId id, InboundReachabilityTracker 
         return Create(own with { Ip = seen }, !path.IsBehindNat || isUntested);
     }
 
-    private IEnumerable<V1.Endpoint> SelectPrivate(NodeSelfDescription self, OwnEndpoint own)
+    private IEnumerable<V1.Endpoint> SelectPrivate(AdvertisedNodeInfo self, OwnEndpoint own)
     {
         if (self.AnnouncedAddresses.Contains(own.Ip)) yield return Create(own, isDialable: true);
         var path = reachability.GetForFamily(own.Ip);
@@ -94,7 +94,7 @@ internal sealed class OwnEndpointSelector(NodeId id, InboundReachabilityTracker 
     }
 
     /// <summary>Whether this node has IPv4. Assumed true unless peers have seen it over IPv6 only.</summary>
-    private bool HasIPv4(NodeSelfDescription self) =>
+    private bool HasIPv4(AdvertisedNodeInfo self) =>
         self.Endpoints.Any(e => e.Ip.AddressFamily == AddressFamily.InterNetwork) &&
         (reachability.IPv4.ObservedAddress is not null || reachability.IPv6.ObservedAddress is null);
 

@@ -12,7 +12,7 @@ namespace WeightSwarm.Core.Swarm;
 /// <summary>
 /// Decides when to run the replication planner and advance replica deletions. A regular pass is skipped unless the
 /// network view, the local state or the time could change the plan. An event that may allow a new fetch triggers an
-/// extra pass as soon as <see cref="PlannerPassCost"/> allows.
+/// extra pass as soon as <see cref="PlannerCpuThrottle"/> allows.
 /// </summary>
 internal sealed class PlanningScheduler(SwarmComponents parts)
 {
@@ -38,8 +38,8 @@ internal sealed class PlanningScheduler(SwarmComponents parts)
         or CoreInput.FrameArrived or CoreInput.SessionOpened or CoreInput.SessionClosed or CoreInput.DialFailed
         or CoreInput.BootstrapRequested or CoreInput.PeersRestored or CoreInput.AddressesDiscovered
         or CoreInput.DialBackEnded
-        or CoreInput.BroadcastDue or CoreInput.AuditEnded or CoreInput.AuditsRestored or CoreInput.WantedModelsChanged
-        or CoreInput.TimedHashChallengeEnded or CoreInput.FetchProgressChallengeEnded
+        or CoreInput.BroadcastDue or CoreInput.AuditEnded or CoreInput.SavedAuditResultsLoaded
+        or CoreInput.WantedModelsChanged or CoreInput.TimedHashChallengeEnded or CoreInput.FetchProgressChallengeEnded
         or CoreInput.DownloadOriginChecked);
 
     /// <summary>Requests an extra pass if a record adds a model, or may offer a slice that nobody had.</summary>
@@ -117,7 +117,7 @@ internal sealed class PlanningScheduler(SwarmComponents parts)
         (_plannedView, _hasNewSource, _couldFetch) = (view, false, parts.FetchGate.IsOpen(now));
         ReviewCache(view, now);
         parts.Replication.RunPlanner(view, quiet: !_couldFetch, now);
-        _earliestPassMs = now.MonotonicMs + PlannerPassCost.GetMinGapMs(view, parts.Replication.Plan);
+        _earliestPassMs = now.MonotonicMs + PlannerCpuThrottle.GetMinGapMs(view, parts.Replication.Plan);
         parts.Progress.SetClaimsToCheck(parts.Replication.Plan.ClaimChecks, now);
     }
 
@@ -148,7 +148,7 @@ internal sealed class PlanningScheduler(SwarmComponents parts)
         if (planned) parts.Releases.Plan(view, conditions, now);
         if (parts.Releases.IsBusy) parts.Releases.Update(view, conditions, planned, now);
         if (planned)
-            _validUntilMs = parts.Replication.CircuitBreakerOpen || _wasQuiet || parts.Releases.MayChange
+            _validUntilMs = parts.Replication.CircuitBreakerOpen || _wasQuiet || parts.Releases.NeedsPlanning
                 ? now.MonotonicMs : ReplicationPlanExpiry.GetValidUntilMs(view, parts.Replication.Plan, now);
     }
 }

@@ -14,6 +14,6 @@ public static class RelaySelector
     /// </summary>
     public static IReadOnlyList<NodeId> Select(SwarmView view, NodeId target) =>
         view.Nodes.GetValueOrDefault(target) is not { UsesRelays: true } ? []
-        : LivenessMonitorSelector.Select(
+        : MonitoringNodeSelector.Select(
             target, view.Nodes.Values.Where(node => node is { IsRelay: true, AbsentSinceMs: null }).Select(n => n.Id));
 }

@@ -66,7 +66,7 @@ public sealed class SwarmCore
                 foreach (var received in gossip.OnFrame(arrived.Session, arrived.Frame, now))
                     OnNewRecord(received, now);
                 break;
-            case CoreInput.ViolationDetected violation: gossip.OnViolation(violation, now); break;
+            case CoreInput.ProtocolViolationDetected violation: gossip.OnViolation(violation, now); break;
             case CoreInput.DialFailed failed: gossip.Addresses.OnDialFailed(failed.Address, now); break;
             case CoreInput.DialBackEnded dialBack: gossip.Reachability.OnDialBackEnded(dialBack); break;
             case CoreInput.AddressesDiscovered found: gossip.Addresses.AddDiscovered(found.Addresses, now); break;
@@ -75,7 +75,7 @@ public sealed class SwarmCore
 
             case CoreInput.PeersRestored remembered: RestoreEarlierRun(remembered.Run, now); break;
             case CoreInput.RecordsRestored restored: _intake.Restore(restored.Envelopes, now); break;
-            case CoreInput.AuditsRestored kept: _audits.Restore(kept); break;
+            case CoreInput.SavedAuditResultsLoaded kept: _audits.Restore(kept); break;
             case CoreInput.StartupLoadCompleted: _parts.Health.HasRecovered = true; break;
             case CoreInput.ReplicaSearchStateChanged search: _parts.FetchGate.IsSearchPending = search.IsPending; break;
 
@@ -123,7 +123,7 @@ public sealed class SwarmCore
                 _parts.Cache.OnEvictionEnded(ended.Model, ended.Slice, View, now);
                 break;
 
-            case CoreInput.FreeSpaceRequestsChanged demanded:
+            case CoreInput.FreeUpSpaceRequestsChanged demanded:
                 _parts.Cache.SetDemands(demanded.Demands, View, now);
                 _parts.Releases.SetDemands(demanded.Demands);
                 break;
@@ -177,7 +177,7 @@ public sealed class SwarmCore
         if (_intake.Apply(received, now)) _parts.Republish();
     }
 
-    private void ApplyDescription(NodeSelfDescription self, Instant now)
+    private void ApplyDescription(AdvertisedNodeInfo self, Instant now)
     {
         _parts.Node.SetDescription(self);
         var port = self.GetGossipPort(IPAddress.Any);
@@ -301,7 +301,7 @@ public sealed class SwarmCore
             p => !GetEntries(p.Entry.ModelId).Any(e => !e.Entry.Active && e.Dates.ChangedMs > p.ProposedMs)),
     ];
     /// <summary>The models that each curator (a key allowed to add models) has added, and its quota left.</summary>
-    public CuratorBudgetChecker Curation => _parts.Views.Curation;
+    public CuratorStorageBudgetChecker Curation => _parts.Views.Curation;
     /// <summary>Each known node's published description of itself, by node id.</summary>
     public IReadOnlyDictionary<NodeId, V1.Node> Nodes => _parts.Views.Members.Nodes;
     /// <summary>Returns a node's public key as SubjectPublicKeyInfo (DER), or empty if it has no record here.</summary>

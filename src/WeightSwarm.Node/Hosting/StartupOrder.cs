@@ -44,8 +44,8 @@ internal static class StartupOrder
             .AddHosted<GossipStreamTable>()
             .AddHosted<PreDeletionProofRequester>()
             .AddHosted<AuditChallengeSender>()
-            .AddHosted<TimedChallengeServer>()
-            .AddHosted<TimedChallengeSender>()
+            .AddHosted<TimedAuditResponder>()
+            .AddHosted<TimedAuditSender>()
             .AddHosted<FetchProgressProofServer>()
             .AddHosted<FetchProgressChallengeSender>()
             .AddHosted<LegacyProposalImporter>()
@@ -57,7 +57,7 @@ internal static class StartupOrder
             .AddHosted<RelayLoop>()
             .AddHosted<LocalAddressMonitor>()
             .AddHosted<ControlServer>()
-            .AddHosted<ReplicaLoop>()
+            .AddHosted<LocalReplicaEventLoop>()
             .AddHosted<StartupReplicaLoader>()
             .AddHosted<DhtAnnounceLoop>()
             .AddHosted<UserFileMonitor>()
@@ -67,7 +67,7 @@ internal static class StartupOrder
             .AddHosted<GitCommitProofPrefetcher>()
             .AddHosted<RecoveryMetadataImportLoop>()
             .AddHosted<RecoveryMetadataUpdateLoop>()
-            .AddHosted<CatalogueMaintenance>();
+            .AddHosted<CatalogueRecordRenewer>();
         // A loopback-only daemon contacts no server on its own, unless the owner has enabled local origins.
         if (!options.IsLoopbackOnly || options.LocalOrigins) services.AddHosted<DownloadOriginMonitor>();
         services
@@ -86,7 +86,7 @@ internal static class StartupOrder
             .AddHosted<SettingsReloadLoop>()
             .AddHosted<DonatedFolderConfigApplier>()
             .AddHosted<DatabaseBackupLoop>()
-            .AddHosted<DeadlineClockUpdateLoop>()
+            .AddHosted<ClockAgreementMonitor>()
             .AddHosted<ReadinessNotifier>();
     }
 }

@@ -18,7 +18,7 @@ internal sealed class LoadedTorrent(
     public NativeTorrent Native { get; } = native;
     public RegisteredTorrent Owner { get; } = owner;
     public TorrentActivityTracker Usage { get; } = new(limits.Time);
-    public MerkleMemoryReservations Reservations { get; } = new(owner, trees, limits);
+    public MerkleTreeMemoryReservations Reservations { get; } = new(owner, trees, limits);
     public string Key => Owner.Key;
     public bool ReadOnly { get; } = spec.ReadOnly;
     public long AdditionId { get; } = spec.AdditionId;

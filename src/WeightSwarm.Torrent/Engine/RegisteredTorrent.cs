@@ -269,7 +269,7 @@ internal sealed class RegisteredTorrent
 
     /// <summary>
     /// Adds or removes the info-hash-only torrent that stands in for this one while it is unloaded. See
-    /// <see cref="PlaceholderTorrentManager"/>.
+    /// <see cref="InfoHashOnlyTorrentManager"/>.
     /// </summary>
     public void SetPlaceholder(bool isWanted)
     {

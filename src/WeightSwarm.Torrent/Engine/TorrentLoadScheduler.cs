@@ -11,7 +11,7 @@ internal sealed class TorrentLoadScheduler : IDisposable
 
     private readonly Lock _updating = new();
     private readonly TorrentTable _torrents;
-    private readonly PlaceholderTorrentManager _encrypted;
+    private readonly InfoHashOnlyTorrentManager _encrypted;
     private readonly ITimer _timer;
     private bool _isDisposed;
 
@@ -21,7 +21,7 @@ internal sealed class TorrentLoadScheduler : IDisposable
         _torrents = torrents;
         Loader = new TorrentLoader(torrents, limits);
         Announcer = new IdleTorrentAnnouncer(session, torrents, Loader, limits);
-        _encrypted = new PlaceholderTorrentManager(torrents, Loader, utp, limits);
+        _encrypted = new InfoHashOnlyTorrentManager(torrents, Loader, utp, limits);
         session.HandleUnknownTorrents(OnUnknownTorrent);
         var interval = limits.IdleTimeout / 30;
         _timer = limits.Time.CreateTimer(_ => Update(), null, interval, interval);

@@ -199,7 +199,7 @@ internal static class AdoptLocalModelsCommand
         Name = model.Name,
         Revision = model.Revision,
         Licence = model.Licence,
-        Source = model.Source,
+        Source = model.OllamaName,
         Path = model.Path,
         Plain = model.IsPlain,
         Tags = { model.Tags },

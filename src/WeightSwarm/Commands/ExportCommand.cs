@@ -138,7 +138,8 @@ internal static class ExportCommand
     {
         var bytes = layout.Files.Aggregate(0UL, (sum, file) => sum + file.Source.Bytes);
         // Name the revision if it is not the main one in the Hugging Face cache or in the catalogue.
-        var revision = to == "hf-cache" && (!model.Newest || outcome.ConflictingTexts.Count > 0) ? model.Commit : "";
+        var revision = to == "hf-cache" && (!model.Newest || outcome.ConflictingMetadataFiles.Count > 0)
+            ? model.Commit : "";
         session.Print("export",
             json =>
             {

@@ -38,7 +38,7 @@ internal sealed class DaemonConnection(
             await socket.ConnectAsync(new UnixDomainSocketEndPoint(path), cancellation);
         }
         catch (SocketException e) when (e.SocketErrorCode == SocketError.AccessDenied
-            && stateFolder == StateFolder.SystemPath && UnixGroupSocketConnector.IsAvailable)
+            && stateFolder == StateFolder.SystemPath && GroupSwitchingSocketConnector.IsAvailable)
         {
             return await OpenAsNewMemberAsync(path, clock, cancellation);
         }
@@ -54,14 +54,15 @@ internal sealed class DaemonConnection(
     {
         try
         {
-            await using var probe = await UnixGroupSocketConnector.ConnectAsync(cancellation);
+            await using var probe = await GroupSwitchingSocketConnector.ConnectAsync(cancellation);
         }
         catch (SocketException e)
         {
             throw CreateUnreachableError(StateFolder.SystemPath, path, e.SocketErrorCode);
         }
         return new DaemonConnection(
-            ControlChannel.Open(UnixGroupSocketConnector.ConnectAsync), RealPaths.Resolve(StateFolder.SystemPath),
+            ControlChannel.Open(GroupSwitchingSocketConnector.ConnectAsync),
+            SymlinkPathResolver.Resolve(StateFolder.SystemPath),
             clock, cancellation);
     }
 
@@ -94,11 +95,12 @@ internal sealed class DaemonConnection(
 
     private static CliException CreateUnreachableError(string stateFolder, string path, SocketError error)
     {
-        if (Container.IsCurrent)
+        if (ContainerEnvironment.IsCurrent)
             return new CliException(
                 ExitCode.DaemonUnreachable, error == SocketError.AccessDenied ? NotPermitted : "daemon-unreachable",
                 $"cannot connect to the daemon at '{path}' ({DescribeError(error)}). " +
-                (error == SocketError.AccessDenied ? Container.UserAdvice : Container.StartAdvice));
+                (error == SocketError.AccessDenied
+                    ? ContainerEnvironment.UserAdvice : ContainerEnvironment.StartAdvice));
         var isSystem = stateFolder == StateFolder.SystemPath;
         if (error == SocketError.AccessDenied)
             return new CliException(ExitCode.DaemonUnreachable, NotPermitted,

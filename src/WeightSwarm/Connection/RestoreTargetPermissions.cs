@@ -27,7 +27,8 @@ internal sealed record RestoreTargetPermissions(UnixUser? User, string Folder, b
     /// </summary>
     public static RestoreTargetPermissions Choose(string folder, bool onlyReads, CliSession session)
     {
-        var existing = RealPaths.ListParents(folder).Prepend(folder).Select(Inspect).OfType<(uint Owner, bool IsLink)>()
+        var existing = SymlinkPathResolver.ListParents(folder).Prepend(folder).Select(Inspect)
+            .OfType<(uint Owner, bool IsLink)>()
             .ToList();
         var user = session.SudoUser?.User
             ?? (CliSession.IsRoot && !onlyReads && existing.Find(entry => entry.Owner != 0).Owner is var owner and not 0
@@ -56,11 +57,11 @@ internal sealed record RestoreTargetPermissions(UnixUser? User, string Folder, b
 
     private static bool IsClosedToOthers(string folder)
     {
-        var real = RealPaths.FindNearestExisting(folder);
+        var real = SymlinkPathResolver.FindNearestExisting(folder);
         if (!Directory.Exists(real)) return false;
-        real = RealPaths.Resolve(real);
+        real = SymlinkPathResolver.Resolve(real);
         // In a sticky folder such as /tmp, others cannot replace root's entries.
-        return RealPaths.ListParents(real).Prepend(real).All(path => FileOwner.GetUserId(path) == 0
+        return SymlinkPathResolver.ListParents(real).Prepend(real).All(path => FileOwner.GetUserId(path) == 0
             && File.GetUnixFileMode(path) is var mode
             && ((mode & (UnixFileMode.GroupWrite | UnixFileMode.OtherWrite)) == 0
                 || path != real && mode.HasFlag(UnixFileMode.StickyBit)));

@@ -9,7 +9,7 @@ namespace WeightSwarm.Cli.Connection;
 internal sealed class RestoredFileOwnerChanger(string folder)
 {
     private readonly string[] _createdParents =
-        [.. RealPaths.ListParents(folder).Prepend(folder).TakeWhile(path => !Directory.Exists(path))];
+        [.. SymlinkPathResolver.ListParents(folder).Prepend(folder).TakeWhile(path => !Directory.Exists(path))];
 
     /// <summary>
     /// Gives <paramref name="caller"/> the restored files (relative paths) and the folders created for them. Skips
@@ -18,7 +18,7 @@ internal sealed class RestoredFileOwnerChanger(string folder)
     /// <exception cref="IOException">The owner could not be changed.</exception>
     public void TransferOwnership(IReadOnlyList<string> files, uint daemon, uint caller)
     {
-        var folders = files.SelectMany(RealPaths.ListParents).Where(parent => parent.Length > 0).Distinct();
+        var folders = files.SelectMany(SymlinkPathResolver.ListParents).Where(parent => parent.Length > 0).Distinct();
         foreach (var path in files.Concat(folders))
             FileOwner.Change(Path.Combine(folder, path), daemon, caller);
         foreach (var path in _createdParents) FileOwner.Change(path, daemon, caller);

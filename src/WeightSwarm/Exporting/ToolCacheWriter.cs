@@ -14,7 +14,7 @@ internal sealed class ToolCacheWriter(string root, ExportFolderTree tree, FileEx
     public sealed record ExportFileCounts(int Linked, int Copied, int Kept)
     {
         /// <summary>Optional metadata files not written, because the target folder has a different version.</summary>
-        public IReadOnlyList<ToolCacheMetadataFile> ConflictingTexts { get; init; } = [];
+        public IReadOnlyList<ToolCacheMetadataFile> ConflictingMetadataFiles { get; init; } = [];
 
         /// <inheritdoc cref="FileExporter.UserFilesCopied"/>
         public int UserFilesCopied { get; init; }
@@ -38,7 +38,7 @@ internal sealed class ToolCacheWriter(string root, ExportFolderTree tree, FileEx
         foreach (var text in texts.Except(conflicts)) Write(ResolvePath(text.Path), text.Text);
         return new ExportFileCounts(files.Count - copied, copied, layout.Files.Length - files.Count)
         {
-            ConflictingTexts = conflicts,
+            ConflictingMetadataFiles = conflicts,
             UserFilesCopied = exporter.UserFilesCopied,
         };
     }

@@ -14,7 +14,7 @@ internal static class RemoteAccessReport
             ? (from, to) : ("", "");
         return new UserLocation
         {
-            InContainer = Container.IsSet(session.Terminal.Environment),
+            InContainer = ContainerEnvironment.IsSet(session.Terminal.Environment),
             SshClient = client,
             SshServer = server,
         };
@@ -58,7 +58,7 @@ internal static class RemoteAccessReport
     /// <summary>Prints what the user must still do to reach the dashboard from outside, if anything.</summary>
     public static void PrintNextSteps(CliSession session, DashboardReply reply)
     {
-        var inContainer = Container.IsSet(session.Terminal.Environment);
+        var inContainer = ContainerEnvironment.IsSet(session.Terminal.Environment);
         if (reply.Listen.Length == 0)
             session.PrintHint(inContainer
                 ? "To reach the dashboard from outside the container, create the container with "
@@ -83,7 +83,7 @@ internal static class RemoteAccessReport
     /// <summary>Prints how programs outside the machine or container reach the model endpoint.</summary>
     public static void PrintEndpointHint(CliSession session, DashboardReply reply)
     {
-        var inContainer = Container.IsSet(session.Terminal.Environment);
+        var inContainer = ContainerEnvironment.IsSet(session.Terminal.Environment);
         var isOpen = reply is { EndpointUrl.Length: > 0, EndpointPrivate: false };
         if (!inContainer)
         {

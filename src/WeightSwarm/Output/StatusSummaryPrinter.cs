@@ -43,7 +43,7 @@ internal static class StatusSummaryPrinter
                 + (reply.Donations.Count == 0 ? "" : " It fetches copies automatically when the network needs them.");
         var kept =
             $"You keep {Plural.Format(reply.ModelsHeld, "model")} alive, {ByteSize.FormatCompact(reply.BytesHeld)}.";
-        return $"{kept} {LastCopyNoticeFormatter.Format(reply)}".TrimEnd();
+        return $"{kept} {LastReplicaWarningFormatter.Format(reply)}".TrimEnd();
     }
 
     private static string FormatDisk(StatusReply reply)

@@ -53,7 +53,7 @@ internal sealed record HostMachine
     {
         try
         {
-            return RealPaths.Resolve(ResolvePath(path))[Root.Length..] is { Length: > 0 } real ? real : "/";
+            return SymlinkPathResolver.Resolve(ResolvePath(path))[Root.Length..] is { Length: > 0 } real ? real : "/";
         }
         catch (IOException)
         {

@@ -24,7 +24,7 @@ internal sealed class ServiceAcls(HostMachine machine)
         // Inside a home folder, a bind mount bypasses the parent folders.
         ServicePathRules.IsHome(path) ? [] :
         [
-            .. RealPaths.ListParents(path).SkipLast(1).Reverse()
+            .. SymlinkPathResolver.ListParents(path).SkipLast(1).Reverse()
                 .Where(parent => Directory.Exists(machine.ResolvePath(parent)))
                 .Select(parent => new ServiceAcl(parent, PosixAcl.Search)).Where(IsMissing),
         ];
@@ -85,8 +85,9 @@ internal sealed class ServiceAcls(HostMachine machine)
         var isDangling = !File.Exists(machine.ResolvePath(file)) && !Directory.Exists(machine.ResolvePath(file));
         if (isDangling || machine.FindRealPath(file) is not { } real) return [];
         var folder = Path.GetDirectoryName(real)!;
-        var inside = RealPaths.ListParents(real).Prepend(real)
-            .Concat(RealPaths.ListParents(Path.Combine(machine.FindRealPath(Path.GetDirectoryName(file)!)!, "-")))
+        var inside = SymlinkPathResolver.ListParents(real).Prepend(real)
+            .Concat(
+                SymlinkPathResolver.ListParents(Path.Combine(machine.FindRealPath(Path.GetDirectoryName(file)!)!, "-")))
             .Where(path => ServicePathRules.IsWithin(path, root));
         return Path.GetFileName(folder) == "blobs" ? inside.Append(folder).Append(real) : inside;
     }

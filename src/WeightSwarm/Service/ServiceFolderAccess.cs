@@ -172,7 +172,8 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
             || ServicePathRules.IsWithin(caller?.Home ?? "", real))
             throw new CliException(ExitCode.Refused, "whole-home",
                 $"this would let the service read all of {real}: specify a model's own folder");
-        if (caller is not null && !(caller.CanRead(path) && RealPaths.ListParents(path).All(caller.CanSearch)))
+        if (caller is not null
+            && !(caller.CanRead(path) && SymlinkPathResolver.ListParents(path).All(caller.CanSearch)))
             throw new CliException(ExitCode.Refused, "not-readable",
                 $"you cannot read '{real}' without sudo, so you cannot give the service access to it: copy the model " +
                 "to a folder of your own");
@@ -206,7 +207,7 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
         return found.Output.Split('\n').FirstOrDefault(line => line.StartsWith('/'));
     }
 
-    private string FindNearestFolder(string path) => RealPaths.ListParents(path).Prepend(path)
+    private string FindNearestFolder(string path) => SymlinkPathResolver.ListParents(path).Prepend(path)
         .FirstOrDefault(folder => Directory.Exists(machine.ResolvePath(folder)), "/");
 
     private void AddAcls(IReadOnlyList<ServiceAcl> entries)

@@ -16,7 +16,7 @@ internal sealed class SystemdServiceCheck(HostMachine machine, string folder, Ca
     /// <summary>The remedy for a daemon that must be restarted, whether or not it is the system service.</summary>
     public string RestartRemedy => IsService
         ? "Restart it: `sudo systemctl restart weightswarm`; its log is in `sudo journalctl -u weightswarm`"
-        : Container.IsCurrent ? Container.RestartAdvice
+        : ContainerEnvironment.IsCurrent ? ContainerEnvironment.RestartAdvice
         : $"End its process, then start it as you did before, for example with `{ForegroundCommand}`";
 
     private string ForegroundCommand => $"weightswarm --state {ShellQuoting.Quote(folder)} daemon";
@@ -32,7 +32,7 @@ internal sealed class SystemdServiceCheck(HostMachine machine, string folder, Ca
     /// <summary>Determines from the connection error why the daemon is unreachable.</summary>
     public async Task<Diagnostic> DiagnoseUnreachableAsync(CliException error)
     {
-        if (Container.IsCurrent) return DiagnoseContainer(error);
+        if (ContainerEnvironment.IsCurrent) return DiagnoseContainer(error);
         if (error.Code == DaemonConnection.NotPermitted)
             return new Diagnostic(
                 DiagnosticKinds.NotPermitted, folder, $"You do not have permission to control the daemon for {folder}",
@@ -66,10 +66,11 @@ internal sealed class SystemdServiceCheck(HostMachine machine, string folder, Ca
     private Diagnostic DiagnoseContainer(CliException error) => error.Code == DaemonConnection.NotPermitted
         ? new Diagnostic(
             DiagnosticKinds.NotPermitted, folder, $"You do not have permission to control the daemon for {folder}",
-            Container.UserAdvice)
+            ContainerEnvironment.UserAdvice)
         : new Diagnostic(
             DiagnosticKinds.DaemonDown, folder,
-            $"No daemon is running for {folder}, so nothing is being shared or monitored", Container.StartAdvice);
+            $"No daemon is running for {folder}, so nothing is being shared or monitored",
+            ContainerEnvironment.StartAdvice);
 
     private async Task<Diagnostic> DiagnoseServiceAsync()
     {

@@ -76,14 +76,14 @@ internal static class SetupCommand
         RejectConflicts(options);
         var prompt = new SetupPrompt(session, options.Yes);
         var access = new GroupMembershipStep(session, machine, prompt);
-        DonationStep.Validate(options);
+        DiskSpaceDonationStep.Validate(options);
         await access.ValidateAsync(options.User);
         session.AfterInterrupt = SetupPrompt.AfterInterrupt;
         var status = await GetStatusAsync(session);
         if (!prompt.HasAnswers) RequireAnswers(options, status);
 
         var join = await new NetworkStep(session, prompt).RunAsync(options, status.Network);
-        var warnings = await new DonationStep(session, machine, prompt).RunAsync(options, status);
+        var warnings = await new DiskSpaceDonationStep(session, machine, prompt).RunAsync(options, status);
         var user = await access.RunAsync(options.User);
         // Opening a folder to the service restarts it.
         await AcknowledgeSingleCopyAsync(options.SingleCopy, await GetStatusAsync(session), session, prompt);

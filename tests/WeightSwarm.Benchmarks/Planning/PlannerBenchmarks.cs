@@ -72,7 +72,7 @@ public class PlannerBenchmarks
     public int PassOverOneDeficit() => new ReplicationPlanner().Plan(_oneDeficit, _own, _now).Steps.Length;
 
     [Benchmark]
-    public int HealthOf50000Slices() => HealthReport.FromView(_healthy, _now).Models.Length;
+    public int HealthOf50000Slices() => ModelHealthReport.FromView(_healthy, _now).Models.Length;
 
     private int CountPlanSteps(SwarmView view) => new ReplicationPlanner().Plan(view, _own, _now).Steps.Length;
 
@@ -106,7 +106,7 @@ public class PlannerBenchmarks
         {
             Version = 1,
             Self = CreateId(0),
-            Policy = new Policy(target, TimingProfile.Real, FailureDomainRule.Subnet, 1L << 30),
+            Policy = new ReplicationPolicy(target, TimingProfile.Real, FailureDomainRule.Subnet, 1L << 30),
             EpochSalt = Hash256.Compute("salt"u8),
             Nodes = Enumerable.Range(0, nodes).ToImmutableSortedDictionary(CreateId, n => new NetworkMemberSnapshot
             {
@@ -127,7 +127,7 @@ public class PlannerBenchmarks
         return new ModelReplicationSnapshot(CreateEntry(number, slices), [.. statements.OrderBy(h => h.Node)], []);
     }
 
-    private static Entry CreateEntry(int number, int slices) => new()
+    private static CatalogueEntry CreateEntry(int number, int slices) => new()
     {
         ModelId = CreateId(1_000_000 + number).Hash,
         Model = $"org/model-{number}",

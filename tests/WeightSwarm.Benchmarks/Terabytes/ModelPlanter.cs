@@ -6,7 +6,7 @@ using WeightSwarm.Node.Storage.Donations;
 namespace WeightSwarm.Benchmarks.Terabytes;
 
 /// <summary>A model in a node's donation, with the paths of its .torrent and its save folder.</summary>
-internal sealed record PlantedModel(Entry Entry, string Torrent, string Folder);
+internal sealed record PlantedModel(CatalogueEntry Entry, string Torrent, string Folder);
 
 /// <summary>Writes models into the state and donation of a stopped daemon, as if it had fetched them.</summary>
 internal static class ModelPlanter

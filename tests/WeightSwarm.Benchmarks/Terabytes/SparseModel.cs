@@ -28,7 +28,7 @@ internal sealed class SparseModel
         var layout = SliceLayout.Compute(metainfo, sliceBytes);
         Torrent = torrent;
         Manifest = Manifest.Create(metainfo, [.. files.Select(file => file.PiecesRoot)]);
-        Entry = new Entry
+        Entry = new CatalogueEntry
         {
             ModelId = metainfo.InfoHashV2,
             Model = $"bench/{name}",
@@ -48,7 +48,7 @@ internal sealed class SparseModel
         };
     }
 
-    public Entry Entry { get; }
+    public CatalogueEntry Entry { get; }
     public Manifest Manifest { get; }
     public byte[] Torrent { get; }
     public string TorrentName => $"bench--{_name}";

@@ -81,7 +81,7 @@ internal sealed class TerabytesBench(TerabytesOptions options, string root, File
         var count = Math.Max(1, (int)Math.Round(terabytes * 1e12 / _shards.Sum()) - node.Models.Count);
         return node.PlantAsync(
             Enumerable.Range(node.Models.Count, count)
-                .Select(i => new SparseModel($"m{i}", _shards, Policy.Default.SliceBytes)),
+                .Select(i => new SparseModel($"m{i}", _shards, ReplicationPolicy.Default.SliceBytes)),
             origin);
     }
 
@@ -179,7 +179,8 @@ internal sealed class TerabytesBench(TerabytesOptions options, string root, File
         await node.CreateNetworkAsync();
         await node.PlantAsync(
             Enumerable.Range(0, options.Models)
-                .Select(i => new SparseModel($"m{i}", [2 * Mebibyte, 2 * Mebibyte], Policy.Default.SliceBytes)),
+                .Select(i =>
+                    new SparseModel($"m{i}", [2 * Mebibyte, 2 * Mebibyte], ReplicationPolicy.Default.SliceBytes)),
             origin);
         var size = $"{options.Models} models";
         await using var rival = await MeasureStartAsync(node, size, "");

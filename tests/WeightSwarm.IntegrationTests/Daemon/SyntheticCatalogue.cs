@@ -30,10 +30,10 @@ internal static class SyntheticCatalogue
         await inbox.QueryAsync(_ => true, CancellationToken.None);
     }
 
-    private static Entry CreateEntry(int number)
+    private static CatalogueEntry CreateEntry(int number)
     {
         var id = Hash256.Compute(BitConverter.GetBytes(number));
-        return new Entry
+        return new CatalogueEntry
         {
             ModelId = id,
             Model = $"acme/m-{number}",

@@ -110,7 +110,7 @@ internal sealed class OriginRig : IAsyncDisposable
         var metainfo = Metainfo.Parse(torrent.Metainfo).Metainfo!;
         var manifest = Manifest.Create(
             metainfo, [.. metainfo.Files.Select(f => Hash256.Compute(torrent.Files[f.Path]))]);
-        var entry = new Entry
+        var entry = new CatalogueEntry
         {
             ModelId = metainfo.InfoHashV2,
             Model = "org/model",

@@ -14,7 +14,7 @@ internal sealed class SimulatedTestbed : IPlannerTestbed
 
     private readonly SimWorld _world;
     private readonly int _attacker;
-    private Core.Content.Models.Entry? _entry;
+    private Core.Content.Models.CatalogueEntry? _entry;
 
     public SimulatedTestbed(int nodes, ulong seed)
         : this(nodes, seed, TestbedSettings.Slices, LinkQuality.Bad)
@@ -121,7 +121,7 @@ internal sealed class SimulatedTestbed : IPlannerTestbed
 
     public int Slices { get; }
 
-    private Entry Added => _entry ?? throw new InvalidOperationException("no model was added");
+    private CatalogueEntry Added => _entry ?? throw new InvalidOperationException("no model was added");
 
     public Task SetTargetCopiesAsync(int copies)
     {
@@ -142,7 +142,7 @@ internal sealed class SimulatedTestbed : IPlannerTestbed
         var (drained, model) = (_world.Nodes[node], Added.ModelId);
         drained.UpdateDescription(draining: true);
         var held = SliceSet.Create(drained.Disk.Intact.Keys.Select(key => key.Slice));
-        drained.Handle(new CoreInput.FreeSpaceRequestsChanged(
+        drained.Handle(new CoreInput.FreeUpSpaceRequestsChanged(
         [
             new FreeUpSpaceRequest("donation", SliceDeletionReason.Drain, long.MaxValue, null,
                 ImmutableSortedDictionary<Hash256, SliceSet>.Empty.Add(model, held)),

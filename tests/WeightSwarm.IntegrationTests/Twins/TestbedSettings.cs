@@ -16,7 +16,8 @@ internal static class TestbedSettings
         return 20 + (int)(SplitMix64.Mix((ulong)(low * 100 + high)) % 41);
     }
 
-    public static Policy Policy { get; } = new(Copies, TimingProfile.Drill, FailureDomainRule.Node, SliceBytes);
+    public static ReplicationPolicy Policy { get; } = new(
+        Copies, TimingProfile.Drill, FailureDomainRule.Node, SliceBytes);
 }
 
 /// <summary>Link quality on a testbed.</summary>

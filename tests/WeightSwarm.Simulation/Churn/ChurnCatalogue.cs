@@ -41,11 +41,11 @@ internal sealed class ChurnCatalogue
 
     public ulong GetOrderDigest(int slice) => _digests[slice];
 
-    private static Entry CreateEntry(int number, int slices)
+    private static CatalogueEntry CreateEntry(int number, int slices)
     {
         var name = new byte[4];
         BinaryPrimitives.WriteInt32BigEndian(name, number);
-        return new Entry
+        return new CatalogueEntry
         {
             ModelId = Hash256.Compute(name),
             Model = $"org/model-{number}",

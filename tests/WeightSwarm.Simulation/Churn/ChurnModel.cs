@@ -3,10 +3,10 @@ using WeightSwarm.Core.Content.Models;
 namespace WeightSwarm.Simulation.Churn;
 
 /// <summary>A model of the catalogue. Its slices have consecutive numbers.</summary>
-internal sealed class ChurnModel(int number, Entry entry, int firstSlice)
+internal sealed class ChurnModel(int number, CatalogueEntry entry, int firstSlice)
 {
     public int Number => number;
-    public Entry Entry => entry;
+    public CatalogueEntry Entry => entry;
     public int FirstSlice => firstSlice;
     public int Slices { get; } = entry.Slices;
     public IEnumerable<int> SliceNumbers => Enumerable.Range(firstSlice, Slices);

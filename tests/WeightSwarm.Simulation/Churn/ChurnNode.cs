@@ -67,7 +67,7 @@ internal sealed class ChurnNode
     public bool IsFull { get; set; }
 
     /// <summary>Free space as published in its node record.</summary>
-    public long PublishedFreeBytes => PublishedSizeQuantiser.Quantise(Math.Max(0, FreeBytes));
+    public long PublishedFreeBytes => AdvertisedDiskSizeRounder.Quantise(Math.Max(0, FreeBytes));
 
     public bool IsPresent => ObservedPresence == NodeOnlineStatus.Present;
 }

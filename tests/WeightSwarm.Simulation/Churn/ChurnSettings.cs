@@ -32,7 +32,7 @@ internal sealed record ChurnSettings
     /// </summary>
     public bool IsMixed { get; init; }
     public int SlicesPerModel { get; init; } = 20;
-    public Policy Policy { get; init; } = new(5, TimingProfile.Real, FailureDomainRule.Node, SliceBytes);
+    public ReplicationPolicy Policy { get; init; } = new(5, TimingProfile.Real, FailureDomainRule.Node, SliceBytes);
     /// <summary>Donation of every node; the same for all, so that their weights are equal.</summary>
     public long DonatedBytes { get; init; } = 200L << 30;
     public long UpBitsPerSecond { get; init; } = 10_000_000;

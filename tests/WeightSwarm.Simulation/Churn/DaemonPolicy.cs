@@ -198,7 +198,7 @@ internal sealed class DaemonPolicy : RepairPolicy
         foreach (var index in Enumerable.Range(0, table.Count)
             .Where(index => table.FreeBytes[index] >= ChurnSettings.SliceBytes).OrderBy(order.GetKey))
         {
-            var (node, held) = (_byId[table.Ids[index]], order.Shares.GetValueOrDefault(index).Slices);
+            var (node, held) = (_byId[table.Ids[index]], order.Progress.GetValueOrDefault(index).Slices);
             if (held == model.Slices) continue;
             front.Add(node.Number);
             if (held == 0 && node.Fetching.Count == 0 && --idle == 0 || front.Count == MaxFront) break;

@@ -28,13 +28,13 @@ internal sealed class DaemonReleases(ChurnWorld world, ChurnViews views) : Churn
             var slices = model.SliceNumbers.Where(slice => _aboveSinceMs[slice].Target <= settledMs).ToList();
             if (slices.Count == 0) continue;
             var view = views.Build(default, [model]);
-            var order = new HolderRetentionRanking(view, view.Models[0], World.Now);
+            var order = new ReplicaRetentionRanking(view, view.Models[0], World.Now);
             foreach (var node in slices.SelectMany(slice => World.Slices[slice].Holders).Distinct()
                 .Select(number => World.Nodes[number]).Where(node => node.On && node.OnSinceMs <= settledMs))
             {
                 if (order.IsKeeper(node.Id)) continue;
                 var isFragment = order.IsFragment(node.Id);
-                var reader = new ReplicaDeletionInputReader(view, node.Id, World.Now);
+                var reader = new PeerReplicaFinder(view, node.Id, World.Now);
                 foreach (var slice in slices)
                     if ((isFragment || _aboveSinceMs[slice].Margin <= settledMs)
                         && World.Slices[slice].Holders.Contains(node.Number)

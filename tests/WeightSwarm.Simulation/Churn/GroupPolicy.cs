@@ -31,7 +31,7 @@ internal sealed class OpenDeficit
 /// <summary>
 /// The policy of daemons that rank nodes separately for each group of slices, for comparison. It is built from Core's
 /// rules: <see cref="RendezvousHashing"/> for ranking, and <see cref="SliceFetchScheduler"/> and
-/// <see cref="FetchClaimBudget"/> for who fetches when. For models of one slice it is the daemon's policy.
+/// <see cref="ConcurrentFetchLimiter"/> for who fetches when. For models of one slice it is the daemon's policy.
 /// </summary>
 internal sealed class GroupPolicy : RepairPolicy
 {
@@ -312,9 +312,9 @@ internal sealed class GroupPolicy : RepairPolicy
         CircuitBreakerOpen = World.IsCircuitBreakerOpen,
     };
 
-    private FetchClaimBudget CreateBudget(ChurnNode node)
+    private ConcurrentFetchLimiter CreateBudget(ChurnNode node)
     {
-        var budget = new FetchClaimBudget(World.Setting.Policy, GetSituation(node));
+        var budget = new ConcurrentFetchLimiter(World.Setting.Policy, GetSituation(node));
         foreach (var fetch in node.Fetching) budget.Add(ChurnSettings.SliceBytes, fetch.Urgency);
         return budget;
     }

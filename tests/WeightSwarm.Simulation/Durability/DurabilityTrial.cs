@@ -18,7 +18,7 @@ internal sealed record DurabilitySettings(int Copies, int LifeDays, int Days, in
         SlicesPerModel = 1,
         Days = Days,
         LifeDays = LifeDays,
-        Policy = new Policy(Copies, TimingProfile.Real, FailureDomainRule.Node, ChurnSettings.SliceBytes),
+        Policy = new ReplicationPolicy(Copies, TimingProfile.Real, FailureDomainRule.Node, ChurnSettings.SliceBytes),
     };
 }
 

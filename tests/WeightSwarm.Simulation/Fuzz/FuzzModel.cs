@@ -36,11 +36,11 @@ internal sealed class FuzzModel
     public byte[] Torrent { get; }
     public Manifest Manifest { get; }
     public SliceMerkleLeafMap Leaves { get; }
-    public Entry Entry { get; }
+    public CatalogueEntry Entry { get; }
     public PossessionChallenge Challenge { get; }
     public MerkleLeafProof Proof { get; }
 
-    private Entry CreateEntry() => new()
+    private CatalogueEntry CreateEntry() => new()
     {
         ModelId = Metainfo.InfoHashV2,
         Model = "org/model",

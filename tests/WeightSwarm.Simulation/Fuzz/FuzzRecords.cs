@@ -21,7 +21,7 @@ internal sealed class FuzzRecords(FuzzModel model)
         var slice = RecordBodyCodec.CreateSliceSubject(model.Entry.ModelId, 0);
         var node = new V1.Node { DonatedBytes = 1 << 30, FreeBytes = 1 << 30, Operator = "o", Site = "s" };
         node.Endpoints.Add(new V1.Endpoint { Ip = ByteString.CopyFrom(10, 0, 9, 1), GossipPort = 7000 });
-        var rules = Policy.Default with { Timings = TimingProfile.Drill, Domains = FailureDomainRule.Node };
+        var rules = ReplicationPolicy.Default with { Timings = TimingProfile.Drill, Domains = FailureDomainRule.Node };
         yield return (RecordKind.Charter, [], RecordBodyCodec.MapCharter("x", rules));
         yield return (RecordKind.Entry, modelSubject, RecordBodyCodec.MapEntry(model.Entry));
         yield return (RecordKind.Node, [], node);

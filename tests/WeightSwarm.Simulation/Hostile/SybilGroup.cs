@@ -50,7 +50,7 @@ internal sealed class SybilGroup
     }
 
     /// <summary>Claims all slices of a model immediately, and reports holding them after a delay.</summary>
-    public void ClaimAndHold(Entry entry, long afterMs)
+    public void ClaimAndHold(CatalogueEntry entry, long afterMs)
     {
         foreach (var node in _nodes.Take(FirstClaimers))
             for (var slice = 0; slice < entry.Slices; slice++)
@@ -89,7 +89,7 @@ internal sealed class SybilGroup
                             Claim(node, entry, slice, scan / perRound - claimed[(entry.ModelId, slice)] / perRound);
         }
 
-        void Claim(SybilNode node, Entry entry, int slice, int round)
+        void Claim(SybilNode node, CatalogueEntry entry, int slice, int round)
         {
             if (lies)
                 node.PublishClaim(entry, slice, Math.Min(99, round + 1), CreateProgressMap(entry, slice, round + 1));
@@ -98,7 +98,7 @@ internal sealed class SybilGroup
     }
 
     /// <summary>Creates a progress map for the first given percent of a slice.</summary>
-    private static SliceProgressMap CreateProgressMap(Entry entry, int slice, int percent)
+    private static SliceProgressMap CreateProgressMap(CatalogueEntry entry, int slice, int percent)
     {
         var pieces = new bool[entry.GetPieceRange(slice).Count];
         pieces.AsSpan(0, Math.Min(pieces.Length, pieces.Length * percent / 100 + 1)).Fill(true);
@@ -111,7 +111,7 @@ internal sealed class SybilGroup
         var all = _world.Nodes.Select(n => n.Id).ToList();
         foreach (var subject in _world.Nodes.Take(_honest))
         {
-            var monitors = LivenessMonitorSelector.Select(subject.Id, all);
+            var monitors = MonitoringNodeSelector.Select(subject.Id, all);
             foreach (var node in _nodes.Where(n => monitors.Contains(n.Id))) node.ReportDown(subject.Id);
         }
     }

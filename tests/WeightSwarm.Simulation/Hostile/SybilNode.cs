@@ -72,7 +72,7 @@ internal sealed class SybilNode : IHostile
     }, _world.Timings.LeaseTtlMs);
 
     /// <summary>Publishes a holding for the whole model, which it really stores until it vanishes.</summary>
-    public void PublishHolding(Core.Content.Models.Entry entry)
+    public void PublishHolding(Core.Content.Models.CatalogueEntry entry)
     {
         var disk = _world.Nodes[Number].Disk;
         disk.QuotaBytes = 1L << 50;
@@ -85,7 +85,8 @@ internal sealed class SybilNode : IHostile
     }
 
     /// <summary>Publishes a claim with a score that outranks all others.</summary>
-    public void PublishClaim(Core.Content.Models.Entry entry, int slice, int percent, SliceProgressMap? parts = null) =>
+    public void PublishClaim(
+        Core.Content.Models.CatalogueEntry entry, int slice, int percent, SliceProgressMap? parts = null) =>
         Publish(
         RecordKind.Claim, RecordBodyCodec.CreateSliceSubject(entry.ModelId, slice), new Claim
         {

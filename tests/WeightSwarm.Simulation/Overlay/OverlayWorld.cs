@@ -90,7 +90,7 @@ internal sealed class OverlayWorld
 
     public Record CreateCharter()
     {
-        var charter = new Charter("simulation", [], Policy.Default);
+        var charter = new Charter("simulation", [], ReplicationPolicy.Default);
         return RecordEnvelopeCodec.Write(
             Founder, Network, RecordKind.Charter, [], RecordBodyCodec.MapCharter(charter), 1,
             Now.UnixMs, GossipRecordSet.CatalogueTtlMs);

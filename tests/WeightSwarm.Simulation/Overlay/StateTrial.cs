@@ -48,7 +48,7 @@ internal static class StateTrial
             new SwarmCoreDependencies(network, own, own, new Counter(), seed, new byte[32]), new Instant(Day, unixMs));
         core.Handle(new CoreInput.RecordsRestored(records), new Instant(Day, unixMs));
         core.Handle(
-            new CoreInput.NodeDescriptionChanged(new NodeSelfDescription(
+            new CoreInput.NodeDescriptionChanged(new AdvertisedNodeInfo(
                 [(IPAddress.Parse("198.51.100.1"), 7000, 7001)], "", "", false, "sim", unixMs)),
             new Instant(Day, unixMs));
         core.Handle(new CoreInput.StartupLoadCompleted(), new Instant(Day, unixMs));
@@ -66,7 +66,7 @@ internal static class StateTrial
         [
             RecordEnvelopeCodec.Write(
                 founder, network, RecordKind.Charter, [],
-                RecordBodyCodec.MapCharter(new Charter("simulation", [], Policy.Default)), 1, unixMs,
+                RecordBodyCodec.MapCharter(new Charter("simulation", [], ReplicationPolicy.Default)), 1, unixMs,
                 GossipRecordSet.CatalogueTtlMs),
         ];
         for (var model = 0; model < models; model++)
@@ -103,10 +103,10 @@ internal static class StateTrial
             (ulong)renewedMs, renewedMs, TimingProfile.Real.LeaseTtlMs);
     }
 
-    private static Entry CreateEntry(int model)
+    private static CatalogueEntry CreateEntry(int model)
     {
         var id = Hash256.Compute(BitConverter.GetBytes(model));
-        return new Entry
+        return new CatalogueEntry
         {
             ModelId = id,
             Model = $"sim/model-{model}",

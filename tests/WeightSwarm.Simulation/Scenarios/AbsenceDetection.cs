@@ -18,7 +18,7 @@ internal sealed class AbsenceDetection(string name, int days, int lostPerThousan
     public override string Description => string.Create(CultureInfo.InvariantCulture,
         $"{days} days, {lostPerThousand / 10} % loss, {starvedPercent} % of nodes starved: failure detection");
     public override int DefaultNodes => 40;
-    protected override Policy Policy => new(5, TimingProfile.Real, FailureDomainRule.Node, 128 * MiB);
+    protected override ReplicationPolicy Policy => new(5, TimingProfile.Real, FailureDomainRule.Node, 128 * MiB);
 
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)
     {

@@ -10,7 +10,7 @@ namespace WeightSwarm.Simulation.Scenarios;
 /// </summary>
 internal abstract class AttackScenario(int perHonest) : RealScenario
 {
-    protected override Policy Policy => base.Policy with { Domains = FailureDomainRule.Subnet };
+    protected override ReplicationPolicy Policy => base.Policy with { Domains = FailureDomainRule.Subnet };
 
     public override SimWorld Build(ulong seed, int nodes, TextWriter? trace)
     {

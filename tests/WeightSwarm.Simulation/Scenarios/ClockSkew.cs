@@ -10,7 +10,7 @@ internal sealed class ClockSkew : Scenario
     public override string Description =>
         "clocks off by up to half the allowed skew; one far ahead is ignored until corrected";
     public override int DefaultNodes => 8;
-    protected override Policy Policy => new(3, TimingProfile.Drill, FailureDomainRule.Node, 64 * MiB);
+    protected override ReplicationPolicy Policy => new(3, TimingProfile.Drill, FailureDomainRule.Node, 64 * MiB);
 
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)
     {

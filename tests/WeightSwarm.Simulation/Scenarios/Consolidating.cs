@@ -16,7 +16,7 @@ internal sealed class Consolidating : Scenario
     public override string Name => "consolidate";
     public override string Description => "three copies of 24 slices start out spread over eight nodes; drill timings";
     public override int DefaultNodes => 8;
-    protected override Policy Policy => new(Copies, TimingProfile.Drill, FailureDomainRule.Node, PartBytes);
+    protected override ReplicationPolicy Policy => new(Copies, TimingProfile.Drill, FailureDomainRule.Node, PartBytes);
 
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)
     {

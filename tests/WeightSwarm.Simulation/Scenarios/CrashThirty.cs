@@ -9,7 +9,7 @@ internal sealed class CrashThirty : Scenario
     public override string Name => "crash-30";
     public override string Description => "30 % of the nodes die simultaneously; real timings, target of 5 copies";
     public override int DefaultNodes => 50;
-    protected override Policy Policy => new(5, TimingProfile.Real, FailureDomainRule.Node, 1024 * MiB);
+    protected override ReplicationPolicy Policy => new(5, TimingProfile.Real, FailureDomainRule.Node, 1024 * MiB);
 
     public override SimWorld Build(ulong seed, int nodes, TextWriter? trace) => new(seed, nodes, Policy, trace)
     {

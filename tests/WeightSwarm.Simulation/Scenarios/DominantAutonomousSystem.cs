@@ -16,7 +16,7 @@ internal sealed class DominantAutonomousSystem : RealScenario
     public override string Description =>
         "8 in 10 nodes share one autonomous system, then all others but one die; real timings";
     public override int DefaultNodes => 20;
-    protected override Policy Policy => base.Policy with { Domains = FailureDomainRule.Subnet };
+    protected override ReplicationPolicy Policy => base.Policy with { Domains = FailureDomainRule.Subnet };
 
     public override SimWorld Build(ulong seed, int nodes, TextWriter? trace)
     {

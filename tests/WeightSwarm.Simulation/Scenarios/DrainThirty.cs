@@ -15,7 +15,7 @@ internal sealed class DrainThirty : Scenario
     public override string Description =>
         "30 % drain together, including all holders of a slice; one does not wait for proofs";
     public override int DefaultNodes => 20;
-    protected override Policy Policy => new(3, TimingProfile.Drill, FailureDomainRule.Node, 64 * MiB);
+    protected override ReplicationPolicy Policy => new(3, TimingProfile.Drill, FailureDomainRule.Node, 64 * MiB);
 
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)
     {
@@ -45,7 +45,7 @@ internal sealed class DrainThirty : Scenario
     }
 
     /// <summary>Picks the nodes to drain: the holders of one slice first, then others.</summary>
-    private static List<SimNode> PickLeavingNodes(SimWorld world, Entry entry)
+    private static List<SimNode> PickLeavingNodes(SimWorld world, CatalogueEntry entry)
     {
         var slice = (int)world.Random.NextBelow(entry.Slices);
         var holders = world.Oracle.GetHolders(entry.ModelId, slice).Where(n => world.Nodes[n].Up).ToList();

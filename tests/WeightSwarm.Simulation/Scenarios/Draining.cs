@@ -13,7 +13,7 @@ internal sealed class Draining : Scenario
     public override string Description =>
         "nine nodes, drill timings, 3 copies of 12 slices; three drain together and end up empty";
     public override int DefaultNodes => 9;
-    protected override Policy Policy => new(3, TimingProfile.Drill, FailureDomainRule.Node, 64 * MiB);
+    protected override ReplicationPolicy Policy => new(3, TimingProfile.Drill, FailureDomainRule.Node, 64 * MiB);
 
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)
     {
@@ -39,7 +39,7 @@ internal sealed class Draining : Scenario
         node.UpdateDescription(draining: true);
         var held = node.Disk.Intact.Keys.GroupBy(k => k.Model)
             .ToImmutableSortedDictionary(g => g.Key, g => SliceSet.Create(g.Select(k => k.Slice)));
-        node.Handle(new CoreInput.FreeSpaceRequestsChanged(
+        node.Handle(new CoreInput.FreeUpSpaceRequestsChanged(
             [new FreeUpSpaceRequest("donation", SliceDeletionReason.Drain, long.MaxValue, null, held)]),
             EventKind.Start);
     }

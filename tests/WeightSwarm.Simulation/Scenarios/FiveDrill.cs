@@ -11,7 +11,7 @@ internal sealed class FiveDrill : Scenario
     public override string Description =>
         "five nodes, drill timings, 3 copies of 16 slices; one holder dies permanently";
     public override int DefaultNodes => 5;
-    protected override Policy Policy => new(3, TimingProfile.Drill, FailureDomainRule.Node, 64 * MiB);
+    protected override ReplicationPolicy Policy => new(3, TimingProfile.Drill, FailureDomainRule.Node, 64 * MiB);
 
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)
     {

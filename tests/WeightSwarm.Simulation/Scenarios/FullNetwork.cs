@@ -18,7 +18,7 @@ internal sealed class FullNetwork(string name, bool makesRoom, bool pins) : Real
         "eight donors are full of two models with 5 copies, and a third is added; "
         + (!makesRoom ? "the rule to make room is off" : pins ? "the first model is pinned" : "they make room");
     public override int DefaultNodes => Donors + 1;
-    protected override Policy Policy => base.Policy with { RebalancesWhenFull = makesRoom };
+    protected override ReplicationPolicy Policy => base.Policy with { RebalancesWhenFull = makesRoom };
 
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)
     {
@@ -41,12 +41,12 @@ internal sealed class FullNetwork(string name, bool makesRoom, bool pins) : Real
     }
 
     // One model at a time, on four donors that have room for exactly one copy each.
-    private static (Entry First, Entry Second) FillDonations(SimWorld world)
+    private static (CatalogueEntry First, CatalogueEntry Second) FillDonations(SimWorld world)
     {
         SetQuota(world, 0);
         StartAll(world);
         world.RunFor(10 * Minute);
-        var entries = new List<Entry>();
+        var entries = new List<CatalogueEntry>();
         foreach (var donors in world.Nodes.Skip(1).Take(Donors).Chunk(Copies - 1))
         {
             foreach (var donor in donors)
@@ -61,6 +61,6 @@ internal sealed class FullNetwork(string name, bool makesRoom, bool pins) : Real
         return (entries[0], entries[1]);
     }
 
-    private static int CountCopies(SimWorld world, Entry entry) =>
+    private static int CountCopies(SimWorld world, CatalogueEntry entry) =>
         Enumerable.Range(0, entry.Slices).Min(slice => world.Oracle.CountCopies(entry.ModelId, slice));
 }

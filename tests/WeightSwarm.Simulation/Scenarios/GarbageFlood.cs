@@ -17,7 +17,7 @@ internal sealed class GarbageFlood : Scenario
     public override string Description =>
         "fifty peers flood a node; banned in 5 s, p99 latency of honest records at most doubles";
     public override int DefaultNodes => 12;
-    protected override Policy Policy => new(3, TimingProfile.Drill, FailureDomainRule.Node, 64 * MiB);
+    protected override ReplicationPolicy Policy => new(3, TimingProfile.Drill, FailureDomainRule.Node, 64 * MiB);
 
     public override SimWorld Build(ulong seed, int nodes, TextWriter? trace) =>
         base.Build(seed, nodes + Attackers, trace);

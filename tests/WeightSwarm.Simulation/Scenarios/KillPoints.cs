@@ -18,7 +18,7 @@ internal sealed class KillPoints(string name, int kills) : Scenario
     public override string Description => string.Create(CultureInfo.InvariantCulture,
         $"{kills} kills during downloads, flushes and publication of holdings; drill timings");
     public override int DefaultNodes => 6;
-    protected override Policy Policy => new(3, TimingProfile.Drill, FailureDomainRule.Node, 64 * MiB);
+    protected override ReplicationPolicy Policy => new(3, TimingProfile.Drill, FailureDomainRule.Node, 64 * MiB);
 
     public override SimWorld Build(ulong seed, int nodes, TextWriter? trace) => new(seed, nodes, Policy, trace)
     {

@@ -21,7 +21,7 @@ internal sealed class Outsourcing : Scenario
     public override string Description =>
         "30 %, in two /24s, hold nothing and pass audits with others' data; trims and drains stay safe";
     public override int DefaultNodes => 20;
-    protected override Policy Policy => new(Copies, TimingProfile.Drill, FailureDomainRule.Subnet, 64 * MiB);
+    protected override ReplicationPolicy Policy => new(Copies, TimingProfile.Drill, FailureDomainRule.Subnet, 64 * MiB);
 
     public override SimWorld Build(ulong seed, int nodes, TextWriter? trace)
     {

@@ -15,7 +15,7 @@ internal sealed class Overcommitted : RealScenario
     public override string Name => "overcommitted";
     public override string Description => "models of 1 to 40 slices outgrow the donations; nodes make room and settle";
     public override int DefaultNodes => 12;
-    protected override Policy Policy => base.Policy with { RebalancesWhenFull = true };
+    protected override ReplicationPolicy Policy => base.Policy with { RebalancesWhenFull = true };
 
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)
     {
@@ -46,6 +46,6 @@ internal sealed class Overcommitted : RealScenario
                 $"{world.Releases.Released} released");
     }
 
-    private static bool HoldsAll(SimNode node, Entry entry) =>
+    private static bool HoldsAll(SimNode node, CatalogueEntry entry) =>
         Enumerable.Range(0, entry.Slices).All(slice => node.Disk.Has(entry.ModelId, slice));
 }

@@ -10,7 +10,7 @@ internal sealed class Partition : Scenario
     public override string Description =>
         "two halves for 60 s, twice the lease, then healed; views equal, surplus bounded";
     public override int DefaultNodes => 20;
-    protected override Policy Policy => new(3, TimingProfile.Drill, FailureDomainRule.Node, 64 * MiB);
+    protected override ReplicationPolicy Policy => new(3, TimingProfile.Drill, FailureDomainRule.Node, 64 * MiB);
 
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)
     {

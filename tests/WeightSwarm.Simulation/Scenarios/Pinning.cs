@@ -12,7 +12,7 @@ internal sealed class Pinning : Scenario
     public override string Description =>
         "eight nodes, drill timings, target of 2 copies; all pin, then all but one unpin";
     public override int DefaultNodes => 8;
-    protected override Policy Policy => new(2, TimingProfile.Drill, FailureDomainRule.Node, 64 * MiB);
+    protected override ReplicationPolicy Policy => new(2, TimingProfile.Drill, FailureDomainRule.Node, 64 * MiB);
 
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)
     {

@@ -22,7 +22,7 @@ internal sealed class PowerCuts : RealScenario
     /// <summary>
     /// Creates a world like those of the other real-time scenarios, but flushing a slice takes seconds.
     /// </summary>
-    internal static SimWorld CreateSlowFlushWorld(ulong seed, int nodes, Policy policy, TextWriter? trace) =>
+    internal static SimWorld CreateSlowFlushWorld(ulong seed, int nodes, ReplicationPolicy policy, TextWriter? trace) =>
         new(seed, nodes, policy, trace)
         {
             FetchStepMs = 10 * Second,

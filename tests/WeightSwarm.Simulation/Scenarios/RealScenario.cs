@@ -10,7 +10,7 @@ internal abstract class RealScenario : Scenario
 {
     protected const int Copies = 5, Models = 8, Slices = 4;
 
-    protected override Policy Policy => new(Copies, TimingProfile.Real, FailureDomainRule.Node, 128 * MiB);
+    protected override ReplicationPolicy Policy => new(Copies, TimingProfile.Real, FailureDomainRule.Node, 128 * MiB);
 
     public override SimWorld Build(ulong seed, int nodes, TextWriter? trace) => new(seed, nodes, Policy, trace)
     {

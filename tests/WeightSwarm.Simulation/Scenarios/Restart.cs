@@ -16,7 +16,7 @@ internal sealed class Restart : Scenario
     public override string Description =>
         "a node is killed and restarted at random moments; records, slices and sequence survive";
     public override int DefaultNodes => 5;
-    protected override Policy Policy => new(3, TimingProfile.Drill, FailureDomainRule.Node, 64 * MiB);
+    protected override ReplicationPolicy Policy => new(3, TimingProfile.Drill, FailureDomainRule.Node, 64 * MiB);
 
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)
     {

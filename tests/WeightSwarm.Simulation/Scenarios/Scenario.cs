@@ -13,7 +13,7 @@ internal abstract class Scenario
     public abstract string Name { get; }
     public abstract string Description { get; }
     public abstract int DefaultNodes { get; }
-    protected abstract Policy Policy { get; }
+    protected abstract ReplicationPolicy Policy { get; }
 
     /// <summary>Creates the world for one seed.</summary>
     public virtual SimWorld Build(ulong seed, int nodes, TextWriter? trace) => new(seed, nodes, Policy, trace);

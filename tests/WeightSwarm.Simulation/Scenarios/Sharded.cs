@@ -20,7 +20,7 @@ internal sealed class Sharded(string name, int above, int below) : Scenario
     public override string Name => name;
     public override string Description => $"40 models in 8 buckets, sharded above {above} nodes; a get; 30 % die";
     public override int DefaultNodes => 64;
-    protected override Policy Policy => new(Copies, TimingProfile.Real, FailureDomainRule.Node, 128 * MiB);
+    protected override ReplicationPolicy Policy => new(Copies, TimingProfile.Real, FailureDomainRule.Node, 128 * MiB);
 
     public override SimWorld Build(ulong seed, int nodes, TextWriter? trace) => new(seed, nodes, Policy, trace)
     {
@@ -106,6 +106,6 @@ internal sealed class Sharded(string name, int above, int below) : Scenario
         WaitForBucketRecords(world, 10 * Minute);
     }
 
-    private static int CountKnownHolders(SimNode node, Entry entry) =>
+    private static int CountKnownHolders(SimNode node, CatalogueEntry entry) =>
         node.Core.View!.Models.Single(m => m.Entry.ModelId == entry.ModelId).Holders.Length;
 }

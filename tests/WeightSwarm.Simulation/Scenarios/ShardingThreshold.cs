@@ -16,7 +16,7 @@ internal sealed class ShardingThreshold : Scenario
     public override string Description =>
         $"a network grows above {Above} nodes and shrinks below {Below}, twice; 8 buckets";
     public override int DefaultNodes => 32;
-    protected override Policy Policy => new(Copies, TimingProfile.Drill, FailureDomainRule.Node, 64 * MiB);
+    protected override ReplicationPolicy Policy => new(Copies, TimingProfile.Drill, FailureDomainRule.Node, 64 * MiB);
 
     public override SimWorld Build(ulong seed, int nodes, TextWriter? trace) => new(seed, nodes, Policy, trace)
     {

@@ -13,7 +13,7 @@ internal sealed class SmallDisks(string name, int latencyMs, long openMs) : Scen
     public override string Description =>
         $"16 slices of 64 MiB, added in place; four nodes of 350 MB, target of 3 copies, latency up to {latencyMs} ms";
     public override int DefaultNodes => 5;
-    protected override Policy Policy => new(3, TimingProfile.Drill, FailureDomainRule.Node, SliceBytes);
+    protected override ReplicationPolicy Policy => new(3, TimingProfile.Drill, FailureDomainRule.Node, SliceBytes);
 
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)
     {

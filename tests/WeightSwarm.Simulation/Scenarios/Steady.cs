@@ -16,7 +16,7 @@ internal sealed class Steady(string name, int nodes, int days, int models) : Sce
     public override string Description => string.Create(CultureInfo.InvariantCulture,
         $"{days} days of normal operation, real timings, {models} models: leases, nights off, restarts");
     public override int DefaultNodes => nodes;
-    protected override Policy Policy => new(5, TimingProfile.Real, FailureDomainRule.Node, 128 * MiB);
+    protected override ReplicationPolicy Policy => new(5, TimingProfile.Real, FailureDomainRule.Node, 128 * MiB);
 
     public override SimWorld Build(ulong seed, int nodes, TextWriter? trace) => new(seed, nodes, Policy, trace)
     {

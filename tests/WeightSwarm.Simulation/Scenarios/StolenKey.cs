@@ -17,7 +17,7 @@ internal sealed class StolenKey : Scenario
     public override string Description =>
         "nine nodes, drill timings, 3 copies; a curator's key is stolen, then revoked";
     public override int DefaultNodes => 9;
-    protected override Policy Policy => new(3, TimingProfile.Drill, FailureDomainRule.Node, SliceBytes);
+    protected override ReplicationPolicy Policy => new(3, TimingProfile.Drill, FailureDomainRule.Node, SliceBytes);
 
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)
     {
@@ -54,7 +54,7 @@ internal sealed class StolenKey : Scenario
     }
 
     private static SortedSet<Core.Common.Values.Hash256> AbuseKey(
-        SimWorld world, SimKey key, Entry founderModel, Entry curatorModel)
+        SimWorld world, SimKey key, CatalogueEntry founderModel, CatalogueEntry curatorModel)
     {
         world.PublishEntry(1, key, founderModel with { Copies = 1 });
         world.PublishEntry(1, key, founderModel with { Active = false });
@@ -66,6 +66,6 @@ internal sealed class StolenKey : Scenario
         return junk;
     }
 
-    private static int GetMinCopies(SimWorld world, Entry entry) =>
+    private static int GetMinCopies(SimWorld world, CatalogueEntry entry) =>
         Enumerable.Range(0, entry.Slices).Min(slice => world.Oracle.CountCopies(entry.ModelId, slice));
 }

@@ -14,7 +14,7 @@ internal sealed class Trimming : Scenario
     public override string Description =>
         "ten nodes, drill timings, 7 copies of 12 slices; the target drops to 2 and 4 remain";
     public override int DefaultNodes => 10;
-    protected override Policy Policy => new(2, TimingProfile.Drill, FailureDomainRule.Node, 64 * MiB);
+    protected override ReplicationPolicy Policy => new(2, TimingProfile.Drill, FailureDomainRule.Node, 64 * MiB);
 
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)
     {
@@ -41,6 +41,6 @@ internal sealed class Trimming : Scenario
             : throw new ScenarioFailedException($"a trim left fewer than {floor} copies: {world.DescribeCopies()}");
     }
 
-    private static int GetMaxCopies(SimWorld world, Entry entry) =>
+    private static int GetMaxCopies(SimWorld world, CatalogueEntry entry) =>
         Enumerable.Range(0, entry.Slices).Max(slice => world.Oracle.CountCopies(entry.ModelId, slice));
 }

@@ -16,7 +16,7 @@ internal sealed class TrimmingWhileFlapping : Scenario
     public override string Description =>
         "eleven nodes, drill timings, 8 copies of 12 slices; the target drops to 2 while partitions flap";
     public override int DefaultNodes => 11;
-    protected override Policy Policy => new(2, TimingProfile.Drill, FailureDomainRule.Node, 64 * MiB);
+    protected override ReplicationPolicy Policy => new(2, TimingProfile.Drill, FailureDomainRule.Node, 64 * MiB);
 
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)
     {

@@ -36,10 +36,11 @@ internal sealed class WholeCopies : RealScenario
         if (percent > 110) throw new ScenarioFailedException($"{copies} copies cost {percent} % of their size");
     }
 
-    public static int CountHeld(SimNode node, Entry entry) =>
+    public static int CountHeld(SimNode node, CatalogueEntry entry) =>
         Enumerable.Range(0, entry.Slices).Count(slice => node.Disk.Has(entry.ModelId, slice));
 
-    public static long WaitForWholeCopies(SimWorld world, Entry entry, int copies, long withinMs) => world.RunUntil(
+    public static long WaitForWholeCopies(SimWorld world, CatalogueEntry entry, int copies, long withinMs) =>
+        world.RunUntil(
         $"{copies} whole copies", withinMs, world.Timings.PlanMs,
         () => world.Live.Count(node => CountHeld(node, entry) == entry.Slices) >= copies,
         () => "slices by node: " + string.Join(' ', world.Live.Select(node => CountHeld(node, entry))));

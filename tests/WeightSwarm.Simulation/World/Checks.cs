@@ -46,7 +46,7 @@ internal static class Checks
 
     /// <summary>Returns the health of the model most at risk, in this node's view.</summary>
     public static ModelHealth? GetWorstHealth(this SimNode node) => node.Core.View is { Models.Length: > 0 } view
-        ? HealthReport.FromView(view, node.Now).Models.MaxBy(m => m.Risk)
+        ? ModelHealthReport.FromView(view, node.Now).Models.MaxBy(m => m.Risk)
         : null;
 
     public static string DescribePlan(this SimNode node) => string.Join("; ", node.Core.Plan.Steps

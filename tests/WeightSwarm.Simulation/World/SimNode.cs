@@ -100,7 +100,7 @@ internal sealed class SimNode
         _core = new SwarmCore(dependencies, Now);
         _firstTickMs = _world.NowMs + _world.Random.NextBelow(_world.TickMs);
         Handle(new CoreInput.PeersRestored(Disk.SavedPeers), EventKind.Start);
-        if (Disk.Audits.Count > 0) Handle(new CoreInput.AuditsRestored([.. Disk.Audits]), EventKind.Start);
+        if (Disk.Audits.Count > 0) Handle(new CoreInput.SavedAuditResultsLoaded([.. Disk.Audits]), EventKind.Start);
         Handle(new CoreInput.RecordsRestored([.. Disk.Records.Select(r => r.Bytes)]), EventKind.Start);
         UpdateDescription();
         Transfers.ReportCapacity();
@@ -182,7 +182,7 @@ internal sealed class SimNode
     {
         var held = Disk.Recorded.Where(k => Disk.Intact.Contains(k) && Disk.Intact[k] > 0).GroupBy(k => k.Model)
             .ToImmutableSortedDictionary(g => g.Key, g => SliceSet.Create(g.Select(k => k.Slice)));
-        Handle(new CoreInput.FreeSpaceRequestsChanged(bytes <= 0 || held.IsEmpty ? []
+        Handle(new CoreInput.FreeUpSpaceRequestsChanged(bytes <= 0 || held.IsEmpty ? []
             : [new FreeUpSpaceRequest("donation", reason, bytes, deadlineUnixMs, held)]), EventKind.Start);
     }
 
@@ -190,7 +190,7 @@ internal sealed class SimNode
     {
         var port = _world.Net.Topology.BehindNat[Number] ? 0 : 7000;
         var address = _world.Net.GetAddress(Number).Address;
-        Handle(new CoreInput.NodeDescriptionChanged(new NodeSelfDescription(
+        Handle(new CoreInput.NodeDescriptionChanged(new AdvertisedNodeInfo(
             [(address, port, 7001)], "", "", draining, "sim", Now.UnixMs)
         {
             Asn = Asn,

@@ -14,11 +14,11 @@ internal sealed class SimWorld : IDisposable
     public const long EpochUnixMs = 1_800_000_000_000;
 
     private readonly Schedule _schedule = new();
-    private readonly SortedDictionary<Hash256, Entry> _entries = [];
+    private readonly SortedDictionary<Hash256, CatalogueEntry> _entries = [];
     private readonly Dictionary<NodeId, SimNode> _byId;
     private ulong _lastSeq;
 
-    public SimWorld(ulong seed, int nodes, Policy policy, TextWriter? trace)
+    public SimWorld(ulong seed, int nodes, ReplicationPolicy policy, TextWriter? trace)
     {
         Seed = seed;
         Policy = policy;
@@ -42,7 +42,7 @@ internal sealed class SimWorld : IDisposable
     public ulong Seed { get; }
     /// <summary>The network's founder key.</summary>
     public SimKey Founder { get; }
-    public Policy Policy { get; }
+    public ReplicationPolicy Policy { get; }
     public TimingProfile Timings => Policy.Timings;
     /// <summary>Whether anyone may join. Nodes then remember their peers across restarts.</summary>
     public bool IsOpen => Policy.Domains == FailureDomainRule.Subnet;
@@ -93,13 +93,13 @@ internal sealed class SimWorld : IDisposable
     /// <summary>Returns the number of a random running node.</summary>
     public int PickLiveNode() => Live.ElementAt((int)Random.NextBelow(Live.Count())).Number;
 
-    public IReadOnlyCollection<Entry> Entries => _entries.Values;
+    public IReadOnlyCollection<CatalogueEntry> Entries => _entries.Values;
 
     public SimNode GetNode(NodeId id) => _byId[id];
 
     public bool IsCatalogued(Hash256 model) => _entries.ContainsKey(model);
 
-    public Entry GetEntry(Hash256 model) => _entries[model];
+    public CatalogueEntry GetEntry(Hash256 model) => _entries[model];
 
     public void In(long ms, Action action) => _schedule.In(ms, action);
 
@@ -164,11 +164,11 @@ internal sealed class SimWorld : IDisposable
         RecordBodyCodec.MapCharter(new Charter("simulation", [.. curators], Policy)));
 
     /// <summary>Catalogues a model with the founder's key, at a node that holds it in place.</summary>
-    public Entry AddModel(int at, int number, int slices, long sliceBytes, int copies = 0) =>
+    public CatalogueEntry AddModel(int at, int number, int slices, long sliceBytes, int copies = 0) =>
         AddModel(at, Founder, number, slices, sliceBytes, copies);
 
     /// <summary>Catalogues a model with the given key, at a node that holds it in place.</summary>
-    public Entry AddModel(int at, SimKey key, int number, int slices, long sliceBytes, int copies = 0)
+    public CatalogueEntry AddModel(int at, SimKey key, int number, int slices, long sliceBytes, int copies = 0)
     {
         var entry = CreateEntry(number, slices, sliceBytes, copies);
         PublishEntry(at, key, entry);
@@ -177,7 +177,7 @@ internal sealed class SimWorld : IDisposable
     }
 
     /// <summary>Makes a node hold all of a model in place.</summary>
-    public void HoldInPlace(int at, Entry entry)
+    public void HoldInPlace(int at, CatalogueEntry entry)
     {
         foreach (var slice in Enumerable.Range(0, entry.Slices))
         {
@@ -190,7 +190,7 @@ internal sealed class SimWorld : IDisposable
     }
 
     /// <summary>Publishes or updates a model's entry with the given key.</summary>
-    public void PublishEntry(int at, SimKey key, Entry entry)
+    public void PublishEntry(int at, SimKey key, CatalogueEntry entry)
     {
         _entries[entry.ModelId] = entry;
         Publish(at, key, RecordKind.Entry, entry.ModelId.ToArray(), RecordBodyCodec.MapEntry(entry));
@@ -212,11 +212,11 @@ internal sealed class SimWorld : IDisposable
     }
 
     /// <summary>Creates the entry of a model without publishing it.</summary>
-    public Entry CreateEntry(int number, int slices, long sliceBytes, int copies)
+    public CatalogueEntry CreateEntry(int number, int slices, long sliceBytes, int copies)
     {
         var name = System.Text.Encoding.UTF8.GetBytes($"model {number} of seed {Seed}");
         var piecesPerSlice = (int)(sliceBytes / PieceBytes);
-        return new Entry
+        return new CatalogueEntry
         {
             ModelId = Hash256.Compute(name),
             Model = $"sim/model-{number}",

@@ -29,7 +29,7 @@ public sealed class AuditVectorTests
         {
             Version = 1,
             Self = members[0],
-            Policy = Policy.Default with { Domains = FailureDomainRule.Node },
+            Policy = ReplicationPolicy.Default with { Domains = FailureDomainRule.Node },
             EpochSalt = default,
             Nodes = members.ToImmutableSortedDictionary(
                 m => m, m => new NetworkMemberSnapshot { Id = m, DonatedBytes = 0, FreeBytes = 0 }),

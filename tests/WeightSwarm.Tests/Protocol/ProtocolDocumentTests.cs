@@ -64,9 +64,9 @@ public sealed class ProtocolDocumentTests
         $"| {Manifest.MaxBytes >> 20} MiB; {FormatNumber(Metainfo.MaxFiles)}; {FormatNumber(SliceLayout.MaxSlices)}; " +
         "2^50 |",
         $"| {ChallengeLeafSelector.MaxLeaves}; 8 |",
-        $"| {TimedHashRangeSelector.MaxSpans}; {TimedHashRangeSelector.LeavesPerSpan}; " +
+        $"| {HashChallengeRangeSelector.MaxSpans}; {HashChallengeRangeSelector.LeavesPerSpan}; " +
         $"{FormatNumber(SliceProgressMap.MaxParts)} |",
-        $"| 6; 12; 24; {LivenessMonitorSelector.PerNode} |",
+        $"| 6; 12; 24; {MonitoringNodeSelector.PerNode} |",
         $"| {TimingProfile.Real.ClockSkewMs / 60_000} min ({TimingProfile.Drill.ClockSkewMs / 1000} s) |",
     ]);
 

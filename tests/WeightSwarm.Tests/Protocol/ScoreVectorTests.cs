@@ -51,7 +51,7 @@ public sealed class ScoreVectorTests
     public void ViewEpoch_MatchesVector()
     {
         var views = new SwarmViewBuilder(TestRecords.Alice.Id);
-        views.OnAccepted(TestRecords.Charter(TestRecords.Founder, Policy.Default), TestRecords.Now);
+        views.OnAccepted(TestRecords.Charter(TestRecords.Founder, ReplicationPolicy.Default), TestRecords.Now);
         var view = views.Build(_ => null, [])!;
         Assert.Equal(_file.Hash("epoch_salt"), view.EpochSalt);
         Assert.Equal(_file.Number("epoch"), view.Epoch);
@@ -64,12 +64,12 @@ public sealed class ScoreVectorTests
         foreach (var vector in _file.All("monitors"))
             Assert.Equal(
                 vector.All("monitors").Select(ReadNodeId),
-                LivenessMonitorSelector.Select(new NodeId(vector.Hash("subject")), members));
+                MonitoringNodeSelector.Select(new NodeId(vector.Hash("subject")), members));
     }
 
     private static NodeId ReadNodeId(JsonElement id) => new(new Hash256(Vectors.Bytes(id)));
 
-    private static Entry CreateEntry(JsonElement vector) => TestRecords.EntryValue("org/model") with
+    private static CatalogueEntry CreateEntry(JsonElement vector) => TestRecords.EntryValue("org/model") with
     {
         ModelId = vector.Hash("model"),
         Bytes = (long)vector.Number("model_bytes"),

@@ -24,7 +24,7 @@ public sealed class TimedVectorTests
             Assert.Equal(
                 vector.All("runs")
                     .Select(r => new MerkleLeafRange(r.Int("file"), r.Int("first_leaf"), r.Int("leaves"))),
-                TimedHashRangeSelector.Select(
+                HashChallengeRangeSelector.Select(
                     layout, nonce, _file.Hash("model"), vector.Int("slice"), vector.Int("spans")));
     }
 
@@ -55,7 +55,7 @@ public sealed class TimedVectorTests
     private static Hash256 ComputeExpectedHash(TestModel model, TimedHashChallenge challenge)
     {
         List<byte> hashed = [.. challenge.Nonce.ToArray()];
-        foreach (var run in TimedHashRangeSelector.Select(
+        foreach (var run in HashChallengeRangeSelector.Select(
             model.Leaves, challenge.Nonce, challenge.Model, challenge.Slice, challenge.Spans))
             hashed.AddRange(model.Contents[run.File]
                 .Skip((int)run.FirstLeaf * PieceLength.LeafBytes).Take((int)run.Leaves * PieceLength.LeafBytes));

@@ -14,7 +14,7 @@ public sealed class ProvenFetchProgressTests
     private const long Second = 1_000, Minute = 60 * Second, Hour = 60 * Minute, MiB = 1 << 20;
 
     private static SimWorld CreateWorld(ulong seed, int copies, long bytesPerSecond, long sliceBytes) =>
-        new(seed, 8, new Policy(copies, TimingProfile.Real, FailureDomainRule.Node, sliceBytes), null)
+        new(seed, 8, new ReplicationPolicy(copies, TimingProfile.Real, FailureDomainRule.Node, sliceBytes), null)
         {
             FetchStepMs = 10 * Second,
             FetchTimeoutMs = 5 * Minute,
@@ -25,7 +25,7 @@ public sealed class ProvenFetchProgressTests
     /// <summary>
     /// Starts a network in which the given number of nodes hold a one-slice model that needs one more copy.
     /// </summary>
-    private static Entry StartNetwork(SimWorld world, int holders, long sliceBytes)
+    private static CatalogueEntry StartNetwork(SimWorld world, int holders, long sliceBytes)
     {
         foreach (var node in world.Nodes) node.Disk.QuotaBytes = 1L << 40;
         world.Start(0);

@@ -205,7 +205,8 @@ public sealed class SimulatorTests
     [Fact]
     public void Oracle_DetectsAdvertisedSliceThatIsMissing()
     {
-        using var world = new SimWorld(1, 1, new Policy(1, TimingProfile.Drill, FailureDomainRule.Node, 1 << 20), null);
+        using var world = new SimWorld(
+            1, 1, new ReplicationPolicy(1, TimingProfile.Drill, FailureDomainRule.Node, 1 << 20), null);
         world.Start(0);
         world.PublishCharter(0);
         var entry = world.AddModel(0, 1, 4, 1 << 20);

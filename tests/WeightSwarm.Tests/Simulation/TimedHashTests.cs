@@ -16,7 +16,7 @@ public sealed class TimedHashTests
     public void HonestHoldersAreInTime_OutsourcersAreSlow_AndCorruptionFailsTheLeafAudit()
     {
         using var world =
-            new SimWorld(1, 4, new Policy(4, TimingProfile.Drill, FailureDomainRule.Node, 64 * MiB), null);
+            new SimWorld(1, 4, new ReplicationPolicy(4, TimingProfile.Drill, FailureDomainRule.Node, 64 * MiB), null);
         foreach (var node in world.Nodes) node.Disk.QuotaBytes = 4096 * MiB;
         world.Start(0);
         world.PublishCharter(0);

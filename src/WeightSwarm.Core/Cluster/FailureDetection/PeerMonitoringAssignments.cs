@@ -10,9 +10,9 @@ namespace WeightSwarm.Core.Cluster.FailureDetection;
 /// </summary>
 internal sealed class PeerMonitoringAssignments(NodeId self)
 {
-    private readonly LivenessMonitorSelector.Member _self = new(self);
-    private readonly List<LivenessMonitorSelector.Member> _members = [];
-    // For each subject, the number of monitors ranked ahead of this node; less than LivenessMonitorSelector.PerNode.
+    private readonly MonitoringNodeSelector.Member _self = new(self);
+    private readonly List<MonitoringNodeSelector.Member> _members = [];
+    // For each subject, the number of monitors ranked ahead of this node; less than MonitoringNodeSelector.PerNode.
     private readonly SortedDictionary<NodeId, int> _ahead = [];
     private bool _isMember;
 
@@ -23,12 +23,12 @@ internal sealed class PeerMonitoringAssignments(NodeId self)
 
     /// <summary>Returns the nodes assigned to monitor the given node, best rendezvous score first.</summary>
     public IReadOnlyList<NodeId> GetMonitors(NodeId subject) =>
-        LivenessMonitorSelector.Select(subject, CollectionsMarshal.AsSpan(_members));
+        MonitoringNodeSelector.Select(subject, CollectionsMarshal.AsSpan(_members));
 
     public void Rebuild(IEnumerable<NodeId> nodes, IReadOnlyCollection<NodeId> reachable)
     {
         _members.Clear();
-        _members.AddRange(reachable.Select(n => new LivenessMonitorSelector.Member(n)));
+        _members.AddRange(reachable.Select(n => new MonitoringNodeSelector.Member(n)));
         _isMember = reachable.Contains(self);
         _ahead.Clear();
         foreach (var node in nodes) Consider(node);
@@ -41,12 +41,12 @@ internal sealed class PeerMonitoringAssignments(NodeId self)
     public bool TryApply(MemberArrival arrival)
     {
         if (arrival.Node == self && arrival.GainedAddress) return false;
-        if (arrival.GainedAddress) AddMember(new LivenessMonitorSelector.Member(arrival.Node));
+        if (arrival.GainedAddress) AddMember(new MonitoringNodeSelector.Member(arrival.Node));
         if (arrival.IsNew) Consider(arrival.Node);
         return true;
     }
 
-    private void AddMember(LivenessMonitorSelector.Member member)
+    private void AddMember(MonitoringNodeSelector.Member member)
     {
         _members.Add(member);
         List<NodeId>? behind = null;
@@ -54,14 +54,14 @@ internal sealed class PeerMonitoringAssignments(NodeId self)
             if (member.Node != subject && member.IsAhead(subject, _self))
                 (behind ??= []).Add(subject);
         foreach (var subject in behind ?? [])
-            if (++_ahead[subject] == LivenessMonitorSelector.PerNode)
+            if (++_ahead[subject] == MonitoringNodeSelector.PerNode)
                 _ahead.Remove(subject);
     }
 
     private void Consider(NodeId subject)
     {
         if (!_isMember || subject == self) return;
-        var ahead = LivenessMonitorSelector.CountAhead(subject, _self, CollectionsMarshal.AsSpan(_members));
-        if (ahead < LivenessMonitorSelector.PerNode) _ahead[subject] = ahead;
+        var ahead = MonitoringNodeSelector.CountAhead(subject, _self, CollectionsMarshal.AsSpan(_members));
+        if (ahead < MonitoringNodeSelector.PerNode) _ahead[subject] = ahead;
     }
 }

@@ -19,7 +19,7 @@ internal sealed class MemberAdmissionTracker(NodeId self)
     private readonly SortedDictionary<NodeId, (long FirstMs, long LastMs)> _known = [];
     private readonly SortedDictionary<NodeId, IReadOnlyList<IPAddress>> _members = [];
     private SubnetMemberLimiter _caps = new();
-    private Policy? _policy;
+    private ReplicationPolicy? _policy;
     private long? _joinedMs;
 
     private bool IsOpen => _policy is { Domains: FailureDomainRule.Subnet };
@@ -38,7 +38,7 @@ internal sealed class MemberAdmissionTracker(NodeId self)
     }
 
     /// <summary>Applies new network rules and recomputes which members are admitted, longest-known first.</summary>
-    public void ApplyPolicy(Policy policy)
+    public void ApplyPolicy(ReplicationPolicy policy)
     {
         _policy = policy;
         _caps = new SubnetMemberLimiter();

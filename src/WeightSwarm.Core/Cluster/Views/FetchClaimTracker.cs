@@ -15,7 +15,7 @@ internal sealed class FetchClaimTracker(NodeId self)
 {
     private const int PruneThreshold = 512;
 
-    public ClaimantReputation Reputation { get; } = new();
+    public FetchReliabilityTracker Reputation { get; } = new();
 
     /// <summary>Applies a node's announcement of a fetch; true if the node has now stopped being unreliable.</summary>
     public bool Apply(GossipedModelRecords model, Record record, TimingProfile timings, Instant now)
@@ -47,7 +47,7 @@ internal sealed class FetchClaimTracker(NodeId self)
     /// <summary>
     /// Rates the announced fetches of the slices that <paramref name="holder"/> has newly stored: the holder's count as
     /// completed, and other nodes' stalled ones as abandoned. Returns the nodes for which
-    /// <see cref="ClaimantReputation.IsUnreliable"/> changed.
+    /// <see cref="FetchReliabilityTracker.IsUnreliable"/> changed.
     /// </summary>
     public IReadOnlyList<NodeId> Settle(
         GossipedModelRecords model, NodeId holder, V1.Holding? before, V1.Holding after, TimingProfile timings,

@@ -51,7 +51,7 @@ internal sealed class MemberTable(NodeId self, ulong salt)
 
     internal V1.Node? FindBody(NodeId node) => _known.Find(node).Body;
 
-    internal void ApplyPolicy(Policy policy)
+    internal void ApplyPolicy(ReplicationPolicy policy)
     {
         Admission.ApplyPolicy(policy);
         Admission.AdmitExisting(_nodes);
@@ -110,7 +110,7 @@ internal sealed class MemberTable(NodeId self, ulong salt)
     /// keep their cached snapshots.
     /// </summary>
     internal ImmutableSortedDictionary<NodeId, NetworkMemberSnapshot> GetViews(
-        Func<NodeId, long?> absentSinceMs, IReadOnlyCollection<NodeId> suspects, ClaimantReputation claims)
+        Func<NodeId, long?> absentSinceMs, IReadOnlyCollection<NodeId> suspects, FetchReliabilityTracker claims)
     {
         _changed.UnionWith(suspects);
         _changed.UnionWith(_absent);

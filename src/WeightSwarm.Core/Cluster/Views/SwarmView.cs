@@ -18,7 +18,7 @@ public sealed record SwarmView
     /// <summary>The node that this view belongs to.</summary>
     public required NodeId Self { get; init; }
     /// <summary>The network-wide settings from the signed network rules.</summary>
-    public required Policy Policy { get; init; }
+    public required ReplicationPolicy Policy { get; init; }
     /// <summary>
     /// The salt for the rendezvous hash that assigns model slices to nodes. It is the same on all nodes, and changes
     /// with <see cref="Epoch"/>.
@@ -116,7 +116,7 @@ public sealed record NetworkMemberSnapshot
 /// (ordered by slice, then node id). Both lists include this node.
 /// </summary>
 public sealed record ModelReplicationSnapshot(
-    Entry Entry, ImmutableArray<ModelSlicesOnNode> Holders, ImmutableArray<FetchClaim> Claims)
+    CatalogueEntry Entry, ImmutableArray<ModelSlicesOnNode> Holders, ImmutableArray<FetchClaim> Claims)
 {
     /// <summary>Announced deletions of model slices, including this node's, ordered by slice, then node id.</summary>
     public ImmutableArray<ReplicaDeletionIntent> Intents { get; init; } = [];
@@ -129,17 +129,17 @@ public sealed record ModelReplicationSnapshot(
     /// <summary>Whether this node tracks who stores the model. If not, other nodes do.</summary>
     public bool IsWatched { get; init; } = true;
     /// <summary>Whether the model is still at its download origin, according to the nodes that store it.</summary>
-    public DownloadOriginVerdict Origin { get; init; } = DownloadOriginVerdict.Unwatched;
+    public OriginAvailabilityVerdict Origin { get; init; } = OriginAvailabilityVerdict.Unwatched;
 
     /// <summary>Returns the replica target per model slice: the catalogue entry's, or the network default.</summary>
-    public int GetCataloguedTarget(Policy policy) => Entry.Copies > 0 ? Entry.Copies : policy.Copies;
+    public int GetCataloguedTarget(ReplicationPolicy policy) => Entry.Copies > 0 ? Entry.Copies : policy.Copies;
 
     /// <summary>
     /// Returns the replica target per slice. If the model has changed or vanished at its download origin, a third is
     /// added, rounded up. At most two replicas are added, because older daemons keep the normal target: they would
     /// delete any further replicas as surplus, and other nodes would keep refetching them.
     /// </summary>
-    public int GetTarget(Policy policy)
+    public int GetTarget(ReplicationPolicy policy)
     {
         var catalogued = GetCataloguedTarget(policy);
         return Origin.HasChanged ? catalogued + Math.Min(2, (catalogued + 2) / 3) : catalogued;

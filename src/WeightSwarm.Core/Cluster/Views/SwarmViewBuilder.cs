@@ -20,7 +20,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         ImmutableSortedDictionary<ReplicaKey, long>.Empty;
     private Charter? _charter;
     private NodeId _founder;
-    private CuratorBudgetChecker? _curation;
+    private CuratorStorageBudgetChecker? _curation;
     private IReadOnlySet<int>? _watched;
 
     /// <inheritdoc cref="SwarmView.Version"/>
@@ -165,8 +165,8 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     }
 
     /// <summary>The storage that each curator has used, and which of its catalogue entries fit in its budget.</summary>
-    public CuratorBudgetChecker Curation => _curation ??=
-        CuratorBudgetChecker.Compute(_charter, _models.Values.SelectMany(m => m.Entries.Values));
+    public CuratorStorageBudgetChecker Curation => _curation ??=
+        CuratorStorageBudgetChecker.Compute(_charter, _models.Values.SelectMany(m => m.Entries.Values));
 
     /// <summary>Returns every author's catalogue entry for a model, withdrawals included, ordered by author.</summary>
     internal IReadOnlyCollection<AuthoredCatalogueEntry> GetEntries(Hash256 model) =>
@@ -282,13 +282,13 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         return UpdateWatched(records.View, records);
     }
 
-    private DownloadOriginVerdict CreateOriginView(
+    private OriginAvailabilityVerdict CreateOriginView(
         Hash256 model, GossipedModelRecords records, ImmutableArray<ModelSlicesOnNode> holders)
     {
-        if (records.OriginReports.Count == 0) return DownloadOriginVerdict.Unwatched;
+        if (records.OriginReports.Count == 0) return OriginAvailabilityVerdict.Unwatched;
         var reports = holders.Where(h => !h.Verified.IsEmpty && records.OriginReports.ContainsKey(h.Node))
-            .Select(h => new DownloadOriginVote(h.Node, records.OriginReports[h.Node]));
-        return DownloadOriginVerdict.FromReports(model, reports, Timings);
+            .Select(h => new OriginAvailabilityReport(h.Node, records.OriginReports[h.Node]));
+        return OriginAvailabilityVerdict.FromReports(model, reports, Timings);
     }
 
     private ModelReplicationSnapshot UpdateWatched(ModelReplicationSnapshot view, GossipedModelRecords records)
@@ -299,7 +299,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         return watched == view.IsWatched ? view : records.View = view with { IsWatched = watched };
     }
 
-    private static ModelSlicesOnNode CreateHolder(NodeId node, V1.Holding holding, Entry entry) => new(
+    private static ModelSlicesOnNode CreateHolder(NodeId node, V1.Holding holding, CatalogueEntry entry) => new(
         node, SliceSet.FromBitmap(holding.Verified.Span, entry.Slices),
         SliceSet.FromBitmap(holding.Releasing.Span, entry.Slices), holding.InPlace)
     {

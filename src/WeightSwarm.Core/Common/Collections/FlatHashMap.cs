@@ -8,7 +8,7 @@ namespace WeightSwarm.Core.Common.Collections;
 /// </summary>
 internal sealed class FlatHashMap<TKey, TValue>(ulong salt) where TKey : struct, IEquatable<TKey>
 {
-    private readonly HashSlotIndex _index = new();
+    private readonly OpenAddressingHashIndex _index = new();
     private (TKey Key, TValue Value)[] _slots = new (TKey, TValue)[4];
 
     public int Count { get; private set; }
@@ -83,7 +83,7 @@ internal sealed class FlatHashMap<TKey, TValue>(ulong salt) where TKey : struct,
 
     private int FindSlot(TKey key, uint hash)
     {
-        HashSlotIndex.Cursor cursor = default;
+        OpenAddressingHashIndex.Cursor cursor = default;
         for (int slot; (slot = _index.FindNext(hash, ref cursor)) >= 0;)
             if (_slots[slot].Key.Equals(key))
                 return slot;

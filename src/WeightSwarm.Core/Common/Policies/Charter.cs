@@ -3,7 +3,7 @@ using WeightSwarm.Core.Common.Identity;
 namespace WeightSwarm.Core.Common.Policies;
 
 /// <summary>The network rules, signed by the founder: the network's name, its curators and its policy.</summary>
-public sealed record Charter(string Name, ImmutableArray<Curator> Curators, Policy Policy)
+public sealed record Charter(string Name, ImmutableArray<Curator> Curators, ReplicationPolicy Policy)
 {
     /// <summary>
     /// Whether the key was allowed to add this model to the catalogue at the time the entry was signed. Entries stay

@@ -92,7 +92,7 @@ public static class ModelFileClassifier
     /// Whether the path names a config, tokenizer or Python file. Callers inspect such files because a failed download
     /// may have saved a server's error page under that name.
     /// </summary>
-    public static bool IsMachineGenerated(string path)
+    public static bool IsConfigOrScriptName(string path)
     {
         var name = ModelPath.GetFileName(path).ToLowerInvariant();
         return name is "vocab.txt" or "merges.txt" || GetExtension(name) is ".json" or ".model" or ".tiktoken"

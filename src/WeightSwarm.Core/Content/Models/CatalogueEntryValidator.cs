@@ -6,7 +6,7 @@ namespace WeightSwarm.Core.Content.Models;
 public static class CatalogueEntryValidator
 {
     /// <summary>Describes how the .torrent differs from the catalogue entry, or returns null if it matches.</summary>
-    public static string? Validate(Entry entry, Metainfo metainfo)
+    public static string? Validate(CatalogueEntry entry, Metainfo metainfo)
     {
         if (metainfo.InfoHashV2 != entry.ModelId)
             return $"the .torrent has the info-hash {metainfo.InfoHashV2}, but the catalogue has {entry.ModelId}";
@@ -26,7 +26,7 @@ public static class CatalogueEntryValidator
     }
 
     /// <summary>Describes how the manifest differs from the entry or .torrent, or returns null if it matches.</summary>
-    public static string? Validate(Entry entry, Metainfo metainfo, Manifest manifest) =>
+    public static string? Validate(CatalogueEntry entry, Metainfo metainfo, Manifest manifest) =>
         manifest.Hash == entry.ManifestHash
             ? Validate(entry, metainfo) ?? manifest.FindMismatch(metainfo)
             : $"the manifest has the hash {manifest.Hash}, but the catalogue has {entry.ManifestHash}";

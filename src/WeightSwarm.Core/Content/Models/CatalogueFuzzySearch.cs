@@ -35,7 +35,8 @@ internal static class CatalogueFuzzySearch
     /// Finds entries by name, commit, info-hash, magnet link or URL. Tries each <see cref="CatalogueMatchKind"/> in
     /// order, and returns the matches of the first kind that has any.
     /// </summary>
-    public static ImmutableArray<Entry> Find(string text, IReadOnlyCollection<Entry> entries, out CatalogueMatchKind by)
+    public static ImmutableArray<CatalogueEntry> Find(
+        string text, IReadOnlyCollection<CatalogueEntry> entries, out CatalogueMatchKind by)
     {
         text = ExtractInfoHash(text.Trim());
         foreach (var reason in Enum.GetValues<CatalogueMatchKind>())
@@ -56,7 +57,8 @@ internal static class CatalogueFuzzySearch
         return hash.Length > 64 ? hash[Multihash.Length..] : hash;
     }
 
-    private static ImmutableArray<Entry> Find(string text, IReadOnlyCollection<Entry> entries, CatalogueMatchKind by)
+    private static ImmutableArray<CatalogueEntry> Find(
+        string text, IReadOnlyCollection<CatalogueEntry> entries, CatalogueMatchKind by)
     {
         var address = ModelReference.Parse(text);
         return by switch
@@ -73,17 +75,18 @@ internal static class CatalogueFuzzySearch
         };
     }
 
-    private static bool IsCommit(string text, Entry entry) =>
+    private static bool IsCommit(string text, CatalogueEntry entry) =>
         text.Length >= MinCommitLength && entry.Revision.StartsWith(text, StringComparison.OrdinalIgnoreCase);
 
-    private static bool HasSource(Entry entry, string name) =>
+    private static bool HasSource(CatalogueEntry entry, string name) =>
         name.Contains('/', StringComparison.Ordinal) && (RefersTo(entry.Source, name) || RefersTo(entry.Origin, name));
 
     /// <summary>Whether a URL refers to exactly this model name, not just one that starts with it.</summary>
     private static bool RefersTo(string address, string name) =>
         ModelReference.Parse(address).Name.Equals(name, StringComparison.OrdinalIgnoreCase);
 
-    private static ImmutableArray<Entry> FindByWords(string[] words, IReadOnlyCollection<Entry> entries) =>
+    private static ImmutableArray<CatalogueEntry> FindByWords(
+        string[] words, IReadOnlyCollection<CatalogueEntry> entries) =>
         words.Length == 0 ? [] : [.. entries.Where(entry =>
         {
             var own = SplitWords(entry.Model);
@@ -93,6 +96,7 @@ internal static class CatalogueFuzzySearch
     internal static string[] SplitWords(string name) => name.Split(_separators, StringSplitOptions.RemoveEmptyEntries);
 
     /// <summary>Lists the names of the models that a model is derived from or requires.</summary>
-    internal static IEnumerable<string> ListRelatives(Entry entry) => entry.WeightMetadata?.Related is { } related
-        ? related.DerivedFrom.Concat(related.Required.Select(needed => needed.Model)) : [];
+    internal static IEnumerable<string> ListRelatives(CatalogueEntry entry) =>
+        entry.WeightMetadata?.Related is { } related
+            ? related.DerivedFrom.Concat(related.Required.Select(needed => needed.Model)) : [];
 }

@@ -8,7 +8,7 @@ namespace WeightSwarm.Core.Content.Models;
 /// is null unless rejected.
 /// </summary>
 public sealed record CatalogueProposal(
-    NodeId Proposer, Entry Entry, string Note, long ProposedMs, string? RejectionReason)
+    NodeId Proposer, CatalogueEntry Entry, string Note, long ProposedMs, string? RejectionReason)
 {
     /// <summary>Maximum number of models that one node may have proposed at a time. Older ones are ignored.</summary>
     public const int MaxPerProposer = 16;

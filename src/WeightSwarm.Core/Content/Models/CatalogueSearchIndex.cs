@@ -13,7 +13,7 @@ public sealed class CatalogueSearchIndex
     private readonly ulong[] _postings;
 
     /// <summary>Indexes catalogue entries.</summary>
-    public CatalogueSearchIndex(ImmutableArray<Entry> entries)
+    public CatalogueSearchIndex(ImmutableArray<CatalogueEntry> entries)
     {
         Entries = entries;
         _postings = [.. entries.SelectMany((entry, at) => ListTerms(entry).Select(term => Hash(term) | (uint)at))
@@ -22,14 +22,14 @@ public sealed class CatalogueSearchIndex
     }
 
     /// <summary>The indexed entries.</summary>
-    public ImmutableArray<Entry> Entries { get; }
+    public ImmutableArray<CatalogueEntry> Entries { get; }
 
     /// <summary>Returns the same result as <see cref="CatalogueFuzzySearch"/> on all <see cref="Entries"/>.</summary>
-    public ImmutableArray<Entry> Find(string text, out CatalogueMatchKind by) =>
+    public ImmutableArray<CatalogueEntry> Find(string text, out CatalogueMatchKind by) =>
         CatalogueFuzzySearch.Find(text, ListCandidates(text), out by);
 
     /// <summary>Lists the catalogue entries that may match the search text, in their original order.</summary>
-    internal List<Entry> ListCandidates(string text)
+    internal List<CatalogueEntry> ListCandidates(string text)
     {
         text = CatalogueFuzzySearch.ExtractInfoHash(text.Trim());
         var address = ModelReference.Parse(text);
@@ -48,7 +48,7 @@ public sealed class CatalogueSearchIndex
             .Select(at => Entries[at])];
     }
 
-    private static IEnumerable<string> ListTerms(Entry entry) => CatalogueFuzzySearch.SplitWords(entry.Model)
+    private static IEnumerable<string> ListTerms(CatalogueEntry entry) => CatalogueFuzzySearch.SplitWords(entry.Model)
         .Concat(CatalogueFuzzySearch.ListRelatives(entry))
         .Concat(entry.Aliases.Names.Select(ModelPath.GetFileName))
         .Concat([

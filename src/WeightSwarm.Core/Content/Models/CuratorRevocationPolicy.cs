@@ -13,7 +13,7 @@ public static class CuratorRevocationPolicy
     /// <param name="isWithinBudget">Whether the entry fits in the curator's storage budget. If not, it is dropped: the
     /// founder has no budget, so re-signing would get it replicated.</param>
     /// <param name="sinceMs">When the key was stolen, in Unix milliseconds; 0 if it was not.</param>
-    public static Entry? Decide(AuthoredCatalogueEntry entry, bool isWithinBudget, long sinceMs)
+    public static CatalogueEntry? Decide(AuthoredCatalogueEntry entry, bool isWithinBudget, long sinceMs)
     {
         if (!isWithinBudget) return null;
         if (sinceMs == 0 || entry.Dates.ChangedMs < sinceMs) return entry.Entry;

@@ -9,7 +9,7 @@ namespace WeightSwarm.Core.Content.Models;
 /// <param name="Author">The author of that entry.</param>
 /// <param name="ChangedMs">Time of the latest change to any of the entries, in Unix milliseconds.</param>
 /// <param name="AddedMs">Time the model was first catalogued, in Unix milliseconds.</param>
-internal sealed record EffectiveCatalogueEntry(Entry Entry, NodeId Author, long ChangedMs, long AddedMs)
+internal sealed record EffectiveCatalogueEntry(CatalogueEntry Entry, NodeId Author, long ChangedMs, long AddedMs)
 {
     /// <summary>
     /// Selects the entry that applies to a model; null if all are withdrawn or over budget. The founder's entry or
@@ -17,7 +17,7 @@ internal sealed record EffectiveCatalogueEntry(Entry Entry, NodeId Author, long 
     /// result has every curator's aliases for the model, except names outside that curator's permitted prefix.
     /// </summary>
     public static EffectiveCatalogueEntry? Select(
-        IReadOnlyCollection<AuthoredCatalogueEntry> entries, NodeId founder, CuratorBudgetChecker curation,
+        IReadOnlyCollection<AuthoredCatalogueEntry> entries, NodeId founder, CuratorStorageBudgetChecker curation,
         Charter? charter)
     {
         var founderEntry = entries.FirstOrDefault(e => e.Author == founder && !e.IsInherited);

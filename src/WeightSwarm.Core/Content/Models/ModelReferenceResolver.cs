@@ -16,7 +16,7 @@ public static class ModelReferenceResolver
     /// info-hash prefix; a case-insensitive name or Hugging Face URL; a former name; the name without its organisation.
     /// A name may be followed by a revision prefix, a recorded Git branch or tag, or an Ollama tag.
     /// </summary>
-    public static ImmutableArray<Entry> Find(string text, IReadOnlyCollection<Entry> entries)
+    public static ImmutableArray<CatalogueEntry> Find(string text, IReadOnlyCollection<CatalogueEntry> entries)
     {
         var exact = entries.Where(entry => MatchesExactly(entry, text)).ToImmutableArray();
         if (!exact.IsEmpty) return exact;
@@ -32,7 +32,7 @@ public static class ModelReferenceResolver
     /// Returns all entries of the models that a name refers to, ignoring case. A former name counts only if no model
     /// has that name now.
     /// </summary>
-    public static List<Entry> FindByName(string name, IReadOnlyCollection<Entry> entries)
+    public static List<CatalogueEntry> FindByName(string name, IReadOnlyCollection<CatalogueEntry> entries)
     {
         var named = entries.Where(entry => IsSame(entry.Model, name)).ToList();
         if (named.Count > 0) return named;
@@ -47,7 +47,7 @@ public static class ModelReferenceResolver
     /// Given one model's catalogue entries, returns those for the commit that a Git branch or tag most recently pointed
     /// at. Returns none if no entry records that branch or tag.
     /// </summary>
-    public static ImmutableArray<Entry> FindByRef(IReadOnlyCollection<Entry> entries, string name)
+    public static ImmutableArray<CatalogueEntry> FindByRef(IReadOnlyCollection<CatalogueEntry> entries, string name)
     {
         name = GitRef.Shorten(name);
         return entries.Where(entry => entry.Aliases.FindRef(name) is not null)
@@ -56,7 +56,8 @@ public static class ModelReferenceResolver
     }
 
     /// <summary>Returns the given entry and all other entries for the same model name and Git commit.</summary>
-    public static ImmutableArray<Entry> SelectSameRevision(IEnumerable<Entry> entries, Entry one)
+    public static ImmutableArray<CatalogueEntry> SelectSameRevision(
+        IEnumerable<CatalogueEntry> entries, CatalogueEntry one)
     {
         var commit = one.Revision.Split('+')[0];
         return [.. entries.Where(entry => entry.ModelId == one.ModelId
@@ -66,16 +67,16 @@ public static class ModelReferenceResolver
     /// <summary>
     /// Removes each catalogue entry that covers only part of a Git commit if another entry covers all of that commit.
     /// </summary>
-    public static ImmutableArray<Entry> PreferCompleteCommits(ImmutableArray<Entry> found) => found.RemoveAll(entry =>
-        entry.Completeness != CommitCompleteness.Commit
-        && found.Any(complete => complete.Completeness == CommitCompleteness.Commit && complete.Model == entry.Model
+    public static ImmutableArray<CatalogueEntry> PreferCompleteCommits(ImmutableArray<CatalogueEntry> found) =>
+        found.RemoveAll(entry => entry.Completeness != ModelFileSetCompleteness.Commit && found.Any(complete =>
+            complete.Completeness == ModelFileSetCompleteness.Commit && complete.Model == entry.Model
             && entry.Revision.StartsWith(complete.Revision, StringComparison.Ordinal)));
 
     /// <summary>
     /// Suggests up to three similar names, closest first. If only the revision is wrong, suggests the name with its
     /// available revisions.
     /// </summary>
-    public static ImmutableArray<string> Suggest(string text, IReadOnlyCollection<Entry> entries)
+    public static ImmutableArray<string> Suggest(string text, IReadOnlyCollection<CatalogueEntry> entries)
     {
         var address = ModelReference.Parse(text);
         if (address.Revision.Length > 0 && Find(address.Name, entries) is { IsEmpty: false } others)
@@ -91,14 +92,14 @@ public static class ModelReferenceResolver
     /// Formats a catalogue entry as NAME@REVISION, with a commit hash cut to 12 digits. Users can type the result to
     /// refer to the model.
     /// </summary>
-    public static string FormatShortName(Entry entry) =>
+    public static string FormatShortName(CatalogueEntry entry) =>
         $"{entry.Model}@{(ModelName.IsCommit(entry.Revision) ? entry.Revision[..12] : entry.Revision)}";
 
     /// <summary>
     /// Returns a distinct label for each entry: NAME@REVISION, or an info-hash prefix with details if several entries
     /// have the same name and revision.
     /// </summary>
-    public static IEnumerable<string> FormatDistinctNames(IReadOnlyCollection<Entry> entries)
+    public static IEnumerable<string> FormatDistinctNames(IReadOnlyCollection<CatalogueEntry> entries)
     {
         var byName = entries.ToLookup(FormatShortName);
         return entries.Select(entry => byName[FormatShortName(entry)].Count() == 1 ? FormatShortName(entry)
@@ -106,7 +107,7 @@ public static class ModelReferenceResolver
                 $"{Plural.Format(entry.Files, "file", "files")}, {ByteSize.Format(entry.Bytes)})");
     }
 
-    private static bool MatchesExactly(Entry entry, string text)
+    private static bool MatchesExactly(CatalogueEntry entry, string text)
     {
         if (text.StartsWith(entry.Model, StringComparison.Ordinal) && text.AsSpan(entry.Model.Length) is var rest
             && (rest.IsEmpty || rest[0] == '@' && rest[1..].SequenceEqual(entry.Revision))) return true;
@@ -123,7 +124,7 @@ public static class ModelReferenceResolver
             && hex[..length].StartsWith(prefix, StringComparison.OrdinalIgnoreCase);
     }
 
-    private static ImmutableArray<Entry> FilterByRevision(List<Entry> entries, string revision)
+    private static ImmutableArray<CatalogueEntry> FilterByRevision(List<CatalogueEntry> entries, string revision)
     {
         if (revision.Length == 0) return [.. entries];
         var same = entries.Where(entry => IsSame(entry.Revision, revision)).ToImmutableArray();

@@ -10,4 +10,4 @@ namespace WeightSwarm.Core.Content.Models;
 /// because the owner had already seen them when offering it.</param>
 /// <param name="RejectionReason">A curator's reason for rejecting it; null while it is pending.</param>
 public sealed record PendingCatalogueSubmission(
-    Entry Entry, long OfferedMs, long OverridesMs = 0, string? RejectionReason = null);
+    CatalogueEntry Entry, long OfferedMs, long OverridesMs = 0, string? RejectionReason = null);

@@ -32,7 +32,7 @@ public sealed class SliceMerkleLeafMap
     }
 
     /// <summary>Builds the map of slices to Merkle leaves from a model's manifest and its catalogue entry.</summary>
-    public static SliceMerkleLeafMap Create(Manifest manifest, Entry entry)
+    public static SliceMerkleLeafMap Create(Manifest manifest, CatalogueEntry entry)
     {
         var files = TorrentFileLayout.PlaceFiles(
             manifest.Files.Select(f => (f.Path, f.Bytes, f.PiecesRoot)), entry.PieceLength, out _);

@@ -28,7 +28,7 @@ internal sealed class PeerAdmissionControl(
 
     private readonly PeerScoreTracker _scores = new();
     private readonly BanList _bans = new();
-    private readonly AuthorRateLimiter _authors = new();
+    private readonly RecordAuthorRateLimiter _authors = new();
     private readonly ulong _evictionSecret =
         SplitMix64.Mix(BinaryPrimitives.ReadUInt64BigEndian(secret.Span) ^ 0x65766963745F7631);
     private GossipRateLimits _limits = GossipRateLimits.Create(TimingProfile.Real);

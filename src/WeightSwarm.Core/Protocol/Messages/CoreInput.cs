@@ -41,7 +41,7 @@ public abstract record CoreInput
     /// unrequested answer or a slow reader. <paramref name="Peer"/> and <paramref name="Remote"/> identify the peer if
     /// the stream is gone.
     /// </summary>
-    public sealed record ViolationDetected(
+    public sealed record ProtocolViolationDetected(
         SessionId Session, NodeId Peer, IPAddress Remote, ProtocolViolation Violation, string Detail) : CoreInput;
 
     /// <summary>The protocol state machine's event loop ran late by this many milliseconds.</summary>
@@ -88,7 +88,7 @@ public abstract record CoreInput
     public sealed record RecordPublishRequested(Record Record) : CoreInput;
 
     /// <summary>The information that this node publishes about itself has changed.</summary>
-    public sealed record NodeDescriptionChanged(NodeSelfDescription Self) : CoreInput;
+    public sealed record NodeDescriptionChanged(AdvertisedNodeInfo Self) : CoreInput;
 
     /// <summary>
     /// The node's disk space changed. <paramref name="AvailableBytes"/> is the most that any one donated folder has
@@ -125,7 +125,7 @@ public abstract record CoreInput
     /// An HTTP client needs a slice that is not stored here. The node fetches it into the reader cache without
     /// notifying other nodes. It fetches nothing for a model that the user has declined to host.
     /// </summary>
-    public sealed record FetchRequested(Entry Entry, int Slice) : CoreInput;
+    public sealed record FetchRequested(CatalogueEntry Entry, int Slice) : CoreInput;
 
     /// <summary>An HTTP client has started to read model slices. They are not evicted until the read ends.</summary>
     public sealed record SliceReadStarted(SliceReadRequest Read) : CoreInput;
@@ -137,7 +137,7 @@ public abstract record CoreInput
     /// Supplies the list of model slices that were cached for HTTP clients before the daemon restarted. Must be sent
     /// before the events that report pinned models and stored slices.
     /// </summary>
-    public sealed record CacheRestored(IReadOnlyList<CachedSliceRecency> Saved) : CoreInput;
+    public sealed record CacheRestored(IReadOnlyList<CachedSliceLruOrder> Saved) : CoreInput;
 
     /// <summary>
     /// The node's owner has added a model. Any of its slices that were only cached for HTTP clients now become replicas
@@ -202,7 +202,7 @@ public abstract record CoreInput
     public sealed record FetchFailed(Hash256 Model, int Slice) : CoreInput;
 
     /// <summary>The complete set of requests to free space in donated folders. Replaces the previous set.</summary>
-    public sealed record FreeSpaceRequestsChanged(ImmutableArray<FreeUpSpaceRequest> Demands) : CoreInput;
+    public sealed record FreeUpSpaceRequestsChanged(ImmutableArray<FreeUpSpaceRequest> Demands) : CoreInput;
 
     /// <summary>The complete set of pinned models, which the user wants this node to store in full.</summary>
     public sealed record PinsChanged(ImmutableSortedSet<Hash256> Models) : CoreInput;
@@ -230,7 +230,8 @@ public abstract record CoreInput
         : CoreInput;
 
     /// <summary>Audit results saved by the previous run. Must precede the first audit.</summary>
-    public sealed record AuditsRestored(IReadOnlyList<KeyValuePair<ReplicaKey, ReplicaAuditHistory>> Saved) : CoreInput;
+    public sealed record SavedAuditResultsLoaded(IReadOnlyList<KeyValuePair<ReplicaKey, ReplicaAuditHistory>> Saved)
+        : CoreInput;
 
     /// <summary>The complete set of a model's slices that are in the trash.</summary>
     public sealed record TrashedSlicesChanged(Hash256 Model, SliceSet Slices) : CoreInput;

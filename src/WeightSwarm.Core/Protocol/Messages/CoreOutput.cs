@@ -66,7 +66,7 @@ public abstract record CoreOutput
     public sealed record AuditChallengeRequest(ReplicaKey Copy, Nonce Nonce, int Leaves, long TimeoutMs) : CoreOutput;
 
     /// <summary>
-    /// Ask a node to hash 1 to <see cref="TimedHashRangeSelector.MaxSpans"/> byte ranges, selected by the nonce, of
+    /// Ask a node to hash 1 to <see cref="HashChallengeRangeSelector.MaxSpans"/> byte ranges, selected by the nonce, of
     /// a model slice that this node also stores. The outcome is always reported back.
     /// </summary>
     public sealed record TimedHashChallengeRequest(ReplicaKey Copy, Nonce Nonce, int Spans, long TimeoutMs)
@@ -93,7 +93,7 @@ public abstract record CoreOutput
         Hash256 Model, int Slice, SliceDeletionReason Reason, int CopiesLeft, bool Unproven) : CoreOutput;
 
     /// <summary>Save the list of a model's slices that are cached for HTTP clients, in order of last use.</summary>
-    public sealed record SaveCacheRecencyRequest(CachedSliceRecency Marks) : CoreOutput;
+    public sealed record SaveCacheLruOrderRequest(CachedSliceLruOrder Marks) : CoreOutput;
 
     /// <summary>
     /// Delete a cached slice that another node has just proved it stores. Always reply with

@@ -7,11 +7,11 @@ namespace WeightSwarm.Core.Protocol.Messages;
 internal sealed class CoreOutputCollector
 {
     private const int PushBytes = 48 * 1024;
-    private readonly SortedDictionary<SessionId, AppendablePushFrame> _open = [];
+    private readonly SortedDictionary<SessionId, OutgoingRecordBatch> _open = [];
     private readonly List<CoreOutput> _outputs = [];
 
     /// <summary>The last frame queued for a peer, if further records can be appended to it.</summary>
-    private sealed class AppendablePushFrame(V1.Push push)
+    private sealed class OutgoingRecordBatch(V1.Push push)
     {
         public V1.Push Push { get; } = push;
         public int Bytes { get; set; }
@@ -37,7 +37,7 @@ internal sealed class CoreOutputCollector
         {
             var push = new V1.Push();
             Send(to, new V1.Frame { Push = push });
-            _open.Add(to, open = new AppendablePushFrame(push));
+            _open.Add(to, open = new OutgoingRecordBatch(push));
         }
         open.Push.Envelopes.Add(UnsafeByteOperations.UnsafeWrap(record.Bytes));
         open.Bytes += record.Bytes.Length;

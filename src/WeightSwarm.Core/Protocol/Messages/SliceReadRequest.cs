@@ -13,4 +13,4 @@ public sealed record SliceReadRequest(Hash256 Model, int FirstSlice, int LastSli
 /// The slices of a model that are only cached for HTTP clients, rather than stored as replicas.
 /// <paramref name="LastReads"/> maps each to a number that is higher the more recently the slice was read.
 /// </summary>
-public sealed record CachedSliceRecency(Hash256 Model, ImmutableSortedDictionary<int, long> LastReads);
+public sealed record CachedSliceLruOrder(Hash256 Model, ImmutableSortedDictionary<int, long> LastReads);

@@ -5,7 +5,7 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Protocol.Proofs;
 
 /// <summary>
-/// A validated request to hash 1 to <see cref="TimedHashRangeSelector.MaxSpans"/> byte ranges (spans) of a model
+/// A validated request to hash 1 to <see cref="HashChallengeRangeSelector.MaxSpans"/> byte ranges (spans) of a model
 /// slice within a time limit. The nonce selects the ranges and is hashed before them.
 /// </summary>
 public sealed record TimedHashChallenge(Nonce Nonce, Hash256 Model, int Slice, int Spans)
@@ -25,7 +25,7 @@ public sealed record TimedHashChallenge(Nonce Nonce, Hash256 Model, int Slice, i
     /// <summary>Decodes a challenge; null if a field is out of range or it is another kind of challenge.</summary>
     public static TimedHashChallenge? Read(V1.Challenge message) =>
         ChallengeHeader.Read(message) is { } head && message.Leaves == 0
-        && message.Spans is >= 1 and <= TimedHashRangeSelector.MaxSpans
+        && message.Spans is >= 1 and <= HashChallengeRangeSelector.MaxSpans
             ? new TimedHashChallenge(head.Nonce, head.Model, head.Slice, (int)message.Spans)
             : null;
 }

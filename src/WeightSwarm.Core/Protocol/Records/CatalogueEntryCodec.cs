@@ -19,17 +19,17 @@ internal static class CatalogueEntryCodec
     /// is replaced by one derived from the content. Rejecting it would lose the replicas that older versions stored
     /// under such names.
     /// </summary>
-    public static Entry Map(V1.Entry body) => new()
+    public static CatalogueEntry Map(V1.Entry body) => new()
     {
         ModelId = new Hash256(body.InfoHashV2.Span),
         Model = IsName(body.Model) ? body.Model : $"invalid-name/{Convert.ToHexStringLower(body.InfoHashV2.Span[..6])}",
         Revision = IsRevision(body.Revision) ? body.Revision : Convert.ToHexStringLower(body.ManifestHash.Span[..8]),
         Completeness = body.Extent switch
         {
-            V1.Extent.Commit => CommitCompleteness.Commit,
-            V1.Extent.Selection => CommitCompleteness.Selection,
-            V1.Extent.Unconfirmed => CommitCompleteness.Unconfirmed,
-            _ => CommitCompleteness.Unknown,
+            V1.Extent.Commit => ModelFileSetCompleteness.Commit,
+            V1.Extent.Selection => ModelFileSetCompleteness.Selection,
+            V1.Extent.Unconfirmed => ModelFileSetCompleteness.Unconfirmed,
+            _ => ModelFileSetCompleteness.Unknown,
         },
         InfoHashV1 = [.. body.InfoHashV1.Span],
         ManifestHash = new Hash256(body.ManifestHash.Span),
@@ -55,7 +55,7 @@ internal static class CatalogueEntryCodec
             body.OtherNames),
     };
 
-    public static V1.Entry Map(Entry entry)
+    public static V1.Entry Map(CatalogueEntry entry)
     {
         var body = new V1.Entry
         {
@@ -63,9 +63,9 @@ internal static class CatalogueEntryCodec
             Revision = entry.Revision,
             Extent = entry.Completeness switch
             {
-                CommitCompleteness.Commit => V1.Extent.Commit,
-                CommitCompleteness.Selection => V1.Extent.Selection,
-                CommitCompleteness.Unconfirmed => V1.Extent.Unconfirmed,
+                ModelFileSetCompleteness.Commit => V1.Extent.Commit,
+                ModelFileSetCompleteness.Selection => V1.Extent.Selection,
+                ModelFileSetCompleteness.Unconfirmed => V1.Extent.Unconfirmed,
                 _ => V1.Extent.Unspecified,
             },
             InfoHashV1 = ByteString.CopyFrom(entry.InfoHashV1.AsSpan()),

@@ -10,7 +10,7 @@ namespace WeightSwarm.Core.Protocol.Records;
 /// </summary>
 internal sealed class ReconciliationIndexes(RecordTable table)
 {
-    private PerShardIndexes? _scopes;
+    private PerShardRecordIndexes? _scopes;
     private bool _isSharded;
 
     /// <summary>The record index reconciled with every peer. In sharded mode it excludes per-shard records.</summary>
@@ -65,18 +65,18 @@ internal sealed class ReconciliationIndexes(RecordTable table)
         LeasedGlobal.Remove(record);
     }
 
-    private PerShardIndexes GetScopes(int bits) => _scopes ??= BuildScopes(bits);
+    private PerShardRecordIndexes GetScopes(int bits) => _scopes ??= BuildScopes(bits);
 
-    private PerShardIndexes BuildScopes(int bits)
+    private PerShardRecordIndexes BuildScopes(int bits)
     {
-        var scopes = new PerShardIndexes(bits);
+        var scopes = new PerShardRecordIndexes(bits);
         foreach (var record in table.All) scopes.Add(record);
         return scopes;
     }
 }
 
 /// <summary>One reconciliation index per catalogue shard, and one for the records that are in no shard.</summary>
-internal sealed class PerShardIndexes(int bits)
+internal sealed class PerShardRecordIndexes(int bits)
 {
     private readonly SortedDictionary<int, RecordReconciliationIndex> _buckets = [];
 

@@ -59,7 +59,8 @@ public static class RecordBodyCodec
     }
 
     /// <summary>Encodes network rules that have no curators.</summary>
-    public static V1.Charter MapCharter(string name, Policy policy) => MapCharter(new Charter(name, [], policy));
+    public static V1.Charter MapCharter(string name, ReplicationPolicy policy) =>
+        MapCharter(new Charter(name, [], policy));
 
     /// <summary>Encodes the network rules.</summary>
     public static V1.Charter MapCharter(Charter charter)
@@ -88,13 +89,14 @@ public static class RecordBodyCodec
     }
 
     /// <summary>Decodes a well-formed catalogue entry record.</summary>
-    public static Entry MapEntry(Record record) => CatalogueEntryCodec.Map(V1.Entry.Parser.ParseFrom(record.Body));
+    public static CatalogueEntry MapEntry(Record record) =>
+        CatalogueEntryCodec.Map(V1.Entry.Parser.ParseFrom(record.Body));
 
     /// <summary>Encodes a catalogue entry.</summary>
-    public static V1.Entry MapEntry(Entry entry) => CatalogueEntryCodec.Map(entry);
+    public static V1.Entry MapEntry(CatalogueEntry entry) => CatalogueEntryCodec.Map(entry);
 
     /// <summary>Encodes a catalogue entry with explicit dates, such as those of the entry that it replaces.</summary>
-    public static V1.Entry MapEntry(Entry entry, CatalogueEntryDates dates)
+    public static V1.Entry MapEntry(CatalogueEntry entry, CatalogueEntryDates dates)
     {
         var body = CatalogueEntryCodec.Map(entry);
         body.Dates = CatalogueEntryCodec.WriteDates(dates);
@@ -105,7 +107,7 @@ public static class RecordBodyCodec
     /// Encodes a model's withdrawal that a curator made and the founder is to re-sign. The founder's withdrawals
     /// normally override all curators' entries; the "inherited" mark prevents that.
     /// </summary>
-    public static V1.Entry CreateInheritedWithdrawal(Entry entry, CatalogueEntryDates dates)
+    public static V1.Entry CreateInheritedWithdrawal(CatalogueEntry entry, CatalogueEntryDates dates)
     {
         var body = MapEntry(entry with { Active = false }, dates);
         body.Inherited = true;
@@ -133,7 +135,7 @@ public static class RecordBodyCodec
     public static CatalogueEntryDates ReadEntryDates(Record record) => CatalogueEntryCodec.ReadDates(record);
 
     /// <summary>Parses a catalogue entry body that is stored outside a record; null if it is malformed.</summary>
-    public static Entry? ParseEntry(ReadOnlySpan<byte> bytes)
+    public static CatalogueEntry? ParseEntry(ReadOnlySpan<byte> bytes)
     {
         try
         {
@@ -155,7 +157,8 @@ public static class RecordBodyCodec
     }
 
     /// <summary>Encodes a request to add a model to the catalogue.</summary>
-    public static V1.Proposal MapProposal(Entry entry, string note) => new() { Entry = MapEntry(entry), Note = note };
+    public static V1.Proposal MapProposal(CatalogueEntry entry, string note) =>
+        new() { Entry = MapEntry(entry), Note = note };
 
     /// <summary>Parses the body of a refusal record, which rejects a model proposed for the catalogue.</summary>
     public static V1.Refusal ReadRefusal(Record record) => record.GetBody(V1.Refusal.Parser);
@@ -201,7 +204,7 @@ public static class RecordBodyCodec
     internal static bool HasSlice(ByteString bitmap, int slice) =>
         slice >> 3 < bitmap.Length && (bitmap[slice >> 3] >> (slice & 7) & 1) != 0;
 
-    private static Policy ReadPolicy(V1.Policy body) => new(
+    private static ReplicationPolicy ReadPolicy(V1.Policy body) => new(
         (int)body.Copies, body.Pace == V1.PaceName.Drill ? TimingProfile.Drill : TimingProfile.Real,
         body.Domains == V1.DomainRule.Node ? FailureDomainRule.Node : FailureDomainRule.Subnet, (long)body.SliceBytes)
     {

@@ -11,7 +11,7 @@ namespace WeightSwarm.Core.Protocol.Records;
 /// </summary>
 internal sealed class RecordTable(ulong salt)
 {
-    private readonly HashSlotIndex _byKey = new(), _byId = new();
+    private readonly OpenAddressingHashIndex _byKey = new(), _byId = new();
     private Record[] _records = new Record[16];
     private long[] _endsMs = new long[16];
 
@@ -34,7 +34,7 @@ internal sealed class RecordTable(ulong salt)
 
     public Record? Find(in Hash256 id)
     {
-        HashSlotIndex.Cursor place = default;
+        OpenAddressingHashIndex.Cursor place = default;
         for (int slot; (slot = _byId.FindNext(ComputeHash(id), ref place)) >= 0;)
             if (_records[slot].Id == id)
                 return _records[slot];
@@ -44,7 +44,7 @@ internal sealed class RecordTable(ulong salt)
     /// <summary>Finds a record whose id starts with these eight bytes; null if there is none.</summary>
     public Record? FindShort(ulong prefix)
     {
-        HashSlotIndex.Cursor place = default;
+        OpenAddressingHashIndex.Cursor place = default;
         for (int slot; (slot = _byId.FindNext(ComputeHash(prefix), ref place)) >= 0;)
             if (_records[slot].Id.Prefix == prefix)
                 return _records[slot];
@@ -57,7 +57,7 @@ internal sealed class RecordTable(ulong salt)
     /// </summary>
     public void UpdateExpiries(ulong prefix, NodeId author, Func<Record, long, long> computeExpiry)
     {
-        HashSlotIndex.Cursor place = default;
+        OpenAddressingHashIndex.Cursor place = default;
         for (int slot; (slot = _byId.FindNext(ComputeHash(prefix), ref place)) >= 0;)
         {
             var record = _records[slot];
@@ -136,7 +136,7 @@ internal sealed class RecordTable(ulong salt)
 
     private int FindSlot(in RecordKey key)
     {
-        HashSlotIndex.Cursor place = default;
+        OpenAddressingHashIndex.Cursor place = default;
         for (int slot; (slot = _byKey.FindNext(ComputeHash(key), ref place)) >= 0;)
             if (_records[slot].Key == key)
                 return slot;

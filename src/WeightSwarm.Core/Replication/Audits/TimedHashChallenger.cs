@@ -67,7 +67,7 @@ internal sealed class TimedHashChallenger(NodeId self, CoreOutputCollector outbo
         var nonce = Nonce.Derive(secret.Span, long.MinValue + now.UnixMs, copy.Model, copy.Slice, copy.Holder);
         outbox.Add(
             new CoreOutput.TimedHashChallengeRequest(
-                copy, nonce, TimedHashRangeSelector.MaxSpans, timings.AuditTimeoutMs));
+                copy, nonce, HashChallengeRangeSelector.MaxSpans, timings.AuditTimeoutMs));
         return nonce;
     }
 
@@ -94,7 +94,8 @@ internal sealed class TimedHashChallenger(NodeId self, CoreOutputCollector outbo
     {
         foreach (var slice in own.Verified.Slices)
         {
-            if (model.Entry.SliceLeaves[slice] < TimedHashRangeSelector.MinLeaves || own.Unavailable.Contains(slice))
+            if (model.Entry.SliceLeaves[slice] < HashChallengeRangeSelector.MinLeaves
+                || own.Unavailable.Contains(slice))
                 continue;
             foreach (var holder in model.Holders)
             {

@@ -23,7 +23,7 @@ internal sealed record CachedSlice(
 internal sealed class CacheEvictionEvaluator(SwarmView view, ReplicationState replication, Instant now)
 {
     private readonly SliceReplicaCounter _counter = new(view, now);
-    private readonly ReplicaDeletionInputReader _reader = new(view, view.Self, now);
+    private readonly PeerReplicaFinder _reader = new(view, view.Self, now);
 
     /// <summary>Lists the cached slices of the models that this node tracks, least recently read first.</summary>
     public List<CachedSlice> List() =>

@@ -10,7 +10,7 @@ namespace WeightSwarm.Core.Replication.Holdings;
 /// <param name="Entry">The model.</param>
 /// <param name="Target">The number of replicas that must remain elsewhere.</param>
 /// <param name="ReachableTarget">The highest target with which the drain could finish now; may be 0.</param>
-public sealed record DrainObstacle(Entry Entry, int Target, int ReachableTarget)
+public sealed record DrainObstacle(CatalogueEntry Entry, int Target, int ReachableTarget)
 {
     /// <summary>
     /// Lists the models that prevent this node from emptying its donated folders. Each has a slice with too few
@@ -18,7 +18,7 @@ public sealed record DrainObstacle(Entry Entry, int Target, int ReachableTarget)
     /// </summary>
     public static IReadOnlyList<DrainObstacle> Find(SwarmView view, Instant now)
     {
-        var reader = new ReplicaDeletionInputReader(view, view.Self, now);
+        var reader = new PeerReplicaFinder(view, view.Self, now);
         var placement = new UnplaceableSliceFinder(view, now);
         List<DrainObstacle> obstacles = [];
         foreach (var model in view.Watched)
@@ -42,7 +42,7 @@ public sealed record DrainObstacle(Entry Entry, int Target, int ReachableTarget)
     /// </summary>
     public static int CountFewestOtherCopies(SwarmView view, Instant now)
     {
-        var reader = new ReplicaDeletionInputReader(view, view.Self, now);
+        var reader = new PeerReplicaFinder(view, view.Self, now);
         return view.Watched.SelectMany(model => model.Holders.Where(own => own.Node == view.Self && !own.InPlace)
                 .SelectMany(own => own.Verified.Slices).Select(slice => reader.Read(model.Entry.ModelId, slice)!))
             .Select(facts => facts.Holders.Count(holder => holder.Counts)).DefaultIfEmpty().Min();

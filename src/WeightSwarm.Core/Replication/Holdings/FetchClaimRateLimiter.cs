@@ -19,7 +19,7 @@ internal sealed class FetchClaimRateLimiter
 
     /// <summary>Whether a full batch of new fetches could be announced within the rate limit.</summary>
     public bool AllowsBatch(TimingProfile timings, Instant now) =>
-        _claims.Has(GetRate(timings), FetchClaimBudget.MaxClaims, now.MonotonicMs);
+        _claims.Has(GetRate(timings), ConcurrentFetchLimiter.MaxClaims, now.MonotonicMs);
 
     private TokenBucketRate GetRate(TimingProfile timings)
     {

@@ -38,7 +38,7 @@ internal sealed class ReadThroughCache(CoreOutputCollector outbox)
     /// <summary>Returns a number that is higher for a slice that was read more recently.</summary>
     public long GetLastRead(Hash256 model, int slice) => GetMarks(model).GetValueOrDefault(slice);
 
-    public void Restore(IEnumerable<CachedSliceRecency> saved)
+    public void Restore(IEnumerable<CachedSliceLruOrder> saved)
     {
         foreach (var (model, lastReads) in saved.Where(marks => !marks.LastReads.IsEmpty))
         {
@@ -114,5 +114,5 @@ internal sealed class ReadThroughCache(CoreOutputCollector outbox)
         SliceSet.Create(slices) is { IsEmpty: false } set ? Stored.SetItem(model, set) : Stored.Remove(model);
 
     private void Save(Hash256 model) =>
-        outbox.Add(new CoreOutput.SaveCacheRecencyRequest(new CachedSliceRecency(model, GetMarks(model))));
+        outbox.Add(new CoreOutput.SaveCacheLruOrderRequest(new CachedSliceLruOrder(model, GetMarks(model))));
 }

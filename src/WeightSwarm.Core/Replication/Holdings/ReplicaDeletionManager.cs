@@ -51,7 +51,7 @@ internal sealed class ReplicaDeletionManager(
     public bool IsBusy => _releases.Count > 0 || _staleIntents.Count > 0;
 
     /// <summary>Whether time alone can change the outcome of <see cref="Plan"/>.</summary>
-    public bool MayChange => IsBusy || _demands.Length > 0 || _selector.IsWaiting;
+    public bool NeedsPlanning => IsBusy || _demands.Length > 0 || _selector.IsWaiting;
 
     public void SetDemands(ImmutableArray<FreeUpSpaceRequest> demands) => _demands = demands;
 
@@ -66,7 +66,7 @@ internal sealed class ReplicaDeletionManager(
     public ImmutableArray<ReplicaDeletionStatus> GetStatuses(SwarmView? view, Instant now)
     {
         if (view is null) return [];
-        var reader = new ReplicaDeletionInputReader(view, self, now);
+        var reader = new PeerReplicaFinder(view, self, now);
         return [.. _releases.Values.Select(attempt =>
         {
             var input = ReadFacts(reader, attempt);
@@ -109,7 +109,7 @@ internal sealed class ReplicaDeletionManager(
     {
         PublishWithdrawals(view.Policy.Timings);
         if (_releases.Count == 0 || !planned && _pending == 0) return;
-        var reader = new ReplicaDeletionInputReader(view, self, now);
+        var reader = new PeerReplicaFinder(view, self, now);
         var rule = CreateRule(view);
         var order = _releases.Values.Where(r => planned || r.IsPending)
             .Select(r => (Release: r, Facts: ReadFacts(reader, r)))
@@ -135,7 +135,7 @@ internal sealed class ReplicaDeletionManager(
             return;
         var received = ReplicaDeletionProcedure.RecordProof(attempt, proof.Holder, proof.Outcome, proof.TicketMs);
         _releases[key] = received;
-        var input = ReadFacts(new ReplicaDeletionInputReader(view, self, now), received);
+        var input = ReadFacts(new PeerReplicaFinder(view, self, now), received);
         Advance(received, CompleteFacts(received, input, conditions, now), view.Policy.Timings, CreateRule(view), now);
     }
 
@@ -144,7 +144,7 @@ internal sealed class ReplicaDeletionManager(
 
     private ReplicaDeletionProcedure CreateRule(SwarmView view) => new(self, view.Policy.Timings, random);
 
-    private ReplicaDeletionInput? ReadFacts(ReplicaDeletionInputReader reader, ReplicaDeletionAttempt attempt) =>
+    private ReplicaDeletionInput? ReadFacts(PeerReplicaFinder reader, ReplicaDeletionAttempt attempt) =>
         reader.Read(attempt.Model, attempt.Slice) is { } input
             ? input with { CopiesToLeave = _selector.Find(attempt.Model, attempt.Slice)?.CopiesToLeave } : null;
 

@@ -197,7 +197,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
     }
 
     /// <summary>Starts fetching a model slice for a local program, unless the owner's rules block the model.</summary>
-    public void OnFetchRequested(Entry entry, int slice)
+    public void OnFetchRequested(CatalogueEntry entry, int slice)
     {
         if (Declines.FindMatchingRule(entry) is not null) return;
         var model = entry.ModelId;

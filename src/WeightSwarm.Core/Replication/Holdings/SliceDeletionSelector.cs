@@ -35,7 +35,7 @@ internal sealed class SliceDeletionSelector(
 {
     private SortedDictionary<(Hash256 Model, int Slice), SliceDeletionCandidate> _candidates = [];
     private SortedDictionary<(Hash256 Model, int Slice), long> _surplusSince = [];
-    private Policy? _policy;
+    private ReplicationPolicy? _policy;
 
     /// <summary>
     /// Whether deletions are pending: a model slice is selected for deletion, a surplus slice is in its waiting period,
@@ -72,7 +72,7 @@ internal sealed class SliceDeletionSelector(
     public void Choose(
         SwarmView view, ImmutableArray<FreeUpSpaceRequest> demands, ReplicaDeletionConditions conditions, Instant now)
     {
-        var reader = new ReplicaDeletionInputReader(view, self, now);
+        var reader = new PeerReplicaFinder(view, self, now);
         var before = _candidates;
         _candidates = [];
         foreach (var demand in demands) ChooseForDemand(demand, before, reader, view.Policy.Timings);
@@ -89,7 +89,7 @@ internal sealed class SliceDeletionSelector(
 
     private void ChooseForDemand(
         FreeUpSpaceRequest demand, SortedDictionary<(Hash256 Model, int Slice), SliceDeletionCandidate> before,
-        ReplicaDeletionInputReader reader, TimingProfile timings)
+        PeerReplicaFinder reader, TimingProfile timings)
     {
         var candidates = demand.From
             .SelectMany(held => held.Value.Slices.Select(slice => (Model: held.Key, Slice: slice)))
@@ -119,7 +119,7 @@ internal sealed class SliceDeletionSelector(
     }
 
     /// <summary>Returns the bytes that cache evictions can contribute to a request to free space.</summary>
-    private long GetCachedBytes(FreeUpSpaceRequest demand, ReplicaDeletionInputReader reader)
+    private long GetCachedBytes(FreeUpSpaceRequest demand, PeerReplicaFinder reader)
     {
         var (cache, bytes) = (replication.Cache, 0L);
         foreach (var (model, slices) in demand.From)
@@ -132,7 +132,7 @@ internal sealed class SliceDeletionSelector(
 
     private void ChooseTrims(
         SwarmView view, SortedDictionary<(Hash256 Model, int Slice), SliceDeletionCandidate> before,
-        ReplicaDeletionInputReader reader, ReplicaDeletionConditions conditions, Instant now)
+        PeerReplicaFinder reader, ReplicaDeletionConditions conditions, Instant now)
     {
         // A change of policy restarts the wait, so that a mistake can be undone before anything is trimmed.
         var since = _policy == view.Policy ? _surplusSince : [];
@@ -160,7 +160,7 @@ internal sealed class SliceDeletionSelector(
     /// Cheaply rules out models that cannot have surplus replicas. These include pinned models, and models that may be
     /// impossible to download again from their original URL.
     /// </summary>
-    private bool MayBeSurplus(ModelReplicationSnapshot model, Policy policy) =>
+    private bool MayBeSurplus(ModelReplicationSnapshot model, ReplicationPolicy policy) =>
         model.Holders.Count(holder => holder.Node != self) >= model.GetCataloguedTarget(policy)
         && !model.Origin.HasChanged && !replication.Pinned.Contains(model.Entry.ModelId);
 

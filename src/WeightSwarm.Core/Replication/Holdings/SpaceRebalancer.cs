@@ -10,8 +10,8 @@ using WeightSwarm.Core.Replication.Planning.Selection;
 namespace WeightSwarm.Core.Replication.Holdings;
 
 /// <summary>
-/// Frees space for an under-replicated model when all nodes are full, in one round (<see cref="SliceSwapPlan"/>) at a
-/// time. First, other nodes prove that they can supply the needed slices. Then this node safely deletes
+/// Frees space for an under-replicated model when all nodes are full, in one round (<see cref="SpaceRebalancePlan"/>)
+/// at a time. First, other nodes prove that they can supply the needed slices. Then this node safely deletes
 /// better-replicated slices, and fetches the needed ones into the freed space. See docs/internals/releases.md.
 /// </summary>
 internal sealed class SpaceRebalancer(
@@ -23,9 +23,9 @@ internal sealed class SpaceRebalancer(
     private long? _startMs;
     private RebalanceRound? _round;
 
-    private sealed class RebalanceRound(SliceSwapPlan exchange, int copies, Instant started)
+    private sealed class RebalanceRound(SpaceRebalancePlan exchange, int copies, Instant started)
     {
-        public SliceSwapPlan Exchange { get; } = exchange;
+        public SpaceRebalancePlan Exchange { get; } = exchange;
         public Hash256 Model => Exchange.Fetches[0].Model;
         public Instant Started { get; } = started;
         /// <summary>Replica count of the needed slices, including replicas that other nodes are about to add.</summary>
@@ -94,17 +94,17 @@ internal sealed class SpaceRebalancer(
     {
         foreach (var (model, _) in _retryMs.Where(retry => retry.Value <= now.MonotonicMs).ToList())
             _retryMs.Remove(model);
-        var reader = new ReplicaDeletionInputReader(view, self, now);
-        var spare = SliceSwapPlan.ListSpare(view, replication, reader);
+        var reader = new PeerReplicaFinder(view, self, now);
+        var spare = SpaceRebalancePlan.ListSpare(view, replication, reader);
         var mostCopies = spare.Count == 0 ? 0 : spare[0].Others;
         foreach (var group in shortages.Where(s => s.Copies < mostCopies && !_retryMs.ContainsKey(s.Model))
             .GroupBy(s => (s.Copies, s.Model)).OrderBy(group => group.Key))
         {
-            var sources = group.OrderBy(s => s.Slice).Take(SliceSwapPlan.MaxSlices)
+            var sources = group.OrderBy(s => s.Slice).Take(SpaceRebalancePlan.MaxSlices)
                 .Select(s => (Slice: s, Holders: reader.Read(s.Model, s.Slice)!.Holders.RemoveAll(h => !h.Counts)))
                 .Where(source => !source.Holders.IsEmpty).ToList();
             if (sources.Count == 0 || CountCopies(view, group.Key.Model, group.Key.Copies, now.UnixMs) is not { } copies
-                || SliceSwapPlan.Create([.. sources.Select(s => s.Slice)], copies, spare, replication.FreeBytes)
+                || SpaceRebalancePlan.Create([.. sources.Select(s => s.Slice)], copies, spare, replication.FreeBytes)
                     is not { } exchange) continue;
             _round = new RebalanceRound(exchange, copies, now);
             foreach (var (slice, holders) in sources.Take(exchange.Fetches.Length))

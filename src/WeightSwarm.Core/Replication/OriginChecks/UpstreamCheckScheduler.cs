@@ -27,7 +27,7 @@ public sealed class UpstreamCheckScheduler
         /// <summary>This node's hash for the model. The holders with the lowest hashes do the checking.</summary>
         public Hash256 Score => score;
         /// <summary>Caches whether the model's URL is known, for this catalogue entry and policy.</summary>
-        public (Entry? Entry, Policy? Policy, bool Exists) Origin { get; set; }
+        public (CatalogueEntry? Entry, ReplicationPolicy? Policy, bool Exists) Origin { get; set; }
         /// <summary>Earliest monotonic time of the next check; null for no limit.</summary>
         public long? NotBeforeMs { get; set; }
         /// <summary>When this node last published a check's result (monotonic); null if not since startup.</summary>
@@ -96,12 +96,12 @@ public sealed class UpstreamCheckScheduler
         var (entry, watchers) = (model.Entry, model.Origin.Watchers);
         if (!_watches.TryGetValue(entry.ModelId, out var watch))
             _watches[entry.ModelId] = watch =
-                new ModelCheckSchedule(DownloadOriginVerdict.ComputeScore(entry.ModelId, view.Self));
+                new ModelCheckSchedule(OriginAvailabilityVerdict.ComputeScore(entry.ModelId, view.Self));
         if (!ReferenceEquals(watch.Origin.Entry, entry) || !ReferenceEquals(watch.Origin.Policy, view.Policy))
             watch.Origin = (entry, view.Policy, UpstreamLocation.FromEntry(entry, view.Policy) is not null);
-        if (watch.Origin.Exists && (watchers.Length < DownloadOriginVerdict.MaxWatchers
+        if (watch.Origin.Exists && (watchers.Length < OriginAvailabilityVerdict.MaxWatchers
             || FindOwnResult(view, model) is not null
-            || watch.Score.CompareTo(DownloadOriginVerdict.ComputeScore(entry.ModelId, watchers[^1].Node)) <= 0))
+            || watch.Score.CompareTo(OriginAvailabilityVerdict.ComputeScore(entry.ModelId, watchers[^1].Node)) <= 0))
             return watch;
         watch.NotBeforeMs = watch.ReportedMs = null;
         return null;
@@ -132,7 +132,7 @@ public sealed class UpstreamCheckScheduler
         if (own is null)
         {
             var place = model.Holders.Count(
-                holder => DownloadOriginVerdict.ComputeScore(id, holder.Node).CompareTo(watch.Score) < 0);
+                holder => OriginAvailabilityVerdict.ComputeScore(id, holder.Node).CompareTo(watch.Score) < 0);
             watch.NotBeforeMs = now.MonotonicMs + place * timings.OriginStepMs + random.NextBelow(timings.OriginStepMs);
             return watch.NotBeforeMs.Value;
         }

@@ -16,7 +16,7 @@ public sealed record HuggingFaceRevisionLocation(Uri Root, string Model, string 
 public sealed record UpstreamLocation(WebSeedUrl Files, HuggingFaceRevisionLocation? Hub)
 {
     /// <summary>Returns the URL that a catalogued model came from, or null if it is unknown.</summary>
-    public static UpstreamLocation? FromEntry(Entry entry, Policy policy)
+    public static UpstreamLocation? FromEntry(CatalogueEntry entry, ReplicationPolicy policy)
     {
         var address = entry.Origin.Length > 0 ? entry.Origin : InferAddress(entry, policy);
         if (address is null || WebSeedUrl.Parse(address, out _) is not { } files) return null;
@@ -34,7 +34,7 @@ public sealed record UpstreamLocation(WebSeedUrl Files, HuggingFaceRevisionLocat
     /// local cache or clone. Returns null in private networks, whose model names must not leak, and in test networks,
     /// whose names are fictitious.
     /// </summary>
-    private static string? InferAddress(Entry entry, Policy policy) =>
+    private static string? InferAddress(CatalogueEntry entry, ReplicationPolicy policy) =>
         !policy.IsPrivate && policy.Timings == TimingProfile.Real && entry.Source.Length == 0
         && entry.Revision.Split('+')[0] is var commit && ModelName.IsCommit(commit)
         && ModelName.Parse(entry.Model, out _) is { } name

@@ -17,7 +17,7 @@ internal sealed class PlannerPass
     private readonly LocalPlannerInput _own;
     private readonly PlannerNodeTable _nodes;
     private readonly ReplicaPlacementRanker _candidates;
-    private readonly FetchClaimBudget _budget;
+    private readonly ConcurrentFetchLimiter _budget;
     private readonly ProgressCheckSelector _claimChecks;
     private readonly ScarceSpaceAllocator _allocation;
     private readonly PartialCopyCompleter _consolidator;
@@ -37,7 +37,7 @@ internal sealed class PlannerPass
         _consolidator = consolidator;
         _nodes = new PlannerNodeTable(view, now);
         _candidates = new ReplicaPlacementRanker(_nodes, own);
-        _budget = new FetchClaimBudget(view.Policy, own);
+        _budget = new ConcurrentFetchLimiter(view.Policy, own);
         _committed = new PriorityFetchScheduler(own, _budget, view.Policy.Timings);
         _claimChecks = new ProgressCheckSelector(_nodes, _candidates);
         _allocation = new ScarceSpaceAllocator(_nodes, _candidates);
@@ -97,7 +97,7 @@ internal sealed class PlannerPass
         if (!needsRepair && nextMissing >= 0 && committed.IsEmpty) AddPartialCopy(model, held, nextMissing);
     }
 
-    private void AddCommitted(Entry model, int slice, SliceReplicaTally count)
+    private void AddCommitted(CatalogueEntry model, int slice, SliceReplicaTally count)
     {
         _candidates.SelectGroup(model, slice);
         _committed.Add(model, slice, count.Urgency, _candidates.OwnScore, FindOwnObstacle(model, count));
@@ -108,7 +108,7 @@ internal sealed class PlannerPass
         _candidates.SelectGroup(model.Entry, slice);
         var missing = Enumerable.Range(0, model.Entry.Slices).Where(other => !held.Contains(other));
         _partialCopies.Add(
-            new PartialCopy(model, slice, _candidates.OwnScore, NodeModelProgress.GetBytes(model.Entry, missing)));
+            new PartialCopy(model, slice, _candidates.OwnScore, ModelFetchProgress.GetBytes(model.Entry, missing)));
     }
 
     private void SelectClaimsToCheck(ModelReplicaCounter tally, int slice, SliceReplicaTally count, bool mine)
@@ -165,7 +165,7 @@ internal sealed class PlannerPass
     private bool IsAddition(ModelReplicationSnapshot model) =>
         _nodes.Now.UnixMs - model.AddedMs < _nodes.Timings.CuratorSettleMs;
 
-    private string? FindObstacle(Entry model, SliceReplicaTally count)
+    private string? FindObstacle(CatalogueEntry model, SliceReplicaTally count)
     {
         if (FindOwnObstacle(model, count) is { } obstacle) return obstacle;
         var clash = _nodes.Self < 0 ? -1 : _nodes.FindOccupiedConflict(_nodes.Self, out _);
@@ -175,7 +175,7 @@ internal sealed class PlannerPass
     /// <summary>
     /// Returns why this node cannot fetch the counted slice, space and failure domains aside; else null.
     /// </summary>
-    private string? FindOwnObstacle(Entry model, SliceReplicaTally count)
+    private string? FindOwnObstacle(CatalogueEntry model, SliceReplicaTally count)
     {
         // An origin is not a replica, but it is a valid source because all data is verified.
         if (count.Sources == 0 && !_own.Origins.Contains(model.ModelId))
@@ -191,7 +191,7 @@ internal sealed class PlannerPass
         ? "no source: no holder has been seen recently"
         : $"no source: no holder is online; one was last seen {DurationFormatter.FormatCompact(absenceMs)} ago";
 
-    private ReplicationPlanStep CreateKeepStep(Entry model, int slice, SliceReplicaTally count)
+    private ReplicationPlanStep CreateKeepStep(CatalogueEntry model, int slice, SliceReplicaTally count)
     {
         var (copies, target) = (count.Counts.Durable, count.Counts.Target);
         if (!_keepReasons.TryGetValue((copies, target), out var reason))

@@ -12,7 +12,7 @@ public sealed class CatalogueSubmissionPlan
 {
     private readonly List<Hash256> _finished = [];
     private readonly List<PendingCatalogueSubmission> _refused = [];
-    private readonly List<Entry> _catalogue = [], _propose = [], _retract = [];
+    private readonly List<CatalogueEntry> _catalogue = [], _propose = [], _retract = [];
 
     private CatalogueSubmissionPlan() { }
 
@@ -21,11 +21,11 @@ public sealed class CatalogueSubmissionPlan
     /// <summary>Submitted models that were rejected, and whose rejection is not yet saved locally.</summary>
     public IReadOnlyList<PendingCatalogueSubmission> Refused => _refused;
     /// <summary>Catalogue entries that this node is authorised to sign, so that they need no proposal.</summary>
-    public IReadOnlyList<Entry> Catalogue => _catalogue;
+    public IReadOnlyList<CatalogueEntry> Catalogue => _catalogue;
     /// <summary>Catalogue entries to propose to the curators, in this order.</summary>
-    public IReadOnlyList<Entry> Propose => _propose;
+    public IReadOnlyList<CatalogueEntry> Propose => _propose;
     /// <summary>Catalogue entries whose proposals to retract. Publish <see cref="Propose"/> first.</summary>
-    public IReadOnlyList<Entry> Retract => _retract;
+    public IReadOnlyList<CatalogueEntry> Retract => _retract;
 
     /// <summary>
     /// Decides whether to catalogue, propose or drop each queued submission (oldest first). <paramref name="core"/>
@@ -81,7 +81,7 @@ public sealed class CatalogueSubmissionPlan
     /// Creates catalogue submissions that disregard any earlier rejection or withdrawal of their models.
     /// </summary>
     public static IReadOnlyList<PendingCatalogueSubmission> CreateOverriding(
-        SwarmCore core, IEnumerable<Entry> entries, long nowMs)
+        SwarmCore core, IEnumerable<CatalogueEntry> entries, long nowMs)
     {
         var refusedMs = core.ListRecords(r => IsRefusalForSelf(core, r))
             .ToLookup(RecordBodyCodec.GetModel, r => r.IssuedMs);
@@ -117,7 +117,7 @@ public sealed class CatalogueSubmissionPlan
         || !RecordBodyCodec.MapEntry(RecordBodyCodec.MapProposal(proposal).Entry)
             .Equals(RecordBodyCodec.MapEntry(offer.Entry));
 
-    private static bool MayCurate(SwarmCore core, Entry entry) =>
+    private static bool MayCurate(SwarmCore core, CatalogueEntry entry) =>
         core.Charter!.IsCurator(core.Self, entry.Model, core.Now.UnixMs)
         && core.FindWithdrawal(entry.ModelId) is not { ByFounder: true };
 

@@ -9,7 +9,7 @@ namespace WeightSwarm.Core.Swarm.Migration;
 public static class LeaveNetworkPlanner
 {
     /// <summary>Returns the models for which this node stores a model slice no other online node can serve.</summary>
-    public static IReadOnlyList<Entry> FindLastCopies(SwarmCore core)
+    public static IReadOnlyList<CatalogueEntry> FindLastCopies(SwarmCore core)
     {
         if (core.View is not { } view) return [];
         var held = core.Held;

@@ -75,7 +75,7 @@ internal static class AddModelPreviewMapper
         info.Files = (uint)plan.Scan.Files.Length;
         info.Bytes = (ulong)plan.Scan.Bytes;
         info.Largest.AddRange(MapLargest(plan.Scan.Files.Select(file => (file.Path, file.Bytes))));
-        info.Notes.AddRange(ExcludedFileNotes.Format(plan.Scan.SkippedPaths));
+        info.Notes.AddRange(ExcludedFileMessages.Format(plan.Scan.SkippedPaths));
         info.Notes.AddRange(plan.Notes);
         info.LeftOut.AddRange(plan.Scan.SkippedPaths.Take(MaxLeftOut).Select(item => new LeftOutInfo
         {

@@ -19,7 +19,8 @@ internal static class AddModelProgressStream
     {
         var phase = "scanning";
         var stream = new ThrottledProgressStream<AddEvent>(client, clock.Time);
-        var progress = new InlineHashProgress(p => stream.Offer(new AddEvent { Progress = MapProgress(phase, p) }));
+        var progress = new SynchronousHashProgress(p =>
+            stream.Offer(new AddEvent { Progress = MapProgress(phase, p) }));
         var outcome = await work(progress, next => phase = next);
         var result = await AddModelReplyMapper.MapAsync(inbox, outcome, jobs.Fetching, clock.Now, cancellation);
         await stream.FinishAsync(new AddEvent { Result = result });

@@ -14,7 +14,7 @@ namespace WeightSwarm.Node.Api.Control;
 /// Handles <c>adopt</c>: matches the models found on this machine against the catalogue, and shares them.
 /// </summary>
 internal sealed class AdoptLocalModelsHandler(
-    LocalModelCatalogueMatcher survey, DiscoveredModelSharer adopter, KnownPrivateModelCheck privacy,
+    LocalModelCatalogueMatcher survey, DiscoveredModelSharer adopter, ModelVisibilityChecker privacy,
     SwarmCoreWorkQueue inbox, DownloadJobManager jobs, StateFolder state, Clock clock)
 {
     public async Task<SurveyReply> SurveyAsync(SurveyRequest request, CancellationToken cancellation)
@@ -84,7 +84,7 @@ internal sealed class AdoptLocalModelsHandler(
             Name = model.Name,
             Revision = model.Revision,
             Licence = model.Licence,
-            Source = model.Source,
+            OllamaName = model.Source,
             Path = model.Path,
             Tags = [.. model.Tags],
             IsPlain = model.Plain,
@@ -98,7 +98,7 @@ internal sealed class AdoptLocalModelsHandler(
     }
 
     private static StandingInfo MapStatus(
-        DiscoveredModelStatus status, string? unreadable, ModelAccessInfo access) =>
+        DiscoveredModelStatus status, string? unreadable, ModelVisibilityAndLicence access) =>
         new()
         {
             PrivateReason = access.PrivateReason,

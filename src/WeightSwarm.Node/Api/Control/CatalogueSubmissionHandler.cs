@@ -10,7 +10,6 @@ using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.V1;
-using Entry = WeightSwarm.Core.Content.Models.Entry;
 
 namespace WeightSwarm.Node.Api.Control;
 
@@ -58,7 +57,7 @@ internal sealed class CatalogueSubmissionHandler(
         store.Offers.List().ToDictionary(offer => offer.Entry.ModelId);
 
     private List<PendingCatalogueSubmission> CreateOffers(
-        SwarmCore core, IReadOnlyList<Entry> named, IEnumerable<Entry> others)
+        SwarmCore core, IReadOnlyList<CatalogueEntry> named, IEnumerable<CatalogueEntry> others)
     {
         if (named.FirstOrDefault(entry => core.FindWithdrawal(entry.ModelId) is not null) is { } withdrawn)
             throw new CommandException(
@@ -74,7 +73,7 @@ internal sealed class CatalogueSubmissionHandler(
         ];
     }
 
-    private static bool IsUnlisted(SwarmCore core, Entry entry) => core.FindEntryRecord(entry.ModelId) is null;
+    private static bool IsUnlisted(SwarmCore core, CatalogueEntry entry) => core.FindEntryRecord(entry.ModelId) is null;
 
     private static OfferInfo Describe(
         SwarmCore core, CatalogueSubmissionCandidate model, PendingCatalogueSubmission? offer) => new()

@@ -1,11 +1,11 @@
 using System.IO.Compression;
 using Google.Protobuf;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.V1;
-using Entry = WeightSwarm.Core.Content.Models.Entry;
 using ManifestFile = WeightSwarm.Core.Content.Models.ManifestFile;
 
 namespace WeightSwarm.Node.Api.Control;
@@ -21,7 +21,7 @@ internal static class CommitProofMapper
     /// file, the reply also includes the Git objects.
     /// </summary>
     /// <exception cref="CommandException">The proof is missing or invalid.</exception>
-    public static ProofInfo Map(Entry entry, CommitProofResult found, Func<ManifestFile, string?>? getPath)
+    public static ProofInfo Map(CatalogueEntry entry, CommitProofResult found, Func<ManifestFile, string?>? getPath)
     {
         if (found.IsRejected)
             throw new CommandException(

@@ -10,7 +10,7 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Serves the control socket in the state folder. Mode 0660 gives access to the owner and group.</summary>
 internal sealed class ControlServer(StateFolder state, ControlService service, StartupProgress startup)
-    : IsolatedWebServer("control")
+    : KestrelHostedService("control")
 {
     // Requests can contain a large .torrent.
     private const int MaxRequestBytes = 64 * 1024 * 1024;

@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Api.Control;
 internal sealed class ControlService(
     StatusHandler status, NetworkCommandHandler network, DonatedSpaceHandler donations, ModelCommandHandler models,
     ModelDownloadHandler downloads, RestoreHandler restoring, VerifyHandler verifying, ModelHealthHandler health,
-    ReplicationPlanHandler planning, CuratorCommandHandler curation, DeclineRuleHandler declining,
+    ReplicationPlanHandler planning, CuratorCommandHandler curation, ModelDeclineRuleHandler declining,
     StopSharingHandler unsharing, PinHandler pins, BandwidthLimitHandler limits, ConfigCommandHandler settings,
     NodeLabelHandler labels, AdoptLocalModelsHandler adopting, PauseHandler pausing, DashboardCommandHandler web,
     NotificationCommandHandler notifying, FindModelHandler finding, LocateModelFilesHandler locating,
@@ -194,7 +194,7 @@ internal sealed class ControlService(
         Task.FromResult(notifying.Show());
 
     public override Task<ReceiversReply> AddReceiver(AddReceiverRequest request, ServerCallContext context) =>
-        Task.FromResult(notifying.Add(request, ControlSocketCaller.FromContext(context)?.Id));
+        Task.FromResult(notifying.Add(request, CallingUnixUserResolver.FromContext(context)?.Id));
 
     public override Task<ReceiversReply> RemoveReceiver(RemoveReceiverRequest request, ServerCallContext context) =>
         Task.FromResult(notifying.Remove(request));
@@ -221,5 +221,5 @@ internal sealed class ControlService(
         labels.SetLabelsAsync(request, context.CancellationToken);
 
     private static UnixUser GetCaller(ServerCallContext context) =>
-        ControlSocketCaller.FromContext(context) ?? UnixUser.Nobody;
+        CallingUnixUserResolver.FromContext(context) ?? UnixUser.Nobody;
 }

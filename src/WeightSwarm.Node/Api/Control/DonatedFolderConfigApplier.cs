@@ -96,10 +96,10 @@ internal sealed partial class DonatedFolderConfigApplier(
     /// Whether a missing folder may be created, which is safe only directly under a container volume's mount point. Any
     /// other folder may be missing because its disk is not mounted, and creating it would fill the wrong disk.
     /// </summary>
-    private static bool MayCreate(string path) => Container.IsCurrent
+    private static bool MayCreate(string path) => ContainerEnvironment.IsCurrent
         && (MountEntry.Find(path)?.Point == Path.GetDirectoryName(path)
             // The ledger rejects such a folder, with a better remedy.
-            || Container.ExplainNotPersistent(path) is not null);
+            || ContainerEnvironment.ExplainNotPersistent(path) is not null);
 
     private async Task ApplyAsync(IReadOnlyList<SettingValue> section, CancellationToken stopping)
     {
@@ -110,7 +110,7 @@ internal sealed partial class DonatedFolderConfigApplier(
         {
             if (isFromEnvironment && store.ConfiguredDonations.GetVariable(path)?.Bytes != bytes)
                 store.ConfiguredDonations.SaveVariable(
-                    path, new DonateVariableQuota(bytes, GetCommandedSize(path)));
+                    path, new EnvironmentFolderQuota(bytes, GetCommandedSize(path)));
             if (GetCommandOverride(path) is { } commanded && commanded != bytes)
             {
                 // Without a record, taking the folder back later would look as if it had never been donated.
@@ -144,7 +144,7 @@ internal sealed partial class DonatedFolderConfigApplier(
     {
         if (ledger.Find(path) is { } applied)
             store.ConfiguredDonations.Save(path, new ConfiguredFolderQuota(applied.Id, bytes));
-        if (isFromEnvironment) store.ConfiguredDonations.SaveVariable(path, new DonateVariableQuota(bytes, null));
+        if (isFromEnvironment) store.ConfiguredDonations.SaveVariable(path, new EnvironmentFolderQuota(bytes, null));
     }
 
     [LoggerMessage(2211, LogLevel.Error, "Cannot donate '{Path}' as configured: {Problem}")]

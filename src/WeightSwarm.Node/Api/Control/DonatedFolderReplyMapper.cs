@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Api.Control;
 internal static class DonatedFolderReplyMapper
 {
     public static DonationInfo Map(
-        DonatedFolderStatus status, ReplicaTable replica, IEnumerable<CachedSliceRecency> cache)
+        DonatedFolderStatus status, ReplicaTable replica, IEnumerable<CachedSliceLruOrder> cache)
     {
         var info = Map(status);
         var (held, heldBytes, trash, trashBytes) = replica.CountSlices(status.Donation.Id);
@@ -22,7 +22,7 @@ internal static class DonatedFolderReplyMapper
         return info;
     }
 
-    private static IEnumerable<long> ListCachedSizes(CachedSliceRecency marks, Guid donation, ReplicaTable table) =>
+    private static IEnumerable<long> ListCachedSizes(CachedSliceLruOrder marks, Guid donation, ReplicaTable table) =>
         table.Models.GetValueOrDefault(marks.Model) is not { } replica ? [] : replica.Held.Slices
             .Where(slice => marks.LastReads.ContainsKey(slice) && replica.GetFolder(slice).Donation == donation)
             .Select(replica.Entry.GetSliceBytes);

@@ -6,7 +6,6 @@ using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.V1;
-using Entry = WeightSwarm.Core.Content.Models.Entry;
 using ManifestFile = WeightSwarm.Core.Content.Models.ManifestFile;
 using ModelHealth = WeightSwarm.Core.Replication.Planning.Counting.ModelHealth;
 
@@ -56,7 +55,8 @@ internal sealed class FindModelHandler(SwarmCoreWorkQueue inbox, ManifestFileSea
     private static string StripHashPrefix(string text) =>
         text.StartsWith("sha256", StringComparison.OrdinalIgnoreCase) && text.Length > 7 ? text[7..] : text;
 
-    private static CommandException CreateNotFoundError(FindRequest request, ImmutableArray<Entry> entries, int unread)
+    private static CommandException CreateNotFoundError(
+        FindRequest request, ImmutableArray<CatalogueEntry> entries, int unread)
     {
         var what = request.Text.Length > 0 ? $"'{request.Text}'" : $"a file with the SHA-256 {request.Sha256}";
         var more = unread == 0 ? "" : $"the file lists of {Plural.Format(unread, "model")} are currently unavailable; ";
@@ -68,11 +68,11 @@ internal sealed class FindModelHandler(SwarmCoreWorkQueue inbox, ManifestFileSea
     }
 
     private FindReply BuildReply(
-        SwarmSnapshot swarm, string by, ImmutableArray<(Entry Entry, ImmutableArray<ManifestFile> Files)> found,
-        int unread)
+        SwarmSnapshot swarm, string by,
+        ImmutableArray<(CatalogueEntry Entry, ImmutableArray<ManifestFile> Files)> found, int unread)
     {
         var models = found.Select(item => swarm.View!.Find(item.Entry.ModelId)!).OrderBy(model => model.Entry.ModelId);
-        var healths = HealthReport.FromView(swarm.View! with { Models = [.. models] }, clock.Now).Models
+        var healths = ModelHealthReport.FromView(swarm.View! with { Models = [.. models] }, clock.Now).Models
             .ToDictionary(health => health.Entry.ModelId);
         var reply = new FindReply { By = by, Unread = (uint)unread };
         reply.Found.AddRange(found
@@ -82,7 +82,7 @@ internal sealed class FindModelHandler(SwarmCoreWorkQueue inbox, ManifestFileSea
     }
 
     private static FoundInfo MapFound(
-        SwarmSnapshot swarm, Entry entry, ImmutableArray<ManifestFile> files, ModelHealth? health) => new()
+        SwarmSnapshot swarm, CatalogueEntry entry, ImmutableArray<ManifestFile> files, ModelHealth? health) => new()
         {
             Model = ModelReplyMapper.MapCatalogued(swarm, entry),
             Copies = (uint)(health?.Counted ?? 0),

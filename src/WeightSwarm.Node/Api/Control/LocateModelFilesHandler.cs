@@ -24,8 +24,8 @@ internal sealed class LocateModelFilesHandler(
         var (entry, globs) =
             await new ModelFileLookup(inbox, store, contents).FindAsync(request.Model, patterns, cancellation);
         var reply = new LocateReply { Model = await inbox.DescribeModelAsync(entry, replica, cancellation) };
-        var revisions = CataloguedRevision.FindAll(entry.Model, await library.GetCatalogueAsync(cancellation));
-        reply.Commit = CataloguedRevision.GetCommit(entry);
+        var revisions = CataloguedModelRevision.FindAll(entry.Model, await library.GetCatalogueAsync(cancellation));
+        reply.Commit = CataloguedModelRevision.GetCommit(entry);
         reply.Newest = revisions.Count == 0 || revisions[0].Commit == reply.Commit;
         reply.Refs.AddRange(revisions.Where(revision => revision.Commit == reply.Commit)
             .SelectMany(revision => revision.Refs, (_, one) => one.Name));

@@ -39,9 +39,9 @@ internal sealed class ModelDependencyMapper
         if (view is null) return;
         var known = view with { Models = [.. view.Models.Where(model => _states.ContainsKey(model.Entry.Model))] };
         foreach (var model in known.Models.Where(model => !model.IsWatched)) Set(model.Entry.Model, "unwatched");
-        foreach (var health in HealthReport.FromView(known, now).Models.OrderByDescending(GetRank))
+        foreach (var health in ModelHealthReport.FromView(known, now).Models.OrderByDescending(GetRank))
             if (health.Risk != ModelLossRisk.Lost || _states[health.Entry.Model] == "none")
-                Set(health.Entry.Model, IsPartial(health) ? "partial" : HealthReport.FormatRisk(health.Risk));
+                Set(health.Entry.Model, IsPartial(health) ? "partial" : ModelHealthReport.FormatRisk(health.Risk));
     }
 
     /// <summary>

@@ -1,4 +1,5 @@
 using Grpc.Core;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Import.Add;
 using WeightSwarm.Node.Import.Downloads;
@@ -7,7 +8,6 @@ using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.V1;
-using Entry = WeightSwarm.Core.Content.Models.Entry;
 
 namespace WeightSwarm.Node.Api.Control;
 
@@ -116,13 +116,13 @@ internal sealed class ModelDownloadHandler(
         return List();
     }
 
-    private static IReadOnlyList<string> GetCopiesNotes(SwarmCore core, AddRequest request, Entry entry) =>
-        IgnoredOptionNotes.Format(entry, core.Charter?.Policy.Copies ?? 0, (int)request.Copies, origin: "");
+    private static IReadOnlyList<string> GetCopiesNotes(SwarmCore core, AddRequest request, CatalogueEntry entry) =>
+        IgnoredOptionMessages.Format(entry, core.Charter?.Policy.Copies ?? 0, (int)request.Copies, origin: "");
 
     /// <summary>Sends the result for a model that needs no download, because the network has it.</summary>
     private async Task SendPreservedAsync(
-        Entry entry, AddRequest request, IEnumerable<string> notes, IServerStreamWriter<AddEvent> responseStream,
-        CancellationToken cancellation)
+        CatalogueEntry entry, AddRequest request, IEnumerable<string> notes,
+        IServerStreamWriter<AddEvent> responseStream, CancellationToken cancellation)
     {
         var related = entry.WeightMetadata?.Related;
         var result = await inbox.QueryNetworkAsync(core =>

@@ -22,7 +22,7 @@ internal sealed class ModelFileLookup(SwarmCoreWorkQueue inbox, NodeStore store,
     /// <paramref name="patterns"/>, a quantisation suffix on the name, such as <c>:Q4_K_M</c>, selects the files.
     /// </summary>
     /// <exception cref="CommandException">No model or several match, or a file list is unavailable.</exception>
-    public async Task<(Entry Entry, ImmutableArray<FileGlob> Globs)> FindAsync(
+    public async Task<(CatalogueEntry Entry, ImmutableArray<FileGlob> Globs)> FindAsync(
         string name, IEnumerable<string> patterns, CancellationToken cancellation)
     {
         var swarm = await inbox.GetSnapshotAsync(cancellation);
@@ -57,9 +57,9 @@ internal sealed class ModelFileLookup(SwarmCoreWorkQueue inbox, NodeStore store,
     /// Commits known only from other branches, tags or pull requests are dropped. Entries without a Git ref cannot be
     /// ordered, and form one last group.
     /// </summary>
-    internal static List<ImmutableArray<Entry>> ListFormerMains(ImmutableArray<Entry> entries)
+    internal static List<ImmutableArray<CatalogueEntry>> ListFormerMains(ImmutableArray<CatalogueEntry> entries)
     {
-        var groups = new List<ImmutableArray<Entry>>();
+        var groups = new List<ImmutableArray<CatalogueEntry>>();
         while (ModelReferenceResolver.FindByRef(entries, GitRef.Main) is { IsEmpty: false } latest)
         {
             groups.Add(latest);
@@ -77,11 +77,13 @@ internal sealed class ModelFileLookup(SwarmCoreWorkQueue inbox, NodeStore store,
     /// </summary>
     /// <exception cref="CommandException">Nothing matches, no single revision has all the matches, or a file list is
     /// unavailable.</exception>
-    internal static async Task<(ImmutableArray<Entry> Entries, ILookup<Hash256, string> Paths)> FindRevisionAsync(
-        string name, List<ImmutableArray<Entry>> revisions, string tag, ImmutableArray<FileGlob> globs,
-        Func<ImmutableArray<Entry>, Task<(ILookup<Hash256, string> Paths, string Problem)>> readPaths)
+    internal static async Task<(ImmutableArray<CatalogueEntry> Entries, ILookup<Hash256, string> Paths)>
+        FindRevisionAsync(
+        string name, List<ImmutableArray<CatalogueEntry>> revisions, string tag, ImmutableArray<FileGlob> globs,
+        Func<ImmutableArray<CatalogueEntry>, Task<(ILookup<Hash256, string> Paths, string Problem)>> readPaths)
     {
-        var partial = new List<(ImmutableArray<Entry> Entries, ILookup<Hash256, string> Paths, FileGlob[] Matched)>();
+        var partial =
+            new List<(ImmutableArray<CatalogueEntry> Entries, ILookup<Hash256, string> Paths, FileGlob[] Matched)>();
         foreach (var entries in revisions)
         {
             var (paths, problem) = await readPaths(entries);
@@ -104,20 +106,22 @@ internal sealed class ModelFileLookup(SwarmCoreWorkQueue inbox, NodeStore store,
     /// Narrows a model's catalogue entries to those on the main Git branch. If none is on main, returns the most
     /// recently added revision when <c>orLatest</c> is set, and otherwise all entries.
     /// </summary>
-    private static ImmutableArray<Entry> PreferMain(SwarmSnapshot? swarm, ImmutableArray<Entry> found, bool orLatest)
+    private static ImmutableArray<CatalogueEntry> PreferMain(
+        SwarmSnapshot? swarm, ImmutableArray<CatalogueEntry> found, bool orLatest)
     {
         if (found.Any(entry => entry.Model != found[0].Model)) return found;
         // The branch may be recorded only on another entry, which has a subset of the same commit's files.
-        List<Entry> revisions = [.. (swarm?.View?.Models ?? []).Select(model => model.Entry).Concat(found)
+        List<CatalogueEntry> revisions = [.. (swarm?.View?.Models ?? []).Select(model => model.Entry).Concat(found)
             .Where(entry => entry.Model == found[0].Model)];
-        ImmutableArray<Entry> main = [.. found.Intersect(ModelReferenceResolver.FindByRef(revisions, GitRef.Main))];
+        ImmutableArray<CatalogueEntry> main =
+            [.. found.Intersect(ModelReferenceResolver.FindByRef(revisions, GitRef.Main))];
         return !main.IsEmpty ? main : !orLatest ? found : ModelReferenceResolver.SelectSameRevision(
             found, found.MaxBy(entry => swarm?.View?.Find(entry.ModelId)?.AddedMs ?? 0)!);
     }
 
     /// <summary>Chooses an entry with all requested files: one stored here if possible, then the smallest.</summary>
-    private (Entry, ImmutableArray<FileGlob>) Choose(
-        string name, ImmutableArray<Entry> entries, ILookup<Hash256, string> paths, string tag,
+    private (CatalogueEntry, ImmutableArray<FileGlob>) Choose(
+        string name, ImmutableArray<CatalogueEntry> entries, ILookup<Hash256, string> paths, string tag,
         ImmutableArray<FileGlob> globs)
     {
         var all = paths.SelectMany(files => files).Distinct().ToList();
@@ -136,7 +140,7 @@ internal sealed class ModelFileLookup(SwarmCoreWorkQueue inbox, NodeStore store,
 
     /// <summary>Lists the file paths of the given models. If a file list is unavailable, also returns why.</summary>
     private async Task<(ILookup<Hash256, string> Paths, string Problem)> ReadPathsAsync(
-        ImmutableArray<Entry> entries, CancellationToken cancellation)
+        ImmutableArray<CatalogueEntry> entries, CancellationToken cancellation)
     {
         var (files, reason) = (new List<(Hash256 Model, string Path)>(), "");
         foreach (var entry in entries)
@@ -150,7 +154,8 @@ internal sealed class ModelFileLookup(SwarmCoreWorkQueue inbox, NodeStore store,
         return (files.ToLookup(file => file.Model, file => file.Path), reason);
     }
 
-    private static CommandException CreateNoFileError(Entry entry, string tag, ImmutableArray<FileGlob> globs) => new(
+    private static CommandException CreateNoFileError(
+        CatalogueEntry entry, string tag, ImmutableArray<FileGlob> globs) => new(
         CommandExitCode.NotFound, "no-such-file",
         (tag.Length > 0 ? $"the catalogue has no tag or quantisation '{tag}' of {entry.Model}"
             : $"no file of {entry.Model} matches {string.Join(" or ", globs.Select(glob => $"'{glob.Pattern}'"))}")

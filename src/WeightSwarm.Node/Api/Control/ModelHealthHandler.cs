@@ -18,7 +18,7 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>health</c>: each model's replica count and yearly loss risk, with explanations.</summary>
 internal sealed class ModelHealthHandler(
-    SwarmCoreWorkQueue inbox, Clock clock, DaemonRuntimeInfo daemon, NodeStore store, RestoreCheckStore drills,
+    SwarmCoreWorkQueue inbox, Clock clock, DaemonRuntimeInfo daemon, NodeStore store, TestRestoreHistoryStore drills,
     DownloadJobManager jobs, NetworkMembershipService network, PortForwardingAdvice ports)
 {
     private const string Basis =
@@ -88,7 +88,7 @@ internal sealed class ModelHealthHandler(
             requested.Watched.Select(model => model.Entry.WeightMetadata?.Related));
         var next = new NextReplicaTimeEstimator(view, now);
         var loss = isEstimated ? new ModelDurabilityEstimator(view, now, lifetime.Days, reach.Connectivity) : null;
-        foreach (var health in HealthReport.FromView(requested, now).Models)
+        foreach (var health in ModelHealthReport.FromView(requested, now).Models)
         {
             var model = view.Find(health.Entry.ModelId)!;
             var info = Map(health);
@@ -132,7 +132,7 @@ internal sealed class ModelHealthHandler(
         Whole = (uint)health.Whole,
         Fetching = (uint)health.Fetching,
         Online = (uint)health.Online,
-        Risk = HealthReport.FormatRisk(health.Risk),
+        Risk = ModelHealthReport.FormatRisk(health.Risk),
         SlicesBelowTarget = (uint)health.SlicesBelowTarget,
         Missing = ModelMetadataReplyMapper.MapMissingFiles(health.Entry),
         Extent = ModelReplyMapper.FormatExtent(health.Entry),

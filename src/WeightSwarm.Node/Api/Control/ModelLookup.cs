@@ -25,7 +25,8 @@ internal static class ModelLookup
     /// network. If several models match and <paramref name="prefersCatalogue"/> is set, catalogued models take priority
     /// over local ones, and models with all files of their Git commit over those with only some.
     /// </summary>
-    public static Entry FindEntry(SwarmSnapshot? swarm, NodeStore store, string name, bool prefersCatalogue = true)
+    public static CatalogueEntry FindEntry(
+        SwarmSnapshot? swarm, NodeStore store, string name, bool prefersCatalogue = true)
     {
         var found = FindAll(swarm, store, name, prefersCatalogue);
         if (found is [var only]) return only;
@@ -36,7 +37,7 @@ internal static class ModelLookup
     }
 
     /// <summary>Returns the models that match a name; <see cref="FindEntry"/> describes which are preferred.</summary>
-    public static ImmutableArray<Entry> FindAll(
+    public static ImmutableArray<CatalogueEntry> FindAll(
         SwarmSnapshot? swarm, NodeStore store, string name, bool prefersCatalogue = true)
     {
         var found = ModelReferenceResolver.Find(name, ListAll(swarm, store));
@@ -49,7 +50,7 @@ internal static class ModelLookup
     /// Finds the model that <c>withdraw</c> names. If no catalogued model matches, also searches those that only a
     /// curator has withdrawn: they are still seeded until the founder withdraws them too.
     /// </summary>
-    public static Entry FindWithdrawable(SwarmCore? core, string name)
+    public static CatalogueEntry FindWithdrawable(SwarmCore? core, string name)
     {
         var entries = RequireModels(core?.Snapshot).Select(m => m.Entry).ToList();
         if (ModelReferenceResolver.Find(name, entries).IsEmpty)
@@ -61,12 +62,12 @@ internal static class ModelLookup
     }
 
     /// <summary>Lists the local models that are not in the catalogue, sorted by name.</summary>
-    public static IEnumerable<Entry> ListUnlisted(SwarmSnapshot? swarm, NodeStore store) =>
+    public static IEnumerable<CatalogueEntry> ListUnlisted(SwarmSnapshot? swarm, NodeStore store) =>
         store.Entries.Snapshot.Values.Where(entry => swarm?.View?.Find(entry.ModelId) is null)
             .OrderBy(entry => entry.Model, StringComparer.Ordinal).ThenBy(entry => entry.ModelId);
 
     // Nobody vouches for the aliases of an unlisted model, so they must not divert a name from the catalogue.
-    private static List<Entry> ListAll(SwarmSnapshot? swarm, NodeStore store) =>
+    private static List<CatalogueEntry> ListAll(SwarmSnapshot? swarm, NodeStore store) =>
     [
         .. (swarm?.View?.Models ?? []).Select(m => m.Entry),
         .. ListUnlisted(swarm, store)
@@ -74,7 +75,8 @@ internal static class ModelLookup
     ];
 
     /// <summary>Returns the only match. Otherwise throws an error that lists the matches or suggests names.</summary>
-    public static Entry GetSingle(string name, ImmutableArray<Entry> found, List<Entry> entries)
+    public static CatalogueEntry GetSingle(
+        string name, ImmutableArray<CatalogueEntry> found, List<CatalogueEntry> entries)
     {
         if (found.Length == 1) return found[0];
         if (found.IsEmpty)
@@ -86,7 +88,7 @@ internal static class ModelLookup
         throw CreateAmbiguousError(name, found);
     }
 
-    public static CommandException CreateAmbiguousError(string name, ImmutableArray<Entry> found)
+    public static CommandException CreateAmbiguousError(string name, ImmutableArray<CatalogueEntry> found)
     {
         var candidates = string.Join(", ", ModelReferenceResolver.FormatDistinctNames(found));
         return CommandException.Usage(

@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Content.Formats;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
@@ -12,15 +13,15 @@ internal static class ModelMetadataReplyMapper
     /// Maps the model metadata in a catalogue entry; null if the model was never inspected. Missing weight shards are
     /// inferred from the other file names.
     /// </summary>
-    public static ModelFactsInfo? Map(Core.Content.Models.Entry entry, IEnumerable<string> paths) =>
+    public static ModelFactsInfo? Map(CatalogueEntry entry, IEnumerable<string> paths) =>
         entry.WeightMetadata is { } facts
-        ? Map(facts, WeightShardFileInventory.FromPaths(
+            ? Map(facts, WeightShardFileInventory.FromPaths(
             paths.Where(path => ModelFileClassifier.IsWeights(ModelFileClassifier.Classify(path, [])))).Missing
             .Concat(facts.Missing).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal))
         : null;
 
     /// <summary>Maps the weight files that a catalogue entry reports as missing; null if there are none.</summary>
-    public static MissingFiles? MapMissingFiles(Core.Content.Models.Entry entry) =>
+    public static MissingFiles? MapMissingFiles(CatalogueEntry entry) =>
         entry.WeightMetadata is not { } facts || facts.ShardsPresent == facts.ShardsExpected ? null
         : new MissingFiles { Count = (uint)(facts.ShardsExpected - facts.ShardsPresent), Paths = { facts.Missing } };
 

@@ -17,7 +17,7 @@ internal static class ModelReplyMapper
     /// Builds a model's summary for a reply. <see cref="SwarmCore"/> tracks only catalogued models, so for any other
     /// the slices stored on this node are read from <paramref name="table"/>.
     /// </summary>
-    public static ModelInfo Describe(SwarmCore? core, Core.Content.Models.Entry entry, ReplicaTable table)
+    public static ModelInfo Describe(SwarmCore? core, CatalogueEntry entry, ReplicaTable table)
     {
         var info = Map(core, entry);
         if (core?.View?.Find(entry.ModelId) is not null) return info;
@@ -30,7 +30,7 @@ internal static class ModelReplyMapper
     }
 
     public static Task<ModelInfo> DescribeModelAsync(
-        this SwarmCoreWorkQueue queue, Core.Content.Models.Entry entry, ReplicaTable table,
+        this SwarmCoreWorkQueue queue, CatalogueEntry entry, ReplicaTable table,
         CancellationToken cancellation) => queue.QueryAsync(core => Describe(core, entry, table), cancellation);
 
     public static string FormatState(ModelCatalogueState state) => state switch
@@ -41,11 +41,11 @@ internal static class ModelReplyMapper
         _ => "withdrawn",
     };
 
-    public static string FormatExtent(Core.Content.Models.Entry entry) => entry.Completeness switch
+    public static string FormatExtent(CatalogueEntry entry) => entry.Completeness switch
     {
-        Core.Content.Models.CommitCompleteness.Commit => "commit",
-        Core.Content.Models.CommitCompleteness.Selection => "selection",
-        Core.Content.Models.CommitCompleteness.Unconfirmed => "unconfirmed",
+        Core.Content.Models.ModelFileSetCompleteness.Commit => "commit",
+        Core.Content.Models.ModelFileSetCompleteness.Selection => "selection",
+        Core.Content.Models.ModelFileSetCompleteness.Unconfirmed => "unconfirmed",
         // Version 0.1 marked a selection in its revision only.
         _ => GitCommitProofVerifier.GetCommitId(entry.Revision) is { } commit && commit != entry.Revision
             ? "selection" : "",
@@ -61,7 +61,7 @@ internal static class ModelReplyMapper
     }
 
     /// <summary>Describes a model, catalogued or not. Must run on the event loop of <see cref="SwarmCore"/>.</summary>
-    public static ModelInfo Map(SwarmCore? core, Core.Content.Models.Entry entry)
+    public static ModelInfo Map(SwarmCore? core, CatalogueEntry entry)
     {
         var info = Map(core?.Snapshot, entry, ModelCatalogueStatus.Find(core, entry.ModelId));
         if (core is not null && core.View?.Find(entry.ModelId) is null)
@@ -69,10 +69,10 @@ internal static class ModelReplyMapper
         return info;
     }
 
-    public static ModelInfo MapCatalogued(SwarmSnapshot swarm, Core.Content.Models.Entry entry) => Map(
+    public static ModelInfo MapCatalogued(SwarmSnapshot swarm, CatalogueEntry entry) => Map(
         swarm, entry, new ModelCatalogueStatus(ModelCatalogueState.Catalogued, entry, swarm.View!.Policy.IsPrivate));
 
-    private static ModelInfo Map(SwarmSnapshot? swarm, Core.Content.Models.Entry entry, ModelCatalogueStatus listing)
+    private static ModelInfo Map(SwarmSnapshot? swarm, CatalogueEntry entry, ModelCatalogueStatus listing)
     {
         // Just after the slice size changes, the core still has the old slice numbers.
         var held = SliceSet.FromBitmap(swarm?.Held.GetValueOrDefault(entry.ModelId)?.ToBitmap(), entry.Slices);
@@ -115,7 +115,7 @@ internal static class ModelReplyMapper
     public static IEnumerable<HolderInfo> MapHolders(SwarmView view, ModelReplicationSnapshot model, Instant now)
     {
         var counter = new SliceReplicaCounter(view, now);
-        var counted = UniformSliceRange.Split(model, view).SelectMany(run => counter.Explain(model, run.First).Copies)
+        var counted = ColocatedSliceRange.Split(model, view).SelectMany(run => counter.Explain(model, run.First).Copies)
             .Where(copy => copy.Counted).Select(copy => copy.Node).ToHashSet();
         return model.Holders.Select(holder =>
         {

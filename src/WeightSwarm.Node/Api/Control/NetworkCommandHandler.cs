@@ -6,7 +6,6 @@ using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.V1;
-using Policy = WeightSwarm.Core.Common.Policies.Policy;
 
 namespace WeightSwarm.Node.Api.Control;
 
@@ -101,7 +100,7 @@ internal sealed class NetworkCommandHandler(
         };
     }
 
-    private static Policy Apply(CreateNetworkRequest request, Policy defaults)
+    private static ReplicationPolicy Apply(CreateNetworkRequest request, ReplicationPolicy defaults)
     {
         var timings = request.Pace.Length == 0 ? defaults.Timings : TimingProfile.FindByName(request.Pace)
             ?? throw CommandException.Usage(
@@ -118,7 +117,7 @@ internal sealed class NetworkCommandHandler(
         };
     }
 
-    private static Policy Apply(uint copies, string domains, Policy policy) => policy with
+    private static ReplicationPolicy Apply(uint copies, string domains, ReplicationPolicy policy) => policy with
     {
         Copies = copies == 0 ? policy.Copies : CheckCopies(copies),
         Domains = domains switch

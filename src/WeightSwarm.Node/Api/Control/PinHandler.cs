@@ -8,7 +8,6 @@ using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.V1;
-using Entry = WeightSwarm.Core.Content.Models.Entry;
 
 namespace WeightSwarm.Node.Api.Control;
 
@@ -52,7 +51,7 @@ internal sealed class PinHandler(
         }
     }
 
-    private Task<PinsReply> ListAsync(Entry? changed, CancellationToken cancellation) => inbox.QueryAsync(
+    private Task<PinsReply> ListAsync(CatalogueEntry? changed, CancellationToken cancellation) => inbox.QueryAsync(
         core => new PinsReply
         {
             Model = changed is null ? null : ModelReplyMapper.Map(core, changed),
@@ -60,14 +59,14 @@ internal sealed class PinHandler(
         },
         cancellation);
 
-    private IEnumerable<Entry> ListPinned(SwarmCore? core) => store.Pins.List()
-        .Select(model => core?.View?.Find(model)?.Entry ?? store.Entries.Get(model)).OfType<Entry>()
+    private IEnumerable<CatalogueEntry> ListPinned(SwarmCore? core) => store.Pins.List()
+        .Select(model => core?.View?.Find(model)?.Entry ?? store.Entries.Get(model)).OfType<CatalogueEntry>()
         .OrderBy(entry => entry.Model, StringComparer.Ordinal);
 
     private long GetFreeBytes() => ledger.GetStatus().Where(status => status.AcceptsSlices)
         .Sum(status => Math.Max(0, status.AvailableBytes + table.GetReclaimableBytes(status.Donation.Id)));
 
-    private Entry Check(SwarmCore core, string name, long freeBytes)
+    private CatalogueEntry Check(SwarmCore core, string name, long freeBytes)
     {
         var model = ModelLookup.Find(core.Snapshot, name);
         var entry = model.Entry;
@@ -98,7 +97,7 @@ internal sealed class PinHandler(
     }
 
     // A running fetch has its space reserved already.
-    private static long GetMissingBytes(SwarmCore core, Entry entry) => Enumerable.Range(0, entry.Slices)
+    private static long GetMissingBytes(SwarmCore core, CatalogueEntry entry) => Enumerable.Range(0, entry.Slices)
         .Except(core.Held.GetValueOrDefault(entry.ModelId, SliceSet.Empty).Slices)
         .Except(core.Cached.GetValueOrDefault(entry.ModelId, SliceSet.Empty).Slices)
         .Except(core.Fetching.GetValueOrDefault(entry.ModelId, SliceSet.Empty).Slices).Sum(entry.GetSliceBytes);
@@ -112,6 +111,6 @@ internal sealed class PinHandler(
         return FormattableString.Invariant($"weightswarm donate {megabytes}MB{path}");
     }
 
-    private static CommandException CreateError(string code, Entry entry, string reason) =>
+    private static CommandException CreateError(string code, CatalogueEntry entry, string reason) =>
         new(CommandExitCode.Refused, code, $"cannot pin {entry.Model}: {reason}");
 }

@@ -1,11 +1,11 @@
 using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Replication.Holdings;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.V1;
-using Entry = WeightSwarm.Core.Content.Models.Entry;
 
 namespace WeightSwarm.Node.Api.Control;
 
@@ -55,7 +55,7 @@ internal static class ReplicaDeletionReplyMapper
         return lines;
     }
 
-    public static TrashInfo MapTrash(IReadOnlyList<TrashedSlice> slices, Entry? entry, long trashMs) => new()
+    public static TrashInfo MapTrash(IReadOnlyList<TrashedSlice> slices, CatalogueEntry? entry, long trashMs) => new()
     {
         Model = entry?.Model ?? slices[0].Key.Model.ToString(),
         Revision = entry?.Revision ?? "",
@@ -68,7 +68,7 @@ internal static class ReplicaDeletionReplyMapper
         EmptiedMs = (ulong)(slices.Min(s => s.TrashedMs) + trashMs),
     };
 
-    private static ReleaseInfo Map(ReplicaDeletionStatus report, Entry? entry) => new()
+    private static ReleaseInfo Map(ReplicaDeletionStatus report, CatalogueEntry? entry) => new()
     {
         Model = entry?.Model ?? report.Model.ToString(),
         Revision = entry?.Revision ?? "",

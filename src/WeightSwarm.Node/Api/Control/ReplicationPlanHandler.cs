@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.Planning;
 using WeightSwarm.Core.Replication.Planning.Forecasts;
 using WeightSwarm.Core.Replication.Planning.Selection;
@@ -77,7 +78,7 @@ internal sealed class ReplicationPlanHandler(
         DueInMs = (long)release.DueInMs,
     };
 
-    private static V1.PlanLine MapLine(Core.Content.Models.Entry? entry, PlannedSliceRange range) => new()
+    private static V1.PlanLine MapLine(CatalogueEntry? entry, PlannedSliceRange range) => new()
     {
         Action = PlanExplanationMapper.Format(range.Action),
         Model = entry?.Model ?? range.Model.ToString(),

@@ -2,6 +2,7 @@ using System.Collections;
 using Google.Protobuf;
 using Google.Protobuf.Collections;
 using Grpc.Core;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Export.Restore;
@@ -13,7 +14,6 @@ using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.V1;
-using Entry = WeightSwarm.Core.Content.Models.Entry;
 
 namespace WeightSwarm.Node.Api.Control;
 
@@ -122,7 +122,7 @@ internal sealed class RestoreHandler(
             throw CommandException.NotReadable(notReadable);
     }
 
-    private async Task<(Entry Entry, ImmutableArray<FileGlob> Globs)> FindAsync(
+    private async Task<(CatalogueEntry Entry, ImmutableArray<FileGlob> Globs)> FindAsync(
         RestoreRequest request, CancellationToken cancellation)
     {
         if (!request.Drill || request.Model.Length > 0)
@@ -172,13 +172,14 @@ internal sealed class RestoreHandler(
     }
 
     private async Task<RestoreResult> DrillAsync(
-        Entry entry, string into, Action<Export.Restore.RestoreProgress> report, CancellationToken cancellation)
+        CatalogueEntry entry, string into, Action<Export.Restore.RestoreProgress> report,
+        CancellationToken cancellation)
     {
         var record = await drill.RunAsync(entry, into, report, cancellation);
         return new() { Files = (uint)entry.Files, Bytes = (ulong)record.Bytes, Drill = MapTestRestore(record) };
     }
 
-    internal static DrillInfo MapTestRestore(RestoreCheckResult record) => new()
+    internal static DrillInfo MapTestRestore(TestRestoreResult record) => new()
     {
         AtMs = (ulong)record.AtMs,
         Milliseconds = (ulong)record.TookMs,

@@ -94,7 +94,7 @@ internal sealed class StatusHandler(
         foreach (var model in view.Watched)
         {
             if (!held.TryGetValue(model.Entry.ModelId, out var slices) || slices.IsEmpty) continue;
-            var minReplicas = UniformSliceRange.Split(model, view).Where(run => run.Overlaps(slices))
+            var minReplicas = ColocatedSliceRange.Split(model, view).Where(run => run.Overlaps(slices))
                 .Min(run => (int?)counter.Count(model, run.First).Durable);
             if (minReplicas <= 1) reply.ModelsOnlyHere++;
             if (minReplicas <= 2) reply.ModelsLastCopies++;

@@ -9,7 +9,6 @@ using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Replicas.InPlace;
 using WeightSwarm.V1;
-using Entry = WeightSwarm.Core.Content.Models.Entry;
 
 namespace WeightSwarm.Node.Api.Control;
 
@@ -46,16 +45,16 @@ internal sealed class StopSharingHandler(
     /// Returns the number, as listed by <c>declined</c>, of the rule that <c>unshare</c> added for any revision of this
     /// model; null if there is none.
     /// </summary>
-    public int? FindRule(Entry entry) => store.Unshared.GetRule(entry.ModelId)
+    public int? FindRule(CatalogueEntry entry) => store.Unshared.GetRule(entry.ModelId)
         ?? rules.Rules.FirstOrDefault(stored => stored.Rule == CreateRule(entry))?.Number;
 
-    private static ModelDeclineRule CreateRule(Entry entry) => new() { Name = entry.Model, Reason = Reason };
+    private static ModelDeclineRule CreateRule(CatalogueEntry entry) => new() { Name = entry.Model, Reason = Reason };
 
     /// <summary>
     /// Adds a decline rule, so that this node does not fetch the model again. The rule stays local if the model is not
     /// in the catalogue, because publishing it would reveal the model's name.
     /// </summary>
-    private int AddRule(Entry entry, ModelCatalogueStatus listing)
+    private int AddRule(CatalogueEntry entry, ModelCatalogueStatus listing)
     {
         if (listing.State != ModelCatalogueState.Catalogued || entry.Model.Length > ModelDeclineRule.MaxNameLength
             || rules.TryDecline(CreateRule(entry)) is not { } rule)
@@ -64,7 +63,7 @@ internal sealed class StopSharingHandler(
         return rule;
     }
 
-    private UnshareReply Describe(Entry entry, ModelCatalogueStatus listing, SwarmView? view, bool deletes)
+    private UnshareReply Describe(CatalogueEntry entry, ModelCatalogueStatus listing, SwarmView? view, bool deletes)
     {
         var localModels = store.Models.ListFolders(entry.ModelId);
         var donated = localModels.Where(local => !local.InPlace).ToList();
@@ -98,7 +97,7 @@ internal sealed class StopSharingHandler(
     /// Whether donated folders may contain slices of the model that the database does not list, for example after
     /// adopting another node's folder with <c>--take-over</c>.
     /// </summary>
-    private bool HasUnknownSlices(Entry entry, List<LocalModelFolder> donated) =>
+    private bool HasUnknownSlices(CatalogueEntry entry, List<LocalModelFolder> donated) =>
         donated.Exists(local =>
             store.Models.Flags.Has(local.Key, ModelFolderFlag.Scan)
             || !store.Models.Flags.GetPartial(local.Key).IsEmpty)

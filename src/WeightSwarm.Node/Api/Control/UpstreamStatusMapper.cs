@@ -8,7 +8,7 @@ namespace WeightSwarm.Node.Api.Control;
 internal static class UpstreamStatusMapper
 {
     /// <summary>Describes whether a model is still available at its download origin; null if unknown.</summary>
-    public static V1.OriginInfo? Map(ModelReplicationSnapshot model, Policy policy)
+    public static V1.OriginInfo? Map(ModelReplicationSnapshot model, ReplicationPolicy policy)
     {
         if (model.Origin.Verdict is not { } verdict) return null;
         return new V1.OriginInfo

@@ -1,4 +1,5 @@
 using Grpc.Core;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
@@ -13,7 +14,7 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>Handles <c>verify</c>.</summary>
 internal sealed class VerifyHandler(
     SwarmCoreWorkQueue inbox, Clock clock, OnDemandModelVerifier verifier, NodeStore store, ReplicaTable table,
-    OnDemandDiskScanner inspector)
+    ReplicaRescanRunner inspector)
 {
     public async Task VerifyAsync(
         VerifyRequest request, IServerStreamWriter<VerifyEvent> responseStream, CancellationToken cancellation)
@@ -66,7 +67,7 @@ internal sealed class VerifyHandler(
     }
 
     private async Task<VerifiedModel> MapUnreadableAsync(
-        Core.Content.Models.Entry entry, UnavailableFolder folder, CancellationToken cancellation) => new()
+        CatalogueEntry entry, UnavailableFolder folder, CancellationToken cancellation) => new()
         {
             Model = await inbox.DescribeModelAsync(entry, table, cancellation),
             Folder = folder.Key.Folder,

@@ -61,7 +61,7 @@ internal static class WhatIfReplyMapper
         TargetCopies = (uint)outlook.Target,
         Copies = (uint)outlook.Copies,
         CopiesRepaired = (uint)outlook.Repaired,
-        Risk = HealthReport.FormatRisk(outlook.Risk),
+        Risk = ModelHealthReport.FormatRisk(outlook.Risk),
         BytesToCopy = (ulong)outlook.BytesToCopy,
         BytesUnplaced = (ulong)outlook.BytesUnplaced,
     };

@@ -15,7 +15,7 @@ namespace WeightSwarm.Node.Api.Http;
 /// </summary>
 internal sealed partial class LanHttpServer(
     DaemonOptions options, HuggingFaceApiEndpoint endpoint, SwarmCoreWorkQueue inbox, HttpServerPorts port,
-    ILogger<LanHttpServer> log) : IsolatedWebServer("lan")
+    ILogger<LanHttpServer> log) : KestrelHostedService("lan")
 {
     // Suffixes that no public name has (RFC 6762, RFC 8375 and common router defaults).
     private static readonly string[] _localSuffixes =

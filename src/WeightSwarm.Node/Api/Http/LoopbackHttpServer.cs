@@ -12,7 +12,7 @@ namespace WeightSwarm.Node.Api.Http;
 /// </summary>
 internal sealed class LoopbackHttpServer(
     DaemonOptions options, HttpServerPorts port, DashboardRoutes routes, HuggingFaceApiEndpoint endpoint)
-    : IsolatedWebServer("http")
+    : KestrelHostedService("http")
 {
     private static readonly string[] _loopbackNames = ["127.0.0.1", "localhost", "[::1]"];
 

@@ -18,7 +18,7 @@ internal static class MetricDefinitions
     public static readonly MetricDefinition
         BuildInfo = new("weightswarm_build_info", "always 1", "the running version") { Label = "version" },
         NeedAttention = new("weightswarm_things_need_owner", "count",
-            "problems that need attention; not reported in the first minute after startup"),
+            "problems that need attention; absent for a minute after startup"),
         Diagnostics = new("weightswarm_troubles", "count",
             "number of current problems; omitted if there are none")
         { Label = "name, gravity" },

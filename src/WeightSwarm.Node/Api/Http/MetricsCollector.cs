@@ -16,7 +16,7 @@ namespace WeightSwarm.Node.Api.Http;
 /// <summary>Collects the daemon's metrics for Prometheus.</summary>
 internal sealed class MetricsCollector(
     SwarmCoreWorkQueue inbox, DonationLedger ledger, TorrentEngineHost engine, ReplicaTable replica,
-    ScrubProgressTracker scrub, LatestDiagnostics diagnostics, WorkPauseGate gate, BandwidthLimiter bandwidth,
+    ScrubProgressTracker scrub, DiagnosticResultCache diagnostics, WorkPauseGate gate, BandwidthLimiter bandwidth,
     TrafficMeter traffic, RelayStatistics relay, LiveSettings settings, Clock clock)
 {
     /// <summary>Returns all metrics in the text exposition format.</summary>
@@ -72,9 +72,9 @@ internal sealed class MetricsCollector(
 
     private static void AddNetwork(PrometheusTextBuilder page, SwarmView view, Instant now)
     {
-        var report = HealthReport.FromView(view, now);
+        var report = ModelHealthReport.FromView(view, now);
         page.Add(MetricDefinitions.Models, Enum.GetValues<ModelLossRisk>()
-            .Select(risk => (new[] { HealthReport.FormatRisk(risk) }, (long)report.Count(risk))));
+            .Select(risk => (new[] { ModelHealthReport.FormatRisk(risk) }, (long)report.Count(risk))));
         var models = report.Models.Where(model => model.Entry.Slices > 0).ToList();
         if (models.Count > 0) page.Add(MetricDefinitions.MinCopies, models.Min(model => model.Counted));
         var others = view.Nodes.Values.Where(node => node.Id != view.Self).ToList();

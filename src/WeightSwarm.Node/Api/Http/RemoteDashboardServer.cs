@@ -17,7 +17,7 @@ internal sealed partial class RemoteDashboardServer(
     DaemonOptions options, LiveSettings settings, HttpServerPorts port, DashboardRoutes routes,
     DashboardCredentials credentials, IRemoteSignIn signIn, LanAddressClassifier network,
     ILogger<RemoteDashboardServer> log)
-    : IsolatedWebServer("dashboard")
+    : KestrelHostedService("dashboard")
 {
     private const int MaxConnections = 512, MaxClientConnections = 32, MaxRequestBytes = 64 * 1024;
     private const string BearerPrefix = "Bearer ";

@@ -22,7 +22,7 @@ internal sealed class CatalogueService(SigningKeySelector keys, SwarmCoreWorkQue
     /// Writes a catalogue entry. A model that is already listed keeps the date on which it was added, because a
     /// curator's size limit is allotted to its oldest models first.
     /// </summary>
-    public Task WriteAsync(CatalogueSigningKey key, Entry entry, CancellationToken cancellation) => WriteAsync(
+    public Task WriteAsync(CatalogueSigningKey key, CatalogueEntry entry, CancellationToken cancellation) => WriteAsync(
         key, entry.ModelId,
         core => GetDatesToKeep(core, key.Author.Id, entry.ModelId) is { } dates
             ? RecordBodyCodec.MapEntry(entry, dates) : RecordBodyCodec.MapEntry(entry),
@@ -39,10 +39,11 @@ internal sealed class CatalogueService(SigningKeySelector keys, SwarmCoreWorkQue
     /// Changes a catalogued model's entry atomically and returns it; null if the model is no longer catalogued.
     /// <paramref name="change"/> must not block.
     /// </summary>
-    public async Task<Entry?> UpdateAsync(
-        CatalogueSigningKey key, Hash256 model, Func<Entry, Entry> change, CancellationToken cancellation)
+    public async Task<CatalogueEntry?> UpdateAsync(
+        CatalogueSigningKey key, Hash256 model, Func<CatalogueEntry, CatalogueEntry> change,
+        CancellationToken cancellation)
     {
-        Entry? updated = null;
+        CatalogueEntry? updated = null;
         await WriteAsync(
             key, model,
             core => GetDatesToKeep(core, key.Author.Id, model) is { } dates
@@ -116,7 +117,8 @@ internal sealed class CatalogueService(SigningKeySelector keys, SwarmCoreWorkQue
     /// number of other signing keys that still list the model.
     /// </summary>
     /// <exception cref="CommandException">The entry belongs to another curator.</exception>
-    public async Task<(Entry Entry, int Others)> WithdrawAsync(Entry entry, CancellationToken cancellation)
+    public async Task<(CatalogueEntry Entry, int Others)> WithdrawAsync(
+        CatalogueEntry entry, CancellationToken cancellation)
     {
         using var key = await keys.FindForModelAsync(entry.Model, cancellation)
             ?? throw CreateNoCuratorError(entry.Model);
@@ -131,12 +133,12 @@ internal sealed class CatalogueService(SigningKeySelector keys, SwarmCoreWorkQue
     }
 
     /// <summary>Returns the ids of the keys whose catalogue entries currently list the model.</summary>
-    public Task<IReadOnlyList<NodeId>> GetAuthorsAsync(Entry entry, CancellationToken cancellation) =>
+    public Task<IReadOnlyList<NodeId>> GetAuthorsAsync(CatalogueEntry entry, CancellationToken cancellation) =>
         inbox.QueryNetworkAsync<IReadOnlyList<NodeId>>(
             core => [.. core.GetEntries(entry.ModelId).Where(e => e.Entry.Active).Select(e => e.Author)], cancellation);
 
     /// <summary>Throws if the entry would exceed the curator's budget, the total size of models it may add.</summary>
-    public async Task CheckBudgetAsync(CatalogueSigningKey key, Entry entry, CancellationToken cancellation)
+    public async Task CheckBudgetAsync(CatalogueSigningKey key, CatalogueEntry entry, CancellationToken cancellation)
     {
         if (key.Curator is not { BudgetBytes: > 0 } curator) return;
         var used = await inbox.QueryAsync(

@@ -89,7 +89,7 @@ internal sealed partial class CatalogueSubmissionQueue(
         if (plan.Finished.Count > 0) store.Offers.Remove(plan.Finished);
     }
 
-    private Task ProposeAsync(Entry entry, long ttlMs, CancellationToken cancellation) => inbox.PublishAsync(
+    private Task ProposeAsync(CatalogueEntry entry, long ttlMs, CancellationToken cancellation) => inbox.PublishAsync(
         new RecordSigner(own, network.Network!.Value, store.Sequence).Create(
             RecordKind.Proposal, entry.ModelId.ToArray(), RecordBodyCodec.MapProposal(entry, ""), ttlMs, clock.Now),
         cancellation);

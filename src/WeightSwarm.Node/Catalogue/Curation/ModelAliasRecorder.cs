@@ -13,8 +13,8 @@ internal sealed class ModelAliasRecorder(SigningKeySelector keys, CatalogueServi
     /// the model from Hugging Face. Only then does the network's founder re-sign an entry written by a curator, because
     /// the curator can no longer withdraw it afterwards.
     /// </summary>
-    public async Task<(Entry Entry, string Note)> RecordAsync(
-        Entry entry, ModelAliases seen, bool isRequested, CancellationToken cancellation)
+    public async Task<(CatalogueEntry Entry, string Note)> RecordAsync(
+        CatalogueEntry entry, ModelAliases seen, bool isRequested, CancellationToken cancellation)
     {
         var (isNew, unknown) = await inbox.QueryNetworkAsync(core => Compare(core, entry, seen), cancellation);
         if (!isNew) return (entry, "");
@@ -33,8 +33,8 @@ internal sealed class ModelAliasRecorder(SigningKeySelector keys, CatalogueServi
     /// Adds the branches, tags and former names of <paramref name="commit"/> to an entry with identical files. The
     /// entry may name a different commit. Returns the updated entry.
     /// </summary>
-    public async Task<Entry> RecordSameFilesAsync(
-        Entry entry, string commit, ModelAliases seen, CancellationToken cancellation)
+    public async Task<CatalogueEntry> RecordSameFilesAsync(
+        CatalogueEntry entry, string commit, ModelAliases seen, CancellationToken cancellation)
     {
         var canStandIn = await inbox.QueryNetworkAsync(
             core => CanStandIn(entry, commit, (core.View?.Models ?? []).Select(model => model.Entry)), cancellation);
@@ -47,8 +47,9 @@ internal sealed class ModelAliasRecorder(SigningKeySelector keys, CatalogueServi
     /// not if the entry is one of several that each hold part of a different commit. A branch would then select the
     /// other entries too, whose files may have changed between the two commits.
     /// </summary>
-    internal static bool CanStandIn(Entry entry, string commit, IEnumerable<Entry> catalogued) =>
-        entry.Completeness == CommitCompleteness.Commit || entry.Revision.StartsWith(commit, StringComparison.Ordinal)
+    internal static bool CanStandIn(CatalogueEntry entry, string commit, IEnumerable<CatalogueEntry> catalogued) =>
+        entry.Completeness == ModelFileSetCompleteness.Commit
+            || entry.Revision.StartsWith(commit, StringComparison.Ordinal)
         || ModelReferenceResolver.SelectSameRevision(catalogued, entry).Length <= 1;
 
     private static string FormatNote(string name) =>
@@ -57,11 +58,11 @@ internal sealed class ModelAliasRecorder(SigningKeySelector keys, CatalogueServi
     /// <summary>
     /// Returns whether any alias is new, and one alias that does not find the model yet (null if all do).
     /// </summary>
-    private static (bool IsNew, string? Unknown) Compare(SwarmCore core, Entry entry, ModelAliases seen)
+    private static (bool IsNew, string? Unknown) Compare(SwarmCore core, CatalogueEntry entry, ModelAliases seen)
     {
         if (core.View?.Find(entry.ModelId)?.Entry is not { } current) return (false, null);
         var revisions = core.View.Models.Where(model => model.Entry.Model == current.Model).ToList();
-        List<Entry> entries = [.. revisions.Select(model => model.Entry)];
+        List<CatalogueEntry> entries = [.. revisions.Select(model => model.Entry)];
         var refs = seen.Refs.RemoveAll(one => ModelReferenceResolver.FindByRef(entries, one.Name).Contains(current));
         var name = seen.Names.FirstOrDefault(other => !current.Aliases.HasName(other));
         var isImplicitMain = ModelReferenceResolver.FindByRef(entries, GitRef.Main).IsEmpty && ModelReferenceResolver

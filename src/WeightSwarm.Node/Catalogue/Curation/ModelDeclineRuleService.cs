@@ -19,7 +19,7 @@ internal sealed class ModelDeclineRuleService(NodeStore store, NetworkMembership
     private readonly Lock _lock = new();
 
     /// <summary>The rules, ordered by number.</summary>
-    public IReadOnlyList<StoredDeclineRule> Rules => store.Declines.Load();
+    public IReadOnlyList<StoredModelDeclineRule> Rules => store.Declines.Load();
 
     /// <summary>Adds a rule unless an identical one exists, and returns its number.</summary>
     /// <exception cref="CommandException">The rule is empty, can never match, or exceeds the limit on

@@ -19,7 +19,7 @@ internal sealed class ModelProposalService(
     /// <summary>
     /// Queues a proposal for a local model. The caller must hold <see cref="NetworkMembershipService.LockAsync"/>.
     /// </summary>
-    public async Task ProposeAsync(Entry entry, CancellationToken cancellation) => await offers.AddAsync(
+    public async Task ProposeAsync(CatalogueEntry entry, CancellationToken cancellation) => await offers.AddAsync(
         await inbox.QueryNetworkAsync(
             core => CatalogueSubmissionPlan.CreateOverriding(core, [entry], clock.Now.UnixMs), cancellation),
         cancellation);
@@ -89,7 +89,7 @@ internal sealed class ModelProposalService(
             core =>
             {
                 var proposals = core?.Proposals ?? throw SwarmCoreWorkQueue.NoNetwork();
-                List<Entry> entries = [.. proposals.Select(p => p.Entry)];
+                List<CatalogueEntry> entries = [.. proposals.Select(p => p.Entry)];
                 var matches = ModelReferenceResolver.Find(model, entries);
                 return (proposals.Where(p => matches.Contains(p.Entry)).ToList(),
                     ModelReferenceResolver.Suggest(model, entries));
@@ -99,7 +99,7 @@ internal sealed class ModelProposalService(
                 CommandExitCode.NotFound, "no-such-proposal",
                 $"there is no proposal for '{model}'; {NameSuggestions.FormatQuestion(near)}`weightswarm proposals` " +
                 "lists the proposed models");
-        List<Entry> distinct = [.. found.Select(p => p.Entry).DistinctBy(entry => entry.ModelId)];
+        List<CatalogueEntry> distinct = [.. found.Select(p => p.Entry).DistinctBy(entry => entry.ModelId)];
         if (distinct.Count == 1) return found;
         throw new CommandException(
             CommandExitCode.Usage, "ambiguous",

@@ -74,7 +74,7 @@ internal sealed partial class CommitProofProvider(PeerMetadataFetcher fetcher, I
     }
 
     /// <summary>Returns why an entry's commit proof was rejected; null if it was not.</summary>
-    public string? FindRejection(Entry entry) =>
+    public string? FindRejection(CatalogueEntry entry) =>
         entry.ProofHash is { } hash ? _rejected.GetValueOrDefault((hash, entry.ModelId, entry.Revision)) : null;
 
     /// <summary>Parses a commit proof and verifies it against a manifest. On failure, returns the reason.</summary>
@@ -105,7 +105,7 @@ internal sealed partial class CommitProofProvider(PeerMetadataFetcher fetcher, I
     private static CommitProofResult CreateInvalidResult(string reason) =>
         CommitProofResult.Reject($"the model's Git commit proof is invalid: {reason}");
 
-    private void Reject(Entry entry, string problem)
+    private void Reject(CatalogueEntry entry, string problem)
     {
         if (_rejected.TryAdd((entry.ProofHash!.Value, entry.ModelId, entry.Revision), problem))
             LogRejected(entry.Model, problem);

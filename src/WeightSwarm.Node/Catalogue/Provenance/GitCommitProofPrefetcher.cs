@@ -30,13 +30,13 @@ internal sealed class GitCommitProofPrefetcher(
         }
     }
 
-    private static List<Entry> ListHeldWithProof(SwarmSnapshot? swarm) =>
+    private static List<CatalogueEntry> ListHeldWithProof(SwarmSnapshot? swarm) =>
     [
         .. (swarm?.View?.Models.Select(model => model.Entry) ?? [])
             .Where(entry => entry.ProofHash is not null && swarm!.Held.ContainsKey(entry.ModelId)),
     ];
 
-    private async Task FetchAsync(Entry entry, CancellationToken stopping)
+    private async Task FetchAsync(CatalogueEntry entry, CancellationToken stopping)
     {
         try
         {

@@ -22,7 +22,7 @@ internal sealed class ActiveRangeRead : IDisposable
 
     public ServedModelFile File { get; }
 
-    public Entry Entry => File.Content.Entry;
+    public CatalogueEntry Entry => File.Content.Entry;
 
     public int FirstPiece { get; }
 

@@ -8,7 +8,7 @@ namespace WeightSwarm.Node.Export.Endpoint;
 /// Thread-safe.
 /// </summary>
 internal sealed class HuggingFaceApiEndpoint(
-    ServedModelLibrary library, ModelFileRequestHandler files, ModelTaskMetadataReader tasks,
+    ServedModelLibrary library, ModelFileRequestHandler files, InferenceTaskMetadataReader tasks,
     OllamaRegistryHandler ollama, HuggingFaceFallbackProxy fallback)
 {
     /// <summary>Maximum bytes buffered for a client, so that disk reads overlap with sending.</summary>
@@ -45,7 +45,7 @@ internal sealed class HuggingFaceApiEndpoint(
         context.Response.Headers["Cross-Origin-Resource-Policy"] = "same-origin";
         var parts = HuggingFaceRequestPath.GetSegments(request);
         var isRead = HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method)
-            || HttpMethods.IsPost(request.Method) && HuggingFaceFallbackRoute.IsPathsInfo(parts);
+            || HttpMethods.IsPost(request.Method) && ProxiedHuggingFaceRoutes.IsPathsInfo(parts);
         if (!isRead) throw CreateReadOnlyError(StatusCodes.Status405MethodNotAllowed);
         await fallback.PrepareAsync(context);
         try
@@ -56,7 +56,7 @@ internal sealed class HuggingFaceApiEndpoint(
         }
         catch (ModelEndpointException error) when (error.IsUncatalogued)
         {
-            if (!fallback.IsEnabled && HuggingFaceFallbackRoute.IsForwardable(parts))
+            if (!fallback.IsEnabled && ProxiedHuggingFaceRoutes.IsForwardable(parts))
                 throw error.WithRemedy(HuggingFaceFallbackProxy.Remedy);
             if (!error.IsUnknownRevision || !await fallback.ForwardAsync(context)) throw;
         }
@@ -108,9 +108,9 @@ internal sealed class HuggingFaceApiEndpoint(
 
     // Upstream branches may have moved on, and a client must not get files of two commits.
     private async Task<bool> TryForwardAsync(
-        HttpContext context, CataloguedRevision revision, HuggingFaceRequestPath target) =>
+        HttpContext context, CataloguedModelRevision revision, HuggingFaceRequestPath target) =>
         ServedModelRevision.IsGitCommit(revision) && await fallback.TryForwardAsync(
-            context, new(HuggingFaceFallbackRoute.Pin(target, revision.Model, revision.Commit))
+            context, new(ProxiedHuggingFaceRoutes.Pin(target, revision.Model, revision.Commit))
             {
                 AccessCheck = GetAccessCheck(revision, target),
                 EditListing = target.Operation == "tree" ? listing => listing : null,
@@ -125,19 +125,19 @@ internal sealed class HuggingFaceApiEndpoint(
         var isNeeded = target.Operation == "paths-info" ? (await ReadPathsAsync(context)).Paths.All(revision.MayOmit)
             : isListing || !target.IsApi && revision.MayOmit(target.Path);
         return isNeeded && await fallback.TryForwardAsync(
-            context, new(HuggingFaceFallbackRoute.Pin(target, revision.Revision.Model, "main"))
+            context, new(ProxiedHuggingFaceRoutes.Pin(target, revision.Revision.Model, "main"))
             {
                 AccessCheck = GetAccessCheck(revision.Revision, target),
                 EditListing = isListing
                     ? hub =>
-                        UpstreamQuantisationMerger.Merge(revision, json => WriteTree(json, context, revision, ""), hub)
+                        GgufFileListExtender.Merge(revision, json => WriteTree(json, context, revision, ""), hub)
                     : null,
                 OwnCommit = revision.Revision.Commit,
             });
     }
 
     // Hugging Face lists a gated model's files to everyone, but a client without access cannot download them.
-    private static string[]? GetAccessCheck(CataloguedRevision revision, HuggingFaceRequestPath target) =>
+    private static string[]? GetAccessCheck(CataloguedModelRevision revision, HuggingFaceRequestPath target) =>
         target.IsApi ? ["api", "models", .. revision.Model.Split('/'), "auth-check"] : null;
 
     private void WriteTree(Utf8JsonWriter json, HttpContext context, ServedModelRevision revision, string folder)
@@ -198,7 +198,7 @@ internal sealed class HuggingFaceApiEndpoint(
         }
     }
 
-    private async Task<List<CataloguedRevision>> ListAsync(HttpContext context)
+    private async Task<List<CataloguedModelRevision>> ListAsync(HttpContext context)
     {
         var query = context.Request.Query;
         var (search, author) = (query["search"].ToString(), query["author"].ToString());
@@ -211,7 +211,7 @@ internal sealed class HuggingFaceApiEndpoint(
                 .Where(model => author.Length == 0
                     || model.Key.StartsWith($"{author}/", StringComparison.OrdinalIgnoreCase))
                 .OrderBy(model => model.Key, StringComparer.Ordinal).Take(maxCount)
-                .Select(model => CataloguedRevision.FindAll(model.Key, [.. model])[0]),
+                .Select(model => CataloguedModelRevision.FindAll(model.Key, [.. model])[0]),
         ];
     }
 

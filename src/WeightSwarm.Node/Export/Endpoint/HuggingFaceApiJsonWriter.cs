@@ -19,7 +19,7 @@ internal static class HuggingFaceApiJsonWriter
 
     /// <summary>Writes the model info, with file sizes and ids only if requested.</summary>
     public static void WriteInfo(
-        Utf8JsonWriter json, ServedModelRevision revision, ModelTaskMetadata task, bool withBlobs)
+        Utf8JsonWriter json, ServedModelRevision revision, InferenceTaskMetadata task, bool withBlobs)
     {
         json.WriteStartObject();
         WriteModelFields(json, revision.Revision);
@@ -43,7 +43,7 @@ internal static class HuggingFaceApiJsonWriter
     }
 
     /// <summary>Writes a list of models without their files.</summary>
-    public static void WriteList(Utf8JsonWriter json, IEnumerable<CataloguedRevision> models)
+    public static void WriteList(Utf8JsonWriter json, IEnumerable<CataloguedModelRevision> models)
     {
         json.WriteStartArray();
         foreach (var model in models)
@@ -57,9 +57,9 @@ internal static class HuggingFaceApiJsonWriter
 
     /// <summary>
     /// Writes a model's recorded branches, tags and pull requests. The first revision is listed as <c>main</c>, and the
-    /// others under their <see cref="CataloguedRevision.Branch"/>.
+    /// others under their <see cref="CataloguedModelRevision.Branch"/>.
     /// </summary>
-    public static void WriteRefs(Utf8JsonWriter json, IReadOnlyList<CataloguedRevision> revisions)
+    public static void WriteRefs(Utf8JsonWriter json, IReadOnlyList<CataloguedModelRevision> revisions)
     {
         var refs = revisions.SelectMany((revision, i) => revision.Refs
             .Select(one => one.Name.StartsWith("refs/", StringComparison.Ordinal) ? one.Name
@@ -84,7 +84,7 @@ internal static class HuggingFaceApiJsonWriter
     }
 
     /// <summary>Writes a revision's JSON commit list. It has one commit, because no history is kept.</summary>
-    public static void WriteCommits(Utf8JsonWriter json, CataloguedRevision revision)
+    public static void WriteCommits(Utf8JsonWriter json, CataloguedModelRevision revision)
     {
         json.WriteStartArray();
         json.WriteStartObject();
@@ -159,7 +159,7 @@ internal static class HuggingFaceApiJsonWriter
         json.WriteEndObject();
     }
 
-    private static void WriteModelFields(Utf8JsonWriter json, CataloguedRevision revision)
+    private static void WriteModelFields(Utf8JsonWriter json, CataloguedModelRevision revision)
     {
         var (entry, time) = (revision.Entries[0], FormatTime(revision));
         json.WriteString("_id", entry.ModelId.ToString()[..24]);
@@ -180,7 +180,7 @@ internal static class HuggingFaceApiJsonWriter
     }
 
     private static void WriteFile(
-        Utf8JsonWriter json, CataloguedRevision revision, ServedModelFile file, bool expand, bool isMarked = false)
+        Utf8JsonWriter json, CataloguedModelRevision revision, ServedModelFile file, bool expand, bool isMarked = false)
     {
         json.WriteStartObject();
         json.WriteString("type", "file");
@@ -219,17 +219,17 @@ internal static class HuggingFaceApiJsonWriter
         json.WriteEndObject();
     }
 
-    private static void WriteCommit(Utf8JsonWriter json, CataloguedRevision revision)
+    private static void WriteCommit(Utf8JsonWriter json, CataloguedModelRevision revision)
     {
         json.WriteString("id", revision.Commit);
         json.WriteString("title", "catalogued");
         json.WriteString("date", FormatTime(revision));
     }
 
-    private static string FormatTime(CataloguedRevision revision) => DateTimeOffset
+    private static string FormatTime(CataloguedModelRevision revision) => DateTimeOffset
         .FromUnixTimeMilliseconds(revision.AddedMs)
         .ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
 
     // Hugging Face uses lower-case licence identifiers.
-    private static string FormatLicence(Entry entry) => entry.Licence.ToLowerInvariant();
+    private static string FormatLicence(CatalogueEntry entry) => entry.Licence.ToLowerInvariant();
 }

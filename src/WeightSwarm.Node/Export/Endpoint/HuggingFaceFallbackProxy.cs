@@ -13,10 +13,10 @@ namespace WeightSwarm.Node.Export.Endpoint;
 /// <param name="Message">The last response.</param>
 /// <param name="Commit">The last X-Repo-Commit header on the way; null if there was none.</param>
 /// <param name="Location">The target of a redirect to another server, such as a CDN; null if there is none.</param>
-internal sealed record HuggingFaceFallbackResponse(HttpResponseMessage Message, string? Commit, Uri? Location);
+internal sealed record ProxiedHuggingFaceResponse(HttpResponseMessage Message, string? Commit, Uri? Location);
 
 /// <summary>A request about a catalogued model, to forward to <c>hub.fallback</c>. <c>Parts</c> is its path.</summary>
-internal sealed record HuggingFaceFallbackRequest(string[] Parts)
+internal sealed record ProxiedHuggingFaceRequest(string[] Parts)
 {
     /// <summary>Path segments of a URL to request first, to check that the client has access; null to skip.</summary>
     public string[]? AccessCheck { get; init; }
@@ -61,13 +61,13 @@ internal sealed class HuggingFaceFallbackProxy(LiveSettings settings, DaemonOpti
 
     private readonly string _via = $"1.1 weightswarm-{RandomNumberGenerator.GetHexString(16, lowercase: true)}";
     private readonly ConcurrentDictionary<Uri, Lazy<RestrictedHttpClient>> _clients = new();
-    private volatile HubBackoff? _skip;
+    private volatile UpstreamServerBackoff? _skip;
 
     /// <summary>
     /// A pause in optional requests to the <c>hub.fallback</c> server, after one of them timed out. Reloading the
     /// settings ends the pause.
     /// </summary>
-    private sealed record HubBackoff(NodeSettings Settings, long UntilMs);
+    private sealed record UpstreamServerBackoff(NodeSettings Settings, long UntilMs);
 
     public bool IsEnabled => Hub is not null;
 
@@ -101,7 +101,7 @@ internal sealed class HuggingFaceFallbackProxy(LiveSettings settings, DaemonOpti
         if (FindHub(context, parts) is not { } hub) return false;
         using var timeout = new CancellationTokenSource(_timeout, clock.Time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, context.RequestAborted);
-        HuggingFaceFallbackResponse response;
+        ProxiedHuggingFaceResponse response;
         try
         {
             response = await SendAsync(context, hub, parts, linked.Token);
@@ -123,7 +123,7 @@ internal sealed class HuggingFaceFallbackProxy(LiveSettings settings, DaemonOpti
     /// Forwards a request about a model in the catalogue to the <c>hub.fallback</c> server. If that server fails or
     /// denies access, returns false without writing a response, so that this node can still serve the model itself.
     /// </summary>
-    public async Task<bool> TryForwardAsync(HttpContext context, HuggingFaceFallbackRequest request)
+    public async Task<bool> TryForwardAsync(HttpContext context, ProxiedHuggingFaceRequest request)
     {
         var current = settings.Latest;
         if (FindHub(context, request.Parts) is not { } hub
@@ -131,7 +131,7 @@ internal sealed class HuggingFaceFallbackProxy(LiveSettings settings, DaemonOpti
             return false;
         using var timeout = new CancellationTokenSource(_optionalTimeout, clock.Time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, context.RequestAborted);
-        HuggingFaceFallbackResponse? response = null;
+        ProxiedHuggingFaceResponse? response = null;
         try
         {
             JsonArray? listing = null;
@@ -177,7 +177,7 @@ internal sealed class HuggingFaceFallbackProxy(LiveSettings settings, DaemonOpti
 
     // A browser would run the upstream content with the origin of this node's dashboard.
     private Uri? FindHub(HttpContext context, string[] parts) =>
-        HuggingFaceFallbackRoute.IsForwardable(parts) && !CrossSiteRequestDetector.IsBrowser(context.Request)
+        ProxiedHuggingFaceRoutes.IsForwardable(parts) && !CrossSiteRequestDetector.IsBrowser(context.Request)
             ? Hub : null;
 
     private static bool IsUsable(HttpResponseMessage response, bool mayBeAbsent) =>
@@ -199,12 +199,12 @@ internal sealed class HuggingFaceFallbackProxy(LiveSettings settings, DaemonOpti
     }
 
     /// <summary>Sends a request to the <c>hub.fallback</c> server, following only same-server redirects.</summary>
-    private async Task<HuggingFaceFallbackResponse> SendAsync(
+    private async Task<ProxiedHuggingFaceResponse> SendAsync(
         HttpContext context, Uri hub, string[] parts, CancellationToken cancellation, bool isCheck = false)
     {
         var http = _clients.GetOrAdd(
             hub, root => new(() => HuggingFaceClient.CreateHttpClient(new HuggingFaceServerUrl(root), options))).Value;
-        var url = HuggingFaceFallbackRoute.GetUrl(
+        var url = ProxiedHuggingFaceRoutes.GetUrl(
             hub, parts, isCheck ? "" : context.Request.QueryString.ToUriComponent());
         string? commit = null;
         for (var hops = 0; hops <= HttpRedirectPolicy.MaxHops; hops++)

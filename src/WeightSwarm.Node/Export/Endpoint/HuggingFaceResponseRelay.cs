@@ -31,7 +31,7 @@ internal static class HuggingFaceResponseRelay
             ? HuggingFaceResponseWriter.ToHeaderValue(values.ToString()) : null;
 
     /// <summary>Copies the upstream Hugging Face server's status and headers to the client's response.</summary>
-    public static void WriteHeaders(HttpContext context, HuggingFaceFallbackResponse hub)
+    public static void WriteHeaders(HttpContext context, ProxiedHuggingFaceResponse hub)
     {
         context.Response.Clear();
         context.Response.StatusCode = (int)hub.Message.StatusCode;
@@ -100,7 +100,7 @@ internal static class HuggingFaceResponseRelay
     private static string RewriteLinks(string links, HttpRequest request)
     {
         var own = $"{request.Scheme}://{request.Host.ToUriComponent()}";
-        var path = HuggingFaceFallbackRoute.FormatPath(HuggingFaceRequestPath.GetSegments(request));
+        var path = ProxiedHuggingFaceRoutes.FormatPath(HuggingFaceRequestPath.GetSegments(request));
         return string.Join(", ", links.Split(',').Select(link =>
         {
             var open = link.IndexOf('<', StringComparison.Ordinal);

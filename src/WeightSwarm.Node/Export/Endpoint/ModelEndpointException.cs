@@ -54,7 +54,8 @@ internal sealed class ModelEndpointException(int status, string code, string mes
     /// <paramref name="isInCommit"/> means that it is known to exist there. The error has the code for a missing file,
     /// the only one that clients tolerate for optional files.
     /// </summary>
-    public static ModelEndpointException FileNotPreserved(CataloguedRevision revision, string path, bool isInCommit)
+    public static ModelEndpointException FileNotPreserved(
+        CataloguedModelRevision revision, string path, bool isInCommit)
     {
         var message = isInCommit
             ? $"{path} is part of {revision.Model} at {revision.Commit}, but this network does not store that file"

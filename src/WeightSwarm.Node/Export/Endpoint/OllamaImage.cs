@@ -31,7 +31,7 @@ internal sealed record OllamaImage(byte[] Manifest, ImmutableArray<byte[]> Gener
     }
 
     /// <summary>Returns the Ollama tag of a revision that <c>adopt</c> imported from Ollama; otherwise null.</summary>
-    public static string? GetAdoptedTag(CataloguedRevision revision) =>
+    public static string? GetAdoptedTag(CataloguedModelRevision revision) =>
         OllamaModelName.Parse(revision.Entries[0].Source) is { } name && name.CatalogueName == revision.Model
             ? name.Tag : null;
 

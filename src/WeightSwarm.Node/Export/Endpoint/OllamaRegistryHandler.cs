@@ -32,7 +32,7 @@ internal sealed class OllamaRegistryHandler(
         }
     }
 
-    private async Task SendTagAsync(HttpContext context, IReadOnlyList<CataloguedRevision> revisions, string tag)
+    private async Task SendTagAsync(HttpContext context, IReadOnlyList<CataloguedModelRevision> revisions, string tag)
     {
         // Ollama cannot name a revision, so an older one is used if main lacks the tag.
         var adopted = revisions.Where(revision => HasTag(revision, tag))
@@ -79,7 +79,8 @@ internal sealed class OllamaRegistryHandler(
             OllamaImage.Create(revision, weights, state).Manifest);
     }
 
-    private async Task SendBlobAsync(HttpContext context, IReadOnlyList<CataloguedRevision> revisions, string digest)
+    private async Task SendBlobAsync(
+        HttpContext context, IReadOnlyList<CataloguedModelRevision> revisions, string digest)
     {
         ModelEndpointException? unavailable = null;
         var isValid = Hash256.TryParseHex(digest.Replace("sha256:", "", StringComparison.Ordinal), out var hash);
@@ -119,16 +120,16 @@ internal sealed class OllamaRegistryHandler(
     private static void SetLocationOnSuccess(HttpContext context, string[] parts) => context.Response.OnStarting(() =>
     {
         if (context.Response.StatusCode == StatusCodes.Status200OK)
-            context.Response.Headers.Location = $"/{HuggingFaceFallbackRoute.FormatPath(parts)}";
+            context.Response.Headers.Location = $"/{ProxiedHuggingFaceRoutes.FormatPath(parts)}";
         return Task.CompletedTask;
     });
 
-    private static bool HasTag(CataloguedRevision revision, string tag) =>
+    private static bool HasTag(CataloguedModelRevision revision, string tag) =>
         OllamaImage.GetAdoptedTag(revision) is { } own
         && revision.Refs.Select(one => one.Name).Append(own).Contains(tag, StringComparer.OrdinalIgnoreCase);
 
     private static ModelEndpointException CreateNotFoundError(
-        IReadOnlyList<CataloguedRevision> revisions, string message) =>
+        IReadOnlyList<CataloguedModelRevision> revisions, string message) =>
         new(StatusCodes.Status404NotFound, "EntryNotFound", message)
         {
             IsUncatalogued = !ServedModelRevision.IsFromOllamaRegistry(revisions[0]),

@@ -133,14 +133,14 @@ internal sealed class OnDemandFetcher(
     }
 
     // A holding that is being verified or repaired must not be requested, or it would come back as cached.
-    private void RequestSlice(Entry entry, int slice)
+    private void RequestSlice(CatalogueEntry entry, int slice)
     {
         if (table.FindShared(entry)?[slice] is null or SliceState.Missing or SliceState.Trash)
             inbox.Post(new CoreInput.FetchRequested(entry, slice));
     }
 
     /// <summary>Makes the torrent engine write a model's received pieces to their files.</summary>
-    private async Task FlushAsync(Entry entry, CancellationToken cancellation)
+    private async Task FlushAsync(CatalogueEntry entry, CancellationToken cancellation)
     {
         if (table.FindShared(entry) is not { Key: { Length: > 0 } key }) return;
         try

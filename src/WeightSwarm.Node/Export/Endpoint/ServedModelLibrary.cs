@@ -31,28 +31,29 @@ internal sealed class ServedModelLibrary(
 
     /// <summary>Returns a model's revisions, <c>main</c> first and then newest first; never empty.</summary>
     /// <exception cref="ModelEndpointException">There is no such model.</exception>
-    internal async Task<IReadOnlyList<CataloguedRevision>> GetRevisionsAsync(
+    internal async Task<IReadOnlyList<CataloguedModelRevision>> GetRevisionsAsync(
         string model, CancellationToken cancellation)
     {
-        var revisions = CataloguedRevision.FindAll(model, await GetCatalogueAsync(cancellation));
+        var revisions = CataloguedModelRevision.FindAll(model, await GetCatalogueAsync(cancellation));
         // On Hugging Face, a name without an organisation means one particular model, not any model with that name.
         return revisions.Count > 0 && (!fallback.IsEnabled || IsHubName(model, revisions))
             ? revisions : throw ModelEndpointException.ModelNotFound(model);
     }
 
-    private static bool IsHubName(string name, IReadOnlyList<CataloguedRevision> revisions) =>
+    private static bool IsHubName(string name, IReadOnlyList<CataloguedModelRevision> revisions) =>
         name.Contains('/', StringComparison.Ordinal) || LegacyModelNames.Resolve(name) == revisions[0].Model
         || revisions.Any(revision => revision.Entries.Any(entry => entry.Aliases.HasName(name)));
 
-    /// <summary>Finds a revision of a model; see <see cref="CataloguedRevision.Find"/>.</summary>
+    /// <summary>Finds a revision of a model; see <see cref="CataloguedModelRevision.Find"/>.</summary>
     /// <exception cref="ModelEndpointException">There is no such model or revision.</exception>
-    internal async Task<CataloguedRevision> FindAsync(string model, string revision, CancellationToken cancellation) =>
-        CataloguedRevision.Find(await GetRevisionsAsync(model, cancellation), revision)
+    internal async Task<CataloguedModelRevision> FindAsync(
+        string model, string revision, CancellationToken cancellation) =>
+        CataloguedModelRevision.Find(await GetRevisionsAsync(model, cancellation), revision)
         ?? throw ModelEndpointException.RevisionNotFound(model, revision);
 
     /// <summary>Lists a revision's files.</summary>
     /// <exception cref="ModelEndpointException">No reachable node has its file list.</exception>
-    internal async Task<ServedModelRevision> OpenAsync(CataloguedRevision named, CancellationToken cancellation)
+    internal async Task<ServedModelRevision> OpenAsync(CataloguedModelRevision named, CancellationToken cancellation)
     {
         if (FindCached(named) is { } cached) return cached;
         var files = new SortedDictionary<string, ServedModelFile>(StringComparer.Ordinal);
@@ -112,7 +113,7 @@ internal sealed class ServedModelLibrary(
         }
     }
 
-    private ServedModelRevision? FindCached(CataloguedRevision named)
+    private ServedModelRevision? FindCached(CataloguedModelRevision named)
     {
         lock (_lock)
         {
@@ -135,6 +136,6 @@ internal sealed class ServedModelLibrary(
     }
 
     // A commit proof may be added later, and another network may slice the model differently.
-    private static (Hash256 Model, Hash256? Proof, int PiecesPerSlice) GetCacheKey(Entry entry) =>
+    private static (Hash256 Model, Hash256? Proof, int PiecesPerSlice) GetCacheKey(CatalogueEntry entry) =>
         (entry.ModelId, entry.ProofHash, entry.PiecesPerSlice);
 }

@@ -128,7 +128,7 @@ internal sealed partial class VerifiedFileStreamer(
         }
         // That read bypassed the page cache, so the bad bytes may be there.
         using var cached = File.OpenHandle(Path.Combine(model.Root, model.Files.GetFile(piece).Path));
-        LinuxFiles.DropCached(cached, 0, 0);
+        LinuxFileSyscalls.DropCached(cached, 0, 0);
     }
 
     /// <summary>

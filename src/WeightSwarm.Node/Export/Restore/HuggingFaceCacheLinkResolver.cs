@@ -15,7 +15,7 @@ internal static class HuggingFaceCacheLinkResolver
     /// </summary>
     public static string ResolveDestination(string path)
     {
-        if (LinuxFiles.Stat(path, followLinks: false, out _) is not { Kind: FileKind.Link }) return path;
+        if (LinuxFileSyscalls.Stat(path, followLinks: false, out _) is not { Kind: FileKind.Link }) return path;
         if (FileChangeStamp.Read(path) is not null || new FileInfo(path).LinkTarget is not { } link) return path;
         var folder = Path.GetDirectoryName(path)!;
         var target = Path.GetFullPath(Path.Combine(folder, link));

@@ -52,11 +52,11 @@ internal static class ManifestFileVerifier
         string folder, ManifestFile file, HashProgressCounter meter, CancellationToken cancellation)
     {
         var path = Path.Combine(folder, file.Path);
-        if (LinuxFiles.Stat(path, followLinks: true, out var error) is not { } stamp)
+        if (LinuxFileSyscalls.Stat(path, followLinks: true, out var error) is not { } stamp)
         {
-            var outcome = error == LinuxFiles.NotFound
+            var outcome = error == LinuxFileSyscalls.NotFound
                 ? FileVerificationStatus.Missing : FileVerificationStatus.Unreadable;
-            return new FileVerificationResult(file, outcome, $"'{path}': {LinuxFiles.Describe(error)}");
+            return new FileVerificationResult(file, outcome, $"'{path}': {LinuxFileSyscalls.Describe(error)}");
         }
         if (stamp.Kind != FileKind.File)
             return new FileVerificationResult(

@@ -34,7 +34,7 @@ public sealed record RestoreProgress(
 /// <c>SwarmOnly</c> forbids downloading from the model's original URL, even if too few nodes hold it.
 /// </summary>
 internal sealed record RestoreJob(
-    Entry Entry, string Folder, ImmutableArray<FileGlob> Files, bool SwarmOnly = false);
+    CatalogueEntry Entry, string Folder, ImmutableArray<FileGlob> Files, bool SwarmOnly = false);
 
 /// <summary>The result of a restore.</summary>
 /// <param name="Files">The number of verified files in the folder.</param>
@@ -101,7 +101,7 @@ internal sealed class ModelRestorer(
     /// </summary>
     /// <exception cref="CommandException">The metadata is unavailable.</exception>
     public Task<(ValidatedModelMetadata Content, CommitProofResult? Proof)> DescribeAsync(
-        Entry entry, CancellationToken cancellation) => RunUntilStoppedAsync(entry, async token =>
+        CatalogueEntry entry, CancellationToken cancellation) => RunUntilStoppedAsync(entry, async token =>
         {
             using var wanted = wants.Subscribe(entry.ModelId);
             var content = await LocateAsync(entry, _ => { }, token);
@@ -119,20 +119,20 @@ internal sealed class ModelRestorer(
         {
             using var wanted = wants.Subscribe(content.Entry.ModelId);
             var selection = RestoreFileSelection.Create(content, []);
-            RestoreBuffer? buffer = null;
+            DownloadedPieceBuffer? buffer = null;
             try
             {
                 return await FetchAsync(
                     new FetchPlan(content, stagingFolder, source => sender.SendLocalAsync(source, token), engine =>
                     {
-                        buffer = new RestoreBuffer(content, sender, state, volumes, query => inbox.QueryAsync(
+                        buffer = new DownloadedPieceBuffer(content, sender, state, volumes, query => inbox.QueryAsync(
                             core => ModelSourceFinder.GetSlicesWithoutSource(core, content.Entry.ModelId), query));
                         return new RestoreDownloader(engine, selection, buffer.Staging, clock, _ => { })
                         {
                             Buffer = buffer,
                         };
                     })
-                    { EngineSettings = RestoreBuffer.EngineSettings }, token);
+                    { EngineSettings = DownloadedPieceBuffer.EngineSettings }, token);
             }
             finally
             {
@@ -157,7 +157,7 @@ internal sealed class ModelRestorer(
 
     /// <summary>Runs part of a model's restore, and ends it with an error for the user if the daemon stops.</summary>
     public async Task<T> RunUntilStoppedAsync<T>(
-        Entry entry, Func<CancellationToken, Task<T>> work, CancellationToken cancellation)
+        CatalogueEntry entry, Func<CancellationToken, Task<T>> work, CancellationToken cancellation)
     {
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellation, lifetime.ApplicationStopping);
         try
@@ -200,7 +200,7 @@ internal sealed class ModelRestorer(
 
     /// <summary>Gets the model's metadata, with retries because a freshly started daemon has no peers yet.</summary>
     private async Task<ValidatedModelMetadata> LocateAsync(
-        Entry entry, Action<RestoreProgress> report, CancellationToken cancellation)
+        CatalogueEntry entry, Action<RestoreProgress> report, CancellationToken cancellation)
     {
         report(new RestoreProgress("locating", 0, entry.Bytes, 0, 0, ""));
         var until = clock.Now.MonotonicMs + (await GetTimeoutAsync(cancellation)).TotalMilliseconds;
@@ -307,7 +307,7 @@ internal sealed class ModelRestorer(
         return wanted.Slices.Any(scarce.Contains);
     }
 
-    private CommandException CreateLocalOnlyError(Entry entry, IReadOnlyList<MetainfoFileEntry> files)
+    private CommandException CreateLocalOnlyError(CatalogueEntry entry, IReadOnlyList<MetainfoFileEntry> files)
     {
         var names = string.Join(", ", files.Take(MaxListedFiles).Select(file => file.Path))
             + (files.Count > MaxListedFiles ? $" and {files.Count - MaxListedFiles} more" : "");
@@ -323,7 +323,7 @@ internal sealed class ModelRestorer(
     }
 
     private async Task<CommandException> CreateStallErrorAsync(
-        Entry entry, string staging, TimeSpan timeout, string stall, CancellationToken cancellation)
+        CatalogueEntry entry, string staging, TimeSpan timeout, string stall, CancellationToken cancellation)
     {
         var missing = await inbox.QueryAsync(
             core => ModelSourceFinder.GetSlicesWithoutSource(core, entry.ModelId), cancellation);

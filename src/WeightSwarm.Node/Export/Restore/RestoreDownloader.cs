@@ -38,7 +38,7 @@ internal sealed class RestoreDownloader(
     /// <summary>
     /// The sliding window through which pieces are streamed to the CLI; null to keep them in the staging folder.
     /// </summary>
-    public RestoreBuffer? Buffer { get; init; }
+    public DownloadedPieceBuffer? Buffer { get; init; }
 
     /// <summary>Payload bytes received, including data that was discarded.</summary>
     public long FetchedBytes { get; private set; }

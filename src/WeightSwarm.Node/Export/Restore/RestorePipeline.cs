@@ -52,10 +52,10 @@ internal sealed class RestorePipeline(
     {
         var root = Path.Combine(staging.Files, selection.Content.Metainfo.Name);
         var published = RestoredFileMover.Publish(root, folder, selection.Files);
-        if (published.Outcome != RestoreMoveStatus.Complete) throw published.Outcome switch
+        if (published.Outcome != FileMoveStatus.Complete) throw published.Outcome switch
         {
-            RestoreMoveStatus.Collision => new(CommandExitCode.Refused, "exists", published.Reason),
-            RestoreMoveStatus.NoSpace => new(CommandExitCode.NoSpace, "no-space", published.Reason),
+            FileMoveStatus.Collision => new(CommandExitCode.Refused, "exists", published.Reason),
+            FileMoveStatus.NoSpace => new(CommandExitCode.NoSpace, "no-space", published.Reason),
             _ => new CommandException(CommandExitCode.Failure, "publish", published.Reason),
         };
         staging.Delete();

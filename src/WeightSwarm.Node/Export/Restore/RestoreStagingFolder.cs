@@ -16,13 +16,13 @@ internal sealed class RestoreStagingFolder : IDisposable
 
     private static readonly TimeSpan _hiddenFileTimeout = TimeSpan.FromSeconds(2);
 
-    private readonly Entry _entry;
+    private readonly CatalogueEntry _entry;
     private readonly string _target;
     private readonly bool _createdTarget;
     private readonly FileStream _lock;
     private bool _isDeleted;
 
-    private RestoreStagingFolder(Entry entry, string target, bool createdTarget, FileStream lockFile) =>
+    private RestoreStagingFolder(CatalogueEntry entry, string target, bool createdTarget, FileStream lockFile) =>
         (_entry, _target, _createdTarget, _lock) = (entry, target, createdTarget, lockFile);
 
     public string Folder => GetFolder(_entry, _target);
@@ -32,13 +32,13 @@ internal sealed class RestoreStagingFolder : IDisposable
 
     private string PiecesPath => Path.Combine(Folder, "pieces");
 
-    public static string GetFolder(Entry entry, string target) =>
+    public static string GetFolder(CatalogueEntry entry, string target) =>
         Path.Combine(target, $".weightswarm-{entry.ModelId.ToString()[..16]}");
 
     /// <summary>Creates the folder and takes its lock, which the kernel releases when the process exits.</summary>
     /// <exception cref="CommandException">The folder is not writable, is full, or is in use by another
     /// restore.</exception>
-    public static RestoreStagingFolder Open(Entry entry, string target)
+    public static RestoreStagingFolder Open(CatalogueEntry entry, string target)
     {
         try
         {

@@ -22,7 +22,7 @@ internal static class RestoreTargetFolderCheck
         var files = selection.Content.Manifest.Files;
         var present = selection.Indexes.Where(i => IsPresent(folder, files[i])).ToArray();
         if (present.Length == 0) return new HashSet<int>();
-        var progress = new InlineHashProgress(
+        var progress = new SynchronousHashProgress(
             p => report(new RestoreProgress("comparing", p.Bytes, p.TotalBytes, 0, 0, p.File)));
         var results = await ManifestFileVerifier
             .VerifyAsync(folder, [.. present.Select(i => files[i])], progress, cancellation);
@@ -38,7 +38,7 @@ internal static class RestoreTargetFolderCheck
     private static bool IsPresent(string folder, ManifestFile file)
     {
         var path = Path.Combine(folder, file.Path);
-        if (LinuxFiles.Stat(path, followLinks: false, out var error) is { } stamp)
+        if (LinuxFileSyscalls.Stat(path, followLinks: false, out var error) is { } stamp)
         {
             if (HuggingFaceCacheLinkResolver.ResolveDestination(path) != path) return false;
             if (stamp.Kind == FileKind.Link)
@@ -49,10 +49,10 @@ internal static class RestoreTargetFolderCheck
                 path, stamp.Kind != FileKind.File ? "exists but is not a regular file"
                     : $"exists with {stamp.Bytes} bytes, not {file.Bytes}");
         }
-        if (error == LinuxFiles.NotFound) return false;
+        if (error == LinuxFileSyscalls.NotFound) return false;
         throw new CommandException(
             CommandExitCode.Refused, "exists",
-            $"cannot create {path}: {LinuxFiles.Describe(error)}; restore into another folder");
+            $"cannot create {path}: {LinuxFileSyscalls.Describe(error)}; restore into another folder");
     }
 
     private static CommandException CreateExistsError(string path, string problem) => new(

@@ -3,7 +3,7 @@ using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Export.Restore;
 
-internal enum RestoreMoveStatus
+internal enum FileMoveStatus
 {
     /// <summary>Every file is in the target folder under its final name, and flushed to disk.</summary>
     Complete,
@@ -23,7 +23,7 @@ internal enum RestoreMoveStatus
 /// The result of moving restored files into the target folder. <c>Reason</c> gives the path, the problem and the
 /// remedy; it is empty on success.
 /// </summary>
-internal sealed record RestoreMoveResult(RestoreMoveStatus Outcome, string Reason);
+internal sealed record FileMoveResult(FileMoveStatus Outcome, string Reason);
 
 /// <summary>
 /// Moves verified files from a staging folder to the target folder, without ever replacing anything: all names are
@@ -41,14 +41,14 @@ internal sealed class RestoredFileMover(string staging, string target, Immutable
     /// <paramref name="targetFolder"/>. The target is created if missing, and must be on the same volume. Empty files
     /// need not be staged.
     /// </summary>
-    public static RestoreMoveResult Publish(
+    public static FileMoveResult Publish(
         string stagingFolder, string targetFolder, ImmutableArray<ManifestFile> files) =>
         new RestoredFileMover(Path.GetFullPath(stagingFolder), Path.GetFullPath(targetFolder), files).Run();
 
-    private RestoreMoveResult Run()
+    private FileMoveResult Run()
     {
-        if (FindStagingFault() is { } notStaged) return new RestoreMoveResult(RestoreMoveStatus.NotStaged, notStaged);
-        if (FindCollision() is { } collision) return new RestoreMoveResult(RestoreMoveStatus.Collision, collision);
+        if (FindStagingFault() is { } notStaged) return new FileMoveResult(FileMoveStatus.NotStaged, notStaged);
+        if (FindCollision() is { } collision) return new FileMoveResult(FileMoveStatus.Collision, collision);
         try
         {
             foreach (var file in files) PrepareFile(file);
@@ -60,12 +60,12 @@ internal sealed class RestoredFileMover(string staging, string target, Immutable
             foreach (var folder in _moved.Select(move => Path.GetDirectoryName(move.To)!).Append(target).Distinct())
                 FileFlusher.FlushFolder(folder);
             foreach (var folder in _created) FileFlusher.FlushFolder(Path.GetDirectoryName(folder) ?? "/");
-            return new RestoreMoveResult(RestoreMoveStatus.Complete, "");
+            return new FileMoveResult(FileMoveStatus.Complete, "");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return RollBack(new RestoreMoveResult(
-                DiskErrorClassifier.IsNoSpace(e) ? RestoreMoveStatus.NoSpace : RestoreMoveStatus.Failed,
+            return RollBack(new FileMoveResult(
+                DiskErrorClassifier.IsNoSpace(e) ? FileMoveStatus.NoSpace : FileMoveStatus.Failed,
                 $"cannot write to '{target}': {e.Message}"));
         }
     }
@@ -75,9 +75,9 @@ internal sealed class RestoredFileMover(string staging, string target, Immutable
         foreach (var file in files)
         {
             var path = Path.Combine(staging, file.Path);
-            var stamp = LinuxFiles.Stat(path, followLinks: false, out var error);
-            if (stamp is null && error == LinuxFiles.NotFound && file.Bytes == 0) continue;
-            if (stamp is null) return $"'{path}' is missing: {LinuxFiles.Describe(error)}; fetch it again";
+            var stamp = LinuxFileSyscalls.Stat(path, followLinks: false, out var error);
+            if (stamp is null && error == LinuxFileSyscalls.NotFound && file.Bytes == 0) continue;
+            if (stamp is null) return $"'{path}' is missing: {LinuxFileSyscalls.Describe(error)}; fetch it again";
             if (stamp.Value.Kind != FileKind.File)
                 return $"'{path}' is not a regular file; remove it and fetch it again";
             if (stamp.Value.Bytes != file.Bytes)
@@ -106,7 +106,7 @@ internal sealed class RestoredFileMover(string staging, string target, Immutable
     }
 
     private FileKind? GetKind(string path) =>
-        LinuxFiles.Stat(Path.Combine(target, path), followLinks: false, out _)?.Kind;
+        LinuxFileSyscalls.Stat(Path.Combine(target, path), followLinks: false, out _)?.Kind;
 
     private string ResolveDestination(ManifestFile file) =>
         HuggingFaceCacheLinkResolver.ResolveDestination(Path.Combine(target, file.Path));
@@ -133,34 +133,34 @@ internal sealed class RestoredFileMover(string staging, string target, Immutable
         _created.Add(folder);
     }
 
-    private RestoreMoveResult? Move(ManifestFile file)
+    private FileMoveResult? Move(ManifestFile file)
     {
         var (from, to) = (Path.Combine(staging, file.Path), ResolveDestination(file));
-        var error = LinuxFiles.RenameNoReplace(from, to);
+        var error = LinuxFileSyscalls.RenameNoReplace(from, to);
         switch (error)
         {
             case 0:
                 _moved.Add((from, to));
                 return null;
-            case LinuxFiles.Exists:
-                return new RestoreMoveResult(
-                    RestoreMoveStatus.Collision, $"'{to}' already exists and will not be replaced; move it away");
-            case LinuxFiles.OtherVolume:
-                return new RestoreMoveResult(
-                    RestoreMoveStatus.OtherVolume,
+            case LinuxFileSyscalls.Exists:
+                return new FileMoveResult(
+                    FileMoveStatus.Collision, $"'{to}' already exists and will not be replaced; move it away");
+            case LinuxFileSyscalls.OtherVolume:
+                return new FileMoveResult(
+                    FileMoveStatus.OtherVolume,
                     $"'{staging}' and '{target}' are on different volumes; restore into another folder");
             default:
-                return new RestoreMoveResult(
-                    RestoreMoveStatus.Failed, $"cannot create '{to}': {LinuxFiles.Describe(error)}");
+                return new FileMoveResult(
+                    FileMoveStatus.Failed, $"cannot create '{to}': {LinuxFileSyscalls.Describe(error)}");
         }
     }
 
-    private RestoreMoveResult RollBack(RestoreMoveResult result)
+    private FileMoveResult RollBack(FileMoveResult result)
     {
         foreach (var (from, to) in Enumerable.Reverse(_moved))
         {
-            var error = LinuxFiles.RenameNoReplace(to, from);
-            if (error != 0) return CreateRollbackFailure(result, to, LinuxFiles.Describe(error));
+            var error = LinuxFileSyscalls.RenameNoReplace(to, from);
+            if (error != 0) return CreateRollbackFailure(result, to, LinuxFileSyscalls.Describe(error));
         }
         foreach (var folder in Enumerable.Reverse(_created))
         {
@@ -176,6 +176,6 @@ internal sealed class RestoredFileMover(string staging, string target, Immutable
         return result;
     }
 
-    private static RestoreMoveResult CreateRollbackFailure(RestoreMoveResult result, string path, string reason) =>
-        new(RestoreMoveStatus.Failed, $"{result.Reason}; '{path}' could not be rolled back: {reason}");
+    private static FileMoveResult CreateRollbackFailure(FileMoveResult result, string path, string reason) =>
+        new(FileMoveStatus.Failed, $"{result.Reason}; '{path}' could not be rolled back: {reason}");
 }

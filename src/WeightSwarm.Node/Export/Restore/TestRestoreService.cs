@@ -10,7 +10,7 @@ namespace WeightSwarm.Node.Export.Restore;
 
 /// <summary>Runs test restores one at a time, each in a temporary folder, and records their results.</summary>
 internal sealed class TestRestoreService(
-    ModelRestorer restorer, StateFolder state, RestoreCheckStore history, IVolumeInspector volumes, Clock clock)
+    ModelRestorer restorer, StateFolder state, TestRestoreHistoryStore history, IVolumeInspector volumes, Clock clock)
     : IHostedService, IDisposable
 {
     private readonly SemaphoreSlim _running = new(1, 1);
@@ -20,7 +20,7 @@ internal sealed class TestRestoreService(
     /// folder if empty).
     /// </summary>
     /// <exception cref="CommandException">There are no models, or none fits.</exception>
-    public Entry PickRandom(IReadOnlyList<Entry> entries, string into)
+    public CatalogueEntry PickRandom(IReadOnlyList<CatalogueEntry> entries, string into)
     {
         if (entries.Count == 0)
             throw new CommandException(
@@ -41,8 +41,8 @@ internal sealed class TestRestoreService(
     /// is recorded and rethrown; a cancelled run is not recorded.
     /// </summary>
     /// <exception cref="CommandException">The model cannot be restored now.</exception>
-    public async Task<RestoreCheckResult> RunAsync(
-        Entry entry, string into, Action<RestoreProgress> report, CancellationToken cancellation)
+    public async Task<TestRestoreResult> RunAsync(
+        CatalogueEntry entry, string into, Action<RestoreProgress> report, CancellationToken cancellation)
     {
         if (!_running.Wait(0, CancellationToken.None))
             throw new CommandException(
@@ -65,7 +65,7 @@ internal sealed class TestRestoreService(
         try
         {
             RemoveLeftovers();
-            if (RestoreBuffer.GetParentFolder(state) is var buffers && Directory.Exists(buffers))
+            if (DownloadedPieceBuffer.GetParentFolder(state) is var buffers && Directory.Exists(buffers))
                 Directory.Delete(buffers, recursive: true);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -86,8 +86,8 @@ internal sealed class TestRestoreService(
         if (Directory.Exists(OwnFolder)) Directory.Delete(OwnFolder, recursive: true);
     }
 
-    private async Task<RestoreCheckResult> RestoreAndRecordAsync(
-        Entry entry, string folder, Action<RestoreProgress> report, CancellationToken cancellation)
+    private async Task<TestRestoreResult> RestoreAndRecordAsync(
+        CatalogueEntry entry, string folder, Action<RestoreProgress> report, CancellationToken cancellation)
     {
         var started = clock.Now;
         try
@@ -113,9 +113,9 @@ internal sealed class TestRestoreService(
         }
     }
 
-    private RestoreCheckResult Record(Entry entry, Instant started, long bytes, bool ok, string outcome)
+    private TestRestoreResult Record(CatalogueEntry entry, Instant started, long bytes, bool ok, string outcome)
     {
-        var record = new RestoreCheckResult(
+        var record = new TestRestoreResult(
             entry.ModelId, started.UnixMs, clock.Now.Since(started), bytes, ok, outcome);
         history.Add(record);
         return record;

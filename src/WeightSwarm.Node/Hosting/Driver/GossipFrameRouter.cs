@@ -14,9 +14,9 @@ namespace WeightSwarm.Node.Hosting.Driver;
 /// audit challenges and responses, and requests to open a BitTorrent connection or a tunnel.
 /// </summary>
 internal sealed class GossipFrameRouter(
-    GossipStreamTable sessions, PeerMetadataServer content, ProofChallengeExchange exchange,
+    GossipStreamTable sessions, PeerMetadataServer content, AuditMessageExchange exchange,
     PossessionProofServer possessionProofs, TunnelAcceptor tunnels, SwarmCoreWorkQueue inbox,
-    TimedChallengeServer timed, FetchProgressProofServer progress, ReplicaWorkQueue fetches)
+    TimedAuditResponder timed, FetchProgressProofServer progress, ReplicaWorkQueue fetches)
 {
     /// <summary>Passes a frame to its handler. An unrequested response counts as a protocol violation.</summary>
     public void Route(SessionId session, Frame frame)

@@ -19,7 +19,7 @@ namespace WeightSwarm.Node.Hosting.Driver;
 internal sealed class SwarmEventLoop(
     Clock clock, SwarmCoreWorkQueue inbox, NodeStore store, GossipStreamTable sessions, GossipFrameRouter router,
     ReplicaWorkQueue fetches, PreDeletionProofRequester releaseProofs, AuditChallengeSender audits,
-    TimedChallengeSender timed, FetchProgressChallengeSender progress, GossipAdmissionControl gate,
+    TimedAuditSender timed, FetchProgressChallengeSender progress, GossipAdmissionControl gate,
     BackgroundFailureHandler failure) : BackgroundLoop(failure)
 {
     private const int MaxInputsPerBatch = 256;
@@ -34,13 +34,13 @@ internal sealed class SwarmEventLoop(
 
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {
-        await using var tick = new SwarmCoreTimer(clock, inbox, new CoreInput.Tick());
-        await using var broadcast = new SwarmCoreTimer(clock, inbox, new CoreInput.BroadcastDue());
+        await using var tick = new EventLoopTimer(clock, inbox, new CoreInput.Tick());
+        await using var broadcast = new EventLoopTimer(clock, inbox, new CoreInput.BroadcastDue());
         var lagMonitor = new EventLoopLagMonitor(clock, inbox).RunAsync(stopping);
         await await Task.WhenAny(lagMonitor, RunLoopAsync(tick, broadcast, stopping));
     }
 
-    private async Task RunLoopAsync(SwarmCoreTimer tick, SwarmCoreTimer broadcast, CancellationToken stopping)
+    private async Task RunLoopAsync(EventLoopTimer tick, EventLoopTimer broadcast, CancellationToken stopping)
     {
         SwarmCore? core = null;
         while (await inbox.Reader.WaitToReadAsync(stopping))
@@ -77,10 +77,10 @@ internal sealed class SwarmEventLoop(
     {
         switch (work)
         {
-            case SwarmCoreWorkQueue.Input { Value: CoreInput.SessionOpened opened } when core is null:
+            case SwarmCoreWorkQueue.InputItem { Value: CoreInput.SessionOpened opened } when core is null:
                 sessions.Close(opened.Session, "this node belongs to no network");
                 break;
-            case SwarmCoreWorkQueue.Input input:
+            case SwarmCoreWorkQueue.InputItem input:
                 if (core is not null && IsChanged(input.Value)) outputs.AddRange(core.Handle(input.Value, clock.Now));
                 if (input.Value is CoreInput.Tick)
                     (_tickedMs, _hasUnpublishedHoldings) = (clock.Now.MonotonicMs, false);
@@ -91,21 +91,21 @@ internal sealed class SwarmEventLoop(
                     && input.Value is CoreInput.HeldSlicesReported or CoreInput.StartupLoadCompleted;
                 input.Handled?.Invoke();
                 break;
-            case SwarmCoreWorkQueue.BarrierCallback marker:
+            case SwarmCoreWorkQueue.CallbackItem marker:
                 marker.Reached();
                 break;
-            case SwarmCoreWorkQueue.Query question:
+            case SwarmCoreWorkQueue.QueryItem question:
                 if (core is not null) outputs.AddRange(CatchUp(core));
                 var seen = core;
                 after.Add(() => question.Run(seen));
                 break;
-            case SwarmCoreWorkQueue.StartCoreRequest begin:
+            case SwarmCoreWorkQueue.StartStateMachineItem begin:
                 _space = null;
                 inbox.CatalogueVersion++;
                 foreach (var input in begin.First) outputs.AddRange(begin.Core.Handle(input, clock.Now));
                 after.Add(begin.Done.SetResult);
                 return begin.Core;
-            case SwarmCoreWorkQueue.StopCoreRequest end:
+            case SwarmCoreWorkQueue.StopStateMachineItem end:
                 foreach (var record in core is null ? [] : end.LastRecords(core))
                     outputs.AddRange(core!.Handle(new CoreInput.RecordPublishRequested(record), clock.Now));
                 after.Add(end.Done.SetResult);
@@ -165,7 +165,7 @@ internal sealed class SwarmEventLoop(
     private void Persist(List<CoreOutput> outputs)
     {
         // Before the holdings, so that a crash cannot leave an advertised slice marked as cached.
-        store.Cache.Save([.. outputs.OfType<CoreOutput.SaveCacheRecencyRequest>().Select(save => save.Marks)]);
+        store.Cache.Save([.. outputs.OfType<CoreOutput.SaveCacheLruOrderRequest>().Select(save => save.Marks)]);
         // Claims are short-lived and are made again after a restart, so they are not stored.
         var accepted = outputs.OfType<CoreOutput.SaveRecordRequest>().Select(p => p.Record)
             .Where(r => r.Kind != RecordKind.Claim).ToList();

@@ -25,7 +25,7 @@ internal sealed record AddModelPlan(
     /// Whether the folder has all or only some of its Git commit's files. Set only if the revision was detected from
     /// the folder.
     /// </summary>
-    public CommitCompleteness Extent { get; init; }
+    public ModelFileSetCompleteness Extent { get; init; }
 
     /// <summary>The model's other names (branches, tags, a former name), from Hugging Face or its cache.</summary>
     public ModelAliases Aliases { get; init; } = ModelAliases.None;
@@ -59,9 +59,9 @@ internal sealed record AddModelPlan(
         var name = request.Name.Length > 0 ? ParseName(request.Name) : ModelName.Parse(source.Name, out _);
         List<string> notes =
             [.. FileFilterPatternCheck.Run(request, scan), .. RelatedModelsScanner.WarnOfMalformedConfigs(scan)];
-        notes.AddRange(ExcludedFileNotes.WarnOfKeptSecrets(scan));
+        notes.AddRange(ExcludedFileMessages.WarnOfKeptSecrets(scan));
         // The daemon's own downloads are in a donated folder, and were verified when they finished.
-        if (request.Donation is null) notes.AddRange(DonatedFileGuard.Run(scan, request.Force));
+        if (request.Donation is null) notes.AddRange(IncompleteModelFileCheck.Run(scan, request.Force));
         var card = ReadCardLicence(scan.Root);
         if (given.Length > 0 && card?.Licence is { } other && !IsSameLicence(given, other))
             notes.Add(
@@ -72,7 +72,7 @@ internal sealed record AddModelPlan(
         return new AddModelPlan(name, revision, licence, scan, notes)
         {
             Extent = extent,
-            Aliases = request.HubModel?.Aliases ?? (extent == CommitCompleteness.Unknown
+            Aliases = request.HubModel?.Aliases ?? (extent == ModelFileSetCompleteness.Unknown
                 ? ModelAliases.None : HuggingFaceCache.ReadRefs(source.Path, source.Commit)),
             Path = source.Path,
             Filter = filter,
@@ -106,19 +106,21 @@ internal sealed record AddModelPlan(
     /// Chooses the model's revision, preferring one given by the user. A revision detected from the folder is used only
     /// if the model's name was also detected and the files are unchanged.
     /// </summary>
-    private static (string Revision, CommitCompleteness Extent) ChooseRevision(
+    private static (string Revision, ModelFileSetCompleteness Extent) ChooseRevision(
         AddModelRequest request, ModelLocation source, FolderScanResult scan)
     {
-        if (request.Revision.Length > 0 && !source.IsChosen) return (request.Revision, CommitCompleteness.Unknown);
+        if (request.Revision.Length > 0 && !source.IsChosen)
+            return (request.Revision, ModelFileSetCompleteness.Unknown);
         if (request.Name.Length > 0)
-            return (request.Revision.Length > 0 ? source.Commit : "", CommitCompleteness.Unknown);
+            return (request.Revision.Length > 0 ? source.Commit : "", ModelFileSetCompleteness.Unknown);
         var commit = source.Commit.Length > 0
             ? source.Commit : HuggingFaceDownloadMetadata.FindCommit(scan) ?? GitCloneReader.FindCommit(scan);
-        if (commit is null) return ("", CommitCompleteness.Unknown);
+        if (commit is null) return ("", ModelFileSetCompleteness.Unknown);
         if (HuggingFaceCommitFileList.Load(source.Path, commit)?.GetRevision(scan) is { } revision)
-            return (revision, revision == commit ? CommitCompleteness.Commit : CommitCompleteness.Selection);
-        return (commit, GitCloneReader.ListFiles(scan.Root) is not { } paths ? CommitCompleteness.Unconfirmed
-            : scan.HasAll(paths) ? CommitCompleteness.Commit : CommitCompleteness.Selection);
+            return (revision,
+                revision == commit ? ModelFileSetCompleteness.Commit : ModelFileSetCompleteness.Selection);
+        return (commit, GitCloneReader.ListFiles(scan.Root) is not { } paths ? ModelFileSetCompleteness.Unconfirmed
+            : scan.HasAll(paths) ? ModelFileSetCompleteness.Commit : ModelFileSetCompleteness.Selection);
     }
 
     internal static string ParseLicence(string text)

@@ -12,7 +12,7 @@ namespace WeightSwarm.Node.Import.Add;
 /// and size; null if the model is new.</param>
 /// <param name="Problem">Why the model cannot be added; null if it can.</param>
 internal sealed record AddModelPreview(
-    string Path, AddModelPlan? Plan, bool IsHeld, Entry? Match, CommandException? Problem)
+    string Path, AddModelPlan? Plan, bool IsHeld, CatalogueEntry? Match, CommandException? Problem)
 {
     /// <summary>The models that the model card and configuration refer to; null if <c>Problem</c> is set.</summary>
     public RelatedModels? Related { get; init; }

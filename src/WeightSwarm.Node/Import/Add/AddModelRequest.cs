@@ -29,7 +29,7 @@ internal sealed record AddModelRequest(
     /// <summary>
     /// How much of the Git commit was downloaded: all files or a selection. If unknown, it is detected from the folder.
     /// </summary>
-    public CommitCompleteness Extent { get; init; }
+    public ModelFileSetCompleteness Extent { get; init; }
 
     /// <summary>The model's metadata from Hugging Face or a mirror; null if it was not downloaded from one.</summary>
     public HuggingFaceModel? HubModel { get; init; }

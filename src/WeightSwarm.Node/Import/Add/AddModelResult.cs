@@ -8,7 +8,7 @@ namespace WeightSwarm.Node.Import.Add;
 /// the owner, and the model's files.
 /// </summary>
 internal sealed record AddModelResult(
-    Entry Entry, bool Existing, IReadOnlyList<string> Notes, IEnumerable<string> Paths)
+    CatalogueEntry Entry, bool Existing, IReadOnlyList<string> Notes, IEnumerable<string> Paths)
 {
     /// <summary>The result of inspecting the file headers; null if no file was read.</summary>
     public ModelInspectionResult? Inspection { get; init; }

@@ -12,7 +12,8 @@ namespace WeightSwarm.Node.Import.Add;
 /// <summary>Catalogue entries that may match a folder, found without reading its files.</summary>
 /// <param name="Named">Active entries with the given name (and revision).</param>
 /// <param name="SameSize">Entries of any name with the same number of files and bytes.</param>
-internal sealed record CatalogueMatchCandidates(ImmutableArray<Entry> Named, ImmutableArray<Entry> SameSize);
+internal sealed record CandidateCatalogueEntries(
+    ImmutableArray<CatalogueEntry> Named, ImmutableArray<CatalogueEntry> SameSize);
 
 /// <summary>Matches a user's model folder against the catalogue and describes any differences.</summary>
 internal sealed class CatalogueMatcher(SwarmCoreWorkQueue inbox, NodeStore store, ModelMetadataProvider contents)
@@ -20,12 +21,12 @@ internal sealed class CatalogueMatcher(SwarmCoreWorkQueue inbox, NodeStore store
     // Each comparison may have to fetch a manifest from other nodes.
     private const int MaxCompared = 8;
 
-    public Task<CatalogueMatchCandidates> FindCandidatesAsync(
+    public Task<CandidateCatalogueEntries> FindCandidatesAsync(
         ModelName? name, string revision, FolderScanResult scan, CancellationToken cancellation) => inbox.QueryAsync(
         core =>
         {
             var entries = GetEntries(core).ToList();
-            return new CatalogueMatchCandidates(
+            return new CandidateCatalogueEntries(
                 [.. entries.Where(e => e.Active && e.Model == name?.ToString()
                     && (revision.Length == 0 || e.Revision == revision))],
                 [.. entries.Where(e => e.Bytes == scan.Bytes && e.Files == scan.Files.Length)]);
@@ -37,11 +38,11 @@ internal sealed class CatalogueMatcher(SwarmCoreWorkQueue inbox, NodeStore store
     /// the case if the folder has a file that the entry lacks, and the files they share have equal sizes. The folder is
     /// then not a damaged copy of the entry, so it may be added separately.
     /// </summary>
-    public async Task<CatalogueMatchCandidates> ExcludeSelectionsAsync(
-        CatalogueMatchCandidates candidates, FolderScanResult scan, CancellationToken cancellation)
+    public async Task<CandidateCatalogueEntries> ExcludeSelectionsAsync(
+        CandidateCatalogueEntries candidates, FolderScanResult scan, CancellationToken cancellation)
     {
         var named = candidates.Named;
-        foreach (var entry in candidates.Named.Where(entry => entry.Completeness != CommitCompleteness.Commit)
+        foreach (var entry in candidates.Named.Where(entry => entry.Completeness != ModelFileSetCompleteness.Commit)
             .Take(MaxCompared))
         {
             if (await GetManifestAsync(entry, cancellation) is not { } manifest) continue;
@@ -58,7 +59,7 @@ internal sealed class CatalogueMatcher(SwarmCoreWorkQueue inbox, NodeStore store
     /// file has changed since it was hashed. The returned scan lists that entry's files, including any that
     /// <paramref name="scan"/> skipped.
     /// </summary>
-    public async Task<(Entry Entry, FolderScanResult Scan)?> FindServedAsync(
+    public async Task<(CatalogueEntry Entry, FolderScanResult Scan)?> FindServedAsync(
         FolderScanResult scan, CancellationToken cancellation)
     {
         ImmutableArray<UserFileFingerprint> files = [.. scan.Files.Select(file => file.Fingerprint)];
@@ -99,11 +100,11 @@ internal sealed class CatalogueMatcher(SwarmCoreWorkQueue inbox, NodeStore store
     }
 
     /// <summary>Finds the catalogue entry with the same info hash or manifest hash as a local model.</summary>
-    public Task<Entry?> FindExactAsync(HashedModel model, CancellationToken cancellation) => inbox.QueryAsync(
+    public Task<CatalogueEntry?> FindExactAsync(HashedModel model, CancellationToken cancellation) => inbox.QueryAsync(
         core => GetEntries(core).FirstOrDefault(
             e => e.ModelId == model.Metainfo.InfoHashV2 || e.ManifestHash == model.Manifest.Hash), cancellation);
 
-    private async Task<Manifest?> GetManifestAsync(Entry entry, CancellationToken cancellation)
+    private async Task<Manifest?> GetManifestAsync(CatalogueEntry entry, CancellationToken cancellation)
     {
         var holders = await inbox.GetHoldersAsync(entry.ModelId, cancellation);
         return (await contents.GetAsync(entry, holders, cancellation)).Content?.Manifest;
@@ -114,10 +115,10 @@ internal sealed class CatalogueMatcher(SwarmCoreWorkQueue inbox, NodeStore store
     /// in "org/model@r1: 'a.bin' is missing". Returns null if no manifest is available.
     /// </summary>
     public async Task<string?> DescribeClosestAsync(
-        ImmutableArray<Entry> entries, Func<Manifest, IReadOnlyList<string>> differences,
+        ImmutableArray<CatalogueEntry> entries, Func<Manifest, IReadOnlyList<string>> differences,
         CancellationToken cancellation)
     {
-        (Entry Entry, IReadOnlyList<string> Differences)? nearest = null;
+        (CatalogueEntry Entry, IReadOnlyList<string> Differences)? nearest = null;
         foreach (var entry in entries)
         {
             if (await GetManifestAsync(entry, cancellation) is not { } manifest) continue;
@@ -130,7 +131,7 @@ internal sealed class CatalogueMatcher(SwarmCoreWorkQueue inbox, NodeStore store
     }
 
     public async Task<CommandException> CreateMismatchErrorAsync(
-        AddModelRequest request, string cardProblem, ImmutableArray<Entry> named,
+        AddModelRequest request, string cardProblem, ImmutableArray<CatalogueEntry> named,
         Func<Manifest, IReadOnlyList<string>> differences, CancellationToken cancellation)
     {
         if (named.IsEmpty) return CreateNoLicenceError(request.Name, cardProblem);
@@ -148,5 +149,6 @@ internal sealed class CatalogueMatcher(SwarmCoreWorkQueue inbox, NodeStore store
             "--licence SPDX-ID, or --licence LicenseRef-NAME for custom terms"
             + (cardProblem.Length == 0 ? "" : $"; the licence in its model card cannot be used: {cardProblem}"));
 
-    private static IEnumerable<Entry> GetEntries(SwarmCore? core) => core?.View?.Models.Select(m => m.Entry) ?? [];
+    private static IEnumerable<CatalogueEntry> GetEntries(SwarmCore? core) =>
+        core?.View?.Models.Select(m => m.Entry) ?? [];
 }

@@ -39,7 +39,7 @@ internal sealed record HuggingFaceCommitFileList(string Commit, ImmutableArray<H
     /// skips. Otherwise returns a revision name that identifies this subset of files.
     /// </summary>
     public string GetRevision(FolderScanResult scan) => scan.HasAll(Files.Select(file => file.Path))
-        ? Commit : PartialCommitRevision.GetRevision(Commit, scan.Files.Select(file => file.Path));
+        ? Commit : CommitSubsetRevisionName.GetRevision(Commit, scan.Files.Select(file => file.Path));
 
     private static HuggingFaceCommitFileList? Read(string path, string commit)
     {

@@ -74,13 +74,13 @@ internal sealed class ModelAdder(
             manifest => ModelFolderComparer.Compare(manifest, model.Manifest), cancellation);
     }
 
-    private async Task<CatalogueMatchCandidates> FindCandidatesAsync(
+    private async Task<CandidateCatalogueEntries> FindCandidatesAsync(
         AddModelRequest request, AddModelPlan plan, CancellationToken cancellation)
     {
         var candidates = await _matcher.FindCandidatesAsync(plan.Name, plan.Revision, plan.Scan, cancellation);
         // A download was verified against its server, so it cannot be a damaged copy of a catalogued entry.
-        if (request.Extent != CommitCompleteness.Unknown) return candidates with { Named = [] };
-        return plan.Extent == CommitCompleteness.Unknown
+        if (request.Extent != ModelFileSetCompleteness.Unknown) return candidates with { Named = [] };
+        return plan.Extent == ModelFileSetCompleteness.Unknown
             ? candidates : await _matcher.ExcludeSelectionsAsync(candidates, plan.Scan, cancellation);
     }
 
@@ -131,12 +131,12 @@ internal sealed class ModelAdder(
     }
 
     private async Task<AddModelResult> JoinExistingAsync(
-        PendingModelAdd add, Entry entry, ModelInspectionResult inspection, HashedModel model,
+        PendingModelAdd add, CatalogueEntry entry, ModelInspectionResult inspection, HashedModel model,
         CancellationToken cancellation)
     {
         var notes = BuildNotes(add, inspection, model);
         entry = await _publisher.JoinAsync(add, entry, model, cancellation);
-        notes.AddRange(IgnoredOptionNotes.Format(
+        notes.AddRange(IgnoredOptionMessages.Format(
             entry, add.Charter.Policy.Copies, add.Request.Copies, add.Origin,
             GetExplicitLicence(add.Request, add.Plan)));
         return new AddModelResult(entry, true, notes, GetPaths(add.Scan)) { Inspection = inspection };
@@ -148,7 +148,7 @@ internal sealed class ModelAdder(
     {
         var (request, scan, notes) = (add.Request, add.Scan, BuildNotes(add, inspection, model));
         WeightFileValidator.ThrowIfBroken(inspection, request.Force);
-        if (request is { Donation: null, Force: false }) DonatedFileGuard.CheckHashes(scan.Root, model);
+        if (request is { Donation: null, Force: false }) IncompleteModelFileCheck.CheckHashes(scan.Root, model);
         var (entry, entryNotes) = await _publisher.PublishAsync(add, key, licence, inspection, model, cancellation);
         notes.AddRange(entryNotes);
         if (await _matcher.DescribeClosestAsync(
@@ -214,7 +214,7 @@ internal sealed class ModelAdder(
         cancellation);
 
     // Guesses the name of an unnamed folder by size; hashing confirms or refutes the guess.
-    private static ModelName? GuessName(CatalogueMatchCandidates candidates) =>
+    private static ModelName? GuessName(CandidateCatalogueEntries candidates) =>
         candidates.SameSize.IsEmpty ? null : ModelName.Parse(candidates.SameSize[0].Model, out _);
 
     private static string GetExplicitLicence(AddModelRequest request, AddModelPlan plan) =>
@@ -223,13 +223,13 @@ internal sealed class ModelAdder(
     private static IEnumerable<string> GetPaths(FolderScanResult scan) => scan.Files.Select(file => file.Path);
 
     private static AddModelResult CreateExistingResult(
-        Entry entry, FolderScanResult scan, Charter charter, AddModelRequest request, string origin,
+        CatalogueEntry entry, FolderScanResult scan, Charter charter, AddModelRequest request, string origin,
         AddModelPlan plan) => new(
         entry, true,
         [
-            .. ExcludedFileNotes.Format(scan.SkippedPaths), .. plan.Notes,
-            .. ExcludedFileNotes.WarnOfPublishedSecrets(entry, GetPaths(scan)),
-            .. IgnoredOptionNotes.Format(
+            .. ExcludedFileMessages.Format(scan.SkippedPaths), .. plan.Notes,
+            .. ExcludedFileMessages.WarnOfPublishedSecrets(entry, GetPaths(scan)),
+            .. IgnoredOptionMessages.Format(
                 entry, charter.Policy.Copies, request.Copies, origin, GetExplicitLicence(request, plan)),
         ],
         GetPaths(scan));
@@ -260,8 +260,8 @@ internal sealed class ModelAdder(
 
     private static List<string> BuildNotes(PendingModelAdd add, ModelInspectionResult inspection, HashedModel model)
     {
-        List<string> notes = [.. ExcludedFileNotes.Format(add.Scan.SkippedPaths), .. add.Plan.Notes];
-        notes.AddRange(InspectionNoteFormatter.Format(inspection));
+        List<string> notes = [.. ExcludedFileMessages.Format(add.Scan.SkippedPaths), .. add.Plan.Notes];
+        notes.AddRange(ModelFileProblemFormatter.Format(inspection));
         // Downloads are always hashed as they arrive, so they need no note.
         if (model.ReusedBytes > 0 && add.Request.Donation is null)
             notes.Add(

@@ -27,8 +27,8 @@ internal sealed class ModelPublisher(
     /// <summary>
     /// Seeds the files as a replica of the catalogue entry that they match. Returns the entry with any new aliases.
     /// </summary>
-    public async Task<Entry> JoinAsync(
-        PendingModelAdd add, Entry entry, HashedModel model, CancellationToken cancellation)
+    public async Task<CatalogueEntry> JoinAsync(
+        PendingModelAdd add, CatalogueEntry entry, HashedModel model, CancellationToken cancellation)
     {
         // Files hashed under another name or revision give the same .torrent apart from its name.
         if (model.Metainfo.InfoHashV2 != entry.ModelId && ModelName.Parse(entry.Model, out _) is { } name)
@@ -46,7 +46,7 @@ internal sealed class ModelPublisher(
     /// Seeds a new model, and signs its catalogue entry with <paramref name="key"/>. Without a key, submits the model
     /// for approval instead. Returns the entry and messages for the user.
     /// </summary>
-    public async Task<(Entry Entry, IReadOnlyList<string> Notes)> PublishAsync(
+    public async Task<(CatalogueEntry Entry, IReadOnlyList<string> Notes)> PublishAsync(
         PendingModelAdd add, CatalogueSigningKey? key, string licence, ModelInspectionResult inspection,
         HashedModel model, CancellationToken cancellation)
     {
@@ -55,7 +55,7 @@ internal sealed class ModelPublisher(
         var entry = CreateEntry(model, add.Name, request, licence, add.Charter.Policy);
         var proof = await _proofs.BuildAsync(request, root, entry.Revision, model, cancellation);
         if (proof.Note.Length > 0) notes.Add(proof.Note);
-        var completeness = request.Extent != CommitCompleteness.Unknown ? request.Extent : add.Plan.Extent;
+        var completeness = request.Extent != ModelFileSetCompleteness.Unknown ? request.Extent : add.Plan.Extent;
         entry = entry with
         {
             WeightMetadata = inspection.WeightMetadata,
@@ -68,7 +68,7 @@ internal sealed class ModelPublisher(
         if (key?.Curator is { } curator)
             notes.AddRange(entry.Aliases.Names.Except(entry.Aliases.LimitToScope(curator.Scope).Names)
                 .Select(other => $"the model's former name {other} is ignored: this node may not catalogue that name"));
-        if (completeness == CommitCompleteness.Unconfirmed)
+        if (completeness == ModelFileSetCompleteness.Unconfirmed)
             notes.Add("Hugging Face may have more files for this revision; to check and add the " +
                 $"rest, run `weightswarm add {ShellQuoting.Quote($"{entry.Model}@{entry.Revision}")}`");
         using (await network.LockAsync(cancellation))
@@ -80,7 +80,8 @@ internal sealed class ModelPublisher(
         return (entry, notes);
     }
 
-    private async Task<Entry> RecordAliasesAsync(PendingModelAdd add, Entry entry, CancellationToken cancellation)
+    private async Task<CatalogueEntry> RecordAliasesAsync(
+        PendingModelAdd add, CatalogueEntry entry, CancellationToken cancellation)
     {
         var (request, aliases) = (add.Request, GetAliases(add));
         // The same files may be catalogued in another repository, whose branches differ.
@@ -106,7 +107,7 @@ internal sealed class ModelPublisher(
     /// Starts seeding before it catalogues or proposes the model, so that no node looks for data that is not there yet.
     /// </summary>
     private async Task CatalogueAsync(
-        CatalogueSigningKey? key, Entry entry, AddModelRequest request, string root, HashedModel model,
+        CatalogueSigningKey? key, CatalogueEntry entry, AddModelRequest request, string root, HashedModel model,
         CancellationToken cancellation)
     {
         if (key is not null) await catalogue.CheckBudgetAsync(key, entry, cancellation);
@@ -123,11 +124,11 @@ internal sealed class ModelPublisher(
         store.Content.Put(model.MetainfoBytes.Span);
     }
 
-    private static Entry CreateEntry(
-        HashedModel model, ModelName name, AddModelRequest request, string licence, Policy policy)
+    private static CatalogueEntry CreateEntry(
+        HashedModel model, ModelName name, AddModelRequest request, string licence, ReplicationPolicy policy)
     {
         var layout = SliceLayout.Compute(model.Metainfo, policy.SliceBytes);
-        return new Entry
+        return new CatalogueEntry
         {
             ModelId = model.Metainfo.InfoHashV2,
             Model = name.ToString(),

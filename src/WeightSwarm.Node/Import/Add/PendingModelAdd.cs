@@ -6,7 +6,7 @@ namespace WeightSwarm.Node.Import.Add;
 
 /// <summary>The state of a running <c>add</c>, once the folder is scanned and the model's name is known.</summary>
 internal sealed record PendingModelAdd(
-    AddModelRequest Request, AddModelPlan Plan, ModelName Name, CatalogueMatchCandidates Candidates, Charter Charter,
+    AddModelRequest Request, AddModelPlan Plan, ModelName Name, CandidateCatalogueEntries Candidates, Charter Charter,
     NetworkId? StartedIn, string Origin, IProgress<FileHashProgress> Progress, Action<string> Phase)
 {
     public FolderScanResult Scan => Plan.Scan;

@@ -50,7 +50,7 @@ internal sealed class WriteInProgressCheck(Clock clock)
         try
         {
             using var handle = FileHasher.Open(file.FullPath);
-            return LinuxFiles.HasWriter(handle);
+            return LinuxFileSyscalls.HasWriter(handle);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

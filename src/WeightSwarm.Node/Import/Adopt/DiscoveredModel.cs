@@ -41,7 +41,7 @@ public sealed record DiscoveredModel
     public string Licence { get; init; } = "";
 
     /// <summary>The model's full name in Ollama; empty if it was not found there.</summary>
-    public string Source { get; init; } = "";
+    public string OllamaName { get; init; } = "";
 
     /// <summary>Location on disk: a folder, a single file, or a manifest that lists the files.</summary>
     public required string Path { get; init; }
@@ -73,7 +73,7 @@ public sealed record DiscoveredModel
     /// </summary>
     public string PrivateReason { get; init; } = "";
 
-    /// <summary>The model's tags in Ollama, starting with the one in <see cref="Source"/>.</summary>
+    /// <summary>The model's tags in Ollama, starting with the one in <see cref="OllamaName"/>.</summary>
     public ImmutableArray<string> Tags { get; init; } = [];
 
     /// <summary>The name, template and parameters with which Ollama pulled the model; null for other models.</summary>
@@ -93,7 +93,8 @@ public sealed record DiscoveredModel
     {
         var address = ModelReference.Parse(text);
         string[] names =
-            [Name, Name[(Name.LastIndexOf('/') + 1)..], OllamaModelName.Parse(Source)?.ShortName.Split(':')[0] ?? Name];
+            [Name, Name[(Name.LastIndexOf('/') + 1)..], OllamaModelName.Parse(OllamaName)?.ShortName.Split(':')[0]
+                ?? Name];
         return names.SelectMany(name => Tags.Select(tag => $"{name}:{tag}").Append(name))
                 .Contains(address.Name, StringComparer.OrdinalIgnoreCase)
             && (address.Revision is "main" || Revision.StartsWith(address.Revision, StringComparison.OrdinalIgnoreCase))
@@ -110,7 +111,7 @@ public sealed record DiscoveredModel
             IsPlain = false,
             IsCompleteCommit = false,
             Revision = GitCommitProofVerifier.GetCommitId(Revision) is { } commit
-                ? PartialCommitRevision.GetRevision(commit, files.Select(file => file.Path)) : "",
+                ? CommitSubsetRevisionName.GetRevision(commit, files.Select(file => file.Path)) : "",
         };
     }
 }

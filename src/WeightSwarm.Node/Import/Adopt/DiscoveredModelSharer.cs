@@ -69,11 +69,12 @@ internal sealed class DiscoveredModelSharer(
                 $"cannot tell which model '{model.Path}' is: add it with 'weightswarm add PATH --name ORG/MODEL'");
         var revision = model.Revision;
         // Ollama's revision names the weights only, and a tag can get another template for the same weights.
-        if (coverage is null && model.Source.Length > 0 && await matcher.HasDifferentFilesAsync(model, cancellation))
+        if (coverage is null && model.OllamaName.Length > 0
+            && await matcher.HasDifferentFilesAsync(model, cancellation))
             revision += $"-{ComputeRevisionSuffix(model)}";
         var request = new AddModelRequest("", model.Name, licence, revision, 0)
         {
-            Source = model.Source,
+            Source = model.OllamaName,
             Caller = caller,
         };
         return await AddViaLinksAsync(

@@ -24,4 +24,4 @@ internal enum SharingStatus
 /// <param name="IsPartial">Whether the catalogued model has files that are not present locally.</param>
 /// <param name="IsTooSmall">Whether the local files cover no complete slice.</param>
 internal sealed record DiscoveredModelStatus(
-    SharingStatus Sharing, Entry? Entry, int Copies, int Target, bool IsPartial, bool IsTooSmall);
+    SharingStatus Sharing, CatalogueEntry? Entry, int Copies, int Target, bool IsPartial, bool IsTooSmall);

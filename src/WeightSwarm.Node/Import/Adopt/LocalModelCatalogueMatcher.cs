@@ -21,9 +21,9 @@ internal sealed class LocalModelCatalogueMatcher(
     /// <param name="Entry">A catalogued model.</param>
     /// <param name="Health">Null if only other nodes track the model's health.</param>
     /// <param name="Held">Number of its slices that this node holds.</param>
-    private sealed record EntryWithHealth(Entry Entry, ModelHealth? Health, int Held);
+    private sealed record EntryWithHealth(CatalogueEntry Entry, ModelHealth? Health, int Held);
 
-    private sealed record Match(Entry? Entry, LocallyAvailableModelFiles? Partial = null);
+    private sealed record Match(CatalogueEntry? Entry, LocallyAvailableModelFiles? Partial = null);
 
     /// <summary>Returns the sharing status of each model found on this machine.</summary>
     /// <exception cref="CommandException">This node has no network.</exception>
@@ -44,7 +44,7 @@ internal sealed class LocalModelCatalogueMatcher(
     }
 
     /// <summary>Whether this node holds every slice of a catalogued model.</summary>
-    public Task<bool> IsHeldAsync(Entry entry, CancellationToken cancellation) =>
+    public Task<bool> IsHeldAsync(CatalogueEntry entry, CancellationToken cancellation) =>
         inbox.QueryNetworkAsync(core => CountHeldSlices(core, entry.ModelId) == entry.Slices, cancellation);
 
     /// <summary>
@@ -71,7 +71,7 @@ internal sealed class LocalModelCatalogueMatcher(
     private Task<List<EntryWithHealth>> ListAsync(CancellationToken cancellation) => inbox.QueryNetworkAsync(core =>
     {
         if (core.View is not { } view) return [];
-        var healths = HealthReport.FromView(view, clock.Now).Models.ToDictionary(health => health.Entry.ModelId);
+        var healths = ModelHealthReport.FromView(view, clock.Now).Models.ToDictionary(health => health.Entry.ModelId);
         return view.Models.Select(m => m.Entry).Where(entry => entry.Active).Select(entry => new EntryWithHealth(
             entry, healths.GetValueOrDefault(entry.ModelId), CountHeldSlices(core, entry.ModelId))).ToList();
     }, cancellation);
@@ -79,11 +79,11 @@ internal sealed class LocalModelCatalogueMatcher(
     private static int CountHeldSlices(SwarmCore core, Hash256 model) => core.Held.GetValueOrDefault(model)?.Count ?? 0;
 
     private async Task<Match> FindAsync(
-        DiscoveredModel model, List<EntryWithHealth> catalogue, ILookup<string, Entry> byHash,
+        DiscoveredModel model, List<EntryWithHealth> catalogue, ILookup<string, CatalogueEntry> byHash,
         CancellationToken timeoutToken, CancellationToken cancellation)
     {
         var same = FindSameCommit(model, catalogue)?.Entry;
-        if (same is { Completeness: CommitCompleteness.Commit } && model.IsCompleteCommit) return new Match(same);
+        if (same is { Completeness: ModelFileSetCompleteness.Commit } && model.IsCompleteCommit) return new Match(same);
         try
         {
             // Without a manifest no holder is reachable, and this may be the last copy.
@@ -99,7 +99,7 @@ internal sealed class LocalModelCatalogueMatcher(
     }
 
     private async Task<LocallyAvailableModelFiles?> FindBestCoverageAsync(
-        DiscoveredModel model, List<EntryWithHealth> catalogue, ILookup<string, Entry> byHash,
+        DiscoveredModel model, List<EntryWithHealth> catalogue, ILookup<string, CatalogueEntry> byHash,
         CancellationToken cancellation)
     {
         // Many revisions can have the same weights, so the likeliest come first.
@@ -121,7 +121,7 @@ internal sealed class LocalModelCatalogueMatcher(
 
     /// <summary>Compares the local files with a catalogue entry; null if its manifest cannot be fetched.</summary>
     private async Task<LocallyAvailableModelFiles?> CompareAsync(
-        Entry entry, DiscoveredModel model, CancellationToken cancellation)
+        CatalogueEntry entry, DiscoveredModel model, CancellationToken cancellation)
     {
         var holders = await inbox.GetHoldersAsync(entry.ModelId, cancellation);
         var (content, _) = await contents.GetAsync(entry, holders, cancellation);
@@ -132,7 +132,7 @@ internal sealed class LocalModelCatalogueMatcher(
     /// Looks up each model's largest file in the catalogue, and returns the matching entries keyed by the file's
     /// SHA-256.
     /// </summary>
-    private async Task<ILookup<string, Entry>> IndexByHashAsync(
+    private async Task<ILookup<string, CatalogueEntry>> IndexByHashAsync(
         IEnumerable<DiscoveredModel> models, List<EntryWithHealth> catalogue, CancellationToken cancellation)
     {
         var files = models.Where(model => FindSameCommit(model, catalogue) is null).SelectMany(GetLargestFileIfHashed)
@@ -155,7 +155,7 @@ internal sealed class LocalModelCatalogueMatcher(
     private static EntryWithHealth? FindSameCommit(DiscoveredModel model, List<EntryWithHealth> catalogue) =>
         catalogue.Find(listed => IsSameRevision(listed.Entry, model) && HasSameSize(listed.Entry, model));
 
-    private static bool IsSameRevision(Entry entry, DiscoveredModel model) =>
+    private static bool IsSameRevision(CatalogueEntry entry, DiscoveredModel model) =>
         entry.Revision == model.Revision && HasSameName(entry, model);
 
     private DiscoveredModelStatus GetStatus(
@@ -178,9 +178,9 @@ internal sealed class LocalModelCatalogueMatcher(
         local.InPlace && local.Files.Length >= files.Length
         && ModelSymlinkFolders.ListSourcePaths(state, local).IsSupersetOf(files.Select(file => file.FullPath)));
 
-    private static bool HasSameName(Entry entry, DiscoveredModel model) =>
+    private static bool HasSameName(CatalogueEntry entry, DiscoveredModel model) =>
         entry.Model.Equals(model.Name, StringComparison.OrdinalIgnoreCase);
 
-    private static bool HasSameSize(Entry entry, DiscoveredModel model) =>
+    private static bool HasSameSize(CatalogueEntry entry, DiscoveredModel model) =>
         entry.Bytes == model.Bytes && entry.Files == model.Files.Length;
 }

@@ -51,8 +51,9 @@ public static class LocalModelSearch
 
     private static string GetReadError(string path)
     {
-        if (LinuxFiles.Stat(path, followLinks: true, out var error) is null)
-            return error is LinuxFiles.NotFound or LinuxFiles.NotAFolder ? "" : LinuxFiles.Describe(error);
+        if (LinuxFileSyscalls.Stat(path, followLinks: true, out var error) is null)
+            return error is LinuxFileSyscalls.NotFound or LinuxFileSyscalls.NotAFolder
+                ? "" : LinuxFileSyscalls.Describe(error);
         try
         {
             if (Directory.Exists(path)) _ = Directory.EnumerateFileSystemEntries(path).FirstOrDefault();
@@ -60,7 +61,7 @@ public static class LocalModelSearch
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return LinuxFiles.Describe(LinuxFiles.NoAccess);
+            return LinuxFileSyscalls.Describe(LinuxFileSyscalls.NoAccess);
         }
     }
 }

@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.Import.Adopt;
 internal sealed record LocallyAvailableModelFiles(
     ValidatedModelMetadata Content, ImmutableSortedDictionary<string, DiscoveredModelFile> Files)
 {
-    public Entry Entry => Content.Entry;
+    public CatalogueEntry Entry => Content.Entry;
 
     public long Bytes { get; } = Files.Values.Sum(file => file.Bytes);
 
@@ -28,7 +28,7 @@ internal sealed record LocallyAvailableModelFiles(
         var needsHashes = isOtherCommit
             || model.Name.Length > 0 && !model.Name.Equals(Entry.Model, StringComparison.OrdinalIgnoreCase);
         // Ollama adds its own template and parameters to the GGUF files of a Hugging Face model.
-        var skipsOllamasFiles = model.Source.Length > 0 && Entry.Source.Length == 0;
+        var skipsOllamasFiles = model.OllamaName.Length > 0 && Entry.Source.Length == 0;
         var hashes = Files.Values.Select(file => file.Sha256).ToHashSet(StringComparer.Ordinal);
         return Files.Count > 0 && model.Files.Where(file => file.Bytes > 0)
             .Where(file => !skipsOllamasFiles || !OllamaCacheReader.IsMetadata(file))

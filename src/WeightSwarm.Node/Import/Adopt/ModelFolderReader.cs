@@ -36,7 +36,7 @@ internal static class ModelFolderReader
             return found with
             {
                 Revision = plan.Revision,
-                IsCompleteCommit = plan.Extent == CommitCompleteness.Commit,
+                IsCompleteCommit = plan.Extent == ModelFileSetCompleteness.Commit,
                 PrivateReason = PrivateModelDetector.Explain(plan),
                 Licence = plan.Licence,
                 Files = ListFiles(plan.Scan, source.Commit),

@@ -66,7 +66,7 @@ internal static class OllamaCacheReader
         {
             // A tag can be reassigned to a different model.
             Revision = weights is null ? "" : $"{tag}-{weights[..12]}",
-            Source = name.ToString(),
+            OllamaName = name.ToString(),
             Tags = [tag],
             Licence = DetectLicence(files, FindBlob(folder, weights ?? "")),
             Files = [.. MakePathsUnique(files)],

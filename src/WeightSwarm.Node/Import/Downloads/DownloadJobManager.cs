@@ -101,7 +101,7 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
     /// <exception cref="CommandException">No donated folder has enough free space.</exception>
     internal Task<DownloadJob> StartAsync(
         TorrentAddPlan plan, TorrentAddRequest request, CancellationToken cancellation) => StartAsync(
-        CreateStoredJob(plan, request), files: [], folder => folder.PrepareTorrent(plan.List),
+        CreateStoredJob(plan, request), files: [], folder => folder.PrepareTorrent(plan.Source),
         new HuggingFaceConnection(plan.Magnet, Token: "", ProxyEnvironmentVariables.None), lookup: null, cancellation);
 
     /// <summary>Cancels a job, given its number or model, and deletes its download. Forgets a finished job.</summary>
@@ -238,7 +238,7 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
         0, plan.Name.ToString(), request.Revision, plan.Magnet, plan.Licence, request.Copies, request.Force, Guid.Empty,
         plan.Bytes, 0);
 
-    private static Entry? FindPreserved(Core.Swarm.SwarmCore core, StoredDownloadJob done)
+    private static CatalogueEntry? FindPreserved(Core.Swarm.SwarmCore core, StoredDownloadJob done)
     {
         var known = core.View?.Models.Select(m => m.Entry).FirstOrDefault(
             entry => entry.Active && entry.Model == done.Model && entry.Revision == done.Revision);

@@ -134,7 +134,7 @@ internal sealed class DownloadJobRunner(
         DownloadJob job, AddModelRequest request, CancellationToken cancellation)
     {
         var phase = "scanning";
-        var progress = new InlineHashProgress(p => job.Progress.Set(phase, p.Bytes, p.TotalBytes));
+        var progress = new SynchronousHashProgress(p => job.Progress.Set(phase, p.Bytes, p.TotalBytes));
         for (var changes = 0; ;)
         {
             try

@@ -59,11 +59,12 @@ internal sealed class GitCommitCatalogueMatcher(
     /// </summary>
     internal async Task<HuggingFaceAddPlan> RecordAsync(HuggingFaceAddPlan plan, CancellationToken cancellation)
     {
-        foreach (var entry in plan.Partial) await RecordAsync(entry, CommitCompleteness.Selection, cancellation);
+        foreach (var entry in plan.Partial) await RecordAsync(entry, ModelFileSetCompleteness.Selection, cancellation);
         if (plan.IsPreserved
-            && plan.Known is { Completeness: CommitCompleteness.Unknown or CommitCompleteness.Unconfirmed } known)
+            && plan.Known is { Completeness: ModelFileSetCompleteness.Unknown
+                or ModelFileSetCompleteness.Unconfirmed } known)
         {
-            var extent = plan.IsCompleteCommit ? CommitCompleteness.Commit : CommitCompleteness.Selection;
+            var extent = plan.IsCompleteCommit ? ModelFileSetCompleteness.Commit : ModelFileSetCompleteness.Selection;
             plan = plan with { Known = await RecordAsync(known, extent, cancellation) };
         }
 
@@ -78,7 +79,7 @@ internal sealed class GitCommitCatalogueMatcher(
     /// if that is null, in the entry with the revision of <paramref name="plan"/>.
     /// </summary>
     internal async Task RecordAliasesAsync(
-        HuggingFaceAddPlan plan, CancellationToken cancellation, Entry? added = null)
+        HuggingFaceAddPlan plan, CancellationToken cancellation, CatalogueEntry? added = null)
     {
         var entry = added ?? await FindAsync(plan, plan.Revision, cancellation);
         if (plan.Model.Aliases is { } seen && entry?.Model == plan.Model.Name)
@@ -95,7 +96,7 @@ internal sealed class GitCommitCatalogueMatcher(
             entry, ModelAliases.Create([new GitRef(GitRef.Main, false, seenMs)], []), isRequested: false, cancellation);
     }
 
-    private Task<Entry?> FindAsync(HuggingFaceAddPlan plan, string revision, CancellationToken cancellation) =>
+    private Task<CatalogueEntry?> FindAsync(HuggingFaceAddPlan plan, string revision, CancellationToken cancellation) =>
         inbox.QueryNetworkAsync(
             core => ListEntries(core, plan)
                 .FirstOrDefault(entry => entry.Revision.StartsWith(revision, StringComparison.Ordinal)),
@@ -105,10 +106,11 @@ internal sealed class GitCommitCatalogueMatcher(
     private static long GetSeenMs(SwarmCore core, HuggingFaceAddPlan plan) => ListEntries(core, plan)
         .SelectMany(entry => entry.Aliases.Refs).Select(one => one.SeenMs + 1).Append(core.Now.UnixMs).Max();
 
-    private static IEnumerable<Entry> ListEntries(SwarmCore core, HuggingFaceAddPlan plan) =>
+    private static IEnumerable<CatalogueEntry> ListEntries(SwarmCore core, HuggingFaceAddPlan plan) =>
         (core.View?.Models ?? []).Select(model => model.Entry).Where(entry => entry.Model == plan.Model.Name);
 
-    private async Task<Entry> RecordAsync(Entry entry, CommitCompleteness extent, CancellationToken cancellation)
+    private async Task<CatalogueEntry> RecordAsync(
+        CatalogueEntry entry, ModelFileSetCompleteness extent, CancellationToken cancellation)
     {
         if (entry.Completeness == extent) return entry;
         using var key = await keys.FindForModelAsync(entry.Model, cancellation);
@@ -119,15 +121,15 @@ internal sealed class GitCommitCatalogueMatcher(
         return entry;
     }
 
-    private static bool HasSameSize(Entry entry, HuggingFaceModel model) =>
+    private static bool HasSameSize(CatalogueEntry entry, HuggingFaceModel model) =>
         entry.Files == model.Files.Length && entry.Bytes == model.Bytes;
 
-    private static bool HasAll(Entry entry, Manifest manifest, ImmutableArray<HuggingFaceFile> wanted)
+    private static bool HasAll(CatalogueEntry entry, Manifest manifest, ImmutableArray<HuggingFaceFile> wanted)
     {
         var listed = manifest.Files.ToDictionary(file => file.Path, StringComparer.Ordinal);
         // An entry already compared with the commit's file list can lack only small files that contained a secret.
-        var wasCompared = entry.Completeness == CommitCompleteness.Commit
-            || entry.Completeness == CommitCompleteness.Selection
+        var wasCompared = entry.Completeness == ModelFileSetCompleteness.Commit
+            || entry.Completeness == ModelFileSetCompleteness.Selection
             && entry.Revision != GitCommitProofVerifier.GetCommitId(entry.Revision);
         return wanted.All(file => listed.TryGetValue(file.Path, out var listedFile)
             ? listedFile.Bytes == file.Bytes && (file.Sha256.Length == 0 || file.Sha256 == listedFile.Sha256.ToString())

@@ -27,13 +27,13 @@ internal sealed record HuggingFaceAddPlan(
     public string LicenceProblem { get; init; } = "";
 
     /// <summary>The matching catalogue entry; null if the model is new.</summary>
-    public Entry? Known { get; init; }
+    public CatalogueEntry? Known { get; init; }
 
     /// <summary>Whether the network already stores all of this model, so no download is needed.</summary>
     public bool IsPreserved { get; init; }
 
     /// <summary>Catalogue entries that have only some of the files of the commit being added.</summary>
-    public ImmutableArray<Entry> Partial { get; init; } = [];
+    public ImmutableArray<CatalogueEntry> Partial { get; init; } = [];
 
     /// <summary>Whether the plan downloads every file of the commit.</summary>
     public bool IsCompleteCommit => Revision == Model.Commit;
@@ -73,7 +73,7 @@ internal sealed record HuggingFaceAddPlan(
                 $"the {(choice.Tag.Length > 0 ? "quantisation" : "URL")} selects {wanted.Length} of " +
                 $"{modelFiles.Length} files; to get them all, add {model.Name}");
         var revision = wanted.Length == modelFiles.Length ? model.Commit
-            : PartialCommitRevision.GetRevision(model.Commit, wanted.Select(file => file.Path));
+            : CommitSubsetRevisionName.GetRevision(model.Commit, wanted.Select(file => file.Path));
         return new HuggingFaceAddPlan(
             choice, model with { Files = wanted }, revision, given.Length > 0 ? given : listed, [.. notes])
         { LicenceProblem = licenceProblem };

@@ -39,7 +39,8 @@ internal sealed class HuggingFaceDownloader(
         {
             Origin = model.IsGated || !IsAllowedOrigin(filesUrl) ? "" : filesUrl,
             HubModel = model,
-            Extent = stored.Revision == model.Commit ? CommitCompleteness.Commit : CommitCompleteness.Selection,
+            Extent = stored.Revision == model.Commit
+                ? ModelFileSetCompleteness.Commit : ModelFileSetCompleteness.Selection,
             FetchProof = (commit, paths, ended) => _commits.FetchAsync(
                 job.IsTokenRejected ? access with { Token = "" } : access, stored.Model, commit, paths, folder.Git,
                 job.Progress.SetWaiting, ended),
@@ -75,7 +76,7 @@ internal sealed class HuggingFaceDownloader(
             model.Files.Length > 1);
         using var verifier = new DownloadVerifier(store.ImportHashes, key);
         using var log = new DownloadedRangeLog(folder.Ranges);
-        var share = new HuggingFaceBandwidthShare(traffic.AddHubBytes, clock.Time);
+        var share = new HuggingFaceDownloadThrottle(traffic.AddHubBytes, clock.Time);
         var source = new HuggingFaceRangeFetcher(
             new HuggingFaceModelReference(access.Server, job.Stored.Model, model.Commit), files,
             origins.GetServer(origin, http.Router.SelectProxy(access.Server.Root)),

@@ -29,7 +29,7 @@ internal sealed record StoredTorrentSource(
 /// from the torrent's model card. <c>Magnet</c> is a magnet link with only the info-hash.
 /// </summary>
 internal sealed record TorrentAddPlan(
-    ModelName Name, string Licence, string Magnet, StoredTorrentSource List,
+    ModelName Name, string Licence, string Magnet, StoredTorrentSource Source,
     ImmutableArray<ThirdPartyTorrentFile> Files)
 {
     public long Bytes => Files.Sum(file => file.Bytes);
@@ -38,7 +38,7 @@ internal sealed record TorrentAddPlan(
     /// The catalogue entry created by an earlier <c>add</c> of this torrent, if every slice of it is still available
     /// from some node. Null means that the torrent has to be downloaded.
     /// </summary>
-    public Entry? Preserved { get; init; }
+    public CatalogueEntry? Preserved { get; init; }
 
     /// <summary>Validates the request before any peer is contacted.</summary>
     public static void Validate(TorrentAddRequest request, string torrentName)

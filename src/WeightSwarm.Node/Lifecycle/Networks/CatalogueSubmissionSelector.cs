@@ -13,7 +13,7 @@ namespace WeightSwarm.Node.Lifecycle.Networks;
 /// means that the user ran <c>unshare</c> on it.
 /// </summary>
 internal sealed record CatalogueSubmissionCandidate(
-    Entry Entry, int Slices, CatalogueSubmissionRestriction Restriction, bool IsUnshared);
+    CatalogueEntry Entry, int Slices, CatalogueSubmissionRestriction Restriction, bool IsUnshared);
 
 /// <summary>Selects the local models that the user asked to offer to a network's catalogue.</summary>
 internal static class CatalogueSubmissionSelector
@@ -53,7 +53,7 @@ internal static class CatalogueSubmissionSelector
     /// private or withdrawn.
     /// </summary>
     /// <exception cref="CommandException">A name is unknown or ambiguous, or its model cannot be offered.</exception>
-    public static IReadOnlyList<Entry> SelectNamed(
+    public static IReadOnlyList<CatalogueEntry> SelectNamed(
         IReadOnlyList<CatalogueSubmissionCandidate> models, OfferSelection selection) =>
         [.. selection.Models.Select(name => Find(models, name).Entry).Distinct()];
 
@@ -61,7 +61,7 @@ internal static class CatalogueSubmissionSelector
     /// Returns the entries to submit for "all local models". Withdrawn and unshared models are always skipped. Models
     /// from a private network are skipped unless the user included them.
     /// </summary>
-    public static IEnumerable<Entry> SelectAll(
+    public static IEnumerable<CatalogueEntry> SelectAll(
         IReadOnlyList<CatalogueSubmissionCandidate> models, OfferSelection selection) => models
         .Where(model => selection.All && model is { Slices: > 0, IsUnshared: false }
             && (model.Restriction == CatalogueSubmissionRestriction.None

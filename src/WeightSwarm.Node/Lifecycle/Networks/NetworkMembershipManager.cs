@@ -28,11 +28,12 @@ internal sealed class NetworkMembershipManager(
     /// <param name="adjust">Computes the rules from the default or the copied ones.</param>
     /// <param name="cancellation">Has no effect once the change has started.</param>
     public async Task CreateAsync(
-        string name, bool fromCurrent, Func<Policy, Policy> adjust, CancellationToken cancellation)
+        string name, bool fromCurrent, Func<ReplicationPolicy, ReplicationPolicy> adjust,
+        CancellationToken cancellation)
     {
         using var membership = await network.LockAsync(cancellation);
         var (policy, entries) = fromCurrent
-            ? await inbox.QueryNetworkAsync(CopyNetwork, cancellation) : (Policy.Default, []);
+            ? await inbox.QueryNetworkAsync(CopyNetwork, cancellation) : (ReplicationPolicy.Default, []);
         var charter = new UnsignedRecord(
             RecordKind.Charter, default, RecordBodyCodec.MapCharter(name, adjust(policy)),
             GossipRecordSet.CatalogueTtlMs);
@@ -118,7 +119,7 @@ internal sealed class NetworkMembershipManager(
                 "nas.example.org:6890, 203.0.113.7:6890 or [2001:db8::7]:6890")).Distinct()];
     }
 
-    private static (Policy Policy, IReadOnlyList<UnsignedRecord> Entries) CopyNetwork(SwarmCore core)
+    private static (ReplicationPolicy Policy, IReadOnlyList<UnsignedRecord> Entries) CopyNetwork(SwarmCore core)
     {
         var view = core.View ?? throw NetworkMembershipService.NoCharter();
         // An entry's dates cannot be later than its signature, so a clock that is behind would change them.

@@ -15,7 +15,8 @@ internal sealed class NetworkRuleEditor(
 {
     /// <summary>Applies a change to the network rules and signs them. Returns the previous rules.</summary>
     /// <exception cref="CommandException">This node does not have the founder's key.</exception>
-    public async Task<Policy> SetPolicyAsync(Func<Policy, Policy> change, CancellationToken cancellation)
+    public async Task<ReplicationPolicy> SetPolicyAsync(
+        Func<ReplicationPolicy, ReplicationPolicy> change, CancellationToken cancellation)
     {
         using var membership = await network.LockAsync(cancellation);
         var before = await inbox.QueryNetworkAsync(
@@ -46,7 +47,7 @@ internal sealed class NetworkRuleEditor(
         return model;
     }
 
-    private static Entry GetOwnEntry(SwarmCore core, ModelReplicationSnapshot model)
+    private static CatalogueEntry GetOwnEntry(SwarmCore core, ModelReplicationSnapshot model)
     {
         var own = core.GetEntries(model.Entry.ModelId).FirstOrDefault(e => e.Author == core.Self && e.Entry.Active);
         if (own is not null && !model.IsFounderEntry) return own.Entry;

@@ -36,16 +36,16 @@ internal sealed class DonatedDiskModelFinder
             .Select(g => new RecoverableModel(g.Key, [.. g]))];
     }
 
-    private static string Resolve(string disk) => LinuxFiles.Stat(disk, followLinks: true, out var error) switch
+    private static string Resolve(string disk) => LinuxFileSyscalls.Stat(disk, followLinks: true, out var error) switch
     {
-        { Kind: FileKind.Folder } => RealPaths.Resolve(disk),
+        { Kind: FileKind.Folder } => SymlinkPathResolver.Resolve(disk),
         not null => throw CommandException.Usage(
             "not-a-folder",
             $"{disk} is not a folder; mount the disk, and specify its mount point or the donated folder"),
-        null when error == LinuxFiles.NotFound => throw new CommandException(
+        null when error == LinuxFileSyscalls.NotFound => throw new CommandException(
             CommandExitCode.NotFound, "no-such-path", $"there is no folder {disk}; check the path, or mount the disk"),
         null => throw CommandException.NotReadable(
-            $"{disk} cannot be read: {LinuxFiles.Describe(error)}; try with sudo"),
+            $"{disk} cannot be read: {LinuxFileSyscalls.Describe(error)}; try with sudo"),
     };
 
     private void Run(string disk, CancellationToken cancellation)

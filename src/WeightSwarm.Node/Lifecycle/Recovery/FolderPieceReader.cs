@@ -71,9 +71,10 @@ internal sealed class FolderPieceReader(Metainfo metainfo, string folder, int sl
         }
         try
         {
-            var stamp = LinuxFiles.Stat(path, followLinks: true, out var error);
+            var stamp = LinuxFileSyscalls.Stat(path, followLinks: true, out var error);
             if (stamp is { Kind: FileKind.File } found) (_handle, _length) = (FileHasher.Open(path), found.Bytes);
-            else if (stamp is null && error != LinuxFiles.NotFound) Error ??= $"{path}: {LinuxFiles.Describe(error)}";
+            else if (stamp is null && error != LinuxFileSyscalls.NotFound)
+                Error ??= $"{path}: {LinuxFileSyscalls.Describe(error)}";
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

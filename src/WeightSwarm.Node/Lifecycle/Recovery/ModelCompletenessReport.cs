@@ -4,11 +4,11 @@ using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Lifecycle.Recovery;
 
-/// <summary>The fields of an <see cref="Entry"/> that the command line prints. All are untrusted.</summary>
+/// <summary>The fields of an <see cref="CatalogueEntry"/> that the command line prints. All are untrusted.</summary>
 public sealed record CatalogueEntrySummary(
     string Model, string Revision, string Licence, string Source, string Origin, long Bytes)
 {
-    internal static CatalogueEntrySummary FromEntry(Entry entry) =>
+    internal static CatalogueEntrySummary FromEntry(CatalogueEntry entry) =>
         new(entry.Model, entry.Revision, entry.Licence, entry.Source, entry.Origin, entry.Bytes);
 }
 

@@ -17,7 +17,7 @@ internal sealed class OfflineDiskRestorer(
     RecoverableModel model, ValidatedModelMetadata content, Action<RestoreProgress> report, Action<string> warn)
     : IProgress<FileHashProgress>
 {
-    public Entry Entry => content.Entry;
+    public CatalogueEntry Entry => content.Entry;
 
     /// <summary>Finds a model on the disks by name or info-hash, and loads its metadata.</summary>
     /// <exception cref="CommandException">The model is missing or ambiguous, or its metadata is unusable.</exception>
@@ -100,7 +100,7 @@ internal sealed class OfflineDiskRestorer(
 
     private void CheckOutsideSources(string target)
     {
-        var resolved = RealPaths.Resolve(target);
+        var resolved = SymlinkPathResolver.Resolve(target);
         if (model.Folders.FirstOrDefault(folder => DonatedFolderPaths.IsWithin(resolved, folder)) is { } source)
             throw CommandException.Usage(
                 "bad-path",
@@ -109,7 +109,7 @@ internal sealed class OfflineDiskRestorer(
 
     private RestoreStagingFolder OpenStaging(string target)
     {
-        var existing = RealPaths.FindNearestExisting(target);
+        var existing = SymlinkPathResolver.FindNearestExisting(target);
         return Posix.GetWriteError(existing) is { } reason
             ? throw CommandException.NotWritable($"{existing} is not writable ({reason}); restore into another folder")
             : RestoreStagingFolder.Open(Entry, target);

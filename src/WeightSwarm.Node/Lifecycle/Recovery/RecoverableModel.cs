@@ -16,17 +16,18 @@ namespace WeightSwarm.Node.Lifecycle.Recovery;
 internal sealed record RecoverableModel(Hash256 Id, IReadOnlyList<string> Folders)
 {
     /// <summary>Every readable copy of this model's catalogue entry in <see cref="Folders"/>; may be empty.</summary>
-    public IReadOnlyList<Entry> Entries { get; } = [.. Folders.SelectMany(ReadEntries).Where(e => e.ModelId == Id)];
+    public IReadOnlyList<CatalogueEntry> Entries { get; } = [.. Folders.SelectMany(ReadEntries)
+        .Where(e => e.ModelId == Id)];
 
     /// <summary>
     /// Reads both copies of the catalogue entry saved in a model's folder: the unsigned one, then the signed one as a
     /// fallback. Skips a copy that cannot be parsed.
     /// </summary>
-    public static IEnumerable<Entry> ReadEntries(string folder) =>
+    public static IEnumerable<CatalogueEntry> ReadEntries(string folder) =>
         Read(folder, RecoveryMetadataFiles.Entry, RecordEnvelopeCodec.MaxBytes)
             .Select(bytes => RecordBodyCodec.ParseEntry(bytes))
             .Concat(Read(folder, RecoveryMetadataFiles.Envelope, RecordEnvelopeCodec.MaxBytes).Select(ParseEnvelope))
-            .OfType<Entry>();
+            .OfType<CatalogueEntry>();
 
     /// <summary>
     /// Loads a catalogue entry, manifest and .torrent that match each other from the model's folders. Returns null and
@@ -56,13 +57,13 @@ internal sealed record RecoverableModel(Hash256 Id, IReadOnlyList<string> Folder
         Read(folder, RecoveryMetadataFiles.Envelope, RecordEnvelopeCodec.MaxBytes).Any()
         && !Read(folder, RecoveryMetadataFiles.Network, RecordEnvelopeCodec.MaxBytes).Any());
 
-    public byte[]? ReadTorrent(Entry entry) =>
+    public byte[]? ReadTorrent(CatalogueEntry entry) =>
         Find(RecoveryMetadataFiles.Torrent, entry.MetainfoBytes, entry.MetainfoHash);
 
-    public byte[]? ReadProof(Entry entry) =>
+    public byte[]? ReadProof(CatalogueEntry entry) =>
         entry.ProofHash is { } hash ? Find(RecoveryMetadataFiles.Proof, GitCommitProof.MaxBytes, hash) : null;
 
-    private byte[]? ReadManifest(Entry entry, byte[] torrent) =>
+    private byte[]? ReadManifest(CatalogueEntry entry, byte[] torrent) =>
         Find(RecoveryMetadataFiles.Manifest, Manifest.MaxBytes, entry.ManifestHash)
         ?? Folders.SelectMany(folder => Read(folder, RecoveryMetadataFiles.Checksums, Manifest.MaxBytes))
             .Select(checksums => RebuildManifest(torrent, checksums))
@@ -87,7 +88,7 @@ internal sealed record RecoverableModel(Hash256 Id, IReadOnlyList<string> Folder
         DonatedFolderStructure.MetadataNames
         .Select(metadata => BoundedFileReader.TryRead(Path.Combine(folder, metadata, name), maxBytes)).OfType<byte[]>();
 
-    private static Entry? ParseEnvelope(byte[] bytes)
+    private static CatalogueEntry? ParseEnvelope(byte[] bytes)
     {
         try
         {

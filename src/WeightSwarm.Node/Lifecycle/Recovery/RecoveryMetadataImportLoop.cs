@@ -8,7 +8,7 @@ namespace WeightSwarm.Node.Lifecycle.Recovery;
 /// <summary>
 /// Runs <see cref="RecoveryMetadataImporter"/> on each donated folder: at startup, when it is donated or its disk
 /// returns, and when a stored .torrent has been lost. Each poll also shows other daemons that the folders are in use
-/// (<see cref="DonatedFolderInUseCheck"/>), even while <c>ReplicaLoop</c> is busy.
+/// (<see cref="DonatedFolderInUseCheck"/>), even while <c>LocalReplicaEventLoop</c> is busy.
 /// </summary>
 internal sealed partial class RecoveryMetadataImportLoop(
     RecoveryMetadataImporter importer, RecoveryMetadataWriter writer, DonationLedger ledger, ReplicaTable table,

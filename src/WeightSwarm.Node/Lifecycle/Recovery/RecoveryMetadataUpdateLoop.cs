@@ -64,7 +64,7 @@ internal sealed class RecoveryMetadataUpdateLoop(
         $"The recovery metadata of {replica.Entry.Model} cannot be written: {error}",
         FileAccessCheck.FindUnwritable(folder) is { } path
             ? $"To fix this, {DonatedFolderStructure.SuggestAccess(folder, path)}"
-            : $"Check `sudo dmesg`{Container.OnHost} for disk errors");
+            : $"Check `sudo dmesg`{ContainerEnvironment.OnHost} for disk errors");
 
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {

@@ -31,7 +31,7 @@ internal sealed partial class CatalogueEntryRebuilder(
             if (Metainfo.Parse(bytes).Metainfo is not { } metainfo
                 || manifests[metainfo.Bytes].FirstOrDefault(m => m.FindMismatch(metainfo) is null) is not { } manifest
                 || !missing.Remove(metainfo.InfoHashV2)) continue;
-            var entry = CreateEntry(metainfo, hash, bytes.Length, manifest, policy ?? Policy.Default, jobs);
+            var entry = CreateEntry(metainfo, hash, bytes.Length, manifest, policy ?? ReplicationPolicy.Default, jobs);
             // Without the charter's slice size the stored slice numbers mean nothing, so the files are verified again.
             if (policy is null)
                 foreach (var local in store.Models.ListFolders(entry.ModelId))
@@ -51,15 +51,15 @@ internal sealed partial class CatalogueEntryRebuilder(
                 yield return (hash, bytes);
     }
 
-    private static Entry CreateEntry(
-        Metainfo metainfo, Hash256 metainfoHash, long metainfoBytes, Manifest manifest, Policy policy,
+    private static CatalogueEntry CreateEntry(
+        Metainfo metainfo, Hash256 metainfoHash, long metainfoBytes, Manifest manifest, ReplicationPolicy policy,
         IReadOnlyList<StoredDownloadJob> jobs)
     {
         // A torrent is named either ORG--MODEL or after its commit. Only a download job knows a commit's model.
         var job = jobs.LastOrDefault(job => job.Revision == metainfo.Name);
         var name = ModelName.Parse(job?.Model ?? metainfo.Name.Replace("--", "/", StringComparison.Ordinal), out _);
         var layout = SliceLayout.Compute(metainfo, policy.SliceBytes);
-        return new Entry
+        return new CatalogueEntry
         {
             ModelId = metainfo.InfoHashV2,
             Model = name?.ToString() ?? $"recovered/{metainfo.InfoHashV2.ToString()[..12]}",

@@ -8,23 +8,24 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 internal sealed class ContainerVolumeDiagnostics(StateFolder state, DonationLedger ledger) : IDiagnosticSource
 {
     public Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation) =>
-        Task.FromResult<IEnumerable<Diagnostic>>(Container.IsCurrent ? [.. CheckState(), .. CheckDonations()] : []);
+        Task.FromResult<IEnumerable<Diagnostic>>(ContainerEnvironment.IsCurrent
+            ? [.. CheckState(), .. CheckDonations()] : []);
 
     private IEnumerable<Diagnostic> CheckState()
     {
-        if (Container.ExplainNotPersistent(Posix.RealPath(state.FolderPath)) is { } reason)
+        if (ContainerEnvironment.ExplainNotPersistent(Posix.RealPath(state.FolderPath)) is { } reason)
             yield return new Diagnostic(
                 DiagnosticKinds.NotOnVolume, state.FolderPath,
                 $"The state folder {reason}. It holds this node's key, and the key of any network that it founded",
                 "Stop the container, copy the folder to the host with docker cp or podman cp, and " +
-                Container.SuggestVolume(state.FolderPath));
+                ContainerEnvironment.SuggestVolume(state.FolderPath));
     }
 
     private IEnumerable<Diagnostic> CheckDonations()
     {
         // A donation whose volume was left out has nothing to lose here, and is reported as unavailable.
         foreach (var status in ledger.GetStatus().Where(status => status.State != DonatedFolderState.Away))
-            if (status.Donation.Path is var path && Container.ExplainNotPersistent(path) is { } reason)
+            if (status.Donation.Path is var path && ContainerEnvironment.ExplainNotPersistent(path) is { } reason)
                 yield return new Diagnostic(
                     DiagnosticKinds.NotOnVolume, path, $"The donated folder {reason}",
                     "Move its copies to another donated folder or to other nodes with `weightswarm donate 0 " +

@@ -27,7 +27,7 @@ public static class DiagnosticKinds
             "`sudo mount -a`; if the folder moved, donate its new path; if the disk died, `weightswarm donate 0 PATH`"),
         DiskReadOnly = new("disk-read-only", Attention,
             "a disk is read-only",
-            "a disk is read-only, often after disk errors; its copies are served until other nodes replace them",
+            "a disk is read-only, often after disk errors; its copies are served until they are replaced",
             "`sudo mount -o remount,rw MOUNTPOINT`; if that fails, `sudo dmesg` shows why"),
         DiskFull = new("disk-full", Attention,
             "a disk is full",

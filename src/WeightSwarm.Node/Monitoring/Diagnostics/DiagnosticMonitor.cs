@@ -10,7 +10,7 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 /// publishes the results.
 /// </summary>
 internal sealed partial class DiagnosticMonitor(
-    DiagnosticCollector diagnostics, LatestDiagnostics latest, SwarmCoreWorkQueue inbox, Clock clock,
+    DiagnosticCollector diagnostics, DiagnosticResultCache latest, SwarmCoreWorkQueue inbox, Clock clock,
     BackgroundFailureHandler failure, ILogger<DiagnosticMonitor> log)
     : BackgroundLoop(failure)
 {

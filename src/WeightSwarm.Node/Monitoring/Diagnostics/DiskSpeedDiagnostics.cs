@@ -14,6 +14,6 @@ internal sealed class DiskSpeedDiagnostics(DiskReadSpeedTracker speed) : IDiagno
             .Select(s => new Diagnostic(
                 DiagnosticKinds.DiskSlow, s.Folder,
                 $"The disk of {s.Folder} is slow: it reads {ByteSize.Format(s.BytesPerSecond)} per second",
-                $"Check its health (`sudo smartctl -a DEVICE`{Container.OnHost}), cable and port; `weightswarm " +
-                "verify` measures the speed again"))]);
+                $"Check its health (`sudo smartctl -a DEVICE`{ContainerEnvironment.OnHost}), cable and port; " +
+                "`weightswarm verify` measures the speed again"))]);
 }

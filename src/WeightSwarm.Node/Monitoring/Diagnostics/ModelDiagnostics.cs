@@ -63,7 +63,7 @@ internal sealed class ModelDiagnostics(
         SwarmView view, Instant now, PeerReachability reach, bool isFounder, string portAdvice,
         bool acceptsSingleCopy)
     {
-        var endangered = HealthReport.FromView(view, now).Models
+        var endangered = ModelHealthReport.FromView(view, now).Models
             .Where(m => m.Risk == ModelLossRisk.Lost || m.Risk == ModelLossRisk.Critical && !acceptsSingleCopy)
             .Where(m => m.Entry.Slices > 0).ToList();
         if (endangered.Count == 0) return null;
@@ -115,6 +115,6 @@ internal sealed class ModelDiagnostics(
             $"`weightswarm add PATH --name {name} --licence {licence}`");
     }
 
-    private static bool IsMissingFiles(Entry entry) =>
+    private static bool IsMissingFiles(CatalogueEntry entry) =>
         entry.WeightMetadata is { } facts && facts.ShardsPresent != facts.ShardsExpected;
 }

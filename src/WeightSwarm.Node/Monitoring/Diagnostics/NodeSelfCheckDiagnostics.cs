@@ -21,16 +21,17 @@ internal sealed class NodeSelfCheckDiagnostics(SwarmCoreWorkQueue inbox) : IDiag
                 $"The clock of this machine is {DurationFormatter.Format(Math.Abs(ahead))} " +
                 $"{(ahead < 0 ? "ahead of" : "behind")} its peers' clocks; the peers ignore this node's copies " +
                 "until the clock is corrected",
-                $"Turn on time synchronisation{Container.OnHost}: `sudo timedatectl set-ntp true`. The node then " +
-                "recovers automatically. If this machine's clock is correct, the owners of those peers must fix " +
-                "theirs");
+                $"Turn on time synchronisation{ContainerEnvironment.OnHost}: `sudo timedatectl set-ntp true`. " +
+                "The node then recovers automatically. If this machine's clock is correct, the owners of those " +
+                "peers must fix theirs");
         else if (core.ClockBehindStoreMs is not 0 and var behind)
             yield return new Diagnostic(
                 DiagnosticKinds.ClockWrong, "",
                 $"The clock of this machine is {DurationFormatter.Format(behind)} behind the newest data that this " +
                 "node has stored",
-                $"Turn on time synchronisation{Container.OnHost}: `sudo timedatectl set-ntp true`. If the clock is " +
-                "correct now, it was ahead earlier, and the node recovers automatically when it reaches a peer");
+                $"Turn on time synchronisation{ContainerEnvironment.OnHost}: `sudo timedatectl set-ntp true`. " +
+                "If the clock is correct now, it was ahead earlier, and the node recovers automatically when it " +
+                "reaches a peer");
         if (core.CloneReason is not null)
             yield return new Diagnostic(
                 DiagnosticKinds.KeyShared, "",

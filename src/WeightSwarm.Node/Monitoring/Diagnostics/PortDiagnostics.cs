@@ -18,7 +18,8 @@ internal sealed class PortDiagnostics(SwarmCoreWorkQueue inbox, AdvertisedEndpoi
         var (outside, local) = (endpoints.OutsidePorts, endpoints.LocalPorts);
         var found = isRelayed ? CreateRelayed(outside.Gossip, outside.Torrent)
             : CreatePortsClosed(outside.Gossip, outside.Torrent, local);
-        return [Container.IsCurrent ? found with { Remedy = SuggestPublishing(isRelayed, outside, local) } : found];
+        return [ContainerEnvironment.IsCurrent
+            ? found with { Remedy = SuggestPublishing(isRelayed, outside, local) } : found];
     }
 
     internal static string SuggestPublishing(

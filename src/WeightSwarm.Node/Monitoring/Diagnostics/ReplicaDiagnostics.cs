@@ -18,15 +18,15 @@ internal sealed class ReplicaDiagnostics(ReplicaWarnings warnings, DonationLedge
     {
         var (kind, about) = warning.Subject switch
         {
-            ReplicaWarnings.FullVolumeWarningKey space =>
+            ReplicaWarnings.DiskFullProblem space =>
                 (DiagnosticKinds.DiskFull, donations.GetValueOrDefault(space.Donation, "")),
-            ReplicaWarnings.CorruptSliceWarningKey damage =>
+            ReplicaWarnings.CorruptSliceProblem damage =>
                 (DiagnosticKinds.CopyDamaged, FormattableString.Invariant($"{damage.Folder} slice {damage.Slice}")),
-            ReplicaWarnings.LeftoverFilesWarningKey left => (DiagnosticKinds.FilesLeftBehind, left.Folder),
-            ReplicaWarnings.MissingFilesWarningKey missing => (DiagnosticKinds.FilesMissing, missing.Folder),
-            ReplicaWarnings.ReverifyingWarningKey donation => (DiagnosticKinds.Reverifying, donation.Folder),
-            ReplicaWarnings.OpenFileLimitWarningKey => (DiagnosticKinds.TooManyOpenFiles, ""),
-            ReplicaWarnings.ModelFolderWarningKey files => (
+            ReplicaWarnings.LeftoverFilesProblem left => (DiagnosticKinds.FilesLeftBehind, left.Folder),
+            ReplicaWarnings.MissingFilesProblem missing => (DiagnosticKinds.FilesMissing, missing.Folder),
+            ReplicaWarnings.FolderRollbackProblem donation => (DiagnosticKinds.Reverifying, donation.Folder),
+            ReplicaWarnings.TooManyOpenFilesProblem => (DiagnosticKinds.TooManyOpenFiles, ""),
+            ReplicaWarnings.ModelFolderProblem files => (
                 donations.Values.Any(path => files.Folder.StartsWith(path + "/", StringComparison.Ordinal))
                     ? DiagnosticKinds.FilesRefused : DiagnosticKinds.FolderChanged,
                 files.Folder),

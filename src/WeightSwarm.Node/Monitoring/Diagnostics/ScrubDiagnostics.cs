@@ -26,7 +26,7 @@ internal sealed class ScrubDiagnostics(
         var (stored, now) = (held.List(), clock.Now);
         var slices = stored.Sum(model => model.Held.Count);
         // Read times only advance, so there is no need to load one per slice while the oldest is not overdue.
-        if (_last is { } last && last.Slices == slices && last.OldestMs >= GetLatestMs(timings.ScrubMs, now.UnixMs)
+        if (_last is { } last && last.Slices == slices && last.OldestMs >= GetCutoffMs(timings.ScrubMs, now.UnixMs)
             && now.Since(last.At) < timings.ScrubMs / ReadsPerScrubPeriod) return [];
         var models = stored.ToDictionary(model => model.Key);
         var reads = scrub.GetReadTimes()
@@ -43,7 +43,7 @@ internal sealed class ScrubDiagnostics(
     internal static IEnumerable<Diagnostic> FindOverdue(
         IEnumerable<SliceScrubTime> reads, Func<LocalModelKey, string> getName, long periodMs, long nowMs)
     {
-        var latest = GetLatestMs(periodMs, nowMs);
+        var latest = GetCutoffMs(periodMs, nowMs);
         var late = reads.Select(read => (read.Key, LastMs: GetLastReadMs(read, nowMs)))
             .Where(read => read.LastMs < latest).ToList();
         if (late.Count == 0) return [];
@@ -56,7 +56,7 @@ internal sealed class ScrubDiagnostics(
     }
 
     /// <summary>Returns a cut-off in Unix milliseconds: a slice last scrubbed before it is overdue.</summary>
-    private static long GetLatestMs(long periodMs, long nowMs) =>
+    private static long GetCutoffMs(long periodMs, long nowMs) =>
         nowMs - ScrubSchedule.GetMaxIntervalMs(periodMs) - ScrubSchedule.GetSuspectPeriodMs(periodMs);
 
     // A fetch dated in the future by a wrong clock must not hide that the reads have stopped.

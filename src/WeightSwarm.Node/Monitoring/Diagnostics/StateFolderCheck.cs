@@ -28,14 +28,14 @@ public static class StateFolderCheck
                 $"free, and the node's database needs {ByteSize.Format(NeededBytes)}",
                 $"Free some space there: `du -xh {ShellQuoting.Quote(folder)} | sort -h | tail` lists the largest " +
                 "folders");
-        if ((Container.IsCurrent ? CheckAccess(folder) : CheckOwners(folder)) is { } wrongOwner)
+        if ((ContainerEnvironment.IsCurrent ? CheckAccess(folder) : CheckOwners(folder)) is { } wrongOwner)
             yield return wrongOwner;
         foreach (var key in Directory.EnumerateFiles(folder, "*.key"))
             if ((File.GetUnixFileMode(key) & GroupOrOtherAccess) != 0)
                 yield return new Diagnostic(
                     DiagnosticKinds.KeyReadable, key,
                     $"Other users of this machine can read the key {key} and use it to impersonate this node",
-                    $"Restrict access: `{Container.Sudo}chmod 600 {ShellQuoting.Quote(key)}`");
+                    $"Restrict access: `{ContainerEnvironment.Sudo}chmod 600 {ShellQuoting.Quote(key)}`");
     }
 
     /// <summary>

@@ -29,10 +29,10 @@ internal sealed class StateFolderDiagnostics(StateFolder state, NodeStore store)
             DiagnosticKinds.DatabaseRescued, "",
             $"The database was damaged, and was recovered at {FormatTime(rescue.AtMs)} from {from}; the node " +
             $"verifies its copies again before announcing them{progress}",
-            $"Check the disk's health (`sudo smartctl -a DEVICE`{Container.OnHost}), and that `weightswarm network " +
-            "show`, `weightswarm donations` and `weightswarm limits` show what you expect. This problem clears when " +
-            "the damaged file is deleted, which happens automatically later, or now with " +
-            $"`{Container.Sudo}rm {ShellQuoting.Quote(damaged)}`")
+            $"Check the disk's health (`sudo smartctl -a DEVICE`{ContainerEnvironment.OnHost}), and that " +
+            "`weightswarm network show`, `weightswarm donations` and `weightswarm limits` show what you expect. " +
+            "This problem clears when the damaged file is deleted, which happens automatically later, or now with " +
+            $"`{ContainerEnvironment.Sudo}rm {ShellQuoting.Quote(damaged)}`")
         {
             SinceMs = rescue.AtMs,
         };

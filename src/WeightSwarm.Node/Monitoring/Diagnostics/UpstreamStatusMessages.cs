@@ -8,14 +8,14 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 /// <summary>Describes whether a model is still available, unchanged, at the URL that it came from.</summary>
 internal static class UpstreamStatusMessages
 {
-    public static string GetHost(ModelReplicationSnapshot model, Policy policy) =>
+    public static string GetHost(ModelReplicationSnapshot model, ReplicationPolicy policy) =>
         UpstreamLocation.FromEntry(model.Entry, policy)?.Files.Host ?? "its origin";
 
     /// <summary>
     /// Describes a model's status at the URL that it came from, such as "is gone from HOST". That URL must have been
     /// checked already.
     /// </summary>
-    public static string Format(ModelReplicationSnapshot model, Policy policy)
+    public static string Format(ModelReplicationSnapshot model, ReplicationPolicy policy)
     {
         var (finding, host) = (model.Origin.Verdict!, GetHost(model, policy));
         var detail = finding.Detail.Length > 0 ? $" ({finding.Detail})" : "";

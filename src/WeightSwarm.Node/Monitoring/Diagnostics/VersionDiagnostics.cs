@@ -32,7 +32,7 @@ internal sealed class VersionDiagnostics(SwarmCoreWorkQueue inbox) : IDiagnostic
             DiagnosticKinds.OldVersion, "",
             $"This node runs version {own}, and {newer.Count} of {Plural.Format(others.Count, "other node")} " +
             $"{(newer.Count == 1 ? "runs" : "run")} a newer one, such as {newer[newer.Count / 2]}",
-            Container.IsCurrent
+            ContainerEnvironment.IsCurrent
                 ? "Create the container again from a newer image, with the same volumes; the node keeps its data"
                 : "Upgrade the same way you installed, for example with `sudo apt install --only-upgrade " +
                     "weightswarm`; the node keeps its data");

@@ -8,7 +8,7 @@ namespace WeightSwarm.Node.Monitoring.Notifications;
 
 /// <summary>Notifies each receiver of new and resolved problems after every diagnostic check.</summary>
 internal sealed partial class NotificationLoop(
-    LatestDiagnostics latest, NotificationReceivers receivers, NotificationSender sender,
+    DiagnosticResultCache latest, NotificationReceivers receivers, NotificationSender sender,
     NotificationFailureTracker deliveries, NodeStore store, SwarmCoreWorkQueue inbox, Clock clock,
     BackgroundFailureHandler failure, ILogger<NotificationLoop> log) : BackgroundLoop(failure)
 {
@@ -38,7 +38,7 @@ internal sealed partial class NotificationLoop(
         }
     }
 
-    private static ChannelReader<IReadOnlyList<Diagnostic>> Subscribe(LatestDiagnostics latest)
+    private static ChannelReader<IReadOnlyList<Diagnostic>> Subscribe(DiagnosticResultCache latest)
     {
         var results = Channel.CreateBounded<IReadOnlyList<Diagnostic>>(
             new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropOldest });

@@ -88,7 +88,8 @@ internal sealed class HuggingFaceUpstreamProbe(WebSeedRegistry origins, Clock cl
 
     // A download records its URL only if the model is not gated. Otherwise only earlier checks can tell.
     private static bool WasPublic(ModelReplicationSnapshot model) =>
-        model.Entry is { Origin.Length: > 0, Completeness: CommitCompleteness.Commit or CommitCompleteness.Selection }
+        model.Entry is { Origin.Length: > 0, Completeness: ModelFileSetCompleteness.Commit
+            or ModelFileSetCompleteness.Selection }
         || model.Origin.Watchers.Any(watcher => watcher.Finding switch
         {
             { State: DownloadOriginState.There, Detail: var detail } => detail != UpstreamCheckResult.AlwaysGated,
@@ -115,7 +116,7 @@ internal sealed class HuggingFaceUpstreamProbe(WebSeedRegistry origins, Clock cl
     /// chosen deliberately. Falls back to main.
     /// </summary>
     private async Task<HuggingFaceModel> ReadBranchAsync(
-        HuggingFaceRevisionLocation place, Entry entry, CancellationToken cancellation)
+        HuggingFaceRevisionLocation place, CatalogueEntry entry, CancellationToken cancellation)
     {
         var names = entry.IsOldCommit || !ModelName.IsCommit(place.Revision)
             ? [place.Revision] : entry.Aliases.Refs.Select(one => one.Name);

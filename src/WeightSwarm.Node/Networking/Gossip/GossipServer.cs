@@ -29,7 +29,7 @@ internal interface ITunnelListener
 internal sealed class GossipServer(
     DaemonOptions options, X509Certificate2 certificate, GossipStreamTable sessions, GossipAdmissionControl gate,
     ITunnelListener tunnels)
-    : IsolatedWebServer("gossip")
+    : KestrelHostedService("gossip")
 {
     // A relay at its rate limit fills this buffer on every connection, and the default is 1 MiB.
     private const int ReadBufferBytes = 128 * 1024;

@@ -95,7 +95,8 @@ internal sealed partial class GossipStreamTable(
     internal GossipStream? Find(SessionId session) => _streams.GetValueOrDefault(session);
 
     internal void ReportViolation(GossipStream stream, ProtocolViolation violation, string detail) =>
-        inbox.Post(new CoreInput.ViolationDetected(stream.Id, stream.Peer, stream.Remote.Address, violation, detail));
+        inbox.Post(
+            new CoreInput.ProtocolViolationDetected(stream.Id, stream.Peer, stream.Remote.Address, violation, detail));
 
     /// <summary>Sends a frame to a peer; false if the peer has no established stream.</summary>
     public bool SendTo(NodeId peer, Frame frame) => SendTo(peer, _ => frame);

@@ -116,7 +116,7 @@ internal sealed class NetworkMembershipService(
             new CoreInput.CacheRestored(store.Cache.List()),
             new CoreInput.PinsChanged(store.Pins.List()),
             new CoreInput.PeersRestored(store.Reputation.Load(store.Peers.LoadAnchors(), clock.Now)),
-            new CoreInput.AuditsRestored(store.Audits.Load()),
+            new CoreInput.SavedAuditResultsLoaded(store.Audits.Load()),
             new CoreInput.RecordsRestored([.. LoadRecordsCharterFirst()]),
             new CoreInput.BootstrapRequested([.. peers.Select(p => p.EndPoint).Concat(known).Distinct()]),
         ]);
@@ -128,10 +128,10 @@ internal sealed class NetworkMembershipService(
         foreach (var record in store.Records.LoadAll()) yield return record.Envelope;
     }
 
-    private NodeSelfDescription BuildDescription()
+    private AdvertisedNodeInfo BuildDescription()
     {
         var labels = store.Labels.Get();
-        return new NodeSelfDescription(
+        return new AdvertisedNodeInfo(
             endpoints.Current, labels.Operator, labels.Site, store.Drain.Get() is not null, DaemonVersion.Text,
             _startedMs)
         {

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Google.Protobuf;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.State.Store;
@@ -62,14 +63,14 @@ internal sealed class PeerMetadataServer(NodeStore store, SwarmCoreWorkQueue inb
     /// Whether the file belongs to a model of the current network. Other files are not served, because they may come
     /// from a private network that this node was in before.
     /// </summary>
-    private static bool IsOffered(SwarmCore? core, IEnumerable<Core.Content.Models.Entry> local, Hash256 hash)
+    private static bool IsOffered(SwarmCore? core, IEnumerable<CatalogueEntry> local, Hash256 hash)
     {
         if (core?.View is not { } view) return false;
         if (view.Models.Any(model => RefersToHash(model.Entry))) return true;
         return local.Where(RefersToHash).Any(entry => core.FindWithdrawal(entry.ModelId) is (_, false)
             || core.FindRecord(RecordKey.Create(core.Self, RecordKind.Proposal, entry.ModelId.ToArray())) is not null);
 
-        bool RefersToHash(Core.Content.Models.Entry entry) =>
+        bool RefersToHash(CatalogueEntry entry) =>
             entry.ManifestHash == hash || entry.MetainfoHash == hash || entry.ProofHash == hash;
     }
 

@@ -23,11 +23,11 @@ internal sealed class ManifestFileIndex(ContentAddressedStore store, int maxByte
     /// Returns the models with matching files, and the models that could not be searched because their manifests are
     /// not stored locally. Pass the whole catalogue, because manifests outside it are dropped from the index.
     /// </summary>
-    public (List<(Entry, ImmutableArray<ManifestFile>)> Matches, List<Entry> Absent) Find(
-        IReadOnlyCollection<Entry> catalogue, ManifestFileQuery query, CancellationToken cancellation)
+    public (List<(CatalogueEntry, ImmutableArray<ManifestFile>)> Matches, List<CatalogueEntry> Absent) Find(
+        IReadOnlyCollection<CatalogueEntry> catalogue, ManifestFileQuery query, CancellationToken cancellation)
     {
-        List<(Entry, ImmutableArray<ManifestFile>)> matches = [];
-        List<Entry> absent = [];
+        List<(CatalogueEntry, ImmutableArray<ManifestFile>)> matches = [];
+        List<CatalogueEntry> absent = [];
         lock (_lock)
         {
             DropUnlisted(catalogue);
@@ -43,7 +43,7 @@ internal sealed class ManifestFileIndex(ContentAddressedStore store, int maxByte
         return (matches, absent);
     }
 
-    private void DropUnlisted(IReadOnlyCollection<Entry> catalogue)
+    private void DropUnlisted(IReadOnlyCollection<CatalogueEntry> catalogue)
     {
         var kept = new Dictionary<Hash256, byte[]>(_filters.Count);
         foreach (var entry in catalogue)

@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Networking.Manifests;
 
 /// <summary>The matching models and files, and the number of manifests that no node supplied in time.</summary>
 internal sealed record ManifestSearchResult(
-    ImmutableArray<(Entry Entry, ImmutableArray<ManifestFile> Files)> Models, int Unread);
+    ImmutableArray<(CatalogueEntry Entry, ImmutableArray<ManifestFile> Files)> Models, int Unread);
 
 /// <summary>
 /// Searches the catalogue's manifests for files. A node has the manifests of the models that it stores. It fetches the
@@ -28,7 +28,7 @@ internal sealed class ManifestFileSearcher(
     /// catalogue, because manifests outside it are dropped from the search index.
     /// </summary>
     public async Task<ManifestSearchResult> FindAsync(
-        IReadOnlyCollection<Entry> catalogue, ManifestFileQuery query, CancellationToken cancellation)
+        IReadOnlyCollection<CatalogueEntry> catalogue, ManifestFileQuery query, CancellationToken cancellation)
     {
         var (matches, absent) = _index.Find(catalogue, query, cancellation);
         return matches.Count > 0 || absent.Count == 0
@@ -41,14 +41,15 @@ internal sealed class ManifestFileSearcher(
     /// manifests, then fetches the rest in the given order.
     /// </summary>
     public Task<ManifestSearchResult> FindAllAsync(
-        IReadOnlyCollection<Entry> entries, Func<ManifestFile, bool> isWanted, CancellationToken cancellation) =>
+        IReadOnlyCollection<CatalogueEntry> entries, Func<ManifestFile, bool> isWanted,
+        CancellationToken cancellation) =>
         FetchAndSearchAsync(
             [.. entries.OrderBy(entry => store.GetSize(entry.ManifestHash) is null)], isWanted, cancellation);
 
     private async Task<ManifestSearchResult> FetchAndSearchAsync(
-        List<Entry> entries, Func<ManifestFile, bool> isWanted, CancellationToken cancellation)
+        List<CatalogueEntry> entries, Func<ManifestFile, bool> isWanted, CancellationToken cancellation)
     {
-        var found = new ConcurrentBag<(Entry, ImmutableArray<ManifestFile>)>();
+        var found = new ConcurrentBag<(CatalogueEntry, ImmutableArray<ManifestFile>)>();
         var read = 0;
         using var deadline = new CancellationTokenSource(_timeout, clock.Time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellation);

@@ -22,7 +22,7 @@ internal enum ModelCatalogueState
 /// A model's status in the network's catalogue. <c>Entry</c> is its catalogue entry, or null if the network does not
 /// know the model. <c>IsPrivate</c> says whether the network's torrents are private.
 /// </summary>
-internal readonly record struct ModelCatalogueStatus(ModelCatalogueState State, Entry? Entry, bool IsPrivate)
+internal readonly record struct ModelCatalogueStatus(ModelCatalogueState State, CatalogueEntry? Entry, bool IsPrivate)
 {
     /// <summary>
     /// Whether nodes seed the model. Only a withdrawal by the founder stops the seeding, so that a curator alone cannot
@@ -55,7 +55,7 @@ internal readonly record struct ModelCatalogueStatus(ModelCatalogueState State, 
     /// Whether this node may seed and advertise its replicas of the model: <see cref="IsSeeded"/> is true, and the
     /// locally stored entry has the same slice boundaries as the network's.
     /// </summary>
-    public bool CanSeed(Entry local) => IsSeeded && LocalCatalogueEntryStore.HaveSameSlices(Entry!, local);
+    public bool CanSeed(CatalogueEntry local) => IsSeeded && LocalCatalogueEntryStore.HaveSameSlices(Entry!, local);
 }
 
 /// <summary>Looks up models' catalogue status, from any thread but the protocol state machine's.</summary>

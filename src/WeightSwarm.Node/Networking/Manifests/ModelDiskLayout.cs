@@ -68,7 +68,7 @@ internal sealed class ModelDiskLayout
         new([.. metainfo.Files.Select(CreateWhole)], slicePieces: 0);
 
     /// <summary>Creates the layout with files split at the boundaries between model slices.</summary>
-    public static ModelDiskLayout CreatePerSlice(Metainfo metainfo, Entry entry) => new(
+    public static ModelDiskLayout CreatePerSlice(Metainfo metainfo, CatalogueEntry entry) => new(
         [.. metainfo.Files.SelectMany(file => CreatePerSlice(file, metainfo.PieceLength, entry))],
         entry.PiecesPerSlice);
 
@@ -98,7 +98,8 @@ internal sealed class ModelDiskLayout
     private static StoredModelFile CreateWhole(MetainfoFileEntry file) =>
         new(file.Path, file.Bytes, file.FirstPiece, file.Pieces);
 
-    private static IEnumerable<StoredModelFile> CreatePerSlice(MetainfoFileEntry file, long pieceLength, Entry entry)
+    private static IEnumerable<StoredModelFile> CreatePerSlice(
+        MetainfoFileEntry file, long pieceLength, CatalogueEntry entry)
     {
         var end = file.FirstPiece + file.Pieces;
         if (file.Pieces == 0 || entry.GetSliceIndex(file.FirstPiece) == entry.GetSliceIndex(end - 1))

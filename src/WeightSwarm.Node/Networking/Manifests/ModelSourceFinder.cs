@@ -62,7 +62,7 @@ internal static class ModelSourceFinder
     }
 
     /// <summary>Returns the slices that no other online node serves; all of them if the model is unknown.</summary>
-    public static SliceSet GetSlicesNotHeldByPeers(SwarmCore? core, Entry entry)
+    public static SliceSet GetSlicesNotHeldByPeers(SwarmCore? core, CatalogueEntry entry)
     {
         var peers = core?.View?.Find(entry.ModelId)?.Holders
             .Where(h => h.Node != core.Self && IsPresent(core, h.Node)).ToList() ?? [];
@@ -71,7 +71,7 @@ internal static class ModelSourceFinder
     }
 
     public static Task<SliceSet> GetSlicesNotHeldByPeersAsync(
-        this SwarmCoreWorkQueue queue, Entry entry, CancellationToken cancellation) =>
+        this SwarmCoreWorkQueue queue, CatalogueEntry entry, CancellationToken cancellation) =>
         queue.QueryAsync(core => GetSlicesNotHeldByPeers(core, entry), cancellation);
 
     /// <summary>

@@ -6,7 +6,7 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Networking.Manifests;
 
 /// <summary>The metadata a node needs to store or restore a model, already checked for consistency.</summary>
-internal sealed record ValidatedModelMetadata(Entry Entry, Manifest Manifest, Metainfo Metainfo)
+internal sealed record ValidatedModelMetadata(CatalogueEntry Entry, Manifest Manifest, Metainfo Metainfo)
 {
     /// <summary>Returns a copy for long-term use, which leaves the piece hashes on disk to save memory.</summary>
     public ValidatedModelMetadata Detach(ContentAddressedStore store) =>
@@ -20,7 +20,7 @@ internal sealed class ModelMetadataProvider(PeerMetadataFetcher fetcher)
 
     /// <summary>Returns a model's validated manifest and .torrent, or null and the reason for the failure.</summary>
     public async Task<(ValidatedModelMetadata? Content, string Problem)> GetAsync(
-        Entry entry, IReadOnlyList<NodeId> holders, CancellationToken cancellation)
+        CatalogueEntry entry, IReadOnlyList<NodeId> holders, CancellationToken cancellation)
     {
         var manifestBytes = await fetcher.GetAsync(entry.ManifestHash, MaxManifestBytes, holders, cancellation);
         if (manifestBytes is null) return (null, $"no reachable peer has the manifest {entry.ManifestHash}");
@@ -30,7 +30,8 @@ internal sealed class ModelMetadataProvider(PeerMetadataFetcher fetcher)
     }
 
     /// <summary>Reads a model's manifest and .torrent locally only; returns null and the reason on failure.</summary>
-    internal static (ValidatedModelMetadata? Content, string Problem) Read(ContentAddressedStore store, Entry entry) =>
+    internal static (ValidatedModelMetadata? Content, string Problem) Read(
+        ContentAddressedStore store, CatalogueEntry entry) =>
         store.Read(entry.ManifestHash).Bytes is { } manifest && store.Read(entry.MetainfoHash).Bytes is { } torrent
             ? Check(entry, manifest, torrent) : (null, "its manifest or .torrent is not on this node");
 
@@ -39,14 +40,14 @@ internal sealed class ModelMetadataProvider(PeerMetadataFetcher fetcher)
     /// does not keep the piece hashes in memory.
     /// </summary>
     internal static (ValidatedModelMetadata? Content, string Problem) ReadKnown(
-        ContentAddressedStore store, Entry entry) =>
+        ContentAddressedStore store, CatalogueEntry entry) =>
         store.Metainfos.ReadDetached(entry.MetainfoHash) is { } metainfo
         && store.Read(entry.ManifestHash).Bytes is { } manifest
             ? Check(entry, manifest, metainfo) : Read(store, entry);
 
     /// <summary>Parses and cross-checks the metadata; returns null and the reason on any mismatch.</summary>
     public static (ValidatedModelMetadata? Content, string Problem) Check(
-        Entry entry, byte[] manifestBytes, byte[] torrentBytes)
+        CatalogueEntry entry, byte[] manifestBytes, byte[] torrentBytes)
     {
         var parsed = Metainfo.Parse(torrentBytes);
         return parsed.Metainfo is { } metainfo ? Check(entry, manifestBytes, metainfo)
@@ -54,7 +55,7 @@ internal sealed class ModelMetadataProvider(PeerMetadataFetcher fetcher)
     }
 
     private static (ValidatedModelMetadata? Content, string Problem) Check(
-        Entry entry, byte[] manifestBytes, Metainfo metainfo)
+        CatalogueEntry entry, byte[] manifestBytes, Metainfo metainfo)
     {
         var read = Manifest.Parse(manifestBytes);
         if (read.Manifest is not { } manifest)

@@ -30,7 +30,7 @@ internal static class TlsCertificateCheck
         if (Array.TrueForAll(problems, problem => problem.Status == X509ChainStatusFlags.NotTimeValid))
             return "has expired or is not valid yet: check this machine's clock, or ask the server's operator to " +
                 "renew it";
-        if (Container.IsCurrent)
+        if (ContainerEnvironment.IsCurrent)
             return "is not trusted by this container. If the issuer is your company, mount its CA certificate into " +
                 "the container, and set SSL_CERT_FILE to that file";
         return "is not trusted by this machine. If the issuer is your company, copy its CA certificate to " +

@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.Networking.Origins;
 /// engine would follow any redirect and take any error status for a missing file. The proxy therefore passes on
 /// neither: it sends exactly the requested range, or drops the connection so that the engine retries.
 /// </summary>
-internal sealed class WebSeedProxyServer(WebSeedRegistry origins) : IsolatedWebServer("web-seed")
+internal sealed class WebSeedProxyServer(WebSeedRegistry origins) : KestrelHostedService("web-seed")
 {
     private const string Root = "/ws/";
 

@@ -77,7 +77,7 @@ internal sealed class WebSeedRegistry : IDisposable
     }
 
     /// <summary>Whether the catalogue entry has a download origin that is believed to be usable now.</summary>
-    public bool IsUsable(Entry entry)
+    public bool IsUsable(CatalogueEntry entry)
     {
         if (entry.Origin.Length == 0 || WebSeedUrl.Parse(entry.Origin, out _) is not { } origin) return false;
         var now = _clock.Now.MonotonicMs;
@@ -90,7 +90,7 @@ internal sealed class WebSeedRegistry : IDisposable
     }
 
     /// <summary>Returns the origin's status, worded to follow "the origin is"; empty if there is none.</summary>
-    public string Describe(Entry entry)
+    public string Describe(CatalogueEntry entry)
     {
         if (entry.Origin.Length == 0) return "";
         if (WebSeedUrl.Parse(entry.Origin, out var fault) is not { } origin) return $"not used: it {fault}";

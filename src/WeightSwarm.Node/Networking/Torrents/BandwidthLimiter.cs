@@ -23,7 +23,7 @@ internal sealed class BandwidthLimiter : IDisposable
     private readonly MonthlyTrafficCounter _monthly;
     private readonly List<RateLimitedConsumer> _members;
     // Kept after a consumer leaves, because a consumer may join again with the same counters.
-    private readonly ConditionalWeakTable<IBandwidthConsumer, RecordedTrafficTotals> _counted = [];
+    private readonly ConditionalWeakTable<IBandwidthConsumer, ConsumerByteCounter> _counted = [];
     private RateLimitSchedule? _commanded;
 
     public BandwidthLimiter(
@@ -31,7 +31,7 @@ internal sealed class BandwidthLimiter : IDisposable
     {
         (_store, _settings, _monthly, _clock) = (store, settings, monthly, clock);
         _members =
-            [new RateLimitedConsumer(new TorrentBandwidthConsumer(host.Engine), new RecordedTrafficTotals(monthly))];
+            [new RateLimitedConsumer(new TorrentBandwidthConsumer(host.Engine), new ConsumerByteCounter(monthly))];
         settings.Changed += Wake;
     }
 
@@ -78,7 +78,7 @@ internal sealed class BandwidthLimiter : IDisposable
     public async Task<IDisposable> JoinAsync(IBandwidthConsumer consumer, CancellationToken cancellation)
     {
         var member =
-            new RateLimitedConsumer(consumer, _counted.GetValue(consumer, _ => new RecordedTrafficTotals(_monthly)));
+            new RateLimitedConsumer(consumer, _counted.GetValue(consumer, _ => new ConsumerByteCounter(_monthly)));
         lock (_lock) _members.Add(member);
         Wake();
         try
@@ -197,7 +197,7 @@ internal sealed class BandwidthLimiter : IDisposable
     /// <summary>
     /// Tracks a consumer's cumulative byte count and adds each increase to the monthly total. Thread-safe.
     /// </summary>
-    private sealed class RecordedTrafficTotals(MonthlyTrafficCounter monthly)
+    private sealed class ConsumerByteCounter(MonthlyTrafficCounter monthly)
     {
         private readonly Lock _lock = new();
         private long _bytes;
@@ -215,7 +215,7 @@ internal sealed class BandwidthLimiter : IDisposable
     }
 
     /// <summary>An <see cref="IBandwidthConsumer"/> with its share of the limits and its recent rates.</summary>
-    private sealed class RateLimitedConsumer(IBandwidthConsumer consumer, RecordedTrafficTotals counted)
+    private sealed class RateLimitedConsumer(IBandwidthConsumer consumer, ConsumerByteCounter counted)
     {
         private (long Up, long Down, long Ms)? _last;
 

@@ -79,7 +79,7 @@ internal sealed class ReplicaPeerConnector(
     }
 
     /// <summary>Returns the other online nodes that have a wanted slice and can use tunnels.</summary>
-    private static List<Holder> FindHolders(SwarmCore? core, Hash256 model, IReadOnlyList<int> wanted) =>
+    private static List<ReplicaHolder> FindHolders(SwarmCore? core, Hash256 model, IReadOnlyList<int> wanted) =>
     [
         .. (core?.View?.Find(model)?.Holders ?? [])
             .Where(holding => holding.Node != core!.Self &&
@@ -87,14 +87,15 @@ internal sealed class ReplicaPeerConnector(
             .Select(holding => core!.View!.Nodes.GetValueOrDefault(holding.Node))
             .Where(node => node is { UsesRelays: true, AbsentSinceMs: null })
             .Select(
-                node => new Holder(node!.Id, node.IsDialable, PeerAddressReader.GetTorrentAddresses(core, node.Id))),
+                node =>
+                    new ReplicaHolder(node!.Id, node.IsDialable, PeerAddressReader.GetTorrentAddresses(core, node.Id))),
     ];
 
     /// <summary>
     /// Returns the holders that are connected directly. A router may change the port, so the address alone identifies a
     /// holder, unless several share it.
     /// </summary>
-    private static HashSet<NodeId> FindConnected(List<Holder> holders, IReadOnlyList<TorrentPeer> peers)
+    private static HashSet<NodeId> FindConnected(List<ReplicaHolder> holders, IReadOnlyList<TorrentPeer> peers)
     {
         var byAddress = holders
             .SelectMany(holder => holder.Addresses.Select(endpoint => (holder.Id, Endpoint: endpoint)))
@@ -142,7 +143,7 @@ internal sealed class ReplicaPeerConnector(
         }
     }
 
-    private sealed record Holder(NodeId Id, bool IsDialable, IReadOnlyList<IPEndPoint> Addresses);
+    private sealed record ReplicaHolder(NodeId Id, bool IsDialable, IReadOnlyList<IPEndPoint> Addresses);
 
     private sealed class Download
     {

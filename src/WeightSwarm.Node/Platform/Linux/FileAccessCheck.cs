@@ -8,7 +8,8 @@ internal static class FileAccessCheck
     /// <summary>Lower-case advice to append to an error about running out of file descriptors.</summary>
     public static string OpenFileLimitRemedy =>
         "this is retried automatically; if it recurs, raise the daemon's limit on open files " +
-        (Container.IsCurrent ? "(the container's --ulimit nofile)" : "(LimitNOFILE in systemd, ulimit -n in a shell)");
+        (ContainerEnvironment.IsCurrent
+            ? "(the container's --ulimit nofile)" : "(LimitNOFILE in systemd, ulimit -n in a shell)");
 
     private const int Read = 4, Write = 2, Search = 1; // R_OK, W_OK, X_OK
     // Keeps a suggested command readable. The remaining files are named once these have been fixed.
@@ -37,14 +38,15 @@ internal static class FileAccessCheck
     public static string SuggestFix(string folder, string path)
     {
         if (FindDeniedParent(folder) is { } parent) return SuggestEntering(parent);
-        if (Container.IsCurrent && HasOwnerPermissions(path)) return Container.SuggestChown(folder, isRecursive: true);
+        if (ContainerEnvironment.IsCurrent && HasOwnerPermissions(path))
+            return ContainerEnvironment.SuggestChown(folder, isRecursive: true);
         // Files with other hard links may be exports, which are read-only on purpose.
-        var (quoted, sudo) = (ShellQuoting.Quote(folder), Container.Sudo);
+        var (quoted, sudo) = (ShellQuoting.Quote(folder), ContainerEnvironment.Sudo);
         var chmod = $"{sudo}chmod -R u+rX {quoted} && " +
             $"{sudo}find {quoted} '(' -type d -o -type f -links 1 ')' -exec chmod u+w {{}} +";
-        if (Container.IsCurrent)
+        if (ContainerEnvironment.IsCurrent)
             return $"restore the daemon's access with `{chmod}` in the container. If that is not permitted: " +
-                Container.SuggestChown(folder, isRecursive: true);
+                ContainerEnvironment.SuggestChown(folder, isRecursive: true);
         // A user without an entry in the password database has no name.
         var user = Environment.UserName.Length > 0 ? $"{Environment.UserName}:" : $"{FileOwner.CurrentUserId}";
         var chown = $"sudo chown -R {user} {quoted}";
@@ -58,10 +60,10 @@ internal static class FileAccessCheck
     /// </summary>
     public static string SuggestReadAccess(IReadOnlyList<string> files) => FindDeniedParent(files[0]) is { } parent
         ? SuggestEntering(parent)
-        : Container.IsCurrent ? $"on the host, grant read access to user {FileOwner.CurrentUserId}"
+        : ContainerEnvironment.IsCurrent ? $"on the host, grant read access to user {FileOwner.CurrentUserId}"
         : $"grant read access: `sudo chmod a+r {string.Join(' ', files.Take(MaxFiles).Select(ShellQuoting.Quote))}`";
 
-    private static string SuggestEntering(string folder) => Container.IsCurrent
+    private static string SuggestEntering(string folder) => ContainerEnvironment.IsCurrent
         ? $"let user {FileOwner.CurrentUserId} enter {folder}: run `sudo chmod o+x FOLDER` on the host, where FOLDER " +
             $"is what the container sees as {folder}"
         : $"let the daemon's user enter {folder}: `sudo chmod o+x {ShellQuoting.Quote(folder)}`";
@@ -70,7 +72,7 @@ internal static class FileAccessCheck
         Libc.Access(path, mode) != 0 && DiskErrorClassifier.IsAccessDenied(Marshal.GetLastPInvokeError());
 
     private static string? FindDeniedParent(string folder) =>
-        RealPaths.ListParents(folder).LastOrDefault(parent => IsDenied(parent, Search));
+        SymlinkPathResolver.ListParents(folder).LastOrDefault(parent => IsDenied(parent, Search));
 
     /// <summary>
     /// Whether <c>chown</c> without <c>chmod</c> would give this process access: the path belongs to another user, and

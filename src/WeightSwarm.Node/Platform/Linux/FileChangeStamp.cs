@@ -14,10 +14,10 @@ public readonly record struct FileChangeStamp(
     long Bytes, long ModifiedNs, long ChangedNs, ulong Inode, ulong Device, FileKind Kind)
 {
     /// <summary>Reads a file's stamp, following symbolic links; null if it is missing or inaccessible.</summary>
-    public static FileChangeStamp? Read(string path) => LinuxFiles.Stat(path, followLinks: true, out _);
+    public static FileChangeStamp? Read(string path) => LinuxFileSyscalls.Stat(path, followLinks: true, out _);
 
     /// <summary>Reads the change-detection metadata of an open file.</summary>
-    public static FileChangeStamp Read(SafeFileHandle file) => LinuxFiles.Stat(file);
+    public static FileChangeStamp Read(SafeFileHandle file) => LinuxFileSyscalls.Stat(file);
 
     /// <summary>
     /// Whether the content is unchanged since an earlier stamp: same file, size and modification time. Ignores

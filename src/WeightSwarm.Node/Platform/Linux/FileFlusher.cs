@@ -8,15 +8,16 @@ internal static class FileFlusher
     {
         // Opened for reading, because an exported file is read-only.
         using var file = File.OpenHandle(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
-        var error = LinuxFiles.Flush(file);
-        if (error != 0) throw new IOException($"'{path}' cannot be flushed: {LinuxFiles.Describe(error)}", error);
+        var error = LinuxFileSyscalls.Flush(file);
+        if (error != 0)
+            throw new IOException($"'{path}' cannot be flushed: {LinuxFileSyscalls.Describe(error)}", error);
     }
 
     /// <summary>Blocks until the folder's entries are on disk.</summary>
     public static void FlushFolder(string path)
     {
-        var error = LinuxFiles.FlushFolder(path);
+        var error = LinuxFileSyscalls.FlushFolder(path);
         if (error != 0)
-            throw new IOException($"the folder '{path}' cannot be flushed: {LinuxFiles.Describe(error)}", error);
+            throw new IOException($"the folder '{path}' cannot be flushed: {LinuxFileSyscalls.Describe(error)}", error);
     }
 }

@@ -35,7 +35,7 @@ public sealed record FileMetadata(
         var modified = stat.ModifiedSeconds * 1_000_000_000 + stat.ModifiedNanoseconds;
         var device = (ulong)stat.DeviceMajor << 32 | stat.DeviceMinor;
         return new FileMetadata(
-            LinuxFiles.GetKind(stat.Mode), (long)stat.Size, (long)stat.Blocks * 512, modified, device,
+            LinuxFileSyscalls.GetKind(stat.Mode), (long)stat.Size, (long)stat.Blocks * 512, modified, device,
             stat.Inode, (int)stat.Links);
     }
 }

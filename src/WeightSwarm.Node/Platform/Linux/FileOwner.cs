@@ -20,8 +20,8 @@ public static class FileOwner
 
     /// <summary>Returns the id of the user who owns an open file.</summary>
     public static uint GetUserId(SafeHandle file) =>
-        Libc.Statx(Libc.CurrentFolder, LinuxFiles.GetProcPath(file), 0, BasicStats, out var stat) == 0
-            ? stat.User : throw CreateException(LinuxFiles.GetProcPath(file));
+        Libc.Statx(Libc.CurrentFolder, LinuxFileSyscalls.GetProcPath(file), 0, BasicStats, out var stat) == 0
+            ? stat.User : throw CreateException(LinuxFileSyscalls.GetProcPath(file));
 
     /// <summary>
     /// Transfers a file or folder from one user to another and keeps its group. Entries that belong to anyone else, or
@@ -33,7 +33,7 @@ public static class FileOwner
     {
         var descriptor = Libc.Open(
             path, LinuxOpenFlags.PathOnly | LinuxOpenFlags.Current.NoFollow | LinuxOpenFlags.CloseOnExec, 0);
-        if (descriptor < 0 && Marshal.GetLastPInvokeError() == LinuxFiles.NotFound) return;
+        if (descriptor < 0 && Marshal.GetLastPInvokeError() == LinuxFileSyscalls.NotFound) return;
         if (descriptor < 0) throw CreateException(path);
         using var owned = new SafeFileHandle(descriptor, ownsHandle: true);
         if (Libc.Statx(descriptor, "", EmptyPath, BasicStats, out var stat) != 0) throw CreateException(path);
@@ -59,6 +59,6 @@ public static class FileOwner
         }
     }
 
-    private static IOException CreateException(string path) =>
-        new($"cannot read or change the owner of '{path}': {LinuxFiles.Describe(Marshal.GetLastPInvokeError())}");
+    private static IOException CreateException(string path) => new(
+        $"cannot read or change the owner of '{path}': {LinuxFileSyscalls.Describe(Marshal.GetLastPInvokeError())}");
 }

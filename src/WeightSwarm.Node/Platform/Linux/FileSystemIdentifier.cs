@@ -26,7 +26,8 @@ internal static class FileSystemIdentifier
     /// <summary>
     /// Returns advice on making a read-only disk writable, given an absolute path on it. Commands are in backticks.
     /// </summary>
-    public static string FormatRemountHint(string path) => Container.IsCurrent ? Container.SuggestWritableMount(path)
+    public static string FormatRemountHint(string path) => ContainerEnvironment.IsCurrent
+        ? ContainerEnvironment.SuggestWritableMount(path)
         : "remount the disk read-write with `sudo mount -o remount,rw \"$(findmnt -fno TARGET -T " +
             $"{ShellQuoting.Quote(path)})\"`; if that fails, the disk has errors: see `sudo dmesg`";
 

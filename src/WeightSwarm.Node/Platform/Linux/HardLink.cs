@@ -32,7 +32,7 @@ public static class HardLink
 
     /// <summary>Links an open file, even if its original path has since changed.</summary>
     public static HardLinkResult Create(SafeHandle file, string linkPath, out string reason) => ToOutcome(
-        Libc.LinkAt(Libc.CurrentFolder, LinuxFiles.GetProcPath(file), Libc.CurrentFolder, linkPath, FollowLink),
+        Libc.LinkAt(Libc.CurrentFolder, LinuxFileSyscalls.GetProcPath(file), Libc.CurrentFolder, linkPath, FollowLink),
         out reason);
 
     /// <summary>
@@ -44,13 +44,13 @@ public static class HardLink
     private static HardLinkResult ToOutcome(int result, out string reason)
     {
         var error = result == 0 ? 0 : Marshal.GetLastPInvokeError();
-        reason = error == 0 ? "" : LinuxFiles.Describe(error);
+        reason = error == 0 ? "" : LinuxFileSyscalls.Describe(error);
         return error switch
         {
             0 => HardLinkResult.Created,
-            LinuxFiles.Exists => HardLinkResult.Exists,
-            LinuxFiles.OtherVolume => HardLinkResult.OtherVolume,
-            NotPermitted or LinuxFiles.NoAccess => HardLinkResult.NotPermitted,
+            LinuxFileSyscalls.Exists => HardLinkResult.Exists,
+            LinuxFileSyscalls.OtherVolume => HardLinkResult.OtherVolume,
+            NotPermitted or LinuxFileSyscalls.NoAccess => HardLinkResult.NotPermitted,
             _ => HardLinkResult.Failed,
         };
     }

@@ -16,31 +16,31 @@ public static class OwnedFolderCreator
     /// <exception cref="IOException">The path exists or contains a link, or the volume rejects the change.</exception>
     public static void Create(string realPath, UnixUser? owner)
     {
-        var existing = RealPaths.FindNearestExisting(Path.GetDirectoryName(realPath)!);
-        using var parent = RealPaths.Open(existing);
+        var existing = SymlinkPathResolver.FindNearestExisting(Path.GetDirectoryName(realPath)!);
+        using var parent = SymlinkPathResolver.Open(existing);
         var inherited = owner is null ? null : UnixUser.Find(FileOwner.GetUserId(parent));
-        var missing = RealPaths.ListParents(realPath).TakeWhile(path => path != existing).Reverse();
+        var missing = SymlinkPathResolver.ListParents(realPath).TakeWhile(path => path != existing).Reverse();
         foreach (var path in missing) CreateOne(path, inherited);
         CreateOne(realPath, owner);
     }
 
     private static void CreateOne(string realPath, UnixUser? owner)
     {
-        using var parent = RealPaths.Open(Path.GetDirectoryName(realPath)!);
-        var entry = $"{LinuxFiles.GetProcPath(parent)}/{Path.GetFileName(realPath)}";
-        if (Libc.MakeFolder(entry, Mode) != 0) throw LinuxFiles.CreateLastError(realPath);
+        using var parent = SymlinkPathResolver.Open(Path.GetDirectoryName(realPath)!);
+        var entry = $"{LinuxFileSyscalls.GetProcPath(parent)}/{Path.GetFileName(realPath)}";
+        if (Libc.MakeFolder(entry, Mode) != 0) throw LinuxFileSyscalls.CreateLastError(realPath);
         if (owner is null) return;
-        using var folder = RealPaths.Open(realPath);
+        using var folder = SymlinkPathResolver.Open(realPath);
         // The parent's owner may have renamed somebody else's folder to this name in the meantime.
-        if (Directory.EnumerateFileSystemEntries(LinuxFiles.GetProcPath(folder)).Any())
+        if (Directory.EnumerateFileSystemEntries(LinuxFileSyscalls.GetProcPath(folder)).Any())
             throw new IOException($"'{realPath}' was replaced while it was being created");
         if (TryChangeOwner(folder, owner))
         {
             // The umask may have removed permissions.
-            File.SetUnixFileMode(LinuxFiles.GetProcPath(folder), (UnixFileMode)Mode);
+            File.SetUnixFileMode(LinuxFileSyscalls.GetProcPath(folder), (UnixFileMode)Mode);
             return;
         }
-        var error = LinuxFiles.CreateLastError(realPath);
+        var error = LinuxFileSyscalls.CreateLastError(realPath);
         // A leftover folder would make the next attempt fail as belonging to another user.
         Directory.Delete(entry);
         throw error;

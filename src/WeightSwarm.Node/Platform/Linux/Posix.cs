@@ -50,7 +50,7 @@ internal static class Posix
         const int Mode0777 = 0b111_111_111;
         if (Libc.MakeFolder(path, Mode0777) == 0) return;
         var error = Marshal.GetLastPInvokeError();
-        throw new IOException($"'{path}' cannot be created: {LinuxFiles.Describe(error)}", error);
+        throw new IOException($"'{path}' cannot be created: {LinuxFileSyscalls.Describe(error)}", error);
     }
 
     /// <summary>Returns the system's error message if the folder is not writable, otherwise null.</summary>

@@ -22,12 +22,12 @@ public static class PosixAcl
     /// <exception cref="IOException">The path contains a symbolic link, or its file system has no ACLs.</exception>
     public static void Grant(string realPath, uint user, int rights)
     {
-        using var file = RealPaths.Open(realPath);
-        var opened = LinuxFiles.GetProcPath(file);
+        using var file = SymlinkPathResolver.Open(realPath);
+        var opened = LinuxFileSyscalls.GetProcPath(file);
         var entries = ReadEntries(opened) is { Count: > 0 } present ? present : FromMode(File.GetUnixFileMode(opened));
         var bytes = Encode(Extend(entries, user, rights));
         if (Libc.SetAttribute(opened, Attribute, bytes, bytes.Length, 0) != 0)
-            throw LinuxFiles.CreateLastError(realPath);
+            throw LinuxFileSyscalls.CreateLastError(realPath);
     }
 
     /// <summary>Returns a file's ACL entries; empty if it has only ordinary permission bits.</summary>

@@ -55,7 +55,7 @@ public sealed class ServiceSandbox
     public string? ExplainNotWritable(string path)
     {
         var isHidden = IsHidden(path);
-        if (!isHidden && (!_isService || IsWritable(RealPaths.FindNearestExisting(path)))) return null;
+        if (!isHidden && (!_isService || IsWritable(SymlinkPathResolver.FindNearestExisting(path)))) return null;
         var problem = isHidden ? $"'{path}' is in a home folder, which the service cannot see" :
             $"the service is not allowed to write to '{path}'";
         var own = FindServiceFolderAbove(path) is { } folder ? $"use the service's folder {folder}, or " : "";

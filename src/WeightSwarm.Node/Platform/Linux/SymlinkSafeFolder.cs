@@ -34,7 +34,7 @@ public sealed class SymlinkSafeFolder : IDisposable
     public static SymlinkSafeFolder OpenRoot() => new(OpenHandle("/", out _)!, "/", linkOwner: null);
 
     /// <summary>Returns a path to a file in this folder that stays valid if the folder is moved or replaced.</summary>
-    public string GetEntryPath(string name) => $"{LinuxFiles.GetProcPath(_handle)}/{name}";
+    public string GetEntryPath(string name) => $"{LinuxFileSyscalls.GetProcPath(_handle)}/{name}";
 
     /// <summary>Runs synchronous work on a file in this folder, with the permissions of <see cref="User"/>.</summary>
     /// <exception cref="UnauthorizedAccessException">The user lacks permission.</exception>
@@ -71,7 +71,7 @@ public sealed class SymlinkSafeFolder : IDisposable
     /// <summary>Renames a file or subfolder in this folder without overwriting an existing one.</summary>
     /// <exception cref="IOException">The new name already exists, or the disk failed.</exception>
     public void Rename(string from, string to) =>
-        RunChecked(to, path => LinuxFiles.RenameNoReplace(GetEntryPath(from), path));
+        RunChecked(to, path => LinuxFileSyscalls.RenameNoReplace(GetEntryPath(from), path));
 
     /// <inheritdoc/>
     public void Dispose() => _handle.Dispose();
@@ -83,8 +83,8 @@ public sealed class SymlinkSafeFolder : IDisposable
         var handle = linkOwner is null ? OpenHandle(GetEntryPath(name), out error)
             : UnixUserImpersonation.Run(linkOwner, () => OpenHandle(GetEntryPath(name), out error));
         if (handle is not null) return new SymlinkSafeFolder(handle, displayPath, linkOwner);
-        if (error == LinuxFiles.NotFound) return null;
-        if (error == LinuxFiles.NoAccess) throw CreateAccessDenied(name, linkOwner ?? _user.Value, null);
+        if (error == LinuxFileSyscalls.NotFound) return null;
+        if (error == LinuxFileSyscalls.NoAccess) throw CreateAccessDenied(name, linkOwner ?? _user.Value, null);
         if (new FileInfo(GetEntryPath(name)).LinkTarget is not { } target) throw CreateIOException(name, error);
         if (++links > MaxLinks) throw CreateIOException(name, TooManyLinks);
         // Whoever owns the folder can put any link there, including one of root's.
@@ -108,7 +108,7 @@ public sealed class SymlinkSafeFolder : IDisposable
     private void RunChecked(string name, Func<string, int> call)
     {
         var error = Run(name, call);
-        if (error != 0) throw error == LinuxFiles.NoAccess ? CreateAccessDenied(name, _user.Value, null)
+        if (error != 0) throw error == LinuxFileSyscalls.NoAccess ? CreateAccessDenied(name, _user.Value, null)
             : CreateIOException(name, error);
     }
 
@@ -122,7 +122,7 @@ public sealed class SymlinkSafeFolder : IDisposable
     }
 
     private IOException CreateIOException(string name, int error) =>
-        new($"'{System.IO.Path.Combine(Path, name)}': {LinuxFiles.Describe(error)}", error);
+        new($"'{System.IO.Path.Combine(Path, name)}': {LinuxFileSyscalls.Describe(error)}", error);
 
     private UnauthorizedAccessException CreateAccessDenied(string name, UnixUser user, Exception? cause) => new(
         $"user {user.Id} has no access to '{System.IO.Path.Combine(Path, name)}'"

@@ -25,7 +25,7 @@ internal sealed class PeerReachability(SwarmView view, NodeConnectivity connecti
     public NodeConnectivity Connectivity => connectivity;
 
     /// <summary>Whether this node can use a relay that is online.</summary>
-    public bool IsRelayAvailable => connectivity.GetPaths(view.Self).HasFlag(ConnectionPaths.Relayed);
+    public bool IsRelayAvailable => connectivity.GetPaths(view.Self).HasFlag(ConnectivityFlags.Relayed);
 
     /// <summary>Takes a thread-safe snapshot; null until the network rules have been received.</summary>
     public static PeerReachability? FromCore(SwarmCore? core) => core?.View is not { } view ? null

@@ -41,7 +41,7 @@ public sealed record DaemonConfigSources(
     {
         if (string.IsNullOrEmpty(explicitPath)) explicitPath = environment(FileVariable);
         var file = !string.IsNullOrEmpty(explicitPath) ? Path.GetFullPath(explicitPath)
-            : Container.IsSet(environment) ? Path.Combine(stateFolder, FileName)
+            : ContainerEnvironment.IsSet(environment) ? Path.Combine(stateFolder, FileName)
             : stateFolder == StateFolder.SystemPath ? SystemFile
             : GetUserConfigFolder(environment) is { } folder ? Path.Combine(folder, "weightswarm", FileName)
             : "";

@@ -96,12 +96,12 @@ public sealed class NodeSettings
     {
         var (sizes, paths) = (SettingTable.DonationSize, SettingTable.DonationPath);
         var place = new SettingLocation(SettingSource.Environment, sizes.Variable);
-        var (donations, problems) = DonateVariableParser.Parse(Input.Environment(sizes.Variable) ?? "");
+        var (donations, problems) = DonationListParser.Parse(Input.Environment(sizes.Variable) ?? "");
         _faults.AddRange(problems.Select(problem => new SettingError(place, sizes.Name, "", problem)));
         foreach (var section in GetItems(sizes.Section).ToList())
         {
             var folder = section.FirstOrDefault(value => value.Setting == paths)?.Values[0] as string ?? "";
-            if (donations.Exists(donation => donation.Path == DonateVariableParser.Normalise(folder)))
+            if (donations.Exists(donation => donation.Path == DonationListParser.Normalise(folder)))
                 _values.RemoveAll(section.Contains);
         }
         var item = _file.Items.Count(section => section.Name == sizes.Section);

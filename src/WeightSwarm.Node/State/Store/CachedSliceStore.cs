@@ -15,9 +15,9 @@ internal sealed class CachedSliceStore(
     private const string Prefix = "cached:";
     private const int MarkBytes = sizeof(int) + sizeof(long);
 
-    public IReadOnlyList<CachedSliceRecency> List() => database.Read(session => session.Query(
+    public IReadOnlyList<CachedSliceLruOrder> List() => database.Read(session => session.Query(
         $"SELECT substr(key, {Prefix.Length + 1}), value FROM meta WHERE key GLOB '{Prefix}*'",
-        row => new CachedSliceRecency(
+        row => new CachedSliceLruOrder(
             Hash256.TryParseHex(row.GetString(0), out var model) ? model : default, Decode(row.ReadBytes(1)))));
 
     /// <summary>Returns the verified, cached slices in a donated folder, by model id.</summary>
@@ -32,7 +32,7 @@ internal sealed class CachedSliceStore(
         .Sum(model => entries.Get(model.Key) is { } entry ? model.Value.Slices.Sum(entry.GetSliceBytes) : 0);
 
     /// <summary>Durably replaces each given model's list of cached slices. The last entry for a model wins.</summary>
-    public void Save(IReadOnlyList<CachedSliceRecency> changes)
+    public void Save(IReadOnlyList<CachedSliceLruOrder> changes)
     {
         if (changes.Count == 0) return;
         database.Write(session => changes.GroupBy(marks => marks.Model)

@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.State.Store;
 /// <param name="Drain">The evacuation of its replicas after a disk failure; null if the disk is healthy.</param>
 internal sealed record Donation(
     Guid Id, string Path, long QuotaBytes, long ReserveBytes, long CreatedMs, bool Returning,
-    FailedDiskEvacuation? Drain = null)
+    DiskEvacuationState? Drain = null)
 {
     /// <summary>
     /// The <see cref="DeletionDeadlineClock"/> time after which data over this folder's quota is deleted even if it has
@@ -34,4 +34,4 @@ internal sealed record Donation(
 /// The state of a donated folder whose disk has failed: it accepts no new data, and its replicas are moved to other
 /// storage. <c>SinceMs</c> is in Unix milliseconds, and <c>Reason</c> describes the failure.
 /// </summary>
-internal sealed record FailedDiskEvacuation(long SinceMs, string Reason);
+internal sealed record DiskEvacuationState(long SinceMs, string Reason);

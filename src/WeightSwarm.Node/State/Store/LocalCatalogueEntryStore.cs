@@ -12,21 +12,21 @@ namespace WeightSwarm.Node.State.Store;
 internal sealed class LocalCatalogueEntryStore(Database database)
 {
     private readonly Lock _lock = new();
-    private volatile ImmutableDictionary<Hash256, Entry>? _cache;
+    private volatile ImmutableDictionary<Hash256, CatalogueEntry>? _cache;
 
     /// <summary>All locally stored catalogue entries by model id; the same instance until one changes.</summary>
-    internal ImmutableDictionary<Hash256, Entry> Snapshot => _cache ?? Load();
+    internal ImmutableDictionary<Hash256, CatalogueEntry> Snapshot => _cache ?? Load();
 
-    public Entry? Get(Hash256 model) => Snapshot.GetValueOrDefault(model);
+    public CatalogueEntry? Get(Hash256 model) => Snapshot.GetValueOrDefault(model);
 
     /// <summary>Lists the locally stored catalogue entries, ordered by model id.</summary>
-    public IReadOnlyList<Entry> List() => [.. Snapshot.Values.OrderBy(entry => entry.ModelId)];
+    public IReadOnlyList<CatalogueEntry> List() => [.. Snapshot.Values.OrderBy(entry => entry.ModelId)];
 
     /// <summary>
     /// Durably stores a model's catalogue entry. Does nothing if the stored entry divides the model into different
     /// slices.
     /// </summary>
-    public void Save(Entry entry)
+    public void Save(CatalogueEntry entry)
     {
         lock (_lock)
             if (Get(entry.ModelId) is not { } stored || HaveSameSlices(stored, entry))
@@ -49,7 +49,7 @@ internal sealed class LocalCatalogueEntryStore(Database database)
     /// Stores a catalogue entry and, if its slice size differs, renumbers the model's slices in the same transaction.
     /// Only the replica storage code may change the slice size, and only while it does not have the model open.
     /// </summary>
-    internal void Replace(Entry entry)
+    internal void Replace(CatalogueEntry entry)
     {
         if (!entry.Active) entry = entry with { Active = true };
         lock (_lock)
@@ -69,20 +69,20 @@ internal sealed class LocalCatalogueEntryStore(Database database)
     }
 
     /// <summary>Whether two catalogue entries of one model divide it into the same slices.</summary>
-    internal static bool HaveSameSlices(Entry left, Entry right) =>
+    internal static bool HaveSameSlices(CatalogueEntry left, CatalogueEntry right) =>
         left.PiecesPerSlice == right.PiecesPerSlice && left.Pieces == right.Pieces;
 
     /// <summary>Compares two entries by value; record equality would compare their arrays by reference.</summary>
-    internal static bool AreEqual(Entry? left, Entry? right) => ReferenceEquals(left, right)
+    internal static bool AreEqual(CatalogueEntry? left, CatalogueEntry? right) => ReferenceEquals(left, right)
         || left is not null && right is not null
         && RecordBodyCodec.MapEntry(left).Equals(RecordBodyCodec.MapEntry(right));
 
-    private ImmutableDictionary<Hash256, Entry> Load()
+    private ImmutableDictionary<Hash256, CatalogueEntry> Load()
     {
         lock (_lock)
             return _cache ??= database
                 .Read(session => session.Query("SELECT entry FROM local_entry", row => row.ReadBytes(0)))
-                .Select(bytes => RecordBodyCodec.ParseEntry(bytes)).OfType<Entry>()
+                .Select(bytes => RecordBodyCodec.ParseEntry(bytes)).OfType<CatalogueEntry>()
                 .ToImmutableDictionary(entry => entry.ModelId);
     }
 }

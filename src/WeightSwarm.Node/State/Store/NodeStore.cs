@@ -38,7 +38,7 @@ internal sealed class NodeStore : IDisposable
         Reputation = new PeerReputationStore(database);
         Limits = new RateLimitRuleStore(database);
         Labels = new FailureDomainLabelStore(database);
-        RestoreChecks = new RestoreCheckStore(database);
+        TestRestores = new TestRestoreHistoryStore(database);
         CopyHistory = new ReplicaCountHistoryStore(database);
         Scrubs = new ScrubStateStore(database, time);
         Deadlines = new DeletionDeadlineClock(database, time);
@@ -48,12 +48,12 @@ internal sealed class NodeStore : IDisposable
         UploadTotal = new UploadTotalStore(database);
         MonthlyTraffic = new MonthlyTrafficStore(database);
         Shortages = new SpaceShortageStore(database);
-        Declines = new DeclineRuleStore(database);
+        Declines = new ModelDeclineRuleStore(database);
         Lifetimes = new PeerChurnStatisticsStore(database);
         Audits = new AuditResultStore(database);
         Pins = new PinnedModelStore(database);
         Unshared = new UnsharedModelStore(database);
-        ConfiguredDonations = new ConfiguredDonationStore(database);
+        ConfiguredDonations = new ConfiguredFolderQuotaStore(database);
         Notifications = new NotificationStore(database);
         SingleCopy = new SingleCopyAcknowledgementStore(database);
         Content = new ContentAddressedStore(folder);
@@ -114,12 +114,12 @@ internal sealed class NodeStore : IDisposable
     public ImportHashCache ImportHashes { get; }
     public KnownPeerStore Peers { get; }
     public PeerReputationStore Reputation { get; }
-    public ConfiguredDonationStore ConfiguredDonations { get; }
+    public ConfiguredFolderQuotaStore ConfiguredDonations { get; }
     public NotificationStore Notifications { get; }
     public SingleCopyAcknowledgementStore SingleCopy { get; }
     public RateLimitRuleStore Limits { get; }
     public FailureDomainLabelStore Labels { get; }
-    public RestoreCheckStore RestoreChecks { get; }
+    public TestRestoreHistoryStore TestRestores { get; }
     public ReplicaCountHistoryStore CopyHistory { get; }
     public ScrubStateStore Scrubs { get; }
     public SliceTrashStore Trash { get; }
@@ -133,7 +133,7 @@ internal sealed class NodeStore : IDisposable
     public MonthlyTrafficStore MonthlyTraffic { get; }
 
     public SpaceShortageStore Shortages { get; }
-    public DeclineRuleStore Declines { get; }
+    public ModelDeclineRuleStore Declines { get; }
     public PeerChurnStatisticsStore Lifetimes { get; }
     public AuditResultStore Audits { get; }
     public UnsharedModelStore Unshared { get; }

@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.State.Store;
 internal static class SliceSizeMigration
 {
     /// <summary>Renumbers the model's slices in all its folders, inside the caller's transaction.</summary>
-    public static void Apply(SqlSession session, Entry from, Entry to)
+    public static void Apply(SqlSession session, CatalogueEntry from, CatalogueEntry to)
     {
         var folders = session.Query(
             "SELECT id, folder, donation IS NOT NULL FROM local_model WHERE model = $model",
@@ -30,7 +30,8 @@ internal static class SliceSizeMigration
     }
 
     /// <summary>Renumbers the slices in one folder; returns the new numbers of those only partly present.</summary>
-    private static SliceSet Renumber(SqlSession session, long id, SliceSet oldPartial, Entry from, Entry to)
+    private static SliceSet Renumber(
+        SqlSession session, long id, SliceSet oldPartial, CatalogueEntry from, CatalogueEntry to)
     {
         // Trashed slices are restored, because the proofs that released them applied to the old slices.
         var verified = ReadTimes(session, id,

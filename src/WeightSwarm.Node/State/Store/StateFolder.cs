@@ -128,7 +128,7 @@ public sealed class StateFolder : IDisposable
     {
         const int ReadOnlyVolume = 30; // EROFS
         // Outside a container, another user's folder is probably another daemon's, which a chown would stop.
-        var isOurs = Container.IsCurrent
+        var isOurs = ContainerEnvironment.IsCurrent
             || Directory.Exists(folder) && FileOwner.GetUserId(folder) == FileOwner.CurrentUserId;
         var remedy = error.HResult == ReadOnlyVolume ? FileSystemIdentifier.FormatRemountHint(folder)
             : error is not UnauthorizedAccessException ? null

@@ -14,16 +14,17 @@ internal sealed class SwarmCoreWorkQueue
 
     internal abstract record WorkItem;
 
-    internal sealed record Input(CoreInput Value, Action? Handled) : WorkItem;
+    internal sealed record InputItem(CoreInput Value, Action? Handled) : WorkItem;
 
-    internal sealed record Query(Action<SwarmCore?> Run) : WorkItem;
+    internal sealed record QueryItem(Action<SwarmCore?> Run) : WorkItem;
 
-    internal sealed record BarrierCallback(Action Reached) : WorkItem;
+    internal sealed record CallbackItem(Action Reached) : WorkItem;
 
-    internal sealed record StartCoreRequest(SwarmCore Core, IReadOnlyList<CoreInput> First, TaskCompletionSource Done)
+    internal sealed record StartStateMachineItem(
+        SwarmCore Core, IReadOnlyList<CoreInput> First, TaskCompletionSource Done)
         : WorkItem;
 
-    internal sealed record StopCoreRequest(
+    internal sealed record StopStateMachineItem(
         Func<SwarmCore, IReadOnlyList<Record>> LastRecords, TaskCompletionSource Done)
         : WorkItem;
 
@@ -44,10 +45,10 @@ internal sealed class SwarmCoreWorkQueue
     /// Queues an input for the protocol state machine, or drops it while the node has no network. The callback runs
     /// on the state machine's thread once the input has been handled.
     /// </summary>
-    public void Post(CoreInput input, Action? handled = null) => _work.Writer.TryWrite(new Input(input, handled));
+    public void Post(CoreInput input, Action? handled = null) => _work.Writer.TryWrite(new InputItem(input, handled));
 
     /// <summary>Runs a callback on the state machine's thread after all earlier items, changing no state.</summary>
-    public void PostMarker(Action reached) => _work.Writer.TryWrite(new BarrierCallback(reached));
+    public void PostMarker(Action reached) => _work.Writer.TryWrite(new CallbackItem(reached));
 
     /// <summary>
     /// Runs a read-only query on the protocol state machine's thread, after all earlier items have been handled and
@@ -58,7 +59,7 @@ internal sealed class SwarmCoreWorkQueue
     public Task<T> QueryAsync<T>(Func<SwarmCore?, T> query, CancellationToken cancellation)
     {
         var result = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
-        _work.Writer.TryWrite(new Query(core => RunQuery(result, query, core)));
+        _work.Writer.TryWrite(new QueryItem(core => RunQuery(result, query, core)));
         return result.Task.WaitAsync(cancellation);
     }
 
@@ -81,7 +82,7 @@ internal sealed class SwarmCoreWorkQueue
     public Task StartCoreAsync(SwarmCore core, IReadOnlyList<CoreInput> first)
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        _work.Writer.TryWrite(new StartCoreRequest(core, first, done));
+        _work.Writer.TryWrite(new StartStateMachineItem(core, first, done));
         return done.Task;
     }
 
@@ -92,7 +93,7 @@ internal sealed class SwarmCoreWorkQueue
     internal Task StopCoreAsync(Func<SwarmCore, IReadOnlyList<Record>> lastRecords)
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        _work.Writer.TryWrite(new StopCoreRequest(lastRecords, done));
+        _work.Writer.TryWrite(new StopStateMachineItem(lastRecords, done));
         return done.Task;
     }
 

@@ -12,7 +12,7 @@ namespace WeightSwarm.Node.Storage.Audits;
 internal sealed partial class AuditChallengeSender(
     MerkleLeafChallenger challenger, SwarmCoreWorkQueue inbox, NodeStore store, Clock clock,
     BackgroundFailureHandler failure, ILogger<AuditChallengeSender> log)
-    : ProofChallengeSender<CoreOutput.AuditChallengeRequest>(inbox, failure)
+    : AuditSenderLoop<CoreOutput.AuditChallengeRequest>(inbox, failure)
 {
     protected override async Task<CoreInput> RunChallengeAsync(
         CoreOutput.AuditChallengeRequest request, CancellationToken cancellation)

@@ -7,9 +7,9 @@ namespace WeightSwarm.Node.Storage.Audits;
 
 /// <summary>Challenges a node with a fetch claim to prove the download progress that it reports.</summary>
 internal sealed partial class FetchProgressChallengeSender(
-    ProofChallengeExchange exchange, MerkleLeafMapCache layouts, SwarmCoreWorkQueue inbox,
+    AuditMessageExchange exchange, MerkleLeafMapCache layouts, SwarmCoreWorkQueue inbox,
     BackgroundFailureHandler failure, ILogger<FetchProgressChallengeSender> log)
-    : ProofChallengeSender<CoreOutput.FetchProgressChallengeRequest>(inbox, failure)
+    : AuditSenderLoop<CoreOutput.FetchProgressChallengeRequest>(inbox, failure)
 {
     private readonly EcdsaVerifier _verifier = new();
     private readonly SwarmCoreWorkQueue _inbox = inbox;

@@ -20,7 +20,7 @@ namespace WeightSwarm.Node.Storage.Audits;
 internal sealed partial class FetchProgressProofServer(
     ReplicaTable replica, TorrentEngineHost engine, SwarmCoreWorkQueue inbox, WorkPauseGate gate, NodeKey key,
     Clock clock, BackgroundFailureHandler failure, ILogger<FetchProgressProofServer> log)
-    : ProofChallengeServer<FetchProgressChallenge>(maxQueued: 256, failure)
+    : AuditResponderLoop<FetchProgressChallenge>(maxQueued: 256, failure)
 {
     private readonly ChallengeRateLimiter _budget = new(clock.Time);
 

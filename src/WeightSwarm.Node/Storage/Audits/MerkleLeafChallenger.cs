@@ -6,7 +6,7 @@ namespace WeightSwarm.Node.Storage.Audits;
 
 /// <summary>Asks a node for random Merkle leaves of a slice and checks them against the manifest.</summary>
 internal sealed class MerkleLeafChallenger(
-    ProofChallengeExchange exchange, MerkleLeafMapCache layouts, SwarmCoreWorkQueue inbox)
+    AuditMessageExchange exchange, MerkleLeafMapCache layouts, SwarmCoreWorkQueue inbox)
 {
     private readonly EcdsaVerifier _verifier = new();
 

@@ -41,7 +41,7 @@ internal sealed class MerkleLeafMapCache(ReplicaTable replica, PeerMetadataFetch
     }
 
     private async Task<Manifest?> GetManifestAsync(
-        Entry entry, IReadOnlyList<NodeId> holders, CancellationToken cancellation)
+        CatalogueEntry entry, IReadOnlyList<NodeId> holders, CancellationToken cancellation)
     {
         if (replica.GetContent(entry.ModelId) is { } content && content.Entry.ManifestHash == entry.ManifestHash)
             return content.Manifest;
@@ -49,7 +49,7 @@ internal sealed class MerkleLeafMapCache(ReplicaTable replica, PeerMetadataFetch
         return bytes is null ? null : Manifest.Parse(bytes).Manifest;
     }
 
-    private static (Entry? Entry, IReadOnlyList<NodeId> Holders) FindEntry(SwarmCore? core, Hash256 model) =>
+    private static (CatalogueEntry? Entry, IReadOnlyList<NodeId> Holders) FindEntry(SwarmCore? core, Hash256 model) =>
         core?.View?.Find(model) is { } seen
             ? (seen.Entry, [.. seen.Holders.Select(h => h.Node).Where(n => n != core.Self)])
             : (null, []);

@@ -14,7 +14,7 @@ namespace WeightSwarm.Node.Storage.Audits;
 internal sealed partial class PossessionProofServer(
     ReplicaTable replica, ReplicaWorkQueue replicas, SwarmCoreWorkQueue inbox, WorkPauseGate gate, NodeKey key,
     Clock clock, BackgroundFailureHandler failure,
-    ILogger<PossessionProofServer> log) : ProofChallengeServer<PossessionChallenge>(maxQueued: 256, failure)
+    ILogger<PossessionProofServer> log) : AuditResponderLoop<PossessionChallenge>(maxQueued: 256, failure)
 {
     private readonly ChallengeRateLimiter _budget = new(clock.Time);
 

@@ -12,7 +12,7 @@ namespace WeightSwarm.Node.Storage.Audits;
 internal sealed partial class PreDeletionProofRequester(
     MerkleLeafChallenger challenger, SwarmCoreWorkQueue inbox, BackgroundFailureHandler failure,
     ILogger<PreDeletionProofRequester> log)
-    : ProofChallengeSender<CoreOutput.PossessionChallengeRequest>(inbox, failure)
+    : AuditSenderLoop<CoreOutput.PossessionChallengeRequest>(inbox, failure)
 {
     public const int LeavesPerProof = 3;
 

@@ -47,14 +47,15 @@ internal sealed record DonateResult(DonateOutcome Outcome, Donation? Donation, s
 
     /// <summary>In a container, rejects a resolved path that is not on a persistent volume; otherwise null.</summary>
     internal static DonateResult? RejectUnlessPersistent(string path) =>
-        Container.ExplainNotPersistent(path) is not { } reason ? null
-            : Reject(DonateOutcome.NotOnVolume, $"{reason}: {Container.SuggestVolume(path)}");
+        ContainerEnvironment.ExplainNotPersistent(path) is not { } reason ? null
+            : Reject(DonateOutcome.NotOnVolume, $"{reason}: {ContainerEnvironment.SuggestVolume(path)}");
 
     internal static DonateResult RejectNotWritable(string path, string reason) => Reject(
         DonateOutcome.NotWritable,
-        $"{path} is not writable ({reason}): " + (!Container.IsCurrent ? "choose a folder that this user can write to"
-            : FileAccessCheck.IsWriteDenied(path) ? Container.SuggestChown(path, isRecursive: false)
-            : Container.SuggestWritableMount(path)));
+        $"{path} is not writable ({reason}): " + (!ContainerEnvironment.IsCurrent
+            ? "choose a folder that this user can write to"
+            : FileAccessCheck.IsWriteDenied(path) ? ContainerEnvironment.SuggestChown(path, isRecursive: false)
+            : ContainerEnvironment.SuggestWritableMount(path)));
 
     /// <summary>
     /// Creates a success, with a warning if the folder is not writable, is over its quota or has too little free space

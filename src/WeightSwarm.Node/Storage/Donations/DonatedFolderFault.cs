@@ -128,7 +128,7 @@ internal sealed record DonatedFolderFault(DonatedFolderFaultCause Cause, string 
         $"adopt the folder and its models with `{FormatDonate(quotaBytes, path)} --take-over`";
 
     private static string SuggestMount(Donation donation) =>
-        $"mount its volume{Container.MountAdvice}; if it is permanently gone, " +
+        $"mount its volume{ContainerEnvironment.MountAdvice}; if it is permanently gone, " +
         $"{SuggestForget(donation.Path)}; if it has moved, donate it at its new path";
 
     private static string SuggestForget(string path) =>

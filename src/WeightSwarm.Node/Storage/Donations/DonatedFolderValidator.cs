@@ -8,13 +8,13 @@ internal sealed class DonatedFolderValidator(
     NodeId self, string stateFolder, IVolumeInspector volumes, DonatedFolderProbe probe)
 {
     /// <summary>The default donated folder: the only one inside the state folder that may be donated.</summary>
-    internal string DefaultPath { get; } = Path.Combine(RealPaths.Resolve(stateFolder), "donation");
+    internal string DefaultPath { get; } = Path.Combine(SymlinkPathResolver.Resolve(stateFolder), "donation");
 
     private const long Megabyte = 1_000_000;
 
 
 
-    private readonly string _state = RealPaths.Resolve(stateFolder);
+    private readonly string _state = SymlinkPathResolver.Resolve(stateFolder);
 
 
     /// <summary>Rejects a path that overlaps another donated folder or the daemon's own files.</summary>

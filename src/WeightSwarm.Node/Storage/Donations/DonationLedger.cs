@@ -16,7 +16,7 @@ internal sealed class DonationLedger
     private readonly NodeId _self;
     private readonly IVolumeInspector _volumes;
     private readonly TimeProvider _time;
-    private readonly DonatedSpaceAccounts _accounts;
+    private readonly DonatedSpaceTracker _accounts;
     private ImmutableArray<Donation> _donations;
 
     /// <summary>
@@ -29,7 +29,7 @@ internal sealed class DonationLedger
         (_store, _self, _volumes, _time) = (store, self, volumes, time);
         _probe = new DonatedFolderProbe(self, volumes);
         _validator = new DonatedFolderValidator(self, stateFolder, volumes, _probe);
-        _accounts = new DonatedSpaceAccounts(_probe, volumes, time);
+        _accounts = new DonatedSpaceTracker(_probe, volumes, time);
         _donations = [.. store.List()];
         foreach (var donation in _donations) _accounts.Open(donation.Id);
         Cache = new CacheEvictionRequests(store.Cache);
@@ -70,8 +70,9 @@ internal sealed class DonationLedger
     }
 
     /// <summary>The folder that is donated when none is named.</summary>
-    internal string DefaultPath => Container.IsCurrent && !_donations.Any(d => d.Path == _validator.DefaultPath)
-        ? Container.DataFolder : _validator.DefaultPath;
+    internal string DefaultPath =>
+        ContainerEnvironment.IsCurrent && !_donations.Any(d => d.Path == _validator.DefaultPath)
+            ? ContainerEnvironment.DataFolder : _validator.DefaultPath;
 
     /// <summary>Returns the error that <see cref="TakeOver"/> would fail with, or null if it would succeed.</summary>
     internal DonateResult? CheckTakeOver(long quotaBytes, ExistingDonatedFolder folder) =>
@@ -119,7 +120,7 @@ internal sealed class DonationLedger
             // Resolving the path would hang if its volume does.
             if (_donations.FirstOrDefault(d => d.Path == Path.TrimEndingDirectorySeparator(wanted)) is { } exact)
                 return exact;
-            var real = RealPaths.Resolve(wanted);
+            var real = SymlinkPathResolver.Resolve(wanted);
             return _donations.FirstOrDefault(d => d.Path == real)
                 ?? _donations.FirstOrDefault(d => d.Path == Path.Combine(real, ServiceSandbox.Subfolder));
         }
@@ -133,8 +134,8 @@ internal sealed class DonationLedger
     {
         lock (_lock)
         {
-            var real = RealPaths.Resolve(string.IsNullOrEmpty(path) ? DefaultPath : path);
-            if (_volumes.GetVolume(RealPaths.FindNearestExisting(real)) is not { } volume) return 0;
+            var real = SymlinkPathResolver.Resolve(string.IsNullOrEmpty(path) ? DefaultPath : path);
+            if (_volumes.GetVolume(SymlinkPathResolver.FindNearestExisting(real)) is not { } volume) return 0;
             var here = _donations.Where(d => _probe.GetVolume(d.Path)?.Device == volume.Device)
                 .Select(_accounts.ComputeStatus).ToList();
             var own = here.FirstOrDefault(
@@ -301,7 +302,7 @@ internal sealed class DonationLedger
         lock (_lock)
         {
             var device = _accounts.Find(donation)?.Device;
-            var drain = new FailedDiskEvacuation(_time.GetUtcNow().ToUnixTimeMilliseconds(), reason);
+            var drain = new DiskEvacuationState(_time.GetUtcNow().ToUnixTimeMilliseconds(), reason);
             var failed = _donations
                 .Where(d => d.Id == donation || device is not null && _accounts[d.Id].Device == device)
                 .Where(d => d.Drain is null).Select(d => d with { Drain = drain }).ToImmutableArray();
@@ -332,7 +333,7 @@ internal sealed class DonationLedger
     /// </summary>
     private string Locate(string path) => ExistingDonatedFolder.Locate(path) is var existing
         && _probe.ReadOwnId(existing) is not null
-            ? existing : ServiceSandbox.ResolveServiceFolder(RealPaths.Resolve(path));
+            ? existing : ServiceSandbox.ResolveServiceFolder(SymlinkPathResolver.Resolve(path));
 
     /// <summary>Returns the donated folder with this id if it is no longer at its recorded path.</summary>
     private Donation? FindMoved(Guid? id) =>
@@ -359,7 +360,7 @@ internal sealed class DonationLedger
 
     private DonateResult Create(long quota, string path, Donation? replaced)
     {
-        var ancestor = RealPaths.FindNearestExisting(path);
+        var ancestor = SymlinkPathResolver.FindNearestExisting(path);
         if (_volumes.GetVolume(ancestor) is not { } volume)
             return DonateResult.RejectNotAFolder(ancestor);
         Guid? ownId = null;

@@ -17,10 +17,10 @@ internal sealed record ExistingDonatedFolder(
     /// </summary>
     public static string Locate(string path)
     {
-        var real = RealPaths.Resolve(path);
+        var real = SymlinkPathResolver.Resolve(path);
         var nested = System.IO.Path.Combine(real, ServiceSandbox.Subfolder);
         return Directory.Exists(nested) && !DonatedFolderStructure.IsDonation(real)
-            ? RealPaths.Resolve(nested) : real;
+            ? SymlinkPathResolver.Resolve(nested) : real;
     }
 
     /// <summary>

@@ -16,7 +16,7 @@ internal enum FolderRollbackState
 /// <summary>
 /// Detects that a donated folder or the database was restored to an earlier state, using a generation counter kept in
 /// both. It is incremented when the folder becomes available, after data is stored and before data is deleted. Used
-/// only by <c>ReplicaLoop</c>.
+/// only by <c>LocalReplicaEventLoop</c>.
 /// </summary>
 internal sealed class FolderRollbackDetector(DonatedFolderStore store, DonationLedger ledger)
 {

@@ -59,7 +59,7 @@ internal sealed partial class DonatedSpaceReclaimer(
         ImmutableArray<FreeUpSpaceRequest> demands = [.. all.OfType<FreeUpSpaceRequest>()];
         unlisted.Update(demands, isClockSuspect ? null : clock.Now.UnixMs);
         demands = [.. demands.Select(unlisted.KeepCatalogued).Where(demand => !demand.From.IsEmpty)];
-        if (!demands.IsEmpty || !_lastDemands.IsEmpty) inbox.Post(new CoreInput.FreeSpaceRequestsChanged(demands));
+        if (!demands.IsEmpty || !_lastDemands.IsEmpty) inbox.Post(new CoreInput.FreeUpSpaceRequestsChanged(demands));
         _lastDemands = demands;
         return planner.Moves;
     }
@@ -109,7 +109,7 @@ internal sealed partial class DonatedSpaceReclaimer(
         ImmutableArray<DonatedFolderStatus> donations, TimingProfile timings, CancellationToken stopping)
     {
         foreach (var status in donations.Where(s => !s.Donation.Returning))
-            warnings.Clear(new ReplicaWarnings.LeftoverFilesWarningKey(status.Donation.Path));
+            warnings.Clear(new ReplicaWarnings.LeftoverFilesProblem(status.Donation.Path));
         foreach (var status in donations.Where(s => s.State == DonatedFolderState.Returning))
             await FinishReturnAsync(status, timings, stopping);
     }
@@ -125,7 +125,7 @@ internal sealed partial class DonatedSpaceReclaimer(
         if (left.Count > 0) WarnOfLeftFiles(donation.Path, left);
         if (table.ListFolders(donation.Id).Count > 0 || !ledger.Forget(donation.Id)) return;
         warnings.ClearFolder(donation.Path);
-        warnings.Clear(new ReplicaWarnings.FullVolumeWarningKey(donation.Id));
+        warnings.Clear(new ReplicaWarnings.DiskFullProblem(donation.Id));
         if (left.Count == 0) LogReturned(donation.Path);
     }
 
@@ -208,7 +208,7 @@ internal sealed partial class DonatedSpaceReclaimer(
     {
         var more = left.Count > MaxListed ? $", and {left.Count - MaxListed} more" : "";
         var listed = string.Join(", ", left.Take(MaxListed)) + more;
-        warnings.Set(new ReplicaWarnings.LeftoverFilesWarningKey(path),
+        warnings.Set(new ReplicaWarnings.LeftoverFilesProblem(path),
             $"{path} is no longer donated, but these models were left in it because no other node can copy them: " +
             listed,
             $"These may be the last copies: `weightswarm ls --from {ShellQuoting.Quote(path)}` lists them, and " +

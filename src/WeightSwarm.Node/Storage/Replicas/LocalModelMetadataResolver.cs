@@ -45,7 +45,7 @@ internal sealed partial class LocalModelMetadataResolver(
         return (Read(provisional).Content ?? Read(stored).Content, false);
     }
 
-    private (ValidatedModelMetadata? Content, string Problem) Read(Entry entry) =>
+    private (ValidatedModelMetadata? Content, string Problem) Read(CatalogueEntry entry) =>
         table.GetContent(entry.ModelId) is { } loaded && loaded.Entry.MetainfoHash == entry.MetainfoHash
         && CatalogueEntryValidator.Validate(entry, loaded.Metainfo, loaded.Manifest) is null
             ? (LocalCatalogueEntryStore.AreEqual(loaded.Entry, entry) ? loaded : loaded with { Entry = entry }, "")
@@ -54,7 +54,7 @@ internal sealed partial class LocalModelMetadataResolver(
                 // A replacement is checked in full before the model gives up a .torrent that works.
                 : ModelMetadataProvider.Read(store.Content, entry);
 
-    private async Task<ReplicaWorkQueue.WorkItem?> FetchAsync(Entry entry, CancellationToken stopping)
+    private async Task<ReplicaWorkQueue.WorkItem?> FetchAsync(CatalogueEntry entry, CancellationToken stopping)
     {
         try
         {

@@ -16,7 +16,7 @@ namespace WeightSwarm.Node.Storage.Replicas;
 /// </summary>
 internal sealed partial class LocalReplicaLoader(
     NodeStore store, SwarmCoreWorkQueue inbox, ReplicaWorkQueue queue, ReplicaTable table, StoredSliceTracker holdings,
-    ModelTorrentManager torrents, EmptyReplicaCreator opener, UserFileSeeder inPlace, DonatedReplicaLoader donated,
+    ModelTorrentManager torrents, EmptyReplicaCreator opener, InPlaceModelSeeder inPlace, DonatedReplicaLoader donated,
     ILogger<LocalReplicaLoader> log)
 {
     /// <summary>
@@ -32,7 +32,7 @@ internal sealed partial class LocalReplicaLoader(
         // Null stands for all donated folders together.
         foreach (var local in all.Where(m => m.InPlace).Append(null)
             .OrderByDescending(m => m?.Verified.Count ?? donatedCount)
-            .ThenBy(m => m is null ? 0 : SeededUserFolder.FindChanges(m.Key.Folder, m.Files).Length))
+            .ThenBy(m => m is null ? 0 : InPlaceModelFiles.FindChanges(m.Key.Folder, m.Files).Length))
         {
             try
             {

@@ -28,7 +28,7 @@ internal sealed partial class ReplicaReconciler(
     /// A model's catalogue and database state at the last pass, and when to retry a failure (monotonic ms).
     /// </summary>
     private readonly record struct LastReconciledState(
-        ModelCatalogueStatus Listing, Entry? Stored, bool WasAccountedFor, long RetryAtMs, long BackoffMs);
+        ModelCatalogueStatus Listing, CatalogueEntry? Stored, bool WasAccountedFor, long RetryAtMs, long BackoffMs);
 
     /// <summary>Reconciles every local model with the database and the catalogue.</summary>
     public async Task RunAsync(CancellationToken stopping)

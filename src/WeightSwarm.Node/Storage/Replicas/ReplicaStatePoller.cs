@@ -13,9 +13,9 @@ using WeightSwarm.Node.Storage.Replicas.Seeding;
 namespace WeightSwarm.Node.Storage.Replicas;
 
 /// <summary>
-/// The periodic work of <see cref="ReplicaLoop"/>. Once a second it checks the disks, updates web seeds and v1
-/// torrents, reports fetch progress, deduplicates files and frees space. <see cref="IdlePollThrottle"/> skips polls on
-/// a large, idle node.
+/// The periodic work of <see cref="LocalReplicaEventLoop"/>. Once a second it checks the disks, updates web seeds and
+/// v1 torrents, reports fetch progress, deduplicates files and frees space. <see cref="IdlePollThrottle"/> skips polls
+/// on a large, idle node.
 /// </summary>
 internal sealed class ReplicaStatePoller(
     SwarmCoreWorkQueue inbox, DonationLedger ledger, ReplicaWorkQueue queue, ReplicaTable table,

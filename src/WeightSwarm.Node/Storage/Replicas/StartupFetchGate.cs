@@ -10,7 +10,7 @@ namespace WeightSwarm.Node.Storage.Replicas;
 /// otherwise fetch them again.
 /// </summary>
 internal sealed class StartupFetchGate(
-    SwarmCoreWorkQueue inbox, OnDemandDiskScanner disks, Clock clock, BackgroundFailureHandler failure)
+    SwarmCoreWorkQueue inbox, ReplicaRescanRunner disks, Clock clock, BackgroundFailureHandler failure)
     : BackgroundLoop(failure)
 {
     private static readonly TimeSpan _pollInterval = TimeSpan.FromSeconds(1);

@@ -13,7 +13,7 @@ namespace WeightSwarm.Node.Storage.Replicas;
 /// in donated folders are deleted once peers prove that they have replicas, or at once if the user requests deletion.
 /// </summary>
 internal sealed class StopSharingModelOperation(
-    NodeStore store, ReplicaTable table, ReplicaWarnings warnings, SliceFetcher fetcher, UserFileSeeder inPlace,
+    NodeStore store, ReplicaTable table, ReplicaWarnings warnings, SliceFetcher fetcher, InPlaceModelSeeder inPlace,
     DonatedDataEraser eraser, DeleteModelOperation deletion, ReplicaReconciler reconciler)
 {
     /// <summary>

@@ -10,7 +10,7 @@ namespace WeightSwarm.Node.Storage.Replicas;
 /// <summary>Handles torrent engine events: verified pieces, failed pieces and file errors.</summary>
 internal sealed class TorrentEngineEventHandler(
     ReplicaTable table, StoredSliceTracker holdings, ModelTorrentManager torrents, SliceFlusher flusher,
-    UserFileSeeder inPlace, DiskErrorHandler diskErrors, SharedFileCorruptionHandler shared,
+    InPlaceModelSeeder inPlace, DiskErrorHandler diskErrors, SharedFileCorruptionHandler shared,
     ExportedFileWriteProtector exported, DonatedVolumeMonitor volumes)
 {
     /// <summary>Handles a torrent event. Late events from a torrent that has since been removed are ignored.</summary>

@@ -132,7 +132,7 @@ internal sealed partial class ScrubLoop(
 
     /// <summary>Identifies a folder's volume. Cached until the next daily run, so as not to wake idle disks.</summary>
     private string GetVolume(string folder) => _volumes.TryGetValue(folder, out var volume) ? volume
-        : _volumes[folder] = LinuxFiles.Stat(folder, followLinks: true, out _)?.Device.ToString(
+        : _volumes[folder] = LinuxFileSyscalls.Stat(folder, followLinks: true, out _)?.Device.ToString(
             CultureInfo.InvariantCulture) ?? folder;
 
     private void RebuildLanes(

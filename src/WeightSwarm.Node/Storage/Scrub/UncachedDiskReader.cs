@@ -26,20 +26,20 @@ internal sealed class UncachedDiskReader : IScrubReader
 
     public (PathEntryKind Content, long Bytes) Stat(string path, bool followLinks)
     {
-        if (LinuxFiles.Stat(path, followLinks, out var error) is { } stamp)
+        if (LinuxFileSyscalls.Stat(path, followLinks, out var error) is { } stamp)
             return (stamp.Kind == FileKind.File ? PathEntryKind.File : PathEntryKind.Other, stamp.Bytes);
         // ENOTDIR: a parent path is not a folder.
-        if (error is LinuxFiles.NotFound or LinuxFiles.NotAFolder) return (PathEntryKind.Nothing, 0);
-        throw new IOException($"'{path}': {LinuxFiles.Describe(error)}", error);
+        if (error is LinuxFileSyscalls.NotFound or LinuxFileSyscalls.NotAFolder) return (PathEntryKind.Nothing, 0);
+        throw new IOException($"'{path}': {LinuxFileSyscalls.Describe(error)}", error);
     }
 
     public IScrubFile Open(string path, bool followLinks)
     {
         var direct = ScrubSyscalls.Open(path, followLinks, bypassCache: true, out var error);
         if (direct is not null) return new DirectIoFile(this, direct, isDirect: true);
-        if (error == LinuxFiles.Invalid && ScrubSyscalls.Open(path, followLinks, false, out error) is { } cached)
+        if (error == LinuxFileSyscalls.Invalid && ScrubSyscalls.Open(path, followLinks, false, out error) is { } cached)
             return new DirectIoFile(this, cached, isDirect: false);
-        throw new IOException($"'{path}' cannot be opened: {LinuxFiles.Describe(error)}", error);
+        throw new IOException($"'{path}' cannot be opened: {LinuxFileSyscalls.Describe(error)}", error);
     }
 
     private sealed class DirectIoFile(UncachedDiskReader reader, SafeFileHandle handle, bool isDirect) : IScrubFile
@@ -47,11 +47,11 @@ internal sealed class UncachedDiskReader : IScrubReader
         public ReadOnlySpan<byte> Read(long offset, int max)
         {
             ArgumentOutOfRangeException.ThrowIfGreaterThan(max, BlockBytes);
-            if (!isDirect) LinuxFiles.DropCached(handle, offset, max);
+            if (!isDirect) LinuxFileSyscalls.DropCached(handle, offset, max);
             // Direct I/O reads complete disk blocks only.
             var alignedBytes = (max + Alignment - 1) / Alignment * Alignment;
             var read = Fill(offset, alignedBytes);
-            if (!isDirect) LinuxFiles.DropCached(handle, offset, max);
+            if (!isDirect) LinuxFileSyscalls.DropCached(handle, offset, max);
             return reader._buffer.AsSpan(reader._start, Math.Min(read, max));
         }
 

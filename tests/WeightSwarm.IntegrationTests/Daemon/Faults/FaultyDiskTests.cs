@@ -155,7 +155,7 @@ public sealed class FaultyDiskTests
         faulty.Faults.Flush = () => new InvalidOperationException("nobody has thought of this");
         await AddAsync(swarm, Model, seed: 1);
         Assert.Equal(1, await faulty.WaitForExitAsync());
-        Assert.Contains("Critical: ReplicaLoop failed", faulty.Log, StringComparison.Ordinal);
+        Assert.Contains("Critical: LocalReplicaEventLoop failed", faulty.Log, StringComparison.Ordinal);
         Assert.Contains("nobody has thought of this", faulty.Log, StringComparison.Ordinal);
     }
 

@@ -37,7 +37,7 @@ internal static class ModelFolder
         // A process that another test is starting shares the descriptor until its exec, and `add` would see a writer.
         using var written = File.OpenHandle(full);
         Eventually.TrueBlocking(
-            () => LinuxFiles.HasWriter(written) != true, TimeSpan.FromSeconds(30), () => $"{full} has a writer");
+            () => LinuxFileSyscalls.HasWriter(written) != true, TimeSpan.FromSeconds(30), () => $"{full} has a writer");
         return full;
     }
 

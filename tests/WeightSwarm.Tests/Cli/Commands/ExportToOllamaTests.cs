@@ -112,7 +112,7 @@ public sealed class ExportToOllamaTests : IDisposable
             _folder.Path("original"), manifest,
             [.. kinds.Select((kind, i) => (kind, Encoding.UTF8.GetBytes($"{kind} {i}{(i > 0 ? " é" : "")}")))]);
         var found = Assert.Single(LocalModelSearch.Run([new("Ollama", _folder.Path("original"))]).Models);
-        (_model.Model.Name, _model.Model.Source) = (found.Name, found.Source);
+        (_model.Model.Name, _model.Model.Source) = (found.Name, found.OllamaName);
         foreach (var file in found.Files.OrderBy(file => file.Path, StringComparer.Ordinal))
             AddFile(file.Path, file.FullPath);
         return found;

@@ -119,7 +119,7 @@ public sealed class SetupTests : IDisposable
     [InlineData(999_999_999_999, "490GB")]
     [InlineData(3_990_000_000_000, "1.9TB")]
     public void SuggestedSize_IsHalfTheFreeSpace_RoundedDown(long free, string size) =>
-        Assert.Equal(size, DonationStep.SuggestSize(free));
+        Assert.Equal(size, DiskSpaceDonationStep.SuggestSize(free));
 
     [Theory]
     [InlineData(false, "", "untested")]

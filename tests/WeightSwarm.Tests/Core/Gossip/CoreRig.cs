@@ -27,7 +27,8 @@ internal sealed class CoreRig
         }, Now);
         if (drill)
             Publish(
-                Policy.Default with { Timings = TimingProfile.Drill, Domains = FailureDomainRule.Node, Copies = 2 });
+                ReplicationPolicy.Default with { Timings = TimingProfile.Drill, Domains = FailureDomainRule.Node,
+                    Copies = 2 });
     }
 
     public SwarmCore Core { get; }
@@ -55,7 +56,7 @@ internal sealed class CoreRig
         return outputs;
     }
 
-    public void Publish(Policy policy) =>
+    public void Publish(ReplicationPolicy policy) =>
         Handle(new CoreInput.RecordPublishRequested(TestRecords.Charter(TestRecords.Founder, policy)));
 
     public static IPEndPoint GetPeerAddress(int peer) => new(new IPAddress([10, 0, (byte)peer, 1]), 7000);

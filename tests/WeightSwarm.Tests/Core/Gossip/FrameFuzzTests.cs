@@ -199,7 +199,7 @@ public sealed class FrameFuzzTests
         node.Endpoints.Add(new V1.Endpoint { Ip = ByteString.CopyFrom(10, 0, 9, 1), GossipPort = 7000 });
         return
         [
-            (RecordKind.Charter, [], RecordBodyCodec.MapCharter("x", Policy.Default).ToByteArray()),
+            (RecordKind.Charter, [], RecordBodyCodec.MapCharter("x", ReplicationPolicy.Default).ToByteArray()),
             (RecordKind.Entry, model.ToArray(), RecordBodyCodec.MapEntry(TestRecords.EntryValue("a/b")).ToByteArray()),
             (RecordKind.Node, [], node.ToByteArray()),
             (RecordKind.Holding, model.ToArray(), new V1.Holding { Verified = ByteString.CopyFrom(0xF) }.ToByteArray()),

@@ -6,7 +6,7 @@ namespace WeightSwarm.Tests.Core.Gossip;
 /// <summary>Runs a few real cores on virtual time.</summary>
 public sealed class OverlaySimulationTests
 {
-    private static readonly Policy _drill = new(3, TimingProfile.Drill, FailureDomainRule.Node, 64 << 20);
+    private static readonly ReplicationPolicy _drill = new(3, TimingProfile.Drill, FailureDomainRule.Node, 64 << 20);
 
     private static SimWorld StartWorld(ulong seed, int nodes)
     {

@@ -63,7 +63,7 @@ public sealed class IPv6AddressTests
 
     private void Describe(params (IPAddress, int, int)[] endpoints) =>
         _bench.Handle(
-            new CoreInput.NodeDescriptionChanged(new NodeSelfDescription([.. endpoints], "", "", false, "1", 1)));
+            new CoreInput.NodeDescriptionChanged(new AdvertisedNodeInfo([.. endpoints], "", "", false, "1", 1)));
 
     private List<(string, uint, uint)> GetEndpoints() => [.. _bench.Core.Nodes[_bench.Core.Self].Endpoints
         .Select(e => (new IPAddress(e.Ip.Span).ToString(), e.GossipPort, e.Ipv6GossipPort))];

@@ -99,7 +99,7 @@ public sealed class LaterVersionTests
     [Fact]
     public void Charter_WithUnknownTimingsAndDomainRule_UsesStrictDefaults()
     {
-        var body = RecordBodyCodec.MapCharter("later", Policy.Default);
+        var body = RecordBodyCodec.MapCharter("later", ReplicationPolicy.Default);
         (body.Policy.Pace, body.Policy.Domains) = ((V1.PaceName)9, (V1.DomainRule)9);
         var record = TestRecords.CreateSigned(TestRecords.Founder, RecordKind.Charter, [], body, seq: 2);
         _bench.Handle(new CoreInput.RecordPublishRequested(record));

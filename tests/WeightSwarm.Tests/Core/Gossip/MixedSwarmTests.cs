@@ -17,7 +17,8 @@ public sealed class MixedSwarmTests
         (_next, _old, _other) =
             (_swarm.Add(isNextVersion: true), _swarm.Add(isNextVersion: false), _swarm.Add(isNextVersion: true));
         _swarm.Publish(
-            _next, TestRecords.Charter(TestRecords.Founder, Policy.Default with { Timings = TimingProfile.Drill }));
+            _next,
+            TestRecords.Charter(TestRecords.Founder, ReplicationPolicy.Default with { Timings = TimingProfile.Drill }));
     }
 
     /// <summary>Creates records of kind 999 with various subjects, and node records with next-version fields.</summary>

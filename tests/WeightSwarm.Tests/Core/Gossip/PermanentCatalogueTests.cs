@@ -56,7 +56,8 @@ public sealed class PermanentCatalogueTests
     public void InheritedWithdrawal_CountsAsACurators_NotTheFounders()
     {
         var entry = EntryValue("org/model");
-        _bench.Handle(new CoreInput.RecordPublishRequested(Charter(Founder, 2, Policy.Default, Curator(Bob, ""))));
+        _bench.Handle(
+            new CoreInput.RecordPublishRequested(Charter(Founder, 2, ReplicationPolicy.Default, Curator(Bob, ""))));
         _bench.Handle(new CoreInput.RecordPublishRequested(
             CreateSigned(Founder, RecordKind.Entry, entry.ModelId.ToArray(),
                 RecordBodyCodec.CreateInheritedWithdrawal(entry, default))));
@@ -73,7 +74,8 @@ public sealed class PermanentCatalogueTests
         var expired = NodeRecord(Bob, 1, Now.UnixMs);
         var outputs = bench.Handle(new CoreInput.RecordsRestored([Entry(Bob, "org/model").Bytes, expired.Bytes]));
         Assert.Equal(expired.Id, Assert.Single(outputs.OfType<CoreOutput.DeleteRecordRequest>()).Record.Id);
-        bench.Frame(bench.OpenEstablished(3), CoreRig.Push(Charter(Founder, Policy.Default, Curator(Bob, ""))));
+        bench.Frame(
+            bench.OpenEstablished(3), CoreRig.Push(Charter(Founder, ReplicationPolicy.Default, Curator(Bob, ""))));
         Assert.Single(bench.Core.View!.Models);
     }
 

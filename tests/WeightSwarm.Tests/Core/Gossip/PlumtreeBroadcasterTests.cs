@@ -272,7 +272,7 @@ public sealed class PlumtreeBroadcasterTests
         var session = _bench.OpenLink(2);
         var ahead = TestRecords.NodeRecord(
             TestRecords.Alice, (ulong)_bench.Now.UnixMs + 4_000, _bench.Now.UnixMs, 30_000, free: 77);
-        _bench.Handle(new CoreInput.NodeDescriptionChanged(new NodeSelfDescription([], "", "", false, "test", 0)));
+        _bench.Handle(new CoreInput.NodeDescriptionChanged(new AdvertisedNodeInfo([], "", "", false, "test", 0)));
         _bench.Frame(session, Push(ahead));
         _bench.Ticks(300);
         var own = _bench.Core.Records.Single(r => r.Author == TestRecords.Alice.Id);

@@ -17,7 +17,7 @@ public sealed class PrivateHandshakeTests
 
     private readonly CoreRig _bench = new(drill: false);
 
-    public PrivateHandshakeTests() => _bench.Publish(Policy.Default with { IsPrivate = true });
+    public PrivateHandshakeTests() => _bench.Publish(ReplicationPolicy.Default with { IsPrivate = true });
 
     [Theory]
     [InlineData(true)]

@@ -13,7 +13,7 @@ public sealed class FetchRequestTests
     public void ReaderRequest_StartsAFetch_UnlessTheModelIsDeclined(string model, bool starts)
     {
         var bench = new CoreRig();
-        bench.Handle(new CoreInput.NodeDescriptionChanged(new NodeSelfDescription([], "", "", false, "1", 1)
+        bench.Handle(new CoreInput.NodeDescriptionChanged(new AdvertisedNodeInfo([], "", "", false, "1", 1)
         {
             Declines = [new ModelDeclineRule { Name = "org/declined" }],
         }));

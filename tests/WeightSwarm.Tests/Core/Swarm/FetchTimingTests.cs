@@ -25,13 +25,14 @@ public sealed class FetchTimingTests
     private readonly CoreRig _bench = new(drill: false);
     private readonly List<CoreOutput.StartFetchRequest> _running = [];
     private readonly SessionId _peer;
-    private Entry _entry = SwarmFixture.Model(0, slices: 1);
+    private CatalogueEntry _entry = SwarmFixture.Model(0, slices: 1);
     private bool _answersReconciliation = true;
 
     public FetchTimingTests()
     {
-        _bench.Publish(Policy.Default with { Timings = _timings, Domains = FailureDomainRule.Node, Copies = 2 });
-        _bench.Handle(new CoreInput.NodeDescriptionChanged(new NodeSelfDescription([], "", "", false, "1", 1)));
+        _bench.Publish(
+            ReplicationPolicy.Default with { Timings = _timings, Domains = FailureDomainRule.Node, Copies = 2 });
+        _bench.Handle(new CoreInput.NodeDescriptionChanged(new AdvertisedNodeInfo([], "", "", false, "1", 1)));
         _bench.Handle(new CoreInput.CapacityChanged(90 * GiB, 90 * GiB, 90 * GiB));
         _peer = _bench.OpenLink(2);
         Push(TestRecords.NodeRecord(TestRecords.Bob, 1, _bench.Now.UnixMs));
@@ -94,7 +95,7 @@ public sealed class FetchTimingTests
         FinishFetches();
         _bench.Handle(new CoreInput.RecordPublishRequested(
             TestRecords.Charter(TestRecords.Founder, seq: 2, _bench.Core.Charter!.Policy with { Copies = 1 })));
-        _bench.Handle(new CoreInput.FreeSpaceRequestsChanged([new FreeUpSpaceRequest(
+        _bench.Handle(new CoreInput.FreeUpSpaceRequestsChanged([new FreeUpSpaceRequest(
             "/donation", SliceDeletionReason.Drain, long.MaxValue, null, _bench.Core.Held)]));
         Advance(2 * _timings.PlanMs);
 
@@ -180,7 +181,7 @@ public sealed class FetchTimingTests
     [InlineData(50_000, 50_000, 10_000, 60, 60)]
     public void GapBetweenPasses_GrowsWithTheirCost(int slices, int deficits, int nodes, int leastS, int mostS) =>
         Assert.InRange(
-            PlannerPassCost.GetMinGapMs(
+            PlannerCpuThrottle.GetMinGapMs(
                 new SwarmFixture().WithCopies(3, timings: _timings).Nodes(1, nodes).SeenBy(1), slices, deficits),
             leastS * Second, mostS * Second);
 

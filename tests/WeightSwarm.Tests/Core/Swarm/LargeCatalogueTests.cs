@@ -91,8 +91,8 @@ public sealed class LargeCatalogueTests
     private static CoreRig Start(List<WeightSwarm.Core.Protocol.Records.Record> entries)
     {
         var bench = new CoreRig(drill: false);
-        bench.Publish(Policy.Default with { Copies = 1 });
-        bench.Handle(new CoreInput.NodeDescriptionChanged(new NodeSelfDescription([], "", "", false, "1", 1)));
+        bench.Publish(ReplicationPolicy.Default with { Copies = 1 });
+        bench.Handle(new CoreInput.NodeDescriptionChanged(new AdvertisedNodeInfo([], "", "", false, "1", 1)));
         bench.Handle(new CoreInput.RecordsRestored([.. entries.Select(entry => entry.Bytes)]));
         foreach (var entry in entries)
             bench.Handle(new CoreInput.HeldSlicesReported(new Hash256(entry.Subject), SliceSet.All(4), InPlace: false));

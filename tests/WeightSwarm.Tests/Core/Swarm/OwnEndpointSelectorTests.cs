@@ -73,7 +73,7 @@ public sealed class OwnEndpointSelectorTests
     [Fact]
     public void PublicIPv6Address_DoesNotHideSharedLan()
     {
-        _bench.Handle(new CoreInput.NodeDescriptionChanged(new NodeSelfDescription(
+        _bench.Handle(new CoreInput.NodeDescriptionChanged(new AdvertisedNodeInfo(
             [(IPAddress.Any, 6890, 6891), (IPAddress.Parse("2a01::1"), 6890, 6891)], "", "", false, "1", 1)));
         Dial(2, "192.168.1.3", observed: Lan);
         _bench.Ticks(5_000);
@@ -83,7 +83,7 @@ public sealed class OwnEndpointSelectorTests
 
     private void Describe(string address, bool isAnnounced = false) =>
         _bench.Handle(new CoreInput.NodeDescriptionChanged(
-            new NodeSelfDescription([(IPAddress.Parse(address), 16890, 16891)], "", "", false, "1", 1)
+            new AdvertisedNodeInfo([(IPAddress.Parse(address), 16890, 16891)], "", "", false, "1", 1)
             {
                 LanEndpoints = [(IPAddress.Parse(Lan), 6890, 6891)],
                 AnnouncedAddresses = isAnnounced ? [IPAddress.Parse(address)] : [],

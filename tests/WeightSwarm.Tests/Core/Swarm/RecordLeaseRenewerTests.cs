@@ -20,7 +20,7 @@ public sealed class RecordLeaseRenewerTests
     private static readonly long _renewMs = TimingProfile.Drill.LeaseRenewMs;
 
     private static readonly CoreInput _described = new CoreInput.NodeDescriptionChanged(
-        new NodeSelfDescription([(IPAddress.Parse("10.0.1.1"), 7000, 7001)], "", "", false, "1", 1));
+        new AdvertisedNodeInfo([(IPAddress.Parse("10.0.1.1"), 7000, 7001)], "", "", false, "1", 1));
 
     private readonly SimDisk _disk = new(1L << 40);
     private readonly CoreRig _bench;

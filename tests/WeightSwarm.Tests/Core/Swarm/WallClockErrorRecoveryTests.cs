@@ -89,9 +89,10 @@ public sealed class WallClockErrorRecoveryTests
     {
         var node = new CoreRig(drill: false, disk: _disk, clockOffsetMs: offMs);
         node.Handle(
-            new CoreInput.NodeDescriptionChanged(new NodeSelfDescription([], "", "", false, "", node.Now.UnixMs)));
+            new CoreInput.NodeDescriptionChanged(new AdvertisedNodeInfo([], "", "", false, "", node.Now.UnixMs)));
         node.Handle(
-            new CoreInput.RecordsRestored([Charter(Founder, Policy.Default).Bytes, .. stored.Select(r => r.Bytes)]));
+            new CoreInput.RecordsRestored(
+                [Charter(Founder, ReplicationPolicy.Default).Bytes, .. stored.Select(r => r.Bytes)]));
         node.Ticks(1000);
         return node;
     }

@@ -11,7 +11,7 @@ internal sealed class DeclinedModelIndex
 {
     private readonly (int Node, ModelDeclineRuleSet Rules)[] _nodesWithRules;
     private readonly ModelDeclineRule?[] _matches;
-    private Entry? _model;
+    private CatalogueEntry? _model;
 
     public DeclinedModelIndex(NetworkMemberSnapshot[] nodes)
     {
@@ -19,19 +19,19 @@ internal sealed class DeclinedModelIndex
         _matches = _nodesWithRules.Length == 0 ? [] : new ModelDeclineRule?[nodes.Length];
     }
 
-    public ModelDeclineRule? FindRule(int node, Entry model)
+    public ModelDeclineRule? FindRule(int node, CatalogueEntry model)
     {
         if (_nodesWithRules.Length == 0) return null;
         if (!ReferenceEquals(model, _model)) MatchModel(model);
         return _matches[node];
     }
 
-    public bool IsDeclined(int node, Entry model) => FindRule(node, model) is not null;
+    public bool IsDeclined(int node, CatalogueEntry model) => FindRule(node, model) is not null;
 
-    private void MatchModel(Entry model)
+    private void MatchModel(CatalogueEntry model)
     {
         _model = model;
-        var subject = new ModelMatchProperties(model);
+        var subject = new DeclineRuleModelAttributes(model);
         foreach (var (node, rules) in _nodesWithRules) _matches[node] = rules.FindMatchingRule(subject);
     }
 }

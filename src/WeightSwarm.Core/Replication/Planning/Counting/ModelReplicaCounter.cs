@@ -292,7 +292,7 @@ internal sealed class ModelReplicaCounter
             if (status == FetchClaimStatus.Counted) _valid.Add((claim, node));
             // Do not wait for the turn of a node that has already let its claim lapse.
             else if (status is FetchClaimStatus.Stalled or FetchClaimStatus.Overdue or FetchClaimStatus.Disproved)
-                _nodes.MarkIdle(node);
+                _nodes.MarkStalled(node);
         }
         if (_valid.Count > 1) _valid.Sort(static (a, b) => a.Claim.IsBetterThan(b.Claim) ? -1 : a == b ? 0 : 1);
         // Compute the limit before the claims of established nodes mark them as occupied.

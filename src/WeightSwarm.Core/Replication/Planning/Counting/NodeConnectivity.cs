@@ -6,7 +6,7 @@ namespace WeightSwarm.Core.Replication.Planning.Counting;
 
 /// <summary>The ways to connect to a node. For a set of nodes, the union of their flags.</summary>
 [Flags]
-public enum ConnectionPaths
+public enum ConnectivityFlags
 {
     /// <summary>No known way to connect.</summary>
     None = 0,
@@ -46,15 +46,15 @@ public sealed class NodeConnectivity(
     public bool HasPeers => _peers.Count > 0;
 
     /// <summary>Returns the ways to connect to a node; none if it is unknown.</summary>
-    public ConnectionPaths GetPaths(NodeId id)
+    public ConnectivityFlags GetPaths(NodeId id)
     {
-        var paths = id == view.Self ? ConnectionPaths.Self | ConnectionPaths.Outgoing
-            : _peers.Contains(id) ? ConnectionPaths.Peer : ConnectionPaths.None;
+        var paths = id == view.Self ? ConnectivityFlags.Self | ConnectivityFlags.Outgoing
+            : _peers.Contains(id) ? ConnectivityFlags.Peer : ConnectivityFlags.None;
         if (!view.Nodes.TryGetValue(id, out var node)) return paths;
-        if (node.IsDialable) paths |= ConnectionPaths.Dialable;
-        if (_ipv6.Contains(id)) paths |= ConnectionPaths.IPv6;
-        if (node.UsesRelays && HasRelay) paths |= ConnectionPaths.Relayed;
-        return paths | ConnectionPaths.Outgoing;
+        if (node.IsDialable) paths |= ConnectivityFlags.Dialable;
+        if (_ipv6.Contains(id)) paths |= ConnectivityFlags.IPv6;
+        if (node.UsesRelays && HasRelay) paths |= ConnectivityFlags.Relayed;
+        return paths | ConnectivityFlags.Outgoing;
     }
 
     /// <summary>Whether two different nodes can connect.</summary>
@@ -63,13 +63,13 @@ public sealed class NodeConnectivity(
     /// <summary>
     /// Whether a node can connect to any of several others, given their combined <see cref="GetPaths"/>.
     /// </summary>
-    public bool CanConnect(NodeId node, ConnectionPaths others)
+    public bool CanConnect(NodeId node, ConnectivityFlags others)
     {
         var own = GetPaths(node);
-        var usable = ConnectionPaths.Dialable | (own & (ConnectionPaths.IPv6 | ConnectionPaths.Relayed));
-        if ((own & ConnectionPaths.Dialable) != 0) usable |= ConnectionPaths.Outgoing;
-        if ((own & ConnectionPaths.Self) != 0) usable |= ConnectionPaths.Peer;
-        if ((own & ConnectionPaths.Peer) != 0) usable |= ConnectionPaths.Self;
-        return own != ConnectionPaths.None && (others & usable) != 0;
+        var usable = ConnectivityFlags.Dialable | (own & (ConnectivityFlags.IPv6 | ConnectivityFlags.Relayed));
+        if ((own & ConnectivityFlags.Dialable) != 0) usable |= ConnectivityFlags.Outgoing;
+        if ((own & ConnectivityFlags.Self) != 0) usable |= ConnectivityFlags.Peer;
+        if ((own & ConnectivityFlags.Peer) != 0) usable |= ConnectivityFlags.Self;
+        return own != ConnectivityFlags.None && (others & usable) != 0;
     }
 }

@@ -115,7 +115,7 @@ internal sealed class PlannerNodeTable
     public bool IsSharded { get; private set; }
 
     /// <summary>Returns a model's catalogue shard, or <see cref="CatalogueShard.None"/> without sharding.</summary>
-    public int GetBucket(Entry model) =>
+    public int GetBucket(CatalogueEntry model) =>
         IsSharded ? CatalogueShard.Compute(model.ModelId, View.BucketBits) : CatalogueShard.None;
 
     /// <summary>Whether a node subscribes to a catalogue shard. It stores no models from other shards.</summary>
@@ -152,7 +152,7 @@ internal sealed class PlannerNodeTable
     /// <summary>Whether the node stores the slice last counted, or has a valid fetch claim for it.</summary>
     public bool IsHolding(int node) => _holding[node] == _mark;
 
-    public void MarkIdle(int node)
+    public void MarkStalled(int node)
     {
         _idle[node] = _mark;
         _marks.Add((node, NodeExclusionKind.Idle));
@@ -161,7 +161,7 @@ internal sealed class PlannerNodeTable
     /// <summary>
     /// Whether the node announced a fetch of the slice last counted, but stalled or failed to prove it.
     /// </summary>
-    public bool IsIdle(int node) => _idle[node] == _mark;
+    public bool IsStalled(int node) => _idle[node] == _mark;
 
     /// <summary>Marks the node's failure domains as having a replica that counts towards the target.</summary>
     public void MarkCounted(int node) => Mark(node, _counted, _countedBy);

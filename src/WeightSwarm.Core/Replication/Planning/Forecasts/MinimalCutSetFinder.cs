@@ -26,7 +26,7 @@ public sealed class MinimalCutSetFinder(SwarmView view, Instant now)
         var counter = new ModelReplicaCounter(_nodes, model);
         List<(int[] Holders, int Slice)> runs = [];
         List<int> holders = [];
-        foreach (var (slice, _) in UniformSliceRange.Split(model, _nodes.View))
+        foreach (var (slice, _) in ColocatedSliceRange.Split(model, _nodes.View))
         {
             counter.Count(slice, withOwnClaim: true);
             holders.Clear();

@@ -33,7 +33,7 @@ public sealed class NextReplicaTimeEstimator(SwarmView view, Instant now)
     /// <summary>Estimates when a model gains a replica; null if it has enough, or none to copy from.</summary>
     public NextReplicaTimeEstimate? Estimate(ModelReplicationSnapshot model)
     {
-        var counts = UniformSliceRange.Split(model, view)
+        var counts = ColocatedSliceRange.Split(model, view)
             .SelectMany(run => Enumerable.Repeat(_counter.Count(model, run.First), run.Count)).ToList();
         var minCopies = counts.Select(count => count.Durable).DefaultIfEmpty(0).Min();
         if (minCopies == 0 || minCopies >= model.GetTarget(view.Policy)) return null;
@@ -68,7 +68,7 @@ public sealed class NextReplicaTimeEstimator(SwarmView view, Instant now)
             .Where(node => !node.BreaksClaims),
     ];
 
-    private NextReplicaTimeEstimate EstimateFromProgress(Entry entry, List<FetchClaim> claims, long bytes)
+    private NextReplicaTimeEstimate EstimateFromProgress(CatalogueEntry entry, List<FetchClaim> claims, long bytes)
     {
         var done = claims.Sum(claim => entry.GetSliceBytes(claim.Slice) * claim.ProgressPercent / 100);
         var tookMs = now.MonotonicMs - claims.Min(claim => claim.StartedMs);

@@ -16,7 +16,8 @@ namespace WeightSwarm.Core.Replication.Planning.Forecasts;
 /// <param name="BytesToCopy">Bytes that will be copied.</param>
 /// <param name="BytesUnplaced">Bytes of needed replicas that no node can take.</param>
 public sealed record ModelRepairForecast(
-    Entry Entry, int Target, int Copies, int Repaired, ModelLossRisk Risk, long BytesToCopy, long BytesUnplaced);
+    CatalogueEntry Entry, int Target, int Copies, int Repaired, ModelLossRisk Risk, long BytesToCopy,
+    long BytesUnplaced);
 
 /// <summary>
 /// Predicts the outcome of all pending repairs by applying the planner's rules to every node, ignoring time. Replicas
@@ -118,7 +119,7 @@ internal sealed class RepairForecast(PlannerNodeTable nodes)
         var (entry, target) = (totals.Model.Entry, totals.Model.GetTarget(nodes.View.Policy));
         var before = totals.Before.DefaultIfEmpty().Min();
         return new ModelRepairForecast(
-            entry, target, before, totals.After.DefaultIfEmpty().Min(), HealthReport.GetRisk(before, target),
+            entry, target, before, totals.After.DefaultIfEmpty().Min(), ModelHealthReport.GetRisk(before, target),
             totals.Copied, totals.Unplaced);
     }
 

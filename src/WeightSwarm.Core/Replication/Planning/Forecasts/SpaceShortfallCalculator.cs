@@ -23,7 +23,7 @@ public static class SpaceShortfallCalculator
         var usable = new long[nodes.Count];
         var (missing, unplaceable) = (0L, 0L);
         foreach (var model in view.Watched)
-            foreach (var (slice, slices) in UniformSliceRange.Split(model, view))
+            foreach (var (slice, slices) in ColocatedSliceRange.Split(model, view))
             {
                 var tally = counter.TallySlice(model, slice);
                 var isUnlisted = model.Entry.ModelId == justAdded && (nodes.Self < 0 || !nodes.IsHolding(nodes.Self));
@@ -47,9 +47,9 @@ public static class SpaceShortfallCalculator
     private static long GetMostFreeBytes(PlannerNodeTable nodes, int node) =>
         nodes.Presences[node] <= NodeOnlineStatus.Recent
         && nodes.Nodes[node] is { Draining: false, AcceptsNothingNew: false } member
-            ? PublishedSizeQuantiser.GetUpperBound(member.FreeBytes) : 0;
+            ? AdvertisedDiskSizeRounder.GetUpperBound(member.FreeBytes) : 0;
 
-    private static bool MayStore(PlannerNodeTable nodes, int node, Entry model) =>
+    private static bool MayStore(PlannerNodeTable nodes, int node, CatalogueEntry model) =>
         !nodes.IsHolding(node) && nodes.FindOccupiedConflict(node, out _) < 0
         && !nodes.Declines.IsDeclined(node, model);
 }

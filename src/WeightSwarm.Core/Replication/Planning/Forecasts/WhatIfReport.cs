@@ -73,7 +73,7 @@ public sealed record WhatIfReport(
     private static WhatIfReport Evaluate(SwarmView view, IReadOnlyList<SwarmView> views, int gone, Instant now)
     {
         var forecasts = views.Select(v => RepairForecast.Compute(v, now)).ToList();
-        var health = HealthReport.FromView(view, now);
+        var health = ModelHealthReport.FromView(view, now);
         var models = health.Models.Select((model, at) =>
         {
             var draws = forecasts.Select(o => o[at]).OrderByDescending(o => o.Risk)

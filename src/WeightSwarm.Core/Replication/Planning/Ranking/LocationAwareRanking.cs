@@ -50,7 +50,7 @@ internal sealed class LocationAwareRanking(
         return count with
         {
             Rank = ahead,
-            Share = locations.Explain(self, crowding),
+            Location = locations.Explain(self, crowding),
             PassesToYield = lessCrowded > 0 ? FetchCandidateRank.PassesToBeSeen : 0,
         };
     }

@@ -21,7 +21,7 @@ internal enum ExceededLocationLimits : byte
 /// <param name="Copies">Replicas at the location, including those being fetched.</param>
 /// <param name="Limit">The location's limit.</param>
 /// <param name="Target">Target number of replicas.</param>
-internal sealed record LocationAtReplicaLimit(string Name, string Kind, int Copies, int Limit, int Target)
+internal sealed record SaturatedLocation(string Name, string Kind, int Copies, int Limit, int Target)
 {
     public string Describe() => $"{Name} holds or is fetching {Copies} of {Target} copies (limit per {Kind}: {Limit})"
         + (Copies < Limit ? ", and other nodes there rank higher" : "");
@@ -93,12 +93,12 @@ internal sealed class LocationReplicaCounts
     }
 
     /// <summary>Returns the country or autonomous system whose replica limit the node would exceed, or null.</summary>
-    public LocationAtReplicaLimit? Explain(int node, ExceededLocationLimits crowding) => crowding switch
+    public SaturatedLocation? Explain(int node, ExceededLocationLimits crowding) => crowding switch
     {
         ExceededLocationLimits.None => null,
-        ExceededLocationLimits.Country => new LocationAtReplicaLimit(
+        ExceededLocationLimits.Country => new SaturatedLocation(
             _names[_countries[node]], "country", GetCount(_countries[node]), _maxInCountry, _target),
-        _ => new LocationAtReplicaLimit(
+        _ => new SaturatedLocation(
             _names[_systems[node]], "AS", GetCount(_systems[node]), _maxInSystem, _target),
     };
 

@@ -63,7 +63,7 @@ internal static class RendezvousHashing
     /// Returns the rendezvous hashing key of a model slice. Each group of consecutive slices has one key, and so one
     /// ranking of nodes.
     /// </summary>
-    public static Hash256 GetGroupKey(Entry model, int slice)
+    public static Hash256 GetGroupKey(CatalogueEntry model, int slice)
     {
         Span<byte> name = stackalloc byte[Hash256.Size + sizeof(int)];
         model.ModelId.CopyTo(name);
@@ -71,7 +71,8 @@ internal static class RendezvousHashing
         return Hash256.Compute(name);
     }
 
-    public static int GetGroupSize(Entry model) => model.Bytes > LargeModelBytes ? SlicesPerLargeGroup : SlicesPerGroup;
+    public static int GetGroupSize(CatalogueEntry model) => model.Bytes > LargeModelBytes
+        ? SlicesPerLargeGroup : SlicesPerGroup;
 
     /// <summary>
     /// Returns a node's weight: its free space in MiB, rounded down to a power of the square root of two, at least 1.

@@ -45,7 +45,7 @@ internal sealed record LocalPlannerInput
     /// <summary>Models that can currently be downloaded from their origin URL, as far as this node knows.</summary>
     public ImmutableSortedSet<Hash256> Origins { get; init; } = [];
     /// <summary>
-    /// Base number of concurrent fetches, which <see cref="FetchClaimBudget"/> adjusts for free space, slice
+    /// Base number of concurrent fetches, which <see cref="ConcurrentFetchLimiter"/> adjusts for free space, slice
     /// size and <see cref="Throughput"/>.
     /// </summary>
     public int ClaimLimit { get; init; } = 4;
@@ -64,6 +64,6 @@ internal sealed record LocalPlannerInput
     /// Returns the slices of a model to fetch without waiting for other nodes: all if it is pinned, and otherwise those
     /// in <see cref="SpaceFreedFor"/>.
     /// </summary>
-    public SliceSet GetCommitted(Entry model) => Pinned.Contains(model.ModelId) ? SliceSet.All(model.Slices)
+    public SliceSet GetCommitted(CatalogueEntry model) => Pinned.Contains(model.ModelId) ? SliceSet.All(model.Slices)
         : SpaceFreedFor is { } room && room.Model == model.ModelId ? room.Slices : SliceSet.Empty;
 }

@@ -14,7 +14,7 @@ internal sealed record PartialCopy(ModelReplicationSnapshot Model, int Slice, ul
 
 /// <summary>
 /// Gathers a model that is spread over several nodes into a complete copy on this one, if
-/// <see cref="HolderRetentionRanking"/> selects this node for that. The other nodes then delete their surplus slices.
+/// <see cref="ReplicaRetentionRanking"/> selects this node for that. The other nodes then delete their surplus slices.
 /// Fetches one slice at a time, only while there is nothing else to fetch, and at most <see cref="BytesPerStep"/> per
 /// hour (with the default timings).
 /// </summary>
@@ -51,7 +51,7 @@ internal sealed class PartialCopyCompleter
             ? null : copies.OrderBy(copy => copy.MissingBytes).FirstOrDefault(copy =>
                 copy.MissingBytes <= spareBytes
                 && copy.MissingBytes <= own.FreeBytesByModel.GetValueOrDefault(copy.Model.Entry.ModelId, spareBytes)
-                && new HolderRetentionRanking(view, copy.Model, now).IsKeeper(view.Self));
+                && new ReplicaRetentionRanking(view, copy.Model, now).IsKeeper(view.Self));
         // The first slice waits too, so that restarting a node does not renew its budget.
         _nextMs ??= now.MonotonicMs + stepMs;
         DueMs = next is null ? null : _nextMs;

@@ -10,11 +10,11 @@ namespace WeightSwarm.Core.Replication.Planning.Selection;
 /// a model's slices together. Nodes already fetching the model rank first, then those with space to complete it. Ties
 /// go to the node that stores more of the model, then by rendezvous score. Valid for one planner pass.
 /// </summary>
-internal sealed class PlacementOrder(PlannerNodeTable nodes, Entry model)
+internal sealed class PlacementOrder(PlannerNodeTable nodes, CatalogueEntry model)
 {
     private const int TierShift = 61, SlicesShift = 48, MaxSlices = (1 << (TierShift - SlicesShift)) - 1;
 
-    private readonly long _modelBytes = NodeModelProgress.GetBytes(model, Enumerable.Range(0, model.Slices));
+    private readonly long _modelBytes = ModelFetchProgress.GetBytes(model, Enumerable.Range(0, model.Slices));
 
     private enum NodePreferenceTier : ulong { Working, CanFinish, FitsWhole, HoldsSome, Other }
 
@@ -22,14 +22,14 @@ internal sealed class PlacementOrder(PlannerNodeTable nodes, Entry model)
     public ulong Digest { get; } = ComputeDigest(nodes.View.EpochSalt, model);
 
     /// <summary>How much of the model each node stores or is fetching, by node index.</summary>
-    public SortedList<int, NodeModelProgress> Shares { get; } =
-        nodes.View.Find(model.ModelId) is { } seen ? NodeModelProgress.Collect(nodes, seen) : [];
+    public SortedList<int, ModelFetchProgress> Progress { get; } =
+        nodes.View.Find(model.ModelId) is { } seen ? ModelFetchProgress.Collect(nodes, seen) : [];
 
     /// <summary>
     /// Returns the hash from which nodes' scores for a whole model are derived. It uses the first slice group, so that
     /// for a small model it agrees with daemon versions that rank each group separately.
     /// </summary>
-    public static ulong ComputeDigest(Hash256 salt, Entry model) =>
+    public static ulong ComputeDigest(Hash256 salt, CatalogueEntry model) =>
         RendezvousHashing.ComputeOrderDigest(salt, RendezvousHashing.GetGroupKey(model, 0));
 
     /// <summary>Whether the node with this sort key is fetching the model or has space for all of it.</summary>
@@ -37,10 +37,10 @@ internal sealed class PlacementOrder(PlannerNodeTable nodes, Entry model)
 
     /// <summary>Whether a node has recently made progress in fetching the model.</summary>
     public bool IsWorking(int node) =>
-        Shares.TryGetValue(node, out var share) && share.IdleMs <= nodes.Timings.U2.ClaimTtlMs;
+        Progress.TryGetValue(node, out var share) && share.IdleMs <= nodes.Timings.U2.ClaimTtlMs;
 
     /// <summary>Whether the rest of the model fits into a node's published free space.</summary>
-    public bool CanFinish(int node) => nodes.FreeBytes[node] >= _modelBytes - Shares.GetValueOrDefault(node).Bytes;
+    public bool CanFinish(int node) => nodes.FreeBytes[node] >= _modelBytes - Progress.GetValueOrDefault(node).Bytes;
 
     /// <summary>Returns the sort key of the node with this index; lower is better.</summary>
     public ulong GetKey(int node) => GetKey(node, IsWorking(node));
@@ -50,13 +50,13 @@ internal sealed class PlacementOrder(PlannerNodeTable nodes, Entry model)
     /// fetches at different times, so a running fetch counts only if the whole model may fit on the node.
     /// </summary>
     public ulong GetAllocationKey(int node) => GetKey(
-        node, IsWorking(node) && NodeModelProgress.MayFit(_modelBytes - Shares[node].Bytes, nodes.FreeBytes[node]));
+        node, IsWorking(node) && ModelFetchProgress.MayFit(_modelBytes - Progress[node].Bytes, nodes.FreeBytes[node]));
 
     private ulong GetKey(int node, bool isWorking)
     {
         var score = RendezvousHashing.ComputeScore(Digest, nodes.Digests[node], nodes.Weights[node]);
         var freeBytes = nodes.FreeBytes[node];
-        if (!Shares.TryGetValue(node, out var share)) return GetNewcomerKey(score, freeBytes);
+        if (!Progress.TryGetValue(node, out var share)) return GetNewcomerKey(score, freeBytes);
         var tier = isWorking ? NodePreferenceTier.Working : CanFinish(node)
             ? NodePreferenceTier.CanFinish : NodePreferenceTier.HoldsSome;
         if (tier != NodePreferenceTier.Working && share.Slices == 0) return GetNewcomerKey(score, freeBytes);

@@ -9,7 +9,7 @@ namespace WeightSwarm.Core.Replication.Planning.Selection;
 /// node has freed space. They get free space before any repair. Valid for one planner pass.
 /// </summary>
 internal sealed class PriorityFetchScheduler(
-    LocalPlannerInput own, FetchClaimBudget budget, TimingProfile timings)
+    LocalPlannerInput own, ConcurrentFetchLimiter budget, TimingProfile timings)
 {
     private readonly List<(ReplicationPlanStep Step, bool IsPinned)> _missing = [];
 
@@ -20,7 +20,7 @@ internal sealed class PriorityFetchScheduler(
     /// Adds a slice that this node must store, but neither has nor is fetching. <paramref name="score"/> is this node's
     /// rendezvous score for it. <paramref name="obstacle"/> is why it cannot be fetched, free space aside, or null.
     /// </summary>
-    public void Add(Entry model, int slice, RepairUrgency urgency, ulong score, string? obstacle)
+    public void Add(CatalogueEntry model, int slice, RepairUrgency urgency, ulong score, string? obstacle)
     {
         var bytes = model.GetSliceBytes(slice);
         if (obstacle is null && own.FreeBytesByModel.GetValueOrDefault(model.ModelId, long.MaxValue) < bytes)

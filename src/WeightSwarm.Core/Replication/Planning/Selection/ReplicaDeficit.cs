@@ -8,7 +8,7 @@ namespace WeightSwarm.Core.Replication.Planning.Selection;
 /// <summary>A model slice with too few replicas, and the data for deciding whether to fetch it here.</summary>
 internal sealed record ReplicaDeficit
 {
-    public required Entry Model { get; init; }
+    public required CatalogueEntry Model { get; init; }
     public required int Slice { get; init; }
     /// <summary>Whether the model was catalogued recently. Such models are replicated after older ones.</summary>
     public bool IsAddition { get; init; }

@@ -19,7 +19,7 @@ internal sealed class ReplicaPlacementPredictor(PlannerNodeTable nodes)
     private int _bucket = CatalogueShard.None;
 
     /// <summary>Returns the index of the node expected to fetch the model slice, or -1.</summary>
-    public int FindFirst(Entry model, int slice, long bytes, bool withProbation)
+    public int FindFirst(CatalogueEntry model, int slice, long bytes, bool withProbation)
     {
         SelectModel(model, slice);
         var best = -1;
@@ -43,7 +43,7 @@ internal sealed class ReplicaPlacementPredictor(PlannerNodeTable nodes)
         return (nodes.OnProbation[node], !nodes.FollowsBucket(node, _bucket), crowding, _keys[candidate]);
     }
 
-    private void SelectModel(Entry model, int slice)
+    private void SelectModel(CatalogueEntry model, int slice)
     {
         // The order stays fixed during one copy, as it does for a node that is working through the model.
         var isSameCopy = _last is { } last && last.Model == model.ModelId && last.Slice < slice;

@@ -22,7 +22,7 @@ internal sealed class ReplicaPlacementRanker
     private readonly ulong _ownDigest, _ownWeight;
     private readonly LocationAwareRanking? _byLocation;
     private readonly long _ownFreeBytes;
-    private Entry? _entry;
+    private CatalogueEntry? _entry;
     private PlacementOrder? _order;
     private ulong[]? _allocationKeys;
     private ulong _groupDigest, _ownKey;
@@ -85,7 +85,7 @@ internal sealed class ReplicaPlacementRanker
     /// <summary>
     /// Selects the slice that the other members refer to. Cheap within a group of consecutive slices.
     /// </summary>
-    public void SelectGroup(Entry model, int slice)
+    public void SelectGroup(CatalogueEntry model, int slice)
     {
         if (model.ModelId != _entry?.ModelId)
         {
@@ -160,9 +160,9 @@ internal sealed class ReplicaPlacementRanker
         if (!_scored) ScoreAll();
         var own = (GetCrowding(_nodes.Self), _ownKey, _nodes.Self);
         var (workers, percent, onProbation, sharesDomain) = (0, 0, 0, false);
-        for (var i = 0; i < Order.Shares.Count; i++)
+        for (var i = 0; i < Order.Progress.Count; i++)
         {
-            var (node, share) = (Order.Shares.Keys[i], Order.Shares.Values[i]);
+            var (node, share) = (Order.Progress.Keys[i], Order.Progress.Values[i]);
             if (node == _nodes.Self || !WillContinue(node, share, count.Urgency, bytes)) continue;
             if ((GetCrowding(node), Order.GetKey(node), node).CompareTo(own) > 0) continue;
             if (_nodes.OnProbation[node] && ++onProbation > tally.ProbationLeft) continue;
@@ -180,12 +180,12 @@ internal sealed class ReplicaPlacementRanker
     /// </summary>
     public bool HasLostRace(ModelReplicaCounter tally, SliceReplicaTally count, long bytes)
     {
-        var share = Order.Shares.GetValueOrDefault(_nodes.Self);
+        var share = Order.Progress.GetValueOrDefault(_nodes.Self);
         if (_entry!.Slices == 1 || share is not { Slices: 0, StartedMs: { } since }
             || _nodes.Now.MonotonicMs - since > FetchCandidateRank.PassesToBeSeen * _nodes.Timings.PlanMs)
             return false;
         var own = (GetCrowding(_nodes.Self), Order.GetKey(_nodes.Self), _nodes.Self);
-        var rivals = Order.Shares.Where(rival => rival.Key != _nodes.Self && IsCandidate(rival.Key)
+        var rivals = Order.Progress.Where(rival => rival.Key != _nodes.Self && IsCandidate(rival.Key)
             && Order.CanFinish(rival.Key)
             && (GetCrowding(rival.Key), Order.GetKey(rival.Key), rival.Key).CompareTo(own) < 0
             && (tally.ValidClaims.Any(claim => claim.Node == rival.Key)
@@ -194,7 +194,7 @@ internal sealed class ReplicaPlacementRanker
         return rivals.Count >= wanted && rivals.Exists(rival => rival.Value.StartedMs >= since);
     }
 
-    private bool WillContinue(int node, NodeModelProgress share, RepairUrgency urgency, long bytes)
+    private bool WillContinue(int node, ModelFetchProgress share, RepairUrgency urgency, long bytes)
     {
         // A large model takes a home computer several days, so a repair that is not urgent waits out its nights.
         var presence = urgency >= RepairUrgency.U2 ? NodeOnlineStatus.Recent : NodeOnlineStatus.Present;
@@ -249,7 +249,7 @@ internal sealed class ReplicaPlacementRanker
         _nodes.FreeBytes[node] >= 0 && !_nodes.OnProbation[node] && !_nodes.Nodes[node].BreaksClaims;
 
     private bool MayTake(int node) =>
-        !_nodes.IsHolding(node) && !_nodes.IsIdle(node) && _nodes.FindOccupiedConflict(node, out _) < 0 &&
+        !_nodes.IsHolding(node) && !_nodes.IsStalled(node) && _nodes.FindOccupiedConflict(node, out _) < 0 &&
         !_nodes.Declines.IsDeclined(node, _entry!) && _nodes.FollowsBucket(node, _bucket);
 
     private void ScoreAll()

@@ -27,7 +27,7 @@ namespace WeightSwarm.Core.Replication.Planning.Selection;
 /// once.</para>
 /// </summary>
 internal sealed class SliceFetchScheduler(
-    PlannerNodeTable nodes, LocalPlannerInput own, FetchClaimBudget budget,
+    PlannerNodeTable nodes, LocalPlannerInput own, ConcurrentFetchLimiter budget,
     SortedDictionary<(Hash256 Model, int Slice), SliceFetchWaitState> memory, Int128 othersUsableBytes,
     ScarceSpaceAllocator? allocation)
 {
@@ -40,7 +40,7 @@ internal sealed class SliceFetchScheduler(
     private readonly TimingProfile _timings = nodes.Timings;
     private long _freeBytes = own.FreeBytes;
     private Int128 _reserved, _reservedInLevel;
-    private readonly StartedModelSpaceReserve _started = new();
+    private readonly FetchSpaceReservations _started = new();
     private bool _spaceIsScarce;
 
     /// <summary>Under-replicated model slices that this node is waiting to fetch, kept for the next pass.</summary>
@@ -169,7 +169,7 @@ internal sealed class SliceFetchScheduler(
         if (candidates.Rank == 0)
             return candidates.PassesToYield == 0 ? "first in line to copy it, and about to start"
                 : "first in line; space is scarce, so waiting to see what other nodes fetch";
-        var share = candidates.Share is { } full ? $" because {full.Describe()}" : "";
+        var share = candidates.Location is { } full ? $" because {full.Describe()}" : "";
         return $"number {candidates.Rank + 1} in line{share}: starts if the nodes ahead do not";
     }
 

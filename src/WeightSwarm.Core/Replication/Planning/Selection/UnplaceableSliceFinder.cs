@@ -28,7 +28,7 @@ public sealed class UnplaceableSliceFinder(SwarmView view, Instant now, NodeConn
     /// <summary>Finds a model's first slice that no node can store, and returns why; null if there is none.</summary>
     public PlacementFailure? Find(ModelReplicationSnapshot model)
     {
-        foreach (var run in UniformSliceRange.Split(model, Nodes.View))
+        foreach (var run in ColocatedSliceRange.Split(model, Nodes.View))
             if (Find(model, run.First) is { } why)
                 return why;
         return null;
@@ -62,7 +62,7 @@ public sealed class UnplaceableSliceFinder(SwarmView view, Instant now, NodeConn
         return HasCandidate(model.Entry, slice, new(_connectivity, GetSourcePaths(model, slice)));
     }
 
-    private bool HasCandidate(Entry model, int slice, IneligibleNodeCounts obstacles)
+    private bool HasCandidate(CatalogueEntry model, int slice, IneligibleNodeCounts obstacles)
     {
         var bytes = model.GetSliceBytes(slice);
         for (var node = 0; node < Nodes.Count; node++)
@@ -72,9 +72,9 @@ public sealed class UnplaceableSliceFinder(SwarmView view, Instant now, NodeConn
     }
 
     /// <summary>Returns the ways to connect to a slice's online holders, or to all of them if none is online.</summary>
-    private ConnectionPaths GetSourcePaths(ModelReplicationSnapshot model, int slice)
+    private ConnectivityFlags GetSourcePaths(ModelReplicationSnapshot model, int slice)
     {
-        var (online, all) = (ConnectionPaths.None, ConnectionPaths.None);
+        var (online, all) = (ConnectivityFlags.None, ConnectivityFlags.None);
         foreach (var holder in model.Holders)
         {
             if (!holder.Verified.Contains(slice) && !holder.Trash.Contains(slice)) continue;
@@ -82,7 +82,7 @@ public sealed class UnplaceableSliceFinder(SwarmView view, Instant now, NodeConn
             all |= paths;
             if (Nodes.Find(holder.Node) is >= 0 and var node && Nodes.AbsentMs[node] == 0) online |= paths;
         }
-        return online == ConnectionPaths.None ? all : online;
+        return online == ConnectivityFlags.None ? all : online;
     }
 
     /// <summary>
@@ -93,7 +93,7 @@ public sealed class UnplaceableSliceFinder(SwarmView view, Instant now, NodeConn
         && Nodes.Now.MonotonicMs - claim.ProgressAtMs < Nodes.Timings.ProbeMs * Nodes.Timings.ProbeMisses;
 
     /// <summary>Counts the reasons why nodes cannot store a model slice.</summary>
-    private sealed class IneligibleNodeCounts(NodeConnectivity connectivity, ConnectionPaths sources)
+    private sealed class IneligibleNodeCounts(NodeConnectivity connectivity, ConnectivityFlags sources)
     {
         private readonly SortedDictionary<string, int> _declined = new(StringComparer.Ordinal);
         private int _total, _offline, _closed, _sameDomain, _noDonation, _full, _noPath;
@@ -105,14 +105,14 @@ public sealed class UnplaceableSliceFinder(SwarmView view, Instant now, NodeConn
         /// <summary>Counts a node that cannot connect to any node with the slice. Returns false if it can.</summary>
         public bool TryRecordNoPath(NodeId node)
         {
-            if (sources == ConnectionPaths.None || connectivity.CanConnect(node, sources)) return false;
+            if (sources == ConnectivityFlags.None || connectivity.CanConnect(node, sources)) return false;
             _total++;
             _noPath++;
             return true;
         }
 
         /// <summary>Records why a node cannot store the model slice. Returns false if it can.</summary>
-        public bool TryRecord(PlannerNodeTable nodes, int node, Entry model, long bytes)
+        public bool TryRecord(PlannerNodeTable nodes, int node, CatalogueEntry model, long bytes)
         {
             if (nodes.AbsentMs[node] > 0) _offline++;
             else if (nodes.FreeBytes[node] < 0) _closed++;

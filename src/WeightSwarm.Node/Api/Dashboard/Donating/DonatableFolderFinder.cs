@@ -35,7 +35,7 @@ internal sealed class DonatableFolderFinder(DonationLedger ledger, StateFolder s
         var taken = donations.Select(status => status.Donation.Path).ToList();
         var points = SelectMountPoints(
             await File.ReadAllLinesAsync("/proc/self/mountinfo"),
-            [.. taken, RealPaths.Resolve(state.FolderPath)]);
+            [.. taken, SymlinkPathResolver.Resolve(state.FolderPath)]);
         var quotas = donations.Where(status => status.State == DonatedFolderState.Present)
             .ToDictionary(status => status.Donation.Path, status => status.Donation.QuotaBytes);
         IEnumerable<string> paths =
@@ -84,7 +84,7 @@ internal sealed class DonatableFolderFinder(DonationLedger ledger, StateFolder s
         try
         {
             var folder = await Task.Run(() => ChooseFolder(point)).WaitAsync(_timeout, time);
-            return folder is null || Container.ExplainNotPersistent(folder) is not null ? null : folder;
+            return folder is null || ContainerEnvironment.ExplainNotPersistent(folder) is not null ? null : folder;
         }
         catch (Exception e) when (e is TimeoutException or IOException or UnauthorizedAccessException)
         {

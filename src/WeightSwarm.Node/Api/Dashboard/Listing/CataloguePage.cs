@@ -74,7 +74,7 @@ internal sealed class CataloguePage(
                 <nav class="pages chips" aria-label="Pages">
                 <span class="small">{first + 1}–{first + rows.Count} of {shown.Count}</span>
                 {RenderPageLinks(query, pages)}</nav>
-                {CopyCountDiagram.RenderLegend()}
+                {ModelReplicaCountDiagram.RenderLegend()}
                 """))}
             """);
     }

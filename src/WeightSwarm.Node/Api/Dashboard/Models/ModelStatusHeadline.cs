@@ -19,7 +19,7 @@ internal static class ModelStatusHeadline
             <h1 id="answer"><bdi><span>{show.Model.Name[..slash]}</span><wbr>{show.Model.Name[slash..]}</bdi></h1>
             {(health is null ? Html.Of($"<p class=\"lead\">Other nodes track this model's copies.</p>") : Html.Of($"""
                 <p class="lead">{DescribeHealth(health)}</p>
-                {CopyCountDiagram.Render(health, show.Read)}
+                {ModelReplicaCountDiagram.Render(health, show.Read)}
                 """))}
             <p class="small">{ByteSize.Format(show.Model.Bytes)}; {DescribeLocalShare(show.Model)}{(
                 health is { Counted: > 0 } ? $"; {WholeCopyFormatter.Describe(health)}" : "")}.</p>

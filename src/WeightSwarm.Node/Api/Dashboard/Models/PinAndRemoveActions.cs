@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Api.Dashboard.Models;
 
 /// <summary>Handles the buttons that pin, unpin or remove a model on this node, or undo its removal.</summary>
 internal sealed class PinAndRemoveActions(
-    PinHandler pins, StopSharingHandler unsharing, DeclineRuleHandler rules, SwarmCoreWorkQueue inbox,
+    PinHandler pins, StopSharingHandler unsharing, ModelDeclineRuleHandler rules, SwarmCoreWorkQueue inbox,
     NodeStore store)
 {
     public async Task<DashboardActionResult> PinAsync(FormValues form, CancellationToken cancellation) =>

@@ -30,7 +30,7 @@ internal sealed partial class ReplicaCountRecorder(
             try
             {
                 store.CopyHistory.Record(
-                    HealthReport.FromView(view, now).Models.Where(model => model.Entry.Slices > 0)
+                    ModelHealthReport.FromView(view, now).Models.Where(model => model.Entry.Slices > 0)
                         .Select(model => (model.Entry.ModelId, model.Counted)),
                     now.UnixMs);
             }

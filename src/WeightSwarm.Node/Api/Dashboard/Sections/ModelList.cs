@@ -67,7 +67,7 @@ internal static class ModelList
 
     private static Html RenderCopies(ModelRow row, DashboardActionControls controls) =>
         row.Health is { } model ? Html.Of($"""
-            {CopyCountDiagram.Render(model, row.Read)}
+            {ModelReplicaCountDiagram.Render(model, row.Read)}
             <p class="copies">{model.Counted} of {model.TargetCopies} copies<span>{(
                 model.Counted == 0 ? "no complete copy is left" : model.Counted == 1 ? "the last copy"
                 : model.Fetching > 0 ? $"{model.Whole} whole, {model.Fetching} downloading"

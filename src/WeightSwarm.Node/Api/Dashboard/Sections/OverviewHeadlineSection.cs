@@ -62,7 +62,7 @@ internal static class OverviewHeadlineSection
         if (node is { ModelsHeld: 0, Unlisted.Count: > 0 }) return "This node holds no catalogued model.";
         if (node.ModelsHeld == 0)
             return "This node holds no models yet. It will fetch one as soon as a model needs a copy.";
-        return $"You keep {Plural.Format(node.ModelsHeld, "model")} alive. {LastCopyNoticeFormatter.Format(node)}"
+        return $"You keep {Plural.Format(node.ModelsHeld, "model")} alive. {LastReplicaWarningFormatter.Format(node)}"
             .TrimEnd();
     }
 

@@ -16,7 +16,7 @@ internal static class StoredModelsSection
             {(held.Count <= MaxShown ? Html.None : Html.Of($"""
                 <p class="more"><a href="/models?show=here">{held.Count - MaxShown} more at equal or lower risk</a></p>
                 """))}
-            {CopyCountDiagram.RenderLegend()}
+            {ModelReplicaCountDiagram.RenderLegend()}
             </section>
             """);
 }

@@ -191,7 +191,7 @@ internal sealed class ModelFileInspector(
         if (PlaceholderFileDetector.DescribePointer(head, bytes.Length) is { } pointer) return pointer;
         var isWeights = ModelFileClassifier.IsWeights(kind) || ModelFileClassifier.IsWeightsName(path);
         if (isWeights && bytes.Length == 0) return "it is empty";
-        var response = isWeights || ModelFileClassifier.IsMachineGenerated(path)
+        var response = isWeights || ModelFileClassifier.IsConfigOrScriptName(path)
             ? PlaceholderFileDetector.DescribeServerResponse(head, bytes.Length, isWeights) : null;
         if (path.EndsWith(".json", StringComparison.Ordinal)
             && PlaceholderFileDetector.IsBareJsonError(head, bytes.Length))

@@ -54,7 +54,7 @@ internal sealed record ModelHashResult(ModelHashStatus Outcome, string Reason, H
 internal sealed record FileHashProgress(long Bytes, long TotalBytes, string File);
 
 /// <summary>Reports progress on the calling thread, whereas <see cref="Progress{T}"/> posts it.</summary>
-internal sealed class InlineHashProgress(Action<FileHashProgress> report) : IProgress<FileHashProgress>
+internal sealed class SynchronousHashProgress(Action<FileHashProgress> report) : IProgress<FileHashProgress>
 {
     public void Report(FileHashProgress value) => report(value);
 }

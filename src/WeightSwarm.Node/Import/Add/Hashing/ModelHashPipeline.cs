@@ -209,8 +209,8 @@ internal sealed class ModelHashPipeline
         file.Start(handle);
         if (FileChangeStamp.Read(handle) != file.File.Stamp)
             return FailAsChanged(file, "changed after the folder was scanned");
-        if (_diskReadsAhead) LinuxFiles.AdviseSequential(handle);
-        else LinuxFiles.ReadAhead(handle, 0, Math.Max(ReadAheadBytes, _pieceLength));
+        if (_diskReadsAhead) LinuxFileSyscalls.AdviseSequential(handle);
+        else LinuxFileSyscalls.ReadAhead(handle, 0, Math.Max(ReadAheadBytes, _pieceLength));
         return true;
     }
 
@@ -221,7 +221,7 @@ internal sealed class ModelHashPipeline
         piece?.Reset(file, file.NextPiece, length);
         // Let the disk read ahead while this thread hashes.
         if (!_diskReadsAhead)
-            LinuxFiles.ReadAhead(file.Handle!, offset + Math.Max(ReadAheadBytes, _pieceLength), length);
+            LinuxFileSyscalls.ReadAhead(file.Handle!, offset + Math.Max(ReadAheadBytes, _pieceLength), length);
         for (var done = 0; done < length;)
         {
             var wanted = Math.Min(block.Length, length - done);

@@ -33,7 +33,7 @@ internal sealed class ModelFolderScanner(string root, ModelFileFilter filter)
     {
         filter ??= ModelFileFilter.Default;
         var full = Path.TrimEndingDirectorySeparator(Path.GetFullPath(path));
-        if (LinuxFiles.Stat(full, followLinks: true, out var error) is not { } stamp)
+        if (LinuxFileSyscalls.Stat(full, followLinks: true, out var error) is not { } stamp)
             return CreateFailure(full, DescribeStatError(error, full));
         if (stamp.Kind == FileKind.Folder) return new ModelFolderScanner(full, filter).ScanFolder(cancellation);
         var name = Path.GetFileName(full);
@@ -90,9 +90,9 @@ internal sealed class ModelFolderScanner(string root, ModelFileFilter filter)
         }
         if (ModelPath.Validate(path) is { } fault)
             return FailAsUnsuitable($"the name '{ToPrintable(path)}' {fault}; rename it");
-        if (LinuxFiles.Stat(full, followLinks: false, out var error) is not { } linkStamp)
+        if (LinuxFileSyscalls.Stat(full, followLinks: false, out var error) is not { } linkStamp)
             return Fail(DescribeStatError(error, full));
-        if (LinuxFiles.Stat(full, followLinks: true, out error) is not { } stamp)
+        if (LinuxFileSyscalls.Stat(full, followLinks: true, out error) is not { } stamp)
             return linkStamp.Kind == FileKind.Link
                 ? FailAsUnsuitable($"'{full}' is a broken symbolic link; restore its target or delete it")
                 : Fail(DescribeStatError(error, full));
@@ -131,7 +131,7 @@ internal sealed class ModelFolderScanner(string root, ModelFileFilter filter)
         // A clone's .git folder is as large as the model and was never part of one.
         if (path == ".git" && !filter.HasInclusions) return null;
         if (ModelPath.Validate(path) is not null || filter.IsExcluded(path)) return null;
-        if (LinuxFiles.Stat(full, followLinks: false, out _) is not { } linkStamp) return null;
+        if (LinuxFileSyscalls.Stat(full, followLinks: false, out _) is not { } linkStamp) return null;
         if (linkStamp.Kind == FileKind.Folder) return new PendingFolder(path, true);
         if (FileChangeStamp.Read(full) is not { Kind: FileKind.File } stamp) return null;
         if (filter.IsIncluded(path)) return AddFile(full, path, stamp);
@@ -206,7 +206,7 @@ internal sealed class ModelFolderScanner(string root, ModelFileFilter filter)
 
     private string DescribeEmpty() => _leftOut.Count == 0
         ? $"there are no files in '{root}'"
-        : $"there are no model files in '{root}': {string.Join("; ", ExcludedFileNotes.Format(_leftOut))}";
+        : $"there are no model files in '{root}': {string.Join("; ", ExcludedFileMessages.Format(_leftOut))}";
 
     private PendingFolder? FailAsUnsuitable(string reason) => Fail((FolderScanOutcome.Unsuitable, reason));
 
@@ -216,9 +216,10 @@ internal sealed class ModelFolderScanner(string root, ModelFileFilter filter)
         return null;
     }
 
-    private static (FolderScanOutcome, string) DescribeStatError(int error, string full) => error == LinuxFiles.NotFound
-        ? (FolderScanOutcome.Missing, $"'{full}' does not exist; check the path")
-        : (FolderScanOutcome.Unreadable, $"'{full}' cannot be read: {LinuxFiles.Describe(error)}");
+    private static (FolderScanOutcome, string) DescribeStatError(int error, string full) =>
+        error == LinuxFileSyscalls.NotFound
+            ? (FolderScanOutcome.Missing, $"'{full}' does not exist; check the path")
+            : (FolderScanOutcome.Unreadable, $"'{full}' cannot be read: {LinuxFileSyscalls.Describe(error)}");
 
     private static FolderScanResult CreateFailure(string root, (FolderScanOutcome Outcome, string Reason) fault) =>
         new(fault.Outcome, fault.Reason, root, [], []);

@@ -115,7 +115,7 @@ internal sealed partial class DonatedDataEraser(
             if (left > 0) folder.Unfreed.UnionWith(slices.Slices.Except(kept.Slices));
             folder.Duplicates = SliceSet.Create(folder.Duplicates.Slices.Except(slices.Slices));
             store.Trash.RemoveEmptied(folder.Key, slices.Slices);
-            warnings.Clear(new ReplicaWarnings.ModelFilesWarningKey(folder.SaveFolder));
+            warnings.Clear(new ReplicaWarnings.FileErrorProblem(folder.SaveFolder));
             LogErased(replica.Entry.Model, slices.Count, folder.SaveFolder, left);
         }
         catch (Exception e) when (e is IOException and not NodeStoreException or UnauthorizedAccessException)

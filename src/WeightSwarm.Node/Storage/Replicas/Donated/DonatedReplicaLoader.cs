@@ -109,7 +109,7 @@ internal sealed partial class DonatedReplicaLoader(
     {
         if (!table.Unavailable.TryRemove(model, out var folders)) return false;
         foreach (var folder in folders)
-            warnings.Clear(new ReplicaWarnings.UnreadableFilesWarningKey(folder.Key.Folder));
+            warnings.Clear(new ReplicaWarnings.UnreadableFilesProblem(folder.Key.Folder));
         return true;
     }
 
@@ -157,7 +157,7 @@ internal sealed partial class DonatedReplicaLoader(
         AddUnavailable(new UnavailableFolder(key, donation, path));
         LogNotLoaded(content.Entry.Model, $"{path}: permission denied");
         warnings.Set(
-            new ReplicaWarnings.UnreadableFilesWarningKey(key.Folder),
+            new ReplicaWarnings.UnreadableFilesProblem(key.Folder),
             $"{content.Entry.Model} is not served from {status.Donation.Path}: the daemon may not read {path}",
             $"To serve it again, {DonatedFolderStructure.SuggestAccess(key.Folder, path)}", key.Model);
         return null;

@@ -82,7 +82,7 @@ internal sealed class SlicePlacer(
             locals.SaveEntry(content.Entry);
             var folder = locals.OpenFolder(content, key, status);
             store.Models.Add(key, donation, []);
-            warnings.Clear(new ReplicaWarnings.ModelFilesWarningKey(key.Folder));
+            warnings.Clear(new ReplicaWarnings.FileErrorProblem(key.Folder));
             await locals.OnCreatedAsync(content, donation, key.Folder, stopping);
             return folder;
         }

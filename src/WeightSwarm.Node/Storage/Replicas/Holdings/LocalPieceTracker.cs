@@ -6,13 +6,13 @@ namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 /// Tracks which pieces of a model are verified and on disk, including those of incomplete slices. Single writer; any
 /// thread may query a piece.
 /// </summary>
-internal sealed class LocalPieceTracker(Entry entry, SliceSet held)
+internal sealed class LocalPieceTracker(CatalogueEntry entry, SliceSet held)
 {
     private readonly bool[] _present = CreateMask(entry, held.Slices);
     private readonly SortedSet<int> _bad = [];
 
     /// <summary>Returns one flag per piece of the model, set for the pieces of the given slices.</summary>
-    public static bool[] CreateMask(Entry entry, IEnumerable<int> slices)
+    public static bool[] CreateMask(CatalogueEntry entry, IEnumerable<int> slices)
     {
         var pieces = new bool[entry.Pieces];
         foreach (var slice in slices)

@@ -35,7 +35,7 @@ internal sealed class LocalReplica(
     /// </summary>
     public ValidatedModelMetadata Content { get; set; } = content;
 
-    public Entry Entry => Content.Entry;
+    public CatalogueEntry Entry => Content.Entry;
 
     /// <summary>The model's subfolders in donated folders, or else the one folder of the user's own files.</summary>
     public ImmutableArray<ReplicaFolder> Folders { get; private set; } = folders;
@@ -217,7 +217,7 @@ internal sealed class LocalReplica(
 
     /// <summary>
     /// Whether a slice's byte range in a folder is unused: the slice is not stored there, and no fetch or move may be
-    /// writing it. Outside <see cref="ReplicaLoop"/>, hold <see cref="WriteLock"/>.
+    /// writing it. Outside <see cref="LocalReplicaEventLoop"/>, hold <see cref="WriteLock"/>.
     /// </summary>
     public bool IsUnwritten(ReplicaFolder folder, int slice) => !(folder == MoveTarget && Moving.Contains(slice))
         && (GetFolder(slice) != folder || slices[slice] == SliceState.Missing && !_fetched.Contains(slice));

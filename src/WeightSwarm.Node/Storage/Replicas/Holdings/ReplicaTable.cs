@@ -13,8 +13,8 @@ namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 internal sealed record UnavailableFolder(LocalModelKey Key, Guid Donation, string? UnreadablePath);
 
 /// <summary>
-/// The loaded models, by id. Only <see cref="ReplicaLoop"/> modifies the table. Any thread may read it, to answer
-/// audits and status queries.
+/// The loaded models, by id. Only <see cref="LocalReplicaEventLoop"/> modifies the table. Any thread may read it, to
+/// answer audits and status queries.
 /// </summary>
 internal sealed class ReplicaTable
 {
@@ -62,7 +62,7 @@ internal sealed class ReplicaTable
     /// Finds the replica that this node serves for a model in the catalogue. Returns null if there is none, or if it is
     /// divided into slices differently from the catalogue entry.
     /// </summary>
-    internal LocalReplica? FindShared(Entry entry) =>
+    internal LocalReplica? FindShared(CatalogueEntry entry) =>
         Models.GetValueOrDefault(entry.ModelId) is { IsShared: true } replica
         && LocalCatalogueEntryStore.HaveSameSlices(replica.Entry, entry) ? replica : null;
 

@@ -10,7 +10,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 /// <c>IsResolved</c>, if given, returns whether the cause has gone.
 /// </summary>
 internal sealed record ReplicaWarning(
-    ReplicaWarnings.ReplicaWarningKey Subject, string Text, string Remedy, Hash256? Model, Func<bool>? IsResolved);
+    ReplicaWarnings.ReplicaProblem Subject, string Text, string Remedy, Hash256? Model, Func<bool>? IsResolved);
 
 /// <summary>Active warnings about this machine's replicas, at most one per subject. Thread-safe.</summary>
 internal sealed class ReplicaWarnings(TimeProvider time)
@@ -19,13 +19,13 @@ internal sealed class ReplicaWarnings(TimeProvider time)
     private static readonly TimeSpan _openFilesQuietTime = TimeSpan.FromMinutes(2),
         _errorQuietTime = TimeSpan.FromDays(1);
 
-    private readonly ConcurrentDictionary<ReplicaWarningKey, ReplicaWarning> _warnings = new();
+    private readonly ConcurrentDictionary<ReplicaProblem, ReplicaWarning> _warnings = new();
 
     internal IReadOnlyCollection<ReplicaWarning> All => [.. _warnings.Values];
 
     /// <summary>Sets or replaces the warning for a subject. Returns false if its text is unchanged.</summary>
     internal bool Set(
-        ReplicaWarningKey subject, string text, string remedy, Hash256? model = null, Func<bool>? isResolved = null)
+        ReplicaProblem subject, string text, string remedy, Hash256? model = null, Func<bool>? isResolved = null)
     {
         var isNew = !_warnings.TryGetValue(subject, out var old) || old.Text != text;
         _warnings[subject] = new ReplicaWarning(subject, text, remedy, model, isResolved);
@@ -39,7 +39,7 @@ internal sealed class ReplicaWarnings(TimeProvider time)
     /// <param name="file">The affected file, if known.</param>
     internal void SetFileError(string folder, string problem, Exception error, string? file = null)
     {
-        var (subject, text) = (new ModelFilesWarningKey(folder), $"{problem}: {error.Message}");
+        var (subject, text) = (new FileErrorProblem(folder), $"{problem}: {error.Message}");
         if (DiskErrorClassifier.IsOutOfDescriptors(error)) SetTooManyOpenFiles(text);
         else if (DiskErrorClassifier.IsAccessDenied(error)
             && (file ?? FileAccessCheck.FindUnwritable(folder)) is { } path
@@ -47,22 +47,23 @@ internal sealed class ReplicaWarnings(TimeProvider time)
             Set(subject, text, $"To fix this, {fix}", isResolved: () => !FileAccessCheck.IsWriteDenied(path));
         else
             Set(subject, text,
-                $"Other nodes will replace any lost data; check `sudo dmesg`{Container.OnHost} for disk errors",
+                $"Other nodes will replace any lost data; check `sudo dmesg`{ContainerEnvironment.OnHost} for " +
+                "disk errors",
                 isResolved: After(_errorQuietTime));
     }
 
     internal void SetTooManyOpenFiles(string detail) => Set(
-        new OpenFileLimitWarningKey(), $"The daemon has run out of file descriptors: {detail}",
+        new TooManyOpenFilesProblem(), $"The daemon has run out of file descriptors: {detail}",
         $"No data is lost; {FileAccessCheck.OpenFileLimitRemedy}", isResolved: After(_openFilesQuietTime));
 
     /// <summary>Returns false if there was no such warning.</summary>
-    internal bool Clear(ReplicaWarningKey subject) => _warnings.TryRemove(subject, out _);
+    internal bool Clear(ReplicaProblem subject) => _warnings.TryRemove(subject, out _);
 
     internal void ClearModel(Hash256 model) => ClearAll(warning => warning.Model == model);
 
     /// <summary>Clears the warnings about a model's folder, or about all models in a donated folder.</summary>
     internal void ClearFolder(string folder) => ClearAll(
-        warning => warning.Subject is ModelFolderWarningKey each && DonatedFolderPaths.IsWithin(each.Folder, folder));
+        warning => warning.Subject is ModelFolderProblem each && DonatedFolderPaths.IsWithin(each.Folder, folder));
 
     /// <summary>Clears the warnings whose cause has gone. May read file metadata.</summary>
     internal void ClearResolved() => ClearAll(warning => warning.IsResolved?.Invoke() == true);
@@ -78,25 +79,25 @@ internal sealed class ReplicaWarnings(TimeProvider time)
         return () => time.GetElapsedTime(started) >= quietTime;
     }
 
-    internal abstract record ReplicaWarningKey;
+    internal abstract record ReplicaProblem;
 
-    internal abstract record ModelFolderWarningKey(string Folder) : ReplicaWarningKey;
+    internal abstract record ModelFolderProblem(string Folder) : ReplicaProblem;
 
-    internal sealed record ModelFilesWarningKey(string Folder) : ModelFolderWarningKey(Folder);
+    internal sealed record FileErrorProblem(string Folder) : ModelFolderProblem(Folder);
 
-    internal sealed record UnreadableFilesWarningKey(string Folder) : ModelFolderWarningKey(Folder);
+    internal sealed record UnreadableFilesProblem(string Folder) : ModelFolderProblem(Folder);
 
-    internal sealed record MissingFilesWarningKey(string Folder) : ModelFolderWarningKey(Folder);
+    internal sealed record MissingFilesProblem(string Folder) : ModelFolderProblem(Folder);
 
-    internal sealed record CorruptSliceWarningKey(string Folder, int Slice) : ModelFolderWarningKey(Folder);
+    internal sealed record CorruptSliceProblem(string Folder, int Slice) : ModelFolderProblem(Folder);
 
-    internal sealed record FullVolumeWarningKey(Guid Donation) : ReplicaWarningKey;
+    internal sealed record DiskFullProblem(Guid Donation) : ReplicaProblem;
 
     /// <summary>A donated folder or the database was rolled back, so the folder is being verified again.</summary>
-    internal sealed record ReverifyingWarningKey(string Folder) : ReplicaWarningKey;
+    internal sealed record FolderRollbackProblem(string Folder) : ReplicaProblem;
 
-    internal sealed record OpenFileLimitWarningKey : ReplicaWarningKey;
+    internal sealed record TooManyOpenFilesProblem : ReplicaProblem;
 
     /// <summary>Files remain in a folder that is no longer donated.</summary>
-    internal sealed record LeftoverFilesWarningKey(string Folder) : ReplicaWarningKey;
+    internal sealed record LeftoverFilesProblem(string Folder) : ReplicaProblem;
 }

@@ -11,8 +11,8 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
 /// <summary>
-/// The ordered work queue of <see cref="ReplicaLoop"/>: requests to fetch, serve and delete model slices, and the
-/// results of background work.
+/// The ordered work queue of <see cref="LocalReplicaEventLoop"/>: requests to fetch, serve and delete model slices, and
+/// the results of background work.
 /// </summary>
 internal sealed class ReplicaWorkQueue
 {
@@ -53,7 +53,7 @@ internal sealed class ReplicaWorkQueue
 
     internal sealed record SwitchNetworkRequest(Func<Task> ReplaceCore, TaskCompletionSource Done) : WorkItem;
 
-    internal sealed record RegisterReplicaRequest(LocalModelFolder Local, Entry Entry) : WorkItem;
+    internal sealed record RegisterReplicaRequest(LocalModelFolder Local, CatalogueEntry Entry) : WorkItem;
 
     internal sealed record StopSharingRequest(Hash256 Model, bool DeleteFiles, TaskCompletionSource Done) : WorkItem;
 
@@ -161,7 +161,9 @@ internal sealed class ReplicaWorkQueue
     /// <summary>Reports that a slice was corrupt or unreadable when a peer asked for proof of it.</summary>
     public void ReportFailedAudit(LocalReplica replica, int slice) => Post(new AuditFailed(replica, slice));
 
-    /// <summary>Runs a function on <see cref="ReplicaLoop"/>, between two work items, and returns its result.</summary>
+    /// <summary>
+    /// Runs a function on <see cref="LocalReplicaEventLoop"/>, between two work items, and returns its result.
+    /// </summary>
     /// <exception cref="OperationCanceledException">The replica loop has stopped.</exception>
     public async Task<T> InvokeAsync<T>(Func<CancellationToken, Task<T>> run)
     {
@@ -197,7 +199,9 @@ internal sealed class ReplicaWorkQueue
     /// <summary>A task that faults when background work throws.</summary>
     internal Task Failed => _background.Failed;
 
-    /// <summary>Cancels the tasks that await queued work. Call when <see cref="ReplicaLoop"/> stops.</summary>
+    /// <summary>
+    /// Cancels the tasks that await queued work. Call when <see cref="LocalReplicaEventLoop"/> stops.
+    /// </summary>
     internal void Close() => _stopped.TrySetCanceled();
 
     private long NextSequence() => Interlocked.Increment(ref _sequence);

@@ -70,7 +70,8 @@ internal static class SliceEraser
         return !Directory.Exists(saveFolder);
     }
 
-    private static long PunchSlice(Metainfo metainfo, Entry entry, StoredModelFile file, int slice, string path)
+    private static long PunchSlice(
+        Metainfo metainfo, CatalogueEntry entry, StoredModelFile file, int slice, string path)
     {
         var (first, count) = entry.GetPieceRange(slice);
         var from = Math.Max(0, first - file.FirstPiece) * metainfo.PieceLength;

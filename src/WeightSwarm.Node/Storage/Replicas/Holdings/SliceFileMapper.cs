@@ -26,7 +26,7 @@ internal static class SliceFileMapper
     }
 
     /// <summary>Returns the slices that overlap a file; all slices if the file is not one of the model's.</summary>
-    public static IEnumerable<int> GetSlices(Metainfo metainfo, Entry entry, string path, string saveFolder)
+    public static IEnumerable<int> GetSlices(Metainfo metainfo, CatalogueEntry entry, string path, string saveFolder)
     {
         var relative = Path.GetRelativePath(Path.Combine(saveFolder, metainfo.Name), path);
         var file = metainfo.Files.FirstOrDefault(f => f.Path == relative)
@@ -36,14 +36,14 @@ internal static class SliceFileMapper
     }
 
     /// <summary>Returns the slices that overlap a file, given its path relative to the model's folder.</summary>
-    public static IEnumerable<int> GetSlices(Metainfo metainfo, Entry entry, string relativePath)
+    public static IEnumerable<int> GetSlices(Metainfo metainfo, CatalogueEntry entry, string relativePath)
     {
         var file = metainfo.Files.FirstOrDefault(f => f.Path == relativePath);
         return file is null ? Enumerable.Range(0, entry.Slices) : GetSlices(entry, file.FirstPiece, file.Pieces);
     }
 
     /// <summary>Returns the slices that overlap a range of pieces, in order.</summary>
-    public static IEnumerable<int> GetSlices(Entry entry, int firstPiece, int pieces)
+    public static IEnumerable<int> GetSlices(CatalogueEntry entry, int firstPiece, int pieces)
     {
         if (pieces == 0) return [];
         var first = entry.GetSliceIndex(firstPiece);

@@ -40,12 +40,12 @@ internal sealed partial class StoredSliceTracker(
         if (replica.Repairing.Contains(slice)) LogRepaired(replica.Entry.Model, slice);
         replica.SetState(slice, SliceState.Held);
         if (GetUnavailable(model).Contains(slice)) SetAway(model, GetUnavailable(model).Without(slice));
-        warnings.Clear(new ReplicaWarnings.ModelFilesWarningKey(folder.SaveFolder));
+        warnings.Clear(new ReplicaWarnings.FileErrorProblem(folder.SaveFolder));
         if (folder.Donation is { } donation)
         {
             generations.MarkChanged(donation);
             ledger.OnWriteSucceeded(donation);
-            warnings.Clear(new ReplicaWarnings.FullVolumeWarningKey(donation));
+            warnings.Clear(new ReplicaWarnings.DiskFullProblem(donation));
         }
         if (replica.Reserved.Remove(slice, out var reservation))
         {
@@ -80,7 +80,7 @@ internal sealed partial class StoredSliceTracker(
     public void ClearSuspect(LocalModelKey key, int slice)
     {
         store.Scrubs.ClearSuspect(key, slice);
-        warnings.Clear(new ReplicaWarnings.CorruptSliceWarningKey(key.Folder, slice));
+        warnings.Clear(new ReplicaWarnings.CorruptSliceProblem(key.Folder, slice));
     }
 
     /// <summary>Handles a failed fetch: frees its reserved disk space and lets the planner try again.</summary>
@@ -179,7 +179,7 @@ internal sealed partial class StoredSliceTracker(
     /// Any other slice that was unavailable before is reported as lost, unless it is in <paramref name="held"/>.
     /// </summary>
     public async Task PublishUnavailableAsync(
-        Entry entry, SliceSet away, SliceSet held, bool inPlace, CancellationToken stopping)
+        CatalogueEntry entry, SliceSet away, SliceSet held, bool inPlace, CancellationToken stopping)
     {
         var model = entry.ModelId;
         if (!away.IsEmpty && !(await listings.FindAsync(model, stopping)).CanSeed(entry)) away = SliceSet.Empty;

@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Storage.Replicas.InPlace;
 /// <summary>
 /// Re-reads the user's own files whose timestamp has changed but whose size has not, to see whether their contents
 /// changed. Daylight saving time on FAT, backup tools and <c>touch</c> all change only timestamps. Used only by
-/// <see cref="ReplicaLoop"/>.
+/// <see cref="LocalReplicaEventLoop"/>.
 /// </summary>
 internal sealed partial class ChangedFileVerifier(
     NodeStore store, ReplicaWorkQueue queue, Func<IScrubReader> readers, ILogger<ChangedFileVerifier> log)

@@ -25,10 +25,10 @@ internal sealed class LocalModelSeeder(
         ValidatedModelMetadata content, LocalModelFolder local, bool isComplete, CancellationToken stopping)
     {
         var (key, entry) = (local.Key, content.Entry);
-        var saveFolder = SeededUserFolder.GetSaveFolder(state, key.Model);
-        SeededUserFolder.Link(content.Metainfo, key.Folder, saveFolder);
+        var saveFolder = InPlaceModelFiles.GetSaveFolder(state, key.Model);
+        InPlaceModelFiles.Link(content.Metainfo, key.Folder, saveFolder);
         var folder = new ReplicaFolder(
-            key, donation: null, isComplete ? saveFolder : SeededUserFolder.GetUnchangedFolder(state, key.Model),
+            key, donation: null, isComplete ? saveFolder : InPlaceModelFiles.GetUnchangedFolder(state, key.Model),
             ModelDiskLayout.CreateWhole(content.Metainfo))
         {
             Scan = { IsFlagged = store.Models.Flags.Has(key, ModelFolderFlag.Scan) },
@@ -50,7 +50,7 @@ internal sealed class LocalModelSeeder(
     }
 
     /// <summary>Saves a model's catalogue entry. Call before creating its folder or serving it.</summary>
-    public void SaveEntry(Entry entry)
+    public void SaveEntry(CatalogueEntry entry)
     {
         if (store.Entries.Get(entry.ModelId) is { } stored && !LocalCatalogueEntryStore.HaveSameSlices(stored, entry))
             holdings.PublishDropped(entry.ModelId);

@@ -4,8 +4,8 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Storage.Replicas.InPlace;
 
 /// <summary>
-/// Remembers which changes to the user's own files <see cref="UserFileSeeder"/> last handled. The seeder can notice a
-/// change first, through a read error. <see cref="UserFileMonitor"/> therefore compares with this record and not with
+/// Remembers which changes to the user's own files <see cref="InPlaceModelSeeder"/> last handled. The seeder can notice
+/// a change first, through a read error. <see cref="UserFileMonitor"/> therefore compares with this record and not with
 /// its own last poll, or it would miss a file that disappeared and returned between two polls.
 /// </summary>
 internal sealed class UserFileChangeTracker

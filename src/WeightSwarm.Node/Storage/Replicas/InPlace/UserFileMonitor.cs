@@ -72,7 +72,7 @@ internal sealed partial class UserFileMonitor(
         UpdateWatchers(locals);
         foreach (var local in locals)
         {
-            if (findings.Matches(local.Key, SeededUserFolder.FindChanges(local.Key.Folder, local.Files))) continue;
+            if (findings.Matches(local.Key, InPlaceModelFiles.FindChanges(local.Key.Folder, local.Files))) continue;
             queue.Post(new ReplicaWorkQueue.CheckUserFilesRequest(local.Key));
             isChanged = true;
         }

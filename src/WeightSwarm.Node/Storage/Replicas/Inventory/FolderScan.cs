@@ -14,7 +14,7 @@ internal sealed record FolderScanFindings(SliceSet Intact, SliceSet Incomplete, 
 
 /// <summary>
 /// One search of a model folder for data that the database does not list. The constructor captures the model's state
-/// and must run on <see cref="ReplicaLoop"/>. The methods then run on another thread, and throw
+/// and must run on <see cref="LocalReplicaEventLoop"/>. The methods then run on another thread, and throw
 /// <see cref="IOException"/> or <see cref="UnauthorizedAccessException"/> if the folder cannot be read.
 /// </summary>
 internal sealed class FolderScan
@@ -67,7 +67,7 @@ internal sealed class FolderScan
             }
             (isLacking ? incomplete : elsewhere).Add(slice);
             if (Folder.IsWritable)
-                freed += ModelFolderInspector.ListRanges(_model, slice).Sum(range => SparseHoleRestorer.Punch(
+                freed += ModelFolderInspector.ListRanges(_model, slice).Sum(range => ZeroBlockDeallocator.Punch(
                     range, isLacking, Replica.WriteLock, () => isLoaded() && Replica.IsUnwritten(Folder, slice)));
         }
         var duplicates = ModelFolderInspector.FindSlicesWithData(_model, SliceSet.Create(elsewhere), _includeLinked);

@@ -46,7 +46,8 @@ internal static class ModelFolderInspector
             var open = SliceFileMapper.GetSlices(entry, file.FirstPiece, file.Pieces)
                 .Where(slice => slices.Contains(slice) && !found.Contains(slice)).ToList();
             var path = Path.Combine(model.Root, file.Path);
-            if (open.Count == 0 || LinuxFiles.Stat(path, model.InPlace, out _) is not { Kind: FileKind.File }) continue;
+            if (open.Count == 0 || LinuxFileSyscalls.Stat(path, model.InPlace, out _) is not { Kind: FileKind.File })
+                continue;
             if (FileMetadata.Read(path) is { Links: > 1 }) open.RemoveAll(slice => !includeLinked.Contains(slice));
             using var handle = File.OpenHandle(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
             found.UnionWith(open.Select(slice => GetRange(model, file, slice))

@@ -184,7 +184,7 @@ internal sealed partial class SliceMover(
         store.Models.MoveSlices(source.Key, target.Key, slices);
         generations.MarkChanged(target.Donation!.Value);
         ledger.OnWriteSucceeded(target.Donation.Value);
-        warnings.Clear(new ReplicaWarnings.ModelFilesWarningKey(target.SaveFolder));
+        warnings.Clear(new ReplicaWarnings.FileErrorProblem(target.SaveFolder));
         foreach (var slice in slices.Slices) replica.SetFolder(slice, target);
         source.Duplicates = SliceSet.Create([.. source.Duplicates.Slices, .. slices.Slices]);
         source.Scan.Changes++;

@@ -19,7 +19,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Repair;
 /// </summary>
 internal sealed partial class DiskErrorHandler(
     SwarmCoreWorkQueue inbox, DonationLedger ledger, DiskHealthMonitor disks, ReplicaWarnings warnings,
-    StoredSliceTracker holdings, ModelTorrentManager torrents, SliceFetcher fetcher, UserFileSeeder inPlace,
+    StoredSliceTracker holdings, ModelTorrentManager torrents, SliceFetcher fetcher, InPlaceModelSeeder inPlace,
     DonatedVolumeMonitor volumes, DonatedReplicaLoader loader, Clock clock, ILogger<DiskErrorHandler> log)
 {
     // Initial and maximum backoff after a failed write, in planning intervals.
@@ -92,7 +92,7 @@ internal sealed partial class DiskErrorHandler(
         {
             var file = error.File.Replace(replica.Folders[0].SaveFolder, folder.SaveFolder, StringComparison.Ordinal);
             if (error.NoSpace && folder.Donation is { } full)
-                warnings.Set(new ReplicaWarnings.FullVolumeWarningKey(full),
+                warnings.Set(new ReplicaWarnings.DiskFullProblem(full),
                     $"{replica.Entry.Model}: no space left for {file}; downloads are paused until space is freed",
                     "Free some space on that volume, or delete files if it has run out of inodes: `df -h -i`");
             else

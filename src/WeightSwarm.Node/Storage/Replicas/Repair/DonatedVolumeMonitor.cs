@@ -104,7 +104,7 @@ internal sealed partial class DonatedVolumeMonitor(
         if (recorded.Count == 0) return;
         LogOutOfStep(reason);
         warnings.Set(
-            new ReplicaWarnings.ReverifyingWarningKey(donation.Path),
+            new ReplicaWarnings.FolderRollbackProblem(donation.Path),
             $"Some copies on this node do not count in the network until they have been verified again: {reason}",
             "These copies are being verified in the background; to finish sooner, run `weightswarm verify`",
             isResolved: () => table.ListFolders(donation.Id)

@@ -21,9 +21,9 @@ namespace WeightSwarm.Node.Storage.Replicas.Repair;
 /// </summary>
 internal sealed partial class SliceRepair(
     SwarmCoreWorkQueue inbox, NodeStore store, DonationLedger ledger, CorruptPieceQuarantine quarantine,
-    DiskHealthMonitor disks, NeighbourSliceChecker adjacent,
+    DiskHealthMonitor disks, AdjacentSliceVerifier adjacent,
     ReplicaTable table, ReplicaWarnings warnings, StoredSliceTracker holdings, ModelTorrentManager torrents,
-    SliceFlusher flusher, UserFileSeeder inPlace, SharedFileCorruptionHandler shared, DonatedVolumeMonitor volumes,
+    SliceFlusher flusher, InPlaceModelSeeder inPlace, SharedFileCorruptionHandler shared, DonatedVolumeMonitor volumes,
     DonatedReplicaLoader loader, ILogger<SliceRepair> log)
 {
     /// <summary>
@@ -190,15 +190,15 @@ internal sealed partial class SliceRepair(
             var file = Path.Combine(replica.GetRoot(folder), first.Path);
             if (willFetch || folder.Partial.Contains(slice))
                 warnings.Set(
-                    new ReplicaWarnings.MissingFilesWarningKey(path), $"{replica.Entry.Model}: {file} is missing",
-                    $"If the folder is on a pool of disks, mount all of them{Container.MountAdvice}. The missing " +
-                    "file is served again when it reappears, or is fetched from a node that has it",
+                    new ReplicaWarnings.MissingFilesProblem(path), $"{replica.Entry.Model}: {file} is missing",
+                    $"If the folder is on a pool of disks, mount all of them{ContainerEnvironment.MountAdvice}. " +
+                    "The missing file is served again when it reappears, or is fetched from a node that has it",
                     replica.Entry.ModelId, () => IsOver() || File.Exists(file));
             return;
         }
         if (willFetch) return;
         warnings.Set(
-            new ReplicaWarnings.CorruptSliceWarningKey(path, slice),
+            new ReplicaWarnings.CorruptSliceProblem(path, slice),
             $"{replica.Entry.Model}: part {slice} is no longer shared from {path}: {first.Detail}",
             replica.InPlace
                 ? "WeightSwarm never writes to your files, so restore the original data yourself, for example with " +

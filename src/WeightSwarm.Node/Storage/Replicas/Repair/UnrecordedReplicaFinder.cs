@@ -78,7 +78,7 @@ internal sealed partial class UnrecordedReplicaFinder(
         var folders = known.Select(m => m.Key).ToHashSet();
         var links = Path.Combine(state.FolderPath, "in-place");
         foreach (var (model, saveFolder) in DonatedFolderStructure.ListModelFolders(links))
-            if (!inPlace.Contains(model) && SeededUserFolder.FindOwnerFolder(saveFolder) is { } ownerFolder)
+            if (!inPlace.Contains(model) && InPlaceModelFiles.FindOwnerFolder(saveFolder) is { } ownerFolder)
                 await RebuildAsync(new LocalModelKey(model, ownerFolder), donation: null, cancellation);
         foreach (var donation in ledger.GetStatus().Where(IsSearched).Select(d => d.Donation))
             foreach (var (model, folder) in DonatedFolderStructure.ListModels(donation.Path))
@@ -90,7 +90,7 @@ internal sealed partial class UnrecordedReplicaFinder(
     {
         if ((table.GetContent(key.Model) ?? await FindContentAsync(key.Model, cancellation)) is not { } content) return;
         ImmutableArray<UserFileFingerprint> files =
-            donation is null ? SeededUserFolder.ReadStamps(content.Manifest, key.Folder) : [];
+            donation is null ? InPlaceModelFiles.ReadStamps(content.Manifest, key.Folder) : [];
         // The user's disk is unavailable; a later pass checks it again.
         if (donation is null && files.IsEmpty) return;
         queue.Post(

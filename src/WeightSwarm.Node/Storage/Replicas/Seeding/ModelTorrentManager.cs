@@ -35,7 +35,7 @@ internal sealed partial class ModelTorrentManager(
         // A new model is loaded at once, which shows that the engine accepts it. After a change, or if files are
         // missing, the engine checks the folder.
         var startsIdle = replica.Addition == 0 && !replica.Content.Metainfo.HasHashes
-            && await Task.Run(() => ReplicaTorrentDescriber.HasAllFiles(replica), stopping);
+            && await Task.Run(() => OnDiskMetainfoFactory.HasAllFiles(replica), stopping);
         replica.Content = replica.Content.Detach(store.Content);
         if (replica.Addition == 0)
         {
@@ -46,7 +46,7 @@ internal sealed partial class ModelTorrentManager(
         (replica.Addition, replica.NeedsReload) = (++_additions, false);
         try
         {
-            var hybrid = ReplicaTorrentDescriber.DescribeHybrid(replica, store.Content.Metainfos);
+            var hybrid = OnDiskMetainfoFactory.DescribeHybrid(replica, store.Content.Metainfos);
             var spec = replica.CreateTorrentSpec(hybrid) with
             {
                 StartsIdle = startsIdle,

@@ -22,7 +22,7 @@ internal sealed partial class V1TorrentSeeder(TorrentEngineHost host, ILogger<V1
         replica.V1Held = replica.Held;
         try
         {
-            var spec = replica.CreateTorrentSpec(ReplicaTorrentDescriber.DescribeVersion1(replica)) with
+            var spec = replica.CreateTorrentSpec(OnDiskMetainfoFactory.DescribeVersion1(replica)) with
             {
                 StartsIdle = true,
                 PiecePriorities = new byte[replica.Entry.Pieces],

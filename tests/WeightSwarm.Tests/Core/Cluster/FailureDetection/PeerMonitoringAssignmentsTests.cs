@@ -38,14 +38,14 @@ public sealed class PeerMonitoringAssignmentsTests
                 if (!assignments.TryApply(arrival)) assignments.Rebuild(known, reachable);
             }
             Assert.Equal(
-                known.Where(s => s != self && LivenessMonitorSelector.Select(s, reachable).Contains(self)),
+                known.Where(s => s != self && MonitoringNodeSelector.Select(s, reachable).Contains(self)),
                 assignments.Subjects);
-            Assert.Equal(LivenessMonitorSelector.Select(self, reachable), assignments.GetMonitors(self));
+            Assert.Equal(MonitoringNodeSelector.Select(self, reachable), assignments.GetMonitors(self));
             maxSubjects = Math.Max(maxSubjects, assignments.Subjects.Count);
         }
         // On average, a node monitors as many nodes as monitor it.
         Assert.True(
-            maxSubjects >= LivenessMonitorSelector.PerNode / 2,
+            maxSubjects >= MonitoringNodeSelector.PerNode / 2,
             $"at most {maxSubjects} concurrent assignments: too few for a meaningful test");
     }
 }

@@ -91,7 +91,7 @@ public sealed class LocalNodeHealthScoreTests
     private static (CoreRig Bench, SessionId Heard) CreateMonitor()
     {
         var bench = new CoreRig();
-        bench.Handle(new CoreInput.NodeDescriptionChanged(new NodeSelfDescription(
+        bench.Handle(new CoreInput.NodeDescriptionChanged(new AdvertisedNodeInfo(
             [(IPAddress.Parse("10.9.9.9"), 7000, 7001)], "", "", false, "test", 0)));
         var heard = bench.OpenLink(2);
         bench.OpenLink(3);

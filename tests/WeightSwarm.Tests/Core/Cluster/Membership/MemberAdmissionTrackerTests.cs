@@ -9,8 +9,9 @@ namespace WeightSwarm.Tests.Core.Cluster.Membership;
 public sealed class MemberAdmissionTrackerTests
 {
     private const long Day = 86_400_000;
-    private static readonly Policy _open = Policy.Default;
-    private static readonly Policy _private = Policy.Default with { Domains = FailureDomainRule.Node };
+    private static readonly ReplicationPolicy _open = ReplicationPolicy.Default;
+    private static readonly ReplicationPolicy _private =
+        ReplicationPolicy.Default with { Domains = FailureDomainRule.Node };
 
     private readonly MemberAdmissionTracker _admission = new(SwarmFixture.Id(0));
 

@@ -18,7 +18,7 @@ public sealed class CuratorRecordTests
     public void Charter_WithCurators_RoundTripsThroughRecord()
     {
         var curator = Curator(Alice, "org/", 5, 1L << 40);
-        var charter = RecordBodyCodec.MapCharter(Charter(Founder, Policy.Default, curator));
+        var charter = RecordBodyCodec.MapCharter(Charter(Founder, ReplicationPolicy.Default, curator));
         Assert.Equal(("org/", 5L, 1L << 40, Alice.Id), (
             charter.Curators[0].Scope, charter.Curators[0].ExpiresMs, charter.Curators[0].BudgetBytes,
             charter.Curators[0].Key));
@@ -28,12 +28,12 @@ public sealed class CuratorRecordTests
     [Fact]
     public void RevokedCurator_EntriesAreDropped_AndRejectedAfterwards()
     {
-        Offer(Charter(Founder, 1, Policy.Default, Curator(Alice, "")));
+        Offer(Charter(Founder, 1, ReplicationPolicy.Default, Curator(Alice, "")));
         var (hers, founders) = (Entry(Alice, "org/model"), Entry(Founder, "org/model"));
         Offer(hers);
         Offer(founders);
 
-        Offer(Charter(Founder, 2, Policy.Default));
+        Offer(Charter(Founder, 2, ReplicationPolicy.Default));
         Assert.Equal([hers.Id], _set.DropUnauthorised().Select(r => r.Id));
         Assert.NotNull(_set.Find(founders.Id));
         Assert.Equal(AddRecordResult.NotAuthorised, _set.Offer(hers, Now));
@@ -46,9 +46,9 @@ public sealed class CuratorRecordTests
     [Fact]
     public void NarrowedScope_DropsEntriesOutsideIt()
     {
-        Offer(Charter(Founder, 1, Policy.Default, Curator(Alice, "")));
+        Offer(Charter(Founder, 1, ReplicationPolicy.Default, Curator(Alice, "")));
         Offer(Entry(Alice, "org/model"));
-        Offer(Charter(Founder, 2, Policy.Default, Curator(Alice, "else/")));
+        Offer(Charter(Founder, 2, ReplicationPolicy.Default, Curator(Alice, "else/")));
         Assert.Single(_set.DropUnauthorised());
     }
 
@@ -71,7 +71,7 @@ public sealed class CuratorRecordTests
     [Fact]
     public void ProposalRejection_RequiresCuratorWithModelInScope()
     {
-        Offer(Charter(Founder, 1, Policy.Default, Curator(Alice, "org/")));
+        Offer(Charter(Founder, 1, ReplicationPolicy.Default, Curator(Alice, "org/")));
         Assert.Equal(AddRecordResult.Accepted, _set.Offer(CreateRefusal(Alice, "org/model"), Now));
         Assert.Equal(AddRecordResult.NotAuthorised, _set.Offer(CreateRefusal(Alice, "else/model"), Now));
         Assert.Equal(AddRecordResult.NotAuthorised, _set.Offer(CreateRefusal(Bob, "org/model"), Now));

@@ -28,7 +28,7 @@ public class PartialDownloadFileTests
             var error = Assert.Single(
                 PartialDownloadFile.FindErrors([$"{folder}m.safetensors", $"{folder}{name}", "a.json"]));
             Assert.Equal($"{folder}m.safetensors", error.File);
-            Assert.Contains($"'{folder}{name}' next to it", error.ToString(), StringComparison.Ordinal);
+            Assert.Contains($"'{folder}{name}' still exists", error.ToString(), StringComparison.Ordinal);
         }
     }
 

@@ -12,14 +12,14 @@ public sealed class CatalogueEntryValidatorTests
 
     private readonly Metainfo _metainfo;
     private readonly Manifest _manifest;
-    private readonly Entry _entry;
+    private readonly CatalogueEntry _entry;
 
     public CatalogueEntryValidatorTests()
     {
         _metainfo = MetainfoTests.AssertValid(NaiveTorrent.Build("n", K, ("a", new byte[(3 * K) + 1]), ("b", [1])));
         _manifest = Manifest.Create(_metainfo, [Hash256.Compute([1]), Hash256.Compute([2])]);
         var layout = SliceLayout.Compute(_metainfo, 2 * K);
-        _entry = new Entry
+        _entry = new CatalogueEntry
         {
             ModelId = _metainfo.InfoHashV2,
             Model = "org/model",
@@ -52,7 +52,7 @@ public sealed class CatalogueEntryValidatorTests
         AssertMismatch("pieces", _entry with { PieceLength = 2 * K });
         AssertMismatch("files", _entry with { Files = 3 });
         AssertMismatch("bytes", _entry with { Bytes = 1 });
-        AssertMismatch("slices of 3 pieces", _entry with { PiecesPerSlice = 3 });
+        AssertMismatch("3 pieces per part", _entry with { PiecesPerSlice = 3 });
         AssertMismatch("slices", _entry with { SliceLeaves = _entry.SliceLeaves.SetItem(0, 1) });
         AssertMismatch("slices", _entry with { SliceLeaves = ImmutableArray<int>.Empty });
     }
@@ -66,7 +66,7 @@ public sealed class CatalogueEntryValidatorTests
         Assert.Contains("'b' has different pieces roots", error, StringComparison.Ordinal);
     }
 
-    private void AssertMismatch(string expected, Entry entry) =>
+    private void AssertMismatch(string expected, CatalogueEntry entry) =>
         Assert.Contains(
             expected, CatalogueEntryValidator.Validate(entry, _metainfo, _manifest), StringComparison.Ordinal);
 }

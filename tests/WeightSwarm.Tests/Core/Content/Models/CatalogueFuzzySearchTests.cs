@@ -9,7 +9,7 @@ public sealed class CatalogueFuzzySearchTests
     private const string Old = "5fa94bdc1dc1f1b2c0e8d1c8e4a0e5a7d8b1c2d3";
     private const string New = "9921aa00f00dc0ffee00c0ffee00c0ffee00c0ff";
 
-    private static readonly Entry[] _entries =
+    private static readonly CatalogueEntry[] _entries =
     [
         NamedEntry.Create("meta-llama/Meta-Llama-3-8B-Instruct", Old, 1),
         NamedEntry.Create("meta-llama/Meta-Llama-3-8B-Instruct", New, 2),

@@ -45,7 +45,7 @@ public sealed class CatalogueSearchIndexTests
     private static CatalogueSearchIndex CreateIndex(int models) =>
         new([.. Enumerable.Range(0, models).Select(CreateEntry)]);
 
-    private static Entry CreateEntry(int number)
+    private static CatalogueEntry CreateEntry(int number)
     {
         var id = Hash256.Compute(BitConverter.GetBytes(number));
         return NamedEntry.Create($"org{number % 3}/llama-{number}-chat", id.ToString()[24..], 0) with

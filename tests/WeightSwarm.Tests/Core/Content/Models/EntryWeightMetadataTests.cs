@@ -130,7 +130,7 @@ public sealed class EntryWeightMetadataTests : IDisposable
     private Record CreateRecord(IMessage body) => RecordEnvelopeCodec.Write(
         _key, new NetworkId(Hash256.Compute([1])), RecordKind.Entry, Hash256.Compute([2]).ToArray(), body, 1, 1, 1000);
 
-    private static Entry CreateEntry(ModelWeightMetadata? facts) => new()
+    private static CatalogueEntry CreateEntry(ModelWeightMetadata? facts) => new()
     {
         ModelId = Hash256.Compute([2]),
         Model = "org/model",

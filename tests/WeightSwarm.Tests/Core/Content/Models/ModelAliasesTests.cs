@@ -13,9 +13,10 @@ namespace WeightSwarm.Tests.Core.Content.Models;
 /// <summary>Tests how branches, tags and former names are stored, limited and resolved.</summary>
 public sealed class ModelAliasesTests
 {
-    private static readonly Entry _old = Create("org/m", 1, [new("v1", true, 30), new("main", false, 10)], "was/m");
-    private static readonly Entry _new = Create("org/m", 2, [new("main", false, 20)]);
-    private static readonly Entry _pull = Create("org/m", 3, [new("refs/pr/4", false, 40)]);
+    private static readonly CatalogueEntry _old = Create(
+        "org/m", 1, [new("v1", true, 30), new("main", false, 10)], "was/m");
+    private static readonly CatalogueEntry _new = Create("org/m", 2, [new("main", false, 20)]);
+    private static readonly CatalogueEntry _pull = Create("org/m", 3, [new("refs/pr/4", false, 40)]);
 
     [Theory]
     [InlineData("org/m", "main", 2)]
@@ -26,7 +27,7 @@ public sealed class ModelAliasesTests
     [InlineData("was/m", "refs/pr/4", 3)]
     public void CommandsAndEndpoint_FindTheSameRevision(string name, string revision, int expected)
     {
-        Entry[] entries = [_new, _old, _pull];
+        CatalogueEntry[] entries = [_new, _old, _pull];
 
         var found = ModelReferenceResolver.Find($"{name}@{Uri.EscapeDataString(revision)}", entries);
 
@@ -56,7 +57,7 @@ public sealed class ModelAliasesTests
     [InlineData("qwen3:8B-fp16", 2)]
     public void OllamaTag_SelectsTheAdoptedModel(string name, int expected)
     {
-        Entry[] entries =
+        CatalogueEntry[] entries =
         [
             Create("ollama/qwen3", 1, []) with { Source = "registry.ollama.ai/library/qwen3:8b" },
             Create("ollama/qwen3", 2, []) with { Source = "registry.ollama.ai/library/qwen3:8b-fp16" },
@@ -70,14 +71,14 @@ public sealed class ModelAliasesTests
     public void FormerName_CountsOnlyWithinItsSignersScope()
     {
         var curator = new Curator([1, 2, 3], 0, "org/", 0);
-        var charter = new Charter("x", [curator], Policy.Default);
+        var charter = new Charter("x", [curator], ReplicationPolicy.Default);
         var founder = new NodeId(Hash256.Compute("founder"u8));
         var entry = Create("org/m", 1, [], "org/was", "other/famous");
 
         ImmutableArray<string> GetNames(NodeId author)
         {
             AuthoredCatalogueEntry[] signed = [new(author, entry, new CatalogueEntryDates(1, 1, 1))];
-            var budgets = CuratorBudgetChecker.Compute(charter, signed);
+            var budgets = CuratorStorageBudgetChecker.Compute(charter, signed);
             return EffectiveCatalogueEntry.Select(signed, founder, budgets, charter)!.Entry.Aliases.Names;
         }
 
@@ -104,9 +105,10 @@ public sealed class ModelAliasesTests
     [Fact]
     public void CanStandIn_ForAnotherCommit_UnlessOtherFilesWouldBeServed()
     {
-        var whole = _new with { Completeness = CommitCompleteness.Commit };
+        var whole = _new with { Completeness = ModelFileSetCompleteness.Commit };
         var part =
-            NamedEntry.Create("org/m", $"{whole.Revision}+a", 7) with { Completeness = CommitCompleteness.Selection };
+            NamedEntry.Create(
+                "org/m", $"{whole.Revision}+a", 7) with { Completeness = ModelFileSetCompleteness.Selection };
 
         Assert.True(ModelAliasRecorder.CanStandIn(part, GetCommit(9), [part, _old]));
         Assert.True(ModelAliasRecorder.CanStandIn(whole, GetCommit(9), [part, whole]));
@@ -130,13 +132,14 @@ public sealed class ModelAliasesTests
     }
 
     /// <summary>Returns the commit that the endpoint serves if the entries were catalogued in this order.</summary>
-    private static string? Serve(string name, string revision, params Entry[] entries) => CataloguedRevision.Find(
-        CataloguedRevision.FindAll(
+    private static string? Serve(string name, string revision, params CatalogueEntry[] entries) =>
+        CataloguedModelRevision.Find(
+        CataloguedModelRevision.FindAll(
             name, [.. entries.Select((entry, at) => new ModelReplicationSnapshot(entry, [], []) { AddedMs = at })]),
         revision)?.Commit;
 
     private static string GetCommit(int number) => new((char)('0' + number), 40);
 
-    private static Entry Create(string model, byte number, GitRef[] refs, params string[] names) =>
+    private static CatalogueEntry Create(string model, byte number, GitRef[] refs, params string[] names) =>
         NamedEntry.Create(model, GetCommit(number), number) with { Aliases = ModelAliases.Create(refs, names) };
 }

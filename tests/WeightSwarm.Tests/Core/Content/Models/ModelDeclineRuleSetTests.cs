@@ -6,14 +6,14 @@ namespace WeightSwarm.Tests.Core.Content.Models;
 
 public sealed class ModelDeclineRuleSetTests
 {
-    private static readonly Entry _model = SwarmFixture.Model(0, 2, 1 << 30) with
+    private static readonly CatalogueEntry _model = SwarmFixture.Model(0, 2, 1 << 30) with
     {
         Model = "Acme/Parrot-7B",
         Licence = "CC-BY-NC-4.0",
         WeightMetadata = new ModelWeightMetadata { Hazards = [ModelSafetyLabels.ContainsPickle] },
     };
 
-    private static bool IsDeclined(ModelDeclineRule rule, Entry? model = null) =>
+    private static bool IsDeclined(ModelDeclineRule rule, CatalogueEntry? model = null) =>
         new ModelDeclineRuleSet([rule]).FindMatchingRule(model ?? _model) is not null;
 
     [Theory]

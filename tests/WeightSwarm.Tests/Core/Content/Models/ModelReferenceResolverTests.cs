@@ -6,7 +6,7 @@ public sealed class ModelReferenceResolverTests
 {
     private const string Commit = "5fa94bdc1dc1f1b2c0e8d1c8e4a0e5a7d8b1c2d3";
 
-    private static readonly Entry[] _entries =
+    private static readonly CatalogueEntry[] _entries =
     [
         NamedEntry.Create("Qwen/Qwen3-8B", Commit, 1),
         NamedEntry.Create("acme/Tiny", "r1", 2), NamedEntry.Create("acme/Tiny", "r2", 3),
@@ -62,7 +62,7 @@ public sealed class ModelReferenceResolverTests
     [Fact]
     public void FormatDistinctNames_SameCommit_UsesInfoHash()
     {
-        Entry[] entries =
+        CatalogueEntry[] entries =
         [
             NamedEntry.Create("a/b", Commit, 0xAB), NamedEntry.Create("a/b", Commit, 0xCD),
             NamedEntry.Create("a/b", "r1", 3),

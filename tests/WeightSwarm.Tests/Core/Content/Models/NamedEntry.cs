@@ -9,7 +9,7 @@ internal static class NamedEntry
     /// <param name="model">The name, as ORG/MODEL.</param>
     /// <param name="revision">The revision; any text.</param>
     /// <param name="id">The byte that fills both info-hashes.</param>
-    public static Entry Create(string model, string revision, byte id) => new()
+    public static CatalogueEntry Create(string model, string revision, byte id) => new()
     {
         ModelId = new Hash256([.. Enumerable.Repeat(id, 32)]),
         Model = model,

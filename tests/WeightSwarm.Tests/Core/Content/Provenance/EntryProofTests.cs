@@ -25,10 +25,10 @@ public sealed class EntryProofTests
             "the entry was rejected because of its proof hash");
     }
 
-    private static Entry RoundTrip(V1.Entry body) =>
+    private static CatalogueEntry RoundTrip(V1.Entry body) =>
         CatalogueEntryCodec.Map(V1.Entry.Parser.ParseFrom(body.ToByteArray()));
 
-    private static Entry CreateEntry(Hash256? proof) => new()
+    private static CatalogueEntry CreateEntry(Hash256? proof) => new()
     {
         ModelId = Hash256.Compute("model"u8),
         Model = "org/model",

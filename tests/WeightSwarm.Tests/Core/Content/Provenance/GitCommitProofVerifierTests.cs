@@ -107,11 +107,11 @@ public sealed class GitCommitProofVerifierTests
         AssertRejected(repository, proof, "v1", "v1");
         AssertRejected(
             repository, proof with { Trees = proof.Trees[..1] }, revision, "'a/config.json' is in a folder whose");
-        AssertRejected(repository, proof with { Trees = [] }, revision, "root folder");
+        AssertRejected(repository, proof with { Trees = [] }, revision, "root tree");
         // Changing one byte of a tree changes its ID.
         var forged = proof.Trees[0].ToArray();
         forged[^1] ^= 1;
-        AssertRejected(repository, proof with { Trees = proof.Trees.SetItem(0, forged) }, revision, "root folder");
+        AssertRejected(repository, proof with { Trees = proof.Trees.SetItem(0, forged) }, revision, "root tree");
         AssertRejected(
             repository.SetModelFile("model.bin", Hash256.Compute("another"u8), 8 * Gigabyte), proof, revision,
             "'model.bin' differs from the file in the commit");

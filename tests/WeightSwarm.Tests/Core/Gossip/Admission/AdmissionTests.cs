@@ -83,7 +83,7 @@ public sealed class AdmissionTests
         _bench.Handle(new CoreInput.BootstrapRequested([GetPeerAddress(2)]));
         var session = _bench.OpenEstablished(2, outbound: true);
         for (var i = 0; i < 2; i++)
-            _bench.Handle(new CoreInput.ViolationDetected(
+            _bench.Handle(new CoreInput.ProtocolViolationDetected(
                 session, Peer(2), GetPeerAddress(2).Address, ProtocolViolation.Malformed, "bytes that are no frame"));
         Assert.Empty(_bench.Ticks(50_000).OfType<CoreOutput.DialPeerRequest>());
         Assert.NotEmpty(_bench.Ticks(20_000).OfType<CoreOutput.DialPeerRequest>());
@@ -229,7 +229,8 @@ public sealed class AdmissionTests
     public void UnknownAuthors_AreChargedOnlyForAcceptedRecords()
     {
         var (budget, limits) =
-            (new AuthorRateLimiter(), GossipRateLimits.Create(WeightSwarm.Core.Common.Policies.TimingProfile.Real));
+            (new RecordAuthorRateLimiter(),
+                GossipRateLimits.Create(WeightSwarm.Core.Common.Policies.TimingProfile.Real));
         var now = _bench.Now.MonotonicMs;
         var record = NodeRecord(1);
         for (var i = 0; i < 1 << 19; i++) Assert.True(budget.Allows(record, known: false, limits, now));

@@ -66,7 +66,7 @@ public sealed class ShardedCoreTests
         Assert.Equal([AssignedBucket], _bench.Core.Buckets!);
         Assert.True(Has(kept) && !Has(dropped));
         Assert.Equal([dropped.Id], outputs.OfType<CoreOutput.DeleteRecordRequest>().Select(f => f.Record.Id));
-        _bench.Handle(new CoreInput.NodeDescriptionChanged(new NodeSelfDescription([], "", "", false, "1", 0)));
+        _bench.Handle(new CoreInput.NodeDescriptionChanged(new AdvertisedNodeInfo([], "", "", false, "1", 0)));
         var own = _bench.Ticks(500).OfType<CoreOutput.SaveRecordRequest>().Select(p => p.Record)
             .Last(r => r.Kind == RecordKind.Node && r.Author == _bench.Core.Self);
         Assert.Equal([(uint)AssignedBucket], RecordBodyCodec.ReadNode(own).Buckets);

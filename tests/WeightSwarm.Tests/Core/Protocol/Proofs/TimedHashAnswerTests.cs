@@ -60,12 +60,12 @@ public sealed class TimedHashAnswerTests
     [Fact]
     public void TimeLimit_AllowsADiskReadButNotADownload()
     {
-        const long bytes = (long)TimedHashRangeSelector.MaxSpans * TimedHashRangeSelector.LeavesPerSpan << 14;
+        const long bytes = (long)HashChallengeRangeSelector.MaxSpans * HashChallengeRangeSelector.LeavesPerSpan << 14;
         Assert.Equal(64 << 20, bytes);
         Assert.Equal(2_342, TimedHashAnswer.GetTimeLimitMs(bytes));
         Assert.InRange(TimedHashAnswer.GetTimeLimitMs(bytes), bytes / 50_000, bytes / 12_500);
         // The smallest slice that gets a timed challenge.
-        const long minBytes = (long)TimedHashRangeSelector.MinLeaves << 14;
+        const long minBytes = (long)HashChallengeRangeSelector.MinLeaves << 14;
         Assert.InRange(TimedHashAnswer.GetTimeLimitMs(minBytes), minBytes / 50_000, minBytes / 12_500);
     }
 

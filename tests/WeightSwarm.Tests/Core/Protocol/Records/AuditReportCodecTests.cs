@@ -13,7 +13,7 @@ namespace WeightSwarm.Tests.Core.Protocol.Records;
 public sealed class AuditReportCodecTests
 {
     private static readonly TimingProfile _timings = TimingProfile.Drill;
-    private static readonly Entry _model = SwarmFixture.Model(0, 40);
+    private static readonly CatalogueEntry _model = SwarmFixture.Model(0, 40);
 
     private readonly AuditTracker _tracker = new();
 

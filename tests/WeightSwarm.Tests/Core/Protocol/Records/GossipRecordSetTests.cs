@@ -125,7 +125,7 @@ public sealed class GossipRecordSetTests
     {
         Assert.Equal(
             AddRecordResult.Accepted,
-            _set.Offer(Charter(Founder, Policy.Default with { Timings = TimingProfile.Drill }), Now));
+            _set.Offer(Charter(Founder, ReplicationPolicy.Default with { Timings = TimingProfile.Drill }), Now));
         Assert.Equal(AddRecordResult.Future, _set.Offer(NodeRecord(Alice, 1, Now.UnixMs + 5_001), Now));
         Assert.Equal(AddRecordResult.Accepted, _set.Offer(NodeRecord(Alice, 1, Now.UnixMs + 5_000), Now));
     }
@@ -143,7 +143,7 @@ public sealed class GossipRecordSetTests
     {
         Assert.Equal(
             AddRecordResult.TooLongLived, _set.Offer(NodeRecord(Alice, 1, Now.UnixMs, 72 * Hour + 1000), Now));
-        var body = RecordBodyCodec.MapCharter("test", Policy.Default);
+        var body = RecordBodyCodec.MapCharter("test", ReplicationPolicy.Default);
         Assert.Equal(AddRecordResult.TooLongLived, _set.Offer(
             CreateSigned(Founder, RecordKind.Charter, [], body, 400 * Day + 1000), Now));
         Assert.Equal(
@@ -152,13 +152,14 @@ public sealed class GossipRecordSetTests
 
     [Fact]
     public void Offer_CharterFromNonFounder_IsNotAuthorised() =>
-        Assert.Equal(AddRecordResult.NotAuthorised, _set.Offer(Charter(Alice, Policy.Default), Now));
+        Assert.Equal(AddRecordResult.NotAuthorised, _set.Offer(Charter(Alice, ReplicationPolicy.Default), Now));
 
     [Fact]
     public void Offer_AnEntry_NeedsTheFounderOrACuratorWithinScopeAndTime()
     {
         Assert.Equal(AddRecordResult.NotAuthorised, _set.Offer(Entry(Alice, "org/model"), Now));
-        _set.Offer(Charter(Founder, Policy.Default, Curator(Alice, "org/"), Curator(Bob, "", Now.UnixMs + 1)), Now);
+        _set.Offer(
+            Charter(Founder, ReplicationPolicy.Default, Curator(Alice, "org/"), Curator(Bob, "", Now.UnixMs + 1)), Now);
         Assert.Equal(AddRecordResult.NotAuthorised, _set.Offer(Entry(Alice, "other/model"), Now));
         Assert.Equal(AddRecordResult.Accepted, _set.Offer(Entry(Alice, "org/model"), Now));
         var late = CreateSigned(Bob, RecordKind.Entry, Hash256.Compute("model"u8).ToArray(),
@@ -194,7 +195,7 @@ public sealed class GossipRecordSetTests
     {
         var record = NodeRecord(Alice, 1, Now.UnixMs, ttlMs: Minute);
         _set.Offer(record, Now);
-        _set.Offer(Charter(Founder, Policy.Default with { Timings = TimingProfile.Drill }), Now);
+        _set.Offer(Charter(Founder, ReplicationPolicy.Default with { Timings = TimingProfile.Drill }), Now);
         var end = Minute + TimingProfile.Drill.ClockSkewMs;
         Assert.Empty(_set.Expire(Now.Plus(end - 1)));
         Assert.Equal([record.Id], _set.Expire(Now.Plus(end)).Select(r => r.Id));

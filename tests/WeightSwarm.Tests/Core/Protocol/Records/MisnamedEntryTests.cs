@@ -44,7 +44,7 @@ public sealed class MisnamedEntryTests
         Assert.Null(ModelName.ValidateRevision(entry.Revision));
     }
 
-    private static WeightSwarm.Core.Protocol.Records.Record Sign(Entry entry, ulong seq) =>
+    private static WeightSwarm.Core.Protocol.Records.Record Sign(CatalogueEntry entry, ulong seq) =>
         CreateSigned(
             Founder, RecordKind.Entry, entry.ModelId.ToArray(), RecordBodyCodec.MapEntry(entry), 400 * Day, seq);
 }

@@ -26,7 +26,7 @@ public sealed class ReplayTests
 
     public ReplayTests()
     {
-        Publish(Founder, RecordKind.Charter, [], RecordBodyCodec.MapCharter("x", Policy.Default), 400 * Day);
+        Publish(Founder, RecordKind.Charter, [], RecordBodyCodec.MapCharter("x", ReplicationPolicy.Default), 400 * Day);
         for (var step = 0; step < Days * PerDay; step++)
         {
             _records.Expire(_now);

@@ -29,10 +29,11 @@ internal static class TestRecords
         long? issuedMs = null) =>
         RecordEnvelopeCodec.Write(key, Network, kind, subject, body, seq, issuedMs ?? Now.UnixMs, ttlMs);
 
-    public static Record Charter(SimKey key, Policy policy, params Curator[] curators) =>
+    public static Record Charter(SimKey key, ReplicationPolicy policy, params Curator[] curators) =>
         Charter(key, 1, policy, curators);
 
-    public static Record Charter(SimKey key, ulong seq, Policy policy, params Curator[] curators) => CreateSigned(
+    public static Record Charter(SimKey key, ulong seq, ReplicationPolicy policy, params Curator[] curators) =>
+        CreateSigned(
         key, RecordKind.Charter, [], RecordBodyCodec.MapCharter(new Charter("test", [.. curators], policy)), 400 * Day,
         seq);
 
@@ -44,7 +45,7 @@ internal static class TestRecords
             key, RecordKind.Entry, Hash256.Compute("model"u8).ToArray(), RecordBodyCodec.MapEntry(EntryValue(model)),
             400 * Day);
 
-    public static Entry EntryValue(string model) => new()
+    public static CatalogueEntry EntryValue(string model) => new()
     {
         ModelId = Hash256.Compute("model"u8),
         Model = model,

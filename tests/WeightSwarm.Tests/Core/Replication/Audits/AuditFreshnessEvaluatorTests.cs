@@ -18,7 +18,7 @@ public sealed class AuditFreshnessEvaluatorTests
     private const int Slices = 40;
 
     private static readonly TimingProfile _timings = TimingProfile.Drill;
-    private static readonly Entry _model = SwarmFixture.Model(0, Slices);
+    private static readonly CatalogueEntry _model = SwarmFixture.Model(0, Slices);
 
     private readonly AuditTracker _tracker = new();
 

@@ -21,7 +21,7 @@ public sealed class AuditRunnerTests
     private static readonly TimingProfile _timings = TimingProfile.Drill;
 
     private readonly CoreRig _bench = new();
-    private readonly Entry _entry = TestRecords.EntryValue("org/model");
+    private readonly CatalogueEntry _entry = TestRecords.EntryValue("org/model");
     private readonly SessionId _session;
     private long _started = 1;
     private ulong _seq;
@@ -29,7 +29,7 @@ public sealed class AuditRunnerTests
 
     public AuditRunnerTests()
     {
-        _bench.Handle(new CoreInput.NodeDescriptionChanged(new NodeSelfDescription(
+        _bench.Handle(new CoreInput.NodeDescriptionChanged(new AdvertisedNodeInfo(
             [(new System.Net.IPAddress([10, 0, 1, 1]), 7000, 7001)], "", "", false, "1", 1)));
         _bench.Handle(new CoreInput.RecordPublishRequested(TestRecords.Entry(TestRecords.Founder, "org/model")));
         _session = _bench.OpenLink(Peer);
@@ -215,7 +215,7 @@ public sealed class AuditRunnerTests
     public void AuditsRestored_KeepsAFailedCopyFailed()
     {
         PushHolding(0);
-        _bench.Handle(new CoreInput.AuditsRestored([KeyValuePair.Create(
+        _bench.Handle(new CoreInput.SavedAuditResultsLoaded([KeyValuePair.Create(
             Copy(0), ReplicaAuditHistory.None with { FailedMs = _bench.Now.UnixMs, Fails = 1 })]));
         Assert.True(_bench.Core.View!.FailedAudits.ContainsKey(Copy(0)));
     }
@@ -226,7 +226,7 @@ public sealed class AuditRunnerTests
         PushHolding(0, 1);
         Advance(2 * _timings.AuditMs, _ => StorageChallengeOutcome.Proven);
         var future = _bench.Now.UnixMs + 365 * TestRecords.Day;
-        _bench.Handle(new CoreInput.AuditsRestored([
+        _bench.Handle(new CoreInput.SavedAuditResultsLoaded([
             KeyValuePair.Create(Copy(0), ReplicaAuditHistory.None with { PassedMs = future }),
             KeyValuePair.Create(Copy(1), ReplicaAuditHistory.None with { FailedMs = future, Fails = 1 })]));
 
@@ -239,7 +239,7 @@ public sealed class AuditRunnerTests
     [Fact]
     public void Report_AfterTheClockIsSetBack_OmitsPassesFromTheFuture()
     {
-        _bench.Handle(new CoreInput.AuditsRestored([KeyValuePair.Create(
+        _bench.Handle(new CoreInput.SavedAuditResultsLoaded([KeyValuePair.Create(
             Copy(1), ReplicaAuditHistory.None with { PassedMs = _bench.Now.UnixMs + 365 * TestRecords.Day })]));
         PushHolding(0);
 

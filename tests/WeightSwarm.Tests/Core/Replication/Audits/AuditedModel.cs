@@ -30,7 +30,7 @@ internal sealed class AuditedModel
         Metainfo = result.Metainfo ?? throw new InvalidOperationException(result.Reason);
         Manifest = Manifest.Create(Metainfo, [.. _contents.Select(c => Hash256.Compute(c))]);
         var layout = SliceLayout.Compute(Metainfo, PieceBytes * PiecesPerSlice);
-        Entry = new Entry
+        Entry = new CatalogueEntry
         {
             ModelId = Metainfo.InfoHashV2,
             Model = "org/model",
@@ -53,7 +53,7 @@ internal sealed class AuditedModel
 
     public Metainfo Metainfo { get; }
     public Manifest Manifest { get; }
-    public Entry Entry { get; }
+    public CatalogueEntry Entry { get; }
     public SliceMerkleLeafMap ByTorrent { get; }
     public SliceMerkleLeafMap ByManifest { get; }
 

@@ -150,7 +150,7 @@ internal sealed class AuditedNetwork
             {
                 Version = 1,
                 Self = member.Key.Id,
-                Policy = Policy.Default with { Domains = FailureDomainRule.Node },
+                Policy = ReplicationPolicy.Default with { Domains = FailureDomainRule.Node },
                 EpochSalt = default,
                 Nodes = nodes,
                 Models = _models,

@@ -46,7 +46,7 @@ public sealed class FailedAuditTests
     [Fact]
     public void HealthReport_ExcludesAFailedCopy()
     {
-        var health = HealthReport.FromView(_swarm.SeenBy(1).WithFailedAudits((2, 1)), SwarmFixture.Now).Models[0];
+        var health = ModelHealthReport.FromView(_swarm.SeenBy(1).WithFailedAudits((2, 1)), SwarmFixture.Now).Models[0];
         Assert.Equal((2, 1, 1), (health.Counted, health.WorstSlice, health.SlicesBelowTarget));
     }
 }

@@ -34,7 +34,7 @@ public sealed class FetchProgressChallengerTests
     public FetchProgressChallengerTests()
     {
         _state = new FetchProgressChallenger(_outbox, _views, new byte[32]);
-        _views.OnAccepted(Charter(Founder, Policy.Default, Curator(Alice, "")), _now);
+        _views.OnAccepted(Charter(Founder, ReplicationPolicy.Default, Curator(Alice, "")), _now);
         var entry = EntryValue("org/model") with { ModelId = _model };
         _views.OnAccepted(
             CreateSigned(Alice, RecordKind.Entry, _model.ToArray(), RecordBodyCodec.MapEntry(entry), 400 * Day, 1),

@@ -12,7 +12,7 @@ namespace WeightSwarm.Tests.Core.Replication.Audits;
 public sealed class TimedHashChallengerTests
 {
     private static readonly TimingProfile _timings = TimingProfile.Drill;
-    private static readonly Entry _model = SwarmFixture.Model(0, 4);
+    private static readonly CatalogueEntry _model = SwarmFixture.Model(0, 4);
 
     private readonly CoreOutputCollector _outbox = new();
     private readonly TimedHashChallenger _state;
@@ -22,7 +22,7 @@ public sealed class TimedHashChallengerTests
 
     private static ReplicaKey Copy(int holder, int slice) => new(SwarmFixture.Id(holder), _model.ModelId, slice);
 
-    private static SwarmFixture ThreeNodes(Entry? model = null) =>
+    private static SwarmFixture ThreeNodes(CatalogueEntry? model = null) =>
         new SwarmFixture().WithCopies(3).Nodes(1, 3).With(model ?? _model)
         .Holds(1, 0, 1, 2).Holds(2, 0, 1, 2, 3).Holds(3, 0);
 
@@ -38,7 +38,7 @@ public sealed class TimedHashChallengerTests
             foreach (var request in _outbox.Drain().OfType<CoreOutput.TimedHashChallengeRequest>())
             {
                 Assert.Equal(
-                    (TimedHashRangeSelector.MaxSpans, _timings.AuditTimeoutMs), (request.Spans, request.TimeoutMs));
+                    (HashChallengeRangeSelector.MaxSpans, _timings.AuditTimeoutMs), (request.Spans, request.TimeoutMs));
                 requests.Add(request.Copy);
                 _state.OnChallengeEnded(new CoreInput.TimedHashChallengeEnded(request.Copy, request.Nonce, outcome));
             }

@@ -22,7 +22,7 @@ public sealed class TimedHashCoreTests
     private readonly CoreRig _bench = new();
     private readonly SessionId _session;
 
-    private readonly Entry _entry = TestRecords.EntryValue("org/model") with
+    private readonly CatalogueEntry _entry = TestRecords.EntryValue("org/model") with
     {
         Pieces = 256,
         PiecesPerSlice = 64,
@@ -34,7 +34,7 @@ public sealed class TimedHashCoreTests
 
     public TimedHashCoreTests()
     {
-        _bench.Handle(new CoreInput.NodeDescriptionChanged(new NodeSelfDescription(
+        _bench.Handle(new CoreInput.NodeDescriptionChanged(new AdvertisedNodeInfo(
             [(new System.Net.IPAddress([10, 0, 1, 1]), 7000, 7001)], "", "", false, "1", 1)));
         _bench.Handle(
             new CoreInput.RecordPublishRequested(TestRecords.CreateSigned(TestRecords.Founder, RecordKind.Entry,

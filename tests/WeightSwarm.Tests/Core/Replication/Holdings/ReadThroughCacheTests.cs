@@ -21,7 +21,7 @@ public sealed class ReadThroughCacheTests
 {
     private const long SliceBytes = 4 << 20;
 
-    private static readonly Entry _a = CreateEntry("a"), _b = CreateEntry("b"), _c = CreateEntry("c");
+    private static readonly CatalogueEntry _a = CreateEntry("a"), _b = CreateEntry("b"), _c = CreateEntry("c");
     private static readonly int[] _holders = [2, 3];
 
     private readonly Dictionary<int, SessionId> _peers = [];
@@ -213,7 +213,7 @@ public sealed class ReadThroughCacheTests
         Read(_a, 0);
         var from = new[] { _a, _b }.ToImmutableSortedDictionary(entry => entry.ModelId, _ => SliceSet.Create([0]));
 
-        var challenges = Handle(new CoreInput.FreeSpaceRequestsChanged(
+        var challenges = Handle(new CoreInput.FreeUpSpaceRequestsChanged(
             [new FreeUpSpaceRequest("/donation", SliceDeletionReason.Shrink, SliceBytes, DeadlineUnixMs: null, from)]));
         Advance(1_500);
         Assert.Empty(_bench.Core.Releases);
@@ -279,7 +279,8 @@ public sealed class ReadThroughCacheTests
         Read(_a, 0);
         var before = FailForSpace(_c, 0);
         var saved =
-            _outputs.OfType<CoreOutput.SaveCacheRecencyRequest>().GroupBy(save => save.Marks.Model, save => save.Marks);
+            _outputs.OfType<CoreOutput.SaveCacheLruOrderRequest>()
+                .GroupBy(save => save.Marks.Model, save => save.Marks);
 
         _bench = new CoreRig();
         Handle(new CoreInput.CacheRestored([.. saved.Select(marks => marks.Last())]));
@@ -295,7 +296,7 @@ public sealed class ReadThroughCacheTests
             [new CoreOutput.EvictSliceRequest(_b.ModelId, 0)], _outputs.OfType<CoreOutput.EvictSliceRequest>());
     }
 
-    private static Entry CreateEntry(string name) => TestRecords.EntryValue($"org/{name}") with
+    private static CatalogueEntry CreateEntry(string name) => TestRecords.EntryValue($"org/{name}") with
     {
         ModelId = Hash256.Compute(System.Text.Encoding.UTF8.GetBytes(name)),
     };
@@ -317,7 +318,7 @@ public sealed class ReadThroughCacheTests
         Advance(TimingProfile.Drill.StartupQuietMs + 200);
     }
 
-    private void PushHolding(int peer, Entry entry, SliceSet slices) =>
+    private void PushHolding(int peer, CatalogueEntry entry, SliceSet slices) =>
         _bench.Frame(_peers[peer], CoreRig.Push(RecordEnvelopeCodec.Write(
             new SimKey(7, peer), TestRecords.Network, RecordKind.Holding, entry.ModelId.ToArray(),
             new V1.Holding { Verified = ByteString.CopyFrom(slices.ToBitmap()) }, ++_sequence, _bench.Now.UnixMs,
@@ -351,7 +352,7 @@ public sealed class ReadThroughCacheTests
     private void SetFreeBytes(long bytes) => Handle(new CoreInput.CapacityChanged(bytes, bytes, 1L << 30));
 
     /// <summary>Reads a slice to its end, fetching it if it is missing.</summary>
-    private void Read(Entry entry, int slice)
+    private void Read(CatalogueEntry entry, int slice)
     {
         var read = new SliceReadRequest(entry.ModelId, slice, slice);
         Handle(new CoreInput.SliceReadStarted(read));
@@ -361,7 +362,7 @@ public sealed class ReadThroughCacheTests
     }
 
     /// <summary>Starts a read whose fetch finds no space, and returns the outputs of that failure.</summary>
-    private IReadOnlyList<CoreOutput> FailForSpace(Entry entry, int slice)
+    private IReadOnlyList<CoreOutput> FailForSpace(CatalogueEntry entry, int slice)
     {
         Handle(new CoreInput.SliceReadStarted(new SliceReadRequest(entry.ModelId, slice, slice)));
         Handle(new CoreInput.FetchRequested(entry, slice));
@@ -377,8 +378,9 @@ public sealed class ReadThroughCacheTests
                 new CoreInput.PossessionChallengeEnded(r.Holder, r.Model, r.Slice, r.Nonce, outcome, ticketMs)))];
     }
 
-    private int[] GetCached(Entry entry) =>
+    private int[] GetCached(CatalogueEntry entry) =>
         [.. _bench.Core.Cached.GetValueOrDefault(entry.ModelId, SliceSet.Empty).Slices];
 
-    private int[] GetHeld(Entry entry) => [.. _bench.Core.Held.GetValueOrDefault(entry.ModelId, SliceSet.Empty).Slices];
+    private int[] GetHeld(CatalogueEntry entry) =>
+        [.. _bench.Core.Held.GetValueOrDefault(entry.ModelId, SliceSet.Empty).Slices];
 }

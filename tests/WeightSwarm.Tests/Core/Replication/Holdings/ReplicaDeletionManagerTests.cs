@@ -22,7 +22,7 @@ public sealed class ReplicaDeletionManagerTests
     private static readonly TimingProfile _timings = TimingProfile.Drill;
 
     private readonly CoreRig _bench = new();
-    private readonly Entry _entry = TestRecords.EntryValue("org/model");
+    private readonly CatalogueEntry _entry = TestRecords.EntryValue("org/model");
     private readonly Dictionary<int, SessionId> _peers = [];
 
     private Hash256 Model => _entry.ModelId;
@@ -87,7 +87,7 @@ public sealed class ReplicaDeletionManagerTests
     }
 
     private void Demand(long bytes = long.MaxValue, long? deadlineUnixMs = null) =>
-        _bench.Handle(new CoreInput.FreeSpaceRequestsChanged([new FreeUpSpaceRequest(
+        _bench.Handle(new CoreInput.FreeUpSpaceRequestsChanged([new FreeUpSpaceRequest(
             "/donation", SliceDeletionReason.Drain, bytes, deadlineUnixMs,
             ImmutableSortedDictionary<Hash256, SliceSet>.Empty.Add(Model, SliceSet.All(4)))]));
 
@@ -191,7 +191,7 @@ public sealed class ReplicaDeletionManagerTests
         Assert.Equal(2, chosen.Count);
         Advance(3_000);
         Assert.Equal(chosen, _bench.Core.Releases.Select(r => r.Slice));
-        _bench.Handle(new CoreInput.FreeSpaceRequestsChanged([]));
+        _bench.Handle(new CoreInput.FreeUpSpaceRequestsChanged([]));
         Advance(1_500);
         Assert.Empty(_bench.Core.Releases);
     }
@@ -305,7 +305,7 @@ public sealed class ReplicaDeletionManagerTests
         _bench.Handle(new CoreInput.PinsChanged([Model]));
         Start(2, 3);
 
-        _bench.Handle(new CoreInput.FreeSpaceRequestsChanged([new FreeUpSpaceRequest(
+        _bench.Handle(new CoreInput.FreeUpSpaceRequestsChanged([new FreeUpSpaceRequest(
             "/donation", SliceDeletionReason.Shrink, _entry.Bytes, hasDeadline ? _bench.Now.UnixMs + 60_000 : null,
             new[] { Model, unique }.ToImmutableSortedDictionary(model => model, _ => SliceSet.All(4)))]));
         Advance(2 * _timings.PlanMs);
@@ -313,7 +313,7 @@ public sealed class ReplicaDeletionManagerTests
         Assert.Equal(Enumerable.Repeat(hasDeadline ? Model : unique, 4), _bench.Core.Releases.Select(r => r.Model));
     }
 
-    private Entry PublishOtherModel()
+    private CatalogueEntry PublishOtherModel()
     {
         var other = TestRecords.EntryValue("org/new") with { ModelId = Hash256.Compute("new"u8) };
         _bench.Handle(new CoreInput.RecordPublishRequested(TestRecords.CreateSigned(
@@ -323,7 +323,7 @@ public sealed class ReplicaDeletionManagerTests
     }
 
     /// <summary>This node is full of a model with four copies. Peer 2 alone holds a new one.</summary>
-    private Entry StartFullNetwork()
+    private CatalogueEntry StartFullNetwork()
     {
         var policy = _bench.Core.Charter!.Policy with { RebalancesWhenFull = true };
         _bench.Handle(new CoreInput.RecordPublishRequested(TestRecords.Charter(TestRecords.Founder, seq: 2, policy)));

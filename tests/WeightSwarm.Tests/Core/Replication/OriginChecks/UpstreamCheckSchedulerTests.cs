@@ -108,7 +108,7 @@ public sealed class UpstreamCheckSchedulerTests
         var model = new WatchedModel(holders: 2, copies) { ObservedState = _ => DownloadOriginState.Disabled };
         model.Advance(Day);
         Assert.Equal(raised, model.Target);
-        var facts = new ReplicaDeletionInputReader(model.View, model.Holders[0].Id, model.Now);
+        var facts = new PeerReplicaFinder(model.View, model.Holders[0].Id, model.Now);
         Assert.Equal(copies, facts.Read(model.View.Models[0].Entry.ModelId, 0)!.Target);
         model.ObservedState = _ => DownloadOriginState.There;
         model.Advance(8 * Day);

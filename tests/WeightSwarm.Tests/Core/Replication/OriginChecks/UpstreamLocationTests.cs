@@ -9,8 +9,9 @@ public sealed class UpstreamLocationTests
 {
     private const string Commit = "5fa94bdc1dc1f1b2c0e8d1c8e4a0e5a7d8b1c2d3";
 
-    private static readonly Policy _public = new(5, TimingProfile.Real, FailureDomainRule.Subnet, 1 << 30);
-    private static readonly Entry _cached = TestRecords.EntryValue("org/model") with { Revision = Commit + "+1a2b" };
+    private static readonly ReplicationPolicy _public = new(5, TimingProfile.Real, FailureDomainRule.Subnet, 1 << 30);
+    private static readonly CatalogueEntry _cached = TestRecords.EntryValue(
+        "org/model") with { Revision = Commit + "+1a2b" };
 
     [Theory]
     [InlineData("https://hub.example/a/b/resolve/main/", "https://hub.example/ a/b main")]

@@ -14,7 +14,7 @@ namespace WeightSwarm.Tests.Core.Replication.OriginChecks;
 /// <summary>Simulates the holders of one model with instant gossip, real timings and virtual time.</summary>
 internal sealed class WatchedModel
 {
-    private static readonly Entry _entry =
+    private static readonly CatalogueEntry _entry =
         TestRecords.EntryValue("org/model") with { Origin = "https://hub.example/org/model/resolve/main/" };
 
     private readonly GossipRecordSet _records = new(TestRecords.Network, TestRecords.Founder);
@@ -25,10 +25,10 @@ internal sealed class WatchedModel
     public WatchedModel(int holders, int copies = 5)
     {
         Holders = [.. Enumerable.Range(1, holders).Select(number => new SimKey(7, number))
-            .OrderBy(key => DownloadOriginVerdict.ComputeScore(_entry.ModelId, key.Id))];
+            .OrderBy(key => OriginAvailabilityVerdict.ComputeScore(_entry.ModelId, key.Id))];
         _schedulers = [.. Holders.Select(_ => new UpstreamCheckScheduler())];
         Offer(TestRecords.Charter(
-            TestRecords.Founder, new Policy(copies, TimingProfile.Real, FailureDomainRule.Node, 1 << 30)));
+            TestRecords.Founder, new ReplicationPolicy(copies, TimingProfile.Real, FailureDomainRule.Node, 1 << 30)));
         Offer(TestRecords.CreateSigned(
             TestRecords.Founder, RecordKind.Entry, Id, RecordBodyCodec.MapEntry(_entry), 400 * Day));
         // Holdings bypass the record set so that they need no renewals.

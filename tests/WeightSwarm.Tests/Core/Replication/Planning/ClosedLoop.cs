@@ -48,7 +48,7 @@ internal sealed class ClosedLoop
     private readonly LoopOptions _options;
     private readonly SplitMix64 _random;
     private readonly Member[] _members;
-    private readonly Entry _entry;
+    private readonly CatalogueEntry _entry;
     private readonly PriorityQueue<Action, (long, long)> _messages = new();
     private long _now = 1_000_000, _messageCount;
 
@@ -182,7 +182,7 @@ internal sealed class ClosedLoop
     {
         Version = _now,
         Self = SwarmFixture.Id(member.Number),
-        Policy = new Policy(_options.Copies, _options.Timings, Domains, _options.SliceBytes),
+        Policy = new ReplicationPolicy(_options.Copies, _options.Timings, Domains, _options.SliceBytes),
         EpochSalt = Hash256.Compute(BitConverter.GetBytes(_options.Seed)),
         Nodes = member.Nodes ??= BuildNodes(member),
         Models =
@@ -207,7 +207,7 @@ internal sealed class ClosedLoop
 
     private void BroadcastFreeBytes(Member member)
     {
-        var freeBytes = PublishedSizeQuantiser.Quantise(member.FreeBytes);
+        var freeBytes = AdvertisedDiskSizeRounder.Quantise(member.FreeBytes);
         Broadcast(member, m =>
         {
             m.KnownFreeBytes[member.Number] = freeBytes;
@@ -222,7 +222,7 @@ internal sealed class ClosedLoop
             Number = number;
             FreeBytes = number < options.InitialHolders ? options.InitialHolderCapacityBytes : options.CapacityBytes;
             KnownFreeBytes = [.. Enumerable.Range(0, options.Nodes).Select(n =>
-                PublishedSizeQuantiser.Quantise(
+                AdvertisedDiskSizeRounder.Quantise(
                     n < options.InitialHolders ? options.InitialHolderCapacityBytes : options.CapacityBytes))];
             LastDeliveryMs = new long[options.Nodes];
             Dead = random.NextBelow(100) < options.DeadPercent;

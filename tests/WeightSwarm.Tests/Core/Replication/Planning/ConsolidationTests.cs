@@ -18,7 +18,7 @@ public sealed class ConsolidationTests(ITestOutputHelper output)
     private const int Slices = 10;
     private const long GiB = 1L << 30, Hour = 3_600_000;
 
-    private static readonly Entry _model = SwarmFixture.Model(0, Slices, GiB);
+    private static readonly CatalogueEntry _model = SwarmFixture.Model(0, Slices, GiB);
 
     private static int[] Range(int first, int end) => [.. Enumerable.Range(first, end - first)];
 
@@ -44,7 +44,7 @@ public sealed class ConsolidationTests(ITestOutputHelper output)
 
     private static List<int> FindSurplus(SwarmView view)
     {
-        var reader = new ReplicaDeletionInputReader(view, view.Self, SwarmFixture.Now);
+        var reader = new PeerReplicaFinder(view, view.Self, SwarmFixture.Now);
         return [.. GetSituation(view).Held.Values.SelectMany(held => held.Slices)
             .Where(slice => reader.IsSurplus(view.Models[0], reader.Read(_model.ModelId, slice)!))];
     }
@@ -143,7 +143,8 @@ public sealed class ConsolidationTests(ITestOutputHelper output)
             {
                 var swarm = new SwarmFixture().WithCopies(Copies, timings: TimingProfile.Real).With(_model);
                 for (var other = 0; other < Nodes; other++)
-                    swarm.Node(other, free: PublishedSizeQuantiser.Quantise((quota[other] - held[other].Count) * GiB))
+                    swarm.Node(
+                        other, free: AdvertisedDiskSizeRounder.Quantise((quota[other] - held[other].Count) * GiB))
                         .Holds(other, [.. held[other]]);
                 var view = swarm.SeenBy(node);
                 var surplus = node >= olderDaemons ? FindSurplus(view) : [.. held[node].Where(

@@ -13,7 +13,7 @@ public sealed class FullNetworkPlanningTests
 {
     private const long GiB = 1L << 30, Hour = 3_600_000;
 
-    private static readonly Entry _model = SwarmFixture.Model(0, slices: 100, GiB);
+    private static readonly CatalogueEntry _model = SwarmFixture.Model(0, slices: 100, GiB);
 
     /// <summary>Node 1 is full and has the only copy.</summary>
     private static SwarmFixture CreateSwarm(int copies, long absentMs = 0) => new SwarmFixture()
@@ -27,7 +27,8 @@ public sealed class FullNetworkPlanningTests
     [InlineData(0, 0, 100)]
     public void SpaceShortfall_CountsOnlyCertainlyMissingSpace(long freeGiB, long absentHours, long neededGiB)
     {
-        var view = CreateSwarm(2).Node(2, absentHours * Hour, PublishedSizeQuantiser.Quantise(freeGiB * GiB)).SeenBy(1);
+        var view = CreateSwarm(2).Node(2, absentHours * Hour, AdvertisedDiskSizeRounder.Quantise(freeGiB * GiB))
+            .SeenBy(1);
 
         Assert.Equal(neededGiB * GiB, SpaceShortfallCalculator.Compute(view, SwarmFixture.Now));
     }

@@ -48,7 +48,7 @@ public sealed class ShardedPlanTests
         Assert.NotEmpty(new ReplicationPlanner().Plan(CreateView(swarm, _ => []), own, SwarmFixture.Now).Steps);
         var others = CreateView(swarm, _ => [], watched: false);
         Assert.Empty(new ReplicationPlanner().Plan(others, own, SwarmFixture.Now).Steps);
-        Assert.Empty(HealthReport.FromView(others, SwarmFixture.Now).Models);
+        Assert.Empty(ModelHealthReport.FromView(others, SwarmFixture.Now).Models);
         // A running fetch is not cancelled as if the model had left the catalogue.
         Assert.Empty(new ReplicationPlanner()
             .Plan(others, SwarmFixture.CreateSituation(fetching: SliceSet.All(1)), SwarmFixture.Now).Steps);

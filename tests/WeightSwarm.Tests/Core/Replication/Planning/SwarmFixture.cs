@@ -22,8 +22,8 @@ internal sealed class SwarmFixture
     private readonly SortedDictionary<NodeId, NetworkMemberSnapshot> _nodes = [];
     private readonly List<(int Model, ModelSlicesOnNode Holder)> _holders = [];
     private readonly List<(int Model, FetchClaim Claim)> _claims = [];
-    private readonly List<Entry> _entries = [];
-    private Policy _policy = new(3, TimingProfile.Drill, FailureDomainRule.Node, 64 << 20);
+    private readonly List<CatalogueEntry> _entries = [];
+    private ReplicationPolicy _policy = new(3, TimingProfile.Drill, FailureDomainRule.Node, 64 << 20);
 
     public static Instant Now => new(NowMs, 1_800_000_000_000);
 
@@ -35,7 +35,7 @@ internal sealed class SwarmFixture
         return new NodeId(new Hash256(bytes));
     }
 
-    public static Entry Model(int number, int slices, long sliceBytes = 64 << 20, int copies = 0) => new()
+    public static CatalogueEntry Model(int number, int slices, long sliceBytes = 64 << 20, int copies = 0) => new()
     {
         ModelId = Id(1_000_000 + number).Hash,
         Model = $"org/model-{number}",
@@ -61,7 +61,7 @@ internal sealed class SwarmFixture
         return this;
     }
 
-    public SwarmFixture With(Entry entry)
+    public SwarmFixture With(CatalogueEntry entry)
     {
         _entries.Add(entry);
         return this;

@@ -13,6 +13,6 @@ public sealed class UnavailableVolumeClockTests
         var view = new SwarmFixture().WithCopies(3).Nodes(1, 2).With(SwarmFixture.Model(1, slices: 1))
             .Holds(1, 0).HoldsAway(2, -aheadMs, 0).SeenBy(1);
 
-        Assert.Equal(copies, HealthReport.FromView(view, SwarmFixture.Now).Models.Single().Counted);
+        Assert.Equal(copies, ModelHealthReport.FromView(view, SwarmFixture.Now).Models.Single().Counted);
     }
 }

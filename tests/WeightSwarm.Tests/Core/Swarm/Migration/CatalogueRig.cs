@@ -19,7 +19,7 @@ internal sealed class CatalogueRig
 
     public SwarmCore Core => Bench.Core;
 
-    public static Entry CreateEntry(int number)
+    public static CatalogueEntry CreateEntry(int number)
     {
         var name = FormattableString.Invariant($"org/m{number}");
         return TestRecords.EntryValue(name) with { ModelId = Hash256.Compute(Encoding.UTF8.GetBytes(name)) };
@@ -34,7 +34,7 @@ internal sealed class CatalogueRig
                 TestRecords.CreateSigned(key, kind, subject, body, ttlMs, (ulong)nowMs, nowMs)));
     }
 
-    public void Catalogue(SimKey key, Entry entry) =>
+    public void Catalogue(SimKey key, CatalogueEntry entry) =>
         Publish(key, RecordKind.Entry, entry.ModelId.ToArray(), RecordBodyCodec.MapEntry(entry),
             GossipRecordSet.CatalogueTtlMs);
 

@@ -12,7 +12,8 @@ public sealed class CatalogueSubmissionPlanTests
     private readonly List<PendingCatalogueSubmission> _offers = [];
     private readonly HashSet<Hash256> _shared = [];
 
-    private List<Entry> Open => [.. _node.Core.Proposals.Where(p => p.RejectionReason is null).Select(p => p.Entry)];
+    private List<CatalogueEntry> Open =>
+        [.. _node.Core.Proposals.Where(p => p.RejectionReason is null).Select(p => p.Entry)];
 
     [Theory]
     [InlineData(1)]
@@ -115,7 +116,7 @@ public sealed class CatalogueSubmissionPlanTests
         Assert.Single(Open);
     }
 
-    private List<Entry> Enqueue(int count)
+    private List<CatalogueEntry> Enqueue(int count)
     {
         var entries = Enumerable.Range(0, count).Select(CatalogueRig.CreateEntry).ToList();
         _offers.AddRange(entries.Select(entry => new PendingCatalogueSubmission(entry, _node.Bench.Now.UnixMs)));
@@ -123,7 +124,7 @@ public sealed class CatalogueSubmissionPlanTests
         return entries;
     }
 
-    private void Refuse(Entry entry) => _node.Publish(
+    private void Refuse(CatalogueEntry entry) => _node.Publish(
         TestRecords.Founder, RecordKind.Refusal, RecordBodyCodec.CreateRefusalSubject(entry.ModelId, _node.Core.Self),
         new V1.Refusal { Model = entry.Model, Reason = "too large" }, GossipRecordSet.ProposalTtlMs);
 
@@ -137,6 +138,6 @@ public sealed class CatalogueSubmissionPlanTests
         return plan;
     }
 
-    private void Propose(Entry entry, long ttlMs) => _node.Publish(
+    private void Propose(CatalogueEntry entry, long ttlMs) => _node.Publish(
         TestRecords.Alice, RecordKind.Proposal, entry.ModelId.ToArray(), RecordBodyCodec.MapProposal(entry, ""), ttlMs);
 }

@@ -11,7 +11,7 @@ namespace WeightSwarm.Tests.Node.Api.Control;
 public sealed class ModelFileLookupTests
 {
     // The first is the current main.
-    private static readonly (Entry Entry, string Files)[] _catalogue =
+    private static readonly (CatalogueEntry Entry, string Files)[] _catalogue =
     [
         (Create(1, "main", 40), "README.md m-Q4_0.gguf"),
         (Create(2, "main", 10), "README.md m-Q8_0.gguf m-Q5_0.gguf"),
@@ -37,9 +37,9 @@ public sealed class ModelFileLookupTests
     public async Task FilesOfAPullRequestOrOfTwoCommits_AreNotChosen(string tag, string patterns, string code) =>
         Assert.Equal(code, (await Assert.ThrowsAsync<CommandException>(() => FindAsync(tag, patterns))).Code);
 
-    private static async Task<Entry> FindAsync(string tag, string patterns)
+    private static async Task<CatalogueEntry> FindAsync(string tag, string patterns)
     {
-        ImmutableArray<Entry> all = [.. _catalogue.Select(one => one.Entry)];
+        ImmutableArray<CatalogueEntry> all = [.. _catalogue.Select(one => one.Entry)];
         var paths = _catalogue.SelectMany(one => one.Files.Split(' '), (one, path) => (one.Entry, Path: path)).ToList();
         var (entries, _) = await ModelFileLookup.FindRevisionAsync(
             "org/m", [[all[0]], .. ModelFileLookup.ListFormerMains(all.RemoveAt(0))], tag,
@@ -50,7 +50,7 @@ public sealed class ModelFileLookupTests
         return Assert.Single(entries);
     }
 
-    private static Entry Create(byte number, string branch, long seenMs) =>
+    private static CatalogueEntry Create(byte number, string branch, long seenMs) =>
         NamedEntry.Create("org/m", $"{new string((char)('0' + number), 40)}+a", number) with
         {
             Aliases = branch.Length == 0 ? ModelAliases.None : ModelAliases.Create([new(branch, false, seenMs)], []),

@@ -84,7 +84,7 @@ public sealed class CommitProofProviderTests : IDisposable
     private ValidatedModelMetadata CreateContent(Hash256? proof, string model = "model")
     {
         var manifest = _repository.BuildManifest();
-        var entry = new Entry
+        var entry = new CatalogueEntry
         {
             ModelId = Hash256.Compute(System.Text.Encoding.UTF8.GetBytes(model)),
             Model = "org/" + model,

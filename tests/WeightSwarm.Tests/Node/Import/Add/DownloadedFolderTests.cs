@@ -25,7 +25,7 @@ public sealed class DownloadedFolderTests
 
         Assert.Equal(isKept, scan.Files.Any(file => file.Path == path));
         var warning = Assert.Single(
-            ExcludedFileNotes.WarnOfKeptSecrets(scan).Concat(ExcludedFileNotes.Format(scan.SkippedPaths)));
+            ExcludedFileMessages.WarnOfKeptSecrets(scan).Concat(ExcludedFileMessages.Format(scan.SkippedPaths)));
         Assert.StartsWith(isKept ? "warning: kept" : "warning: left out", warning, StringComparison.Ordinal);
         Assert.Contains($"'{path}'", warning, StringComparison.Ordinal);
     }

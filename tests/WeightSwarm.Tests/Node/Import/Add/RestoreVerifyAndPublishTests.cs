@@ -103,7 +103,7 @@ public sealed class RestoreVerifyAndPublishTests : IDisposable
     public void Publish_WhereANameIsTaken_ChangesNothing(string taken)
     {
         var path = _folder.Write($"out/model/{taken}", [9]);
-        AssertRejected(RestoreMoveStatus.Collision, path);
+        AssertRejected(FileMoveStatus.Collision, path);
         Assert.Equal([9], File.ReadAllBytes(path));
         Assert.Equal([path], Directory.EnumerateFiles(Target, "*", SearchOption.AllDirectories));
     }
@@ -113,7 +113,7 @@ public sealed class RestoreVerifyAndPublishTests : IDisposable
     {
         Directory.CreateDirectory(Target);
         File.CreateSymbolicLink(Path.Combine(Target, "a.bin"), "/nowhere/at/all");
-        AssertRejected(RestoreMoveStatus.Collision, "a.bin");
+        AssertRejected(FileMoveStatus.Collision, "a.bin");
     }
 
     [Fact]
@@ -137,7 +137,7 @@ public sealed class RestoreVerifyAndPublishTests : IDisposable
     {
         _folder.Write(file, [9]);
         var result = RestoredFileMover.Publish(Staging, Target, _manifest.Files);
-        Assert.True(result.Outcome is RestoreMoveStatus.Collision or RestoreMoveStatus.Failed, result.Reason);
+        Assert.True(result.Outcome is FileMoveStatus.Collision or FileMoveStatus.Failed, result.Reason);
         Assert.Equal([9], File.ReadAllBytes(_folder.Path(file)));
         AssertStagingIntact();
     }
@@ -148,7 +148,7 @@ public sealed class RestoreVerifyAndPublishTests : IDisposable
         Directory.CreateDirectory(Target);
         Directory.CreateDirectory(_folder.Path("elsewhere"));
         Directory.CreateSymbolicLink(Path.Combine(Target, "d"), _folder.Path("elsewhere"));
-        AssertRejected(RestoreMoveStatus.Collision, "/d'");
+        AssertRejected(FileMoveStatus.Collision, "/d'");
         Assert.Empty(Directory.EnumerateFileSystemEntries(_folder.Path("elsewhere")));
     }
 
@@ -157,11 +157,11 @@ public sealed class RestoreVerifyAndPublishTests : IDisposable
     {
         File.WriteAllBytes(_folder.Path("stage/a.bin"), [1]);
         var result = RestoredFileMover.Publish(Staging, Target, _manifest.Files);
-        Assert.Equal(RestoreMoveStatus.NotStaged, result.Outcome);
+        Assert.Equal(FileMoveStatus.NotStaged, result.Outcome);
         Assert.Contains("a.bin' has 1 bytes, not 49153", result.Reason, StringComparison.Ordinal);
         File.Delete(_folder.Path("stage/a.bin"));
         File.CreateSymbolicLink(_folder.Path("stage/a.bin"), "/etc/hostname");
-        Assert.Equal(RestoreMoveStatus.NotStaged, RestoredFileMover.Publish(Staging, Target, _manifest.Files).Outcome);
+        Assert.Equal(FileMoveStatus.NotStaged, RestoredFileMover.Publish(Staging, Target, _manifest.Files).Outcome);
         Assert.False(Directory.Exists(_folder.Path("out")));
     }
 
@@ -172,7 +172,7 @@ public sealed class RestoreVerifyAndPublishTests : IDisposable
         Assert.True(Directory.Exists("/dev/shm"), "this test needs /dev/shm");
         var elsewhere = $"/dev/shm/weightswarm-test-{Guid.NewGuid():N}";
         var result = RestoredFileMover.Publish(Staging, elsewhere, _manifest.Files);
-        Assert.Equal(RestoreMoveStatus.OtherVolume, result.Outcome);
+        Assert.Equal(FileMoveStatus.OtherVolume, result.Outcome);
         Assert.False(Directory.Exists(elsewhere));
         AssertStagingIntact();
     }
@@ -186,7 +186,7 @@ public sealed class RestoreVerifyAndPublishTests : IDisposable
         FileFlusher.FlushFile(_folder.Path("stage/a.bin"));
     }
 
-    private void AssertRejected(RestoreMoveStatus outcome, string expected)
+    private void AssertRejected(FileMoveStatus outcome, string expected)
     {
         var result = RestoredFileMover.Publish(Staging, Target, _manifest.Files);
         Assert.Equal(outcome, result.Outcome);
@@ -197,8 +197,8 @@ public sealed class RestoreVerifyAndPublishTests : IDisposable
     private void AssertStagingIntact() =>
         Assert.All(_files, f => Assert.Equal(f.Content, File.ReadAllBytes(_folder.Path($"stage/{f.Path}"))));
 
-    private static void AssertComplete(RestoreMoveResult result) =>
-        Assert.Equal(("", RestoreMoveStatus.Complete), (result.Reason, result.Outcome));
+    private static void AssertComplete(FileMoveResult result) =>
+        Assert.Equal(("", FileMoveStatus.Complete), (result.Reason, result.Outcome));
 
     private sealed class Sink(Action<FileHashProgress> report) : IProgress<FileHashProgress>
     {

@@ -38,7 +38,7 @@ public sealed class HubCacheSearchTests : IDisposable
     {
         ToolStores.Hub(Cache, "org/m", Commit, [("w.safetensors", _weights)], "README.md", ".gitattributes");
         var model = Assert.Single(Run().Models);
-        Assert.Equal(PartialCommitRevision.GetRevision(Commit, ["w.safetensors"]), model.Revision);
+        Assert.Equal(CommitSubsetRevisionName.GetRevision(Commit, ["w.safetensors"]), model.Revision);
         Assert.Empty(model.Missing);
     }
 

@@ -30,7 +30,7 @@ public sealed class LocalModelSearchTests : IDisposable
         var hash = ToolStores.Hash(_weights);
         Assert.Equal(
             ("ollama/tiny", $"1b-{hash[..12]}", "Apache-2.0", "registry.ollama.ai/library/tiny:1b"),
-            (model.Name, model.Revision, model.Licence, model.Source));
+            (model.Name, model.Revision, model.Licence, model.OllamaName));
         Assert.Equal(["model.gguf", "LICENSE", "params.json"], model.Files.Select(file => file.Path));
         Assert.Equal(
             (ToolStores.OllamaBlob(_folder.Root, _weights), hash), (model.Files[0].FullPath, model.Files[0].Sha256));

@@ -75,7 +75,7 @@ public sealed class ManifestFileIndexTests : IDisposable
         new() { Path = path, Sha256 = ByteString.CopyFrom(GetHash(content).ToArray()) };
 
     // Writes the files directly, because the store would flush each to disk.
-    private List<Entry> StoreModels(int count) => [.. Enumerable.Range(0, count).Select(number =>
+    private List<CatalogueEntry> StoreModels(int count) => [.. Enumerable.Range(0, count).Select(number =>
     {
         var manifest = CreateManifest(number);
         var hash = Hash256.Compute(manifest);

@@ -24,7 +24,7 @@ public sealed class LinuxOpenFlagsTests : IDisposable
     {
         File.WriteAllText(_folder.At("file"), "");
         File.CreateSymbolicLink(_folder.At("link"), _folder.At("file"));
-        Assert.Equal(LinuxFiles.NotAFolder, GetOpenError("file", LinuxOpenFlags.Current.Folder));
+        Assert.Equal(LinuxFileSyscalls.NotAFolder, GetOpenError("file", LinuxOpenFlags.Current.Folder));
         Assert.Equal(TooManyLinks, GetOpenError("link", LinuxOpenFlags.Current.NoFollow));
         Assert.Throws<IOException>(() => FileFlusher.FlushFolder(_folder.At("file")));
         FileFlusher.FlushFolder(_folder.Root);

@@ -7,7 +7,8 @@ public sealed class OwnedFolderCreatorTests : IDisposable
     // Only root can give a folder away.
     private static readonly UnixUser _service = ChooseUser(4321), _volunteer = ChooseUser(4322);
 
-    private readonly string _root = RealPaths.Resolve(Directory.CreateTempSubdirectory("weightswarm-").FullName);
+    private readonly string _root = SymlinkPathResolver.Resolve(
+        Directory.CreateTempSubdirectory("weightswarm-").FullName);
 
     public void Dispose() => Directory.Delete(_root, recursive: true);
 

@@ -16,7 +16,7 @@ public sealed class CachedSliceStoreTests
         {
             Assert.Empty(store.Cache.List());
             store.Cache.Save([new(kept, marks.Remove(0)), new(promoted, marks), new(kept, marks)]);
-            store.Cache.Save([new CachedSliceRecency(promoted, marks.Clear())]);
+            store.Cache.Save([new CachedSliceLruOrder(promoted, marks.Clear())]);
         }
 
         using var reopened = StoreFiles.Open(folder);

@@ -45,15 +45,15 @@ public sealed class LimitAndDrillStoreTests : IDisposable
     {
         var (one, two) = (Hash256.Compute([1]), Hash256.Compute([2]));
         using var store = StoreFiles.Open(_folder);
-        Assert.Empty(store.RestoreChecks.GetLatest());
-        store.RestoreChecks.Add(new RestoreCheckResult(two, 5, 6, 0, false, "incomplete"));
-        for (var n = 0; n < 25; n++) store.RestoreChecks.Add(new RestoreCheckResult(one, n, n, n, true, "ok"));
+        Assert.Empty(store.TestRestores.GetLatest());
+        store.TestRestores.Add(new TestRestoreResult(two, 5, 6, 0, false, "incomplete"));
+        for (var n = 0; n < 25; n++) store.TestRestores.Add(new TestRestoreResult(one, n, n, n, true, "ok"));
         Assert.Equal(
             Enumerable.Range(5, 20).Select(n => $"{n}"),
             StoreFiles.RunSql(
                 StoreFiles.GetDatabasePath(_folder), "SELECT at_ms FROM restore_drill WHERE ok ORDER BY id"));
         Assert.Equal(
             new[] { (one, 24L, true), (two, 5L, false) }.OrderBy(d => d.Item1.ToString(), StringComparer.Ordinal),
-            store.RestoreChecks.GetLatest().Select(d => (d.Model, d.AtMs, d.Ok)));
+            store.TestRestores.GetLatest().Select(d => (d.Model, d.AtMs, d.Ok)));
     }
 }

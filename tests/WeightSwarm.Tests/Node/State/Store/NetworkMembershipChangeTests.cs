@@ -19,7 +19,8 @@ public sealed class NetworkMembershipChangeTests : IDisposable
     {
         Records =
         [
-            TestRecords.Charter(TestRecords.Founder, Policy.Default), TestRecords.Entry(TestRecords.Founder, "a/b"),
+            TestRecords.Charter(TestRecords.Founder, ReplicationPolicy.Default),
+            TestRecords.Entry(TestRecords.Founder, "a/b"),
             TestRecords.NodeRecord(TestRecords.Bob, 1, 1),
         ],
         Offers = [new PendingCatalogueSubmission(CatalogueRig.CreateEntry(0), 1)],

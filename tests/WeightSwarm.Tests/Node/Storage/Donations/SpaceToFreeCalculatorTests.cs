@@ -65,7 +65,7 @@ public sealed class SpaceToFreeCalculatorTests
     [Fact]
     public void FailedDisk_DemandsEverythingWithoutDeadline()
     {
-        var failed = _donation with { Drain = new FailedDiskEvacuation(1, "it cannot be read"), DeadlineMs = 9 };
+        var failed = _donation with { Drain = new DiskEvacuationState(1, "it cannot be read"), DeadlineMs = 9 };
         Assert.Equal((SliceDeletionReason.DiskFault, long.MaxValue, null),
             ToTuple(ComputeDemand(CreateStatus(donation: failed, state: DonatedFolderState.Draining))));
     }

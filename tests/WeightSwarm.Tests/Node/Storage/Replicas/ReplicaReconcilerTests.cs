@@ -143,7 +143,7 @@ public sealed class ReplicaReconcilerTests : IAsyncLifetime, IAsyncDisposable
         Assert.DoesNotContain("core: verified 0", await _rig.GetStepsAsync());
     }
 
-    private Entry Reslice(int piecesPerSlice)
+    private CatalogueEntry Reslice(int piecesPerSlice)
     {
         var layout = SliceLayout.Compute(_rig.Content.Metainfo, piecesPerSlice * ScrubbedModel.Piece);
         Assert.Equal(piecesPerSlice, layout.PiecesPerSlice);

@@ -38,10 +38,10 @@ internal sealed class ReplicaRig : IAsyncDisposable
     private readonly SimulatedSwarm _swarm = new();
     private readonly SimulatedTorrentEngine _engine, _seeder;
     private readonly ConcurrentQueue<string> _steps = new();
-    private readonly ConcurrentDictionary<Hash256, Entry> _others = new();
+    private readonly ConcurrentDictionary<Hash256, CatalogueEntry> _others = new();
     private readonly CancellationTokenSource _stop = new();
     private readonly ServiceProvider _services;
-    private readonly ReplicaLoop _loop;
+    private readonly LocalReplicaEventLoop _loop;
     private bool _started;
 
     /// <summary>Creates a rig with one donation of <paramref name="quota"/> bytes.</summary>
@@ -75,7 +75,7 @@ internal sealed class ReplicaRig : IAsyncDisposable
         Listing = new ModelCatalogueStatus(ModelCatalogueState.Catalogued, Content.Entry, IsPrivate: true);
         Key = new LocalModelKey(
             Content.Entry.ModelId, DonatedFolderStructure.GetModelFolder(Donation.Path, Content.Entry.ModelId));
-        _loop = Get<ReplicaLoop>();
+        _loop = Get<LocalReplicaEventLoop>();
     }
 
     /// <summary>The listing returned for the model; initially catalogued.</summary>
@@ -179,7 +179,7 @@ internal sealed class ReplicaRig : IAsyncDisposable
     public async Task AddAsync(string folder)
     {
         await StartAsync();
-        await Queue.AdoptAsync(Content, folder, SeededUserFolder.ReadStamps(Content.Manifest, folder));
+        await Queue.AdoptAsync(Content, folder, InPlaceModelFiles.ReadStamps(Content.Manifest, folder));
     }
 
     /// <summary>Connects the engine to a seeder that has the complete model.</summary>
@@ -226,7 +226,7 @@ internal sealed class ReplicaRig : IAsyncDisposable
     }
 
     /// <summary>Changes the model's listing and waits until the replica loop has applied it.</summary>
-    public Task SetListingAsync(ModelCatalogueState state, Entry? entry = null)
+    public Task SetListingAsync(ModelCatalogueState state, CatalogueEntry? entry = null)
     {
         Listing = new ModelCatalogueStatus(
             state, state == ModelCatalogueState.Local ? null : entry ?? Content.Entry, IsPrivate: true);
@@ -271,8 +271,8 @@ internal sealed class ReplicaRig : IAsyncDisposable
     private async Task ServeAsync(SwarmCoreWorkQueue inbox)
     {
         await foreach (var work in inbox.Reader.ReadAllAsync(_stop.Token))
-            if (work is SwarmCoreWorkQueue.Query query) query.Run(null);
-            else if (work is SwarmCoreWorkQueue.Input { Value: var input } && Describe(input) is { } step)
+            if (work is SwarmCoreWorkQueue.QueryItem query) query.Run(null);
+            else if (work is SwarmCoreWorkQueue.InputItem { Value: var input } && Describe(input) is { } step)
                 _steps.Enqueue(step);
     }
 

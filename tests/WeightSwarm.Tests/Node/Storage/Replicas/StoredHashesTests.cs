@@ -126,10 +126,10 @@ public sealed class StoredHashesTests : IAsyncLifetime, IAsyncDisposable
     public async Task HasAllFiles_NeedsOnlyTheBytesOfHeldSlices()
     {
         await _rig.HoldAsync(0);
-        Assert.True(ReplicaTorrentDescriber.HasAllFiles(_rig.Loaded));
+        Assert.True(OnDiskMetainfoFactory.HasAllFiles(_rig.Loaded));
 
         await using (var file = SharedFile.OpenWrite(_rig.GetFilePath("a"))) file.SetLength(4 * 32768 - 1);
 
-        Assert.False(ReplicaTorrentDescriber.HasAllFiles(_rig.Loaded));
+        Assert.False(OnDiskMetainfoFactory.HasAllFiles(_rig.Loaded));
     }
 }

@@ -93,7 +93,7 @@ public sealed class UnrecordedDataTests : IAsyncLifetime, IAsyncDisposable
         _rig.Queue.Post(new ReplicaWorkQueue.TorrentEventReceived(error));
         await _rig.Queue.ReconcileAsync();
         Assert.True(_rig.Loaded.Stopped);
-        Assert.IsType<ReplicaWarnings.OpenFileLimitWarningKey>(Assert.Single(_rig.Get<ReplicaWarnings>().All).Subject);
+        Assert.IsType<ReplicaWarnings.TooManyOpenFilesProblem>(Assert.Single(_rig.Get<ReplicaWarnings>().All).Subject);
         await _rig.TickAsync(afterMs: 180_000);
         Assert.Equal((false, 2), (_rig.Loaded.Stopped, _rig.Loaded.Held.Count));
         await _rig.TickUntilAsync(() => _rig.Get<ReplicaWarnings>().All.Count == 0, "the warning to end");

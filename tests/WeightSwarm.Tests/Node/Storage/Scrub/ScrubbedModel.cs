@@ -44,7 +44,7 @@ internal static class ScrubbedModel
         var metainfo = MetainfoTests.AssertValid(NaiveTorrent.Build("n", Piece, files));
         var manifest = Manifest.Create(metainfo, [.. files.Select(f => new Hash256(SHA256.HashData(f.Content)))]);
         var layout = SliceLayout.Compute(metainfo, 4 * Piece);
-        var entry = new Entry
+        var entry = new CatalogueEntry
         {
             ModelId = metainfo.InfoHashV2,
             Model = "org/model",

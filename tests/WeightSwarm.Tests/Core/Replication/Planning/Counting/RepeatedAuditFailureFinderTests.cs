@@ -56,7 +56,7 @@ public sealed class RepeatedAuditFailureFinderTests
             4, CountRelied(CreateSwarm(candidates: 3).SeenBy(9).WithFailedAudits([.. Failed(1, 2), .. Failed(2, 2)])));
 
         static int CountRelied(SwarmView view) => ReplicaDeletionProcedure.CountSeen(
-            new ReplicaDeletionInputReader(view, SwarmFixture.Id(9), SwarmFixture.Now)
+            new PeerReplicaFinder(view, SwarmFixture.Id(9), SwarmFixture.Now)
                 .Read(view.Models[0].Entry.ModelId, Slice)!);
     }
 

@@ -191,13 +191,13 @@ public sealed class LocationReplicaCountsTests
         var last = GetOrder(swarm)[^1];
         Assert.Equal(
             "AS3320 holds or is fetching 3 of 5 copies (limit per AS: 3)",
-            GetRank(swarm.SeenBy(last)).Share?.Describe());
+            GetRank(swarm.SeenBy(last)).Location?.Describe());
         for (var node = 2; node <= 13; node++) swarm.LocatedIn(node, 0, "DE");
         last = GetOrder(swarm)[^1];
         Assert.Equal(
             "DE holds or is fetching 3 of 5 copies (limit per country: 4), and other nodes there rank higher",
-            GetRank(swarm.SeenBy(last)).Share?.Describe());
-        Assert.Null(GetRank(swarm.SeenBy(GetOrder(swarm)[0])).Share);
+            GetRank(swarm.SeenBy(last)).Location?.Describe());
+        Assert.Null(GetRank(swarm.SeenBy(GetOrder(swarm)[0])).Location);
     }
 
     /// <summary>

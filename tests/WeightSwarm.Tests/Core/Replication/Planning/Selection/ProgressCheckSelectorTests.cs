@@ -16,7 +16,7 @@ namespace WeightSwarm.Tests.Core.Replication.Planning.Selection;
 public sealed class ProgressCheckSelectorTests
 {
     private const int Claimant = 2, Last = 12;
-    private static readonly Entry _model = SwarmFixture.Model(0, slices: 1);
+    private static readonly CatalogueEntry _model = SwarmFixture.Model(0, slices: 1);
     private static readonly long _ttl = TimingProfile.Drill.U0.ClaimTtlMs;
 
     private static SwarmFixture Claimed(long agoMs, int copies = 2) =>

@@ -75,7 +75,7 @@ public sealed class ModelFolderScannerTests : IDisposable
         Assert.Equal([".vscode", "notes.txt", "sub/.DS_Store", "sub/deep/.env"], scan.SkippedPaths.Select(l => l.Path));
         Assert.Equal(
             [".vscode/settings.json", "notes.txt", "sub/.DS_Store", "sub/deep/.env"], scan.Spare.Select(f => f.Path));
-        var notes = ExcludedFileNotes.Format(scan.SkippedPaths).ToList();
+        var notes = ExcludedFileMessages.Format(scan.SkippedPaths).ToList();
         Assert.Equal(2, notes.Count);
         Assert.Contains(
             "'notes.txt' (contains a Hugging Face access token), 'sub/deep/.env'", notes[0], StringComparison.Ordinal);

@@ -64,7 +64,7 @@ public sealed class UserFileMonitorTests : IDisposable
         File.Delete(_owner.At(Weights));
         Assert.Equal(new ReplicaWorkQueue.CheckUserFilesRequest(_key), await NextAsync());
         Assert.False(
-            _findings.Matches(_key, SeededUserFolder.FindChanges(_owner.Root, _store.Models.Find(_key)!.Files)));
+            _findings.Matches(_key, InPlaceModelFiles.FindChanges(_owner.Root, _store.Models.Find(_key)!.Files)));
     }
 
     private async Task<ReplicaWorkQueue.WorkItem> NextAsync()

@@ -1,0 +1,63 @@
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+
+namespace WeightSwarm.Core.Cluster.Views;
+
+/// <summary>One node's report on whether a model that it stores is still at its download origin.</summary>
+public sealed record OriginAvailabilityReport(NodeId Node, UpstreamCheckResult Finding);
+
+/// <summary>
+/// The immutable majority verdict on whether a model is still at its download origin. Among the holders that have
+/// published a report, the three with the lowest <see cref="ComputeScore"/> vote. A node that lies, or that the server
+/// blocks, is thus outvoted.
+/// </summary>
+public sealed class OriginAvailabilityVerdict
+{
+    /// <summary>Number of a model's holders that check its download origin.</summary>
+    public const int MaxWatchers = 3;
+
+    private OriginAvailabilityVerdict(
+        ImmutableArray<OriginAvailabilityReport> watchers, UpstreamCheckResult? verdict) =>
+        (Watchers, Verdict) = (watchers, verdict);
+
+    /// <summary>The verdict for a model whose download URL no node has checked.</summary>
+    public static OriginAvailabilityVerdict Unwatched { get; } = new([], null);
+
+    /// <summary>The reports from which the verdict was computed, ordered by <see cref="ComputeScore"/>.</summary>
+    public ImmutableArray<OriginAvailabilityReport> Watchers { get; }
+
+    /// <summary>What most <see cref="Watchers"/> found at the download URL; null if none is conclusive.</summary>
+    public UpstreamCheckResult? Verdict { get; }
+
+    /// <summary>Whether the model has changed or vanished at the URL that it was downloaded from.</summary>
+    public bool HasChanged => Verdict is { State: > DownloadOriginState.There };
+
+    /// <summary>
+    /// Scores a node that stores a model. The nodes with the lowest scores check the model's download URL.
+    /// </summary>
+    public static Hash256 ComputeScore(Hash256 model, NodeId holder) =>
+        Hash256.Compute([.. "weightswarm/origin/1\0"u8, .. model.ToArray(), .. holder.Hash.ToArray()]);
+
+    /// <summary>Computes the majority verdict from the holders' reports.</summary>
+    public static OriginAvailabilityVerdict FromReports(
+        Hash256 model, IEnumerable<OriginAvailabilityReport> reports, TimingProfile timings)
+    {
+        ImmutableArray<OriginAvailabilityReport> watchers =
+            [.. reports.OrderBy(r => ComputeScore(model, r.Node)).Take(MaxWatchers)];
+        var votes = watchers.Select(watcher => watcher.Finding).Where(finding => IsConclusive(finding, timings))
+            .ToList();
+        var changed = votes.FindAll(finding => finding.State != DownloadOriginState.There);
+        // A tie counts as a change: a false alarm costs one replica, but a missed change may cost the model.
+        var agreed = (2 * changed.Count >= votes.Count ? changed : votes).GroupBy(finding => finding.State)
+            .MaxBy(same => (same.Count(), same.Key));
+        return new OriginAvailabilityVerdict(watchers, agreed is null ? null
+            : agreed.MaxBy(finding => finding.CheckedMs)! with { SinceMs = agreed.Min(finding => finding.SinceMs) });
+    }
+
+    // Servers have outages, so "unreachable" counts only once it has lasted from one weekly check to the next.
+    private static bool IsConclusive(UpstreamCheckResult finding, TimingProfile timings) =>
+        finding.State != DownloadOriginState.Unreachable
+        || finding.CheckedMs - finding.SinceMs >= timings.OriginCheckMs;
+}

@@ -1,0 +1,77 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Proofs;
+using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Core.Replication.Planning.Selection;
+
+namespace WeightSwarm.Core.Replication.Holdings;
+
+/// <summary>Finds, in the view, the other replicas of slices that this node may want to delete.</summary>
+internal sealed class PeerReplicaFinder(SwarmView view, NodeId self, Instant now)
+{
+    private readonly SortedDictionary<NodeId, ImmutableArray<string>> _domains = [];
+    private readonly SortedDictionary<Hash256, ReplicaRetentionRanking> _orders = [];
+    private readonly ImmutableSortedSet<NodeId> _discredited = RepeatedAuditFailureFinder.Find(view.FailedAudits);
+
+    /// <summary>Returns a slice's target, other holders and their intents; null for an untracked model.</summary>
+    public ReplicaDeletionInput? Read(Hash256 model, int slice)
+    {
+        if (view.Find(model) is not { IsWatched: true } seen) return null;
+        return new ReplicaDeletionInput
+        {
+            // Use the catalogued target: other nodes' reports about the origin must not stop an owner from freeing
+            // space.
+            Target = seen.GetCataloguedTarget(view.Policy),
+            Holders = [.. seen.Holders.Where(h => h.Node != self && h.Verified.Contains(slice))
+                .Select(h => ToReleaseHolder(h, model, slice))],
+            Intents = [.. seen.Intents.Where(i => i.Slice == slice && i.Ticket.Node != self)],
+            IsFragment = IsFragment(seen),
+        };
+    }
+
+    /// <summary>
+    /// Whether this node's replica of a slice is surplus, because enough other holders outrank it in the
+    /// <see cref="ReplicaRetentionRanking"/>. All nodes use that ranking, or each would delete different slices and
+    /// none would keep the complete model.
+    /// </summary>
+    public bool IsSurplus(ModelReplicationSnapshot model, ReplicaDeletionInput input)
+    {
+        var required = input.GetRequiredReplicas(SliceDeletionReason.Trim);
+        if (input.Holders.Length < required) return false;
+        var order = GetOrder(model);
+        var ahead = input.Holders.Where(h => h.Counts && order.GetRank(h.Node) < order.GetRank(self));
+        return ReplicaDeletionProcedure.CountIndependent(ahead, input.Target) >= required;
+    }
+
+    // A target that a curator has lowered keeps its margin, because the curator's key may have been stolen.
+    private bool IsFragment(ModelReplicationSnapshot model) =>
+        (model.IsFounderEntry || model.GetCataloguedTarget(view.Policy) >= view.Policy.Copies)
+        && GetOrder(model).IsFragment(self);
+
+    private ReplicaRetentionRanking GetOrder(ModelReplicationSnapshot model) =>
+        _orders.TryGetValue(model.Entry.ModelId, out var order) ? order
+            : _orders[model.Entry.ModelId] = new ReplicaRetentionRanking(view, model, now);
+
+    public ModelReplicationSnapshot? FindModel(Hash256 model) => view.Find(model);
+
+    private PeerReplica ToReleaseHolder(ModelSlicesOnNode holder, Hash256 model, int slice)
+    {
+        var known = view.Nodes.TryGetValue(holder.Node, out var node);
+        var counts = known && node!.AbsentSinceMs is null && !node.Draining && !holder.Releasing.Contains(slice)
+            && !holder.Unavailable.Contains(slice)
+            && !view.FailedAudits.ContainsKey(new ReplicaKey(holder.Node, model, slice));
+        var onProbation = known && (node!.IsOnProbation(now) || _discredited.Contains(holder.Node));
+        return new PeerReplica(holder.Node, known ? GetDomains(node!) : [], counts, onProbation);
+    }
+
+    private ImmutableArray<string> GetDomains(NetworkMemberSnapshot node)
+    {
+        if (view.Policy.Domains != FailureDomainRule.Subnet) return [];
+        if (!_domains.TryGetValue(node.Id, out var domains))
+            _domains[node.Id] = domains = FailureDomains.FromNode(node);
+        return domains;
+    }
+}

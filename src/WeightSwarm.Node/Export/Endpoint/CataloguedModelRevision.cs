@@ -1,0 +1,79 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Provenance;
+
+namespace WeightSwarm.Node.Export.Endpoint;
+
+/// <summary>A revision of a model, identified by commit as client tools expect.</summary>
+/// <param name="Model">ORG/MODEL.</param>
+/// <param name="Commit">The Git commit or, if there is none, the first 40 hex digits of the info-hash.</param>
+/// <param name="AddedMs">When it was catalogued, in Unix milliseconds; 0 counts as the oldest.</param>
+/// <param name="Entries">More than one if different files of the commit were added separately.</param>
+internal sealed record CataloguedModelRevision(
+    string Model, string Commit, long AddedMs, ImmutableArray<CatalogueEntry> Entries)
+{
+    private const int CommitLength = 40, MinPrefix = 7, BranchLength = 8;
+
+    /// <summary>The generated branch name by which clients can select a revision other than main.</summary>
+    public string Branch => $"ws/{Commit[..BranchLength]}";
+
+    /// <summary>The recorded branches, tags and other references that point at this revision, except main.</summary>
+    public ImmutableArray<GitRef> Refs { get; init; } = [];
+
+    /// <summary>
+    /// Returns a model's revisions: the one that <c>main</c> points to, then the others, newest first. Empty if
+    /// <paramref name="name"/> is unknown or ambiguous. The name may differ in case, be a former name, or omit the
+    /// organisation.
+    /// </summary>
+    public static IReadOnlyList<CataloguedModelRevision> FindAll(
+        string name, ImmutableArray<ModelReplicationSnapshot> catalogue)
+    {
+        var named = catalogue.Where(model => model.Entry.Model == name).ToList();
+        if (named.Count == 0)
+        {
+            var names = ModelReferenceResolver.FindByName(name, [.. catalogue.Select(model => model.Entry)])
+                .Select(entry => entry.Model).Distinct().ToList();
+            if (names is not [var only]) return [];
+            named = [.. catalogue.Where(model => model.Entry.Model == only)];
+        }
+
+        var refs = named.SelectMany(model => model.Entry.Aliases.Refs.Select(one => (Ref: one, model.Entry)))
+            .GroupBy(seen => seen.Ref.Name).Select(same => same.MaxBy(seen => (seen.Ref.SeenMs, seen.Entry.ModelId)))
+            .ToLookup(seen => GetCommit(seen.Entry), seen => seen.Ref);
+        return
+        [
+            .. named.GroupBy(model => GetCommit(model.Entry))
+                .Select(same => new CataloguedModelRevision(
+                    same.First().Entry.Model, same.Key, same.Max(model => model.AddedMs),
+                    [.. same.Select(model => model.Entry)])
+                { Refs = [.. refs[same.Key].Where(one => one.Name != GitRef.Main)] })
+                .OrderByDescending(revision => refs[revision.Commit].Any(one => one.Name == GitRef.Main))
+                .ThenByDescending(revision => revision.AddedMs)
+                .ThenBy(revision => revision.Commit, StringComparer.Ordinal),
+        ];
+    }
+
+    /// <summary>
+    /// Finds a revision by commit, catalogue revision name, branch, tag or commit prefix; null if none matches. The
+    /// revisions must be ordered as by <see cref="FindAll"/>, so that <c>main</c> is the first.
+    /// </summary>
+    public static CataloguedModelRevision? Find(IReadOnlyList<CataloguedModelRevision> revisions, string name)
+    {
+        var shortName = GitRef.Shorten(name);
+        if (shortName == GitRef.Main) return revisions.Count > 0 ? revisions[0] : null;
+        var exact = revisions.FirstOrDefault(revision => revision.Commit == name || revision.Branch == shortName
+                || revision.Entries.Any(entry => entry.Revision == name))
+            ?? revisions.FirstOrDefault(revision => revision.Refs.Any(one => one.Name == shortName));
+        if (exact is not null || name.Length < MinPrefix) return exact;
+        var prefixMatches = revisions.Where(r => r.Commit.StartsWith(name, StringComparison.OrdinalIgnoreCase))
+            .ToList();
+        return prefixMatches.Count == 1 ? prefixMatches[0] : null;
+    }
+
+    /// <summary>
+    /// Returns the commit id reported to clients for a catalogue entry: its Git commit if it has one, otherwise the
+    /// start of its info-hash.
+    /// </summary>
+    public static string GetCommit(CatalogueEntry entry) =>
+        GitCommitProofVerifier.GetCommitId(entry.Revision) ?? entry.ModelId.ToString()[..CommitLength];
+}

@@ -1,0 +1,38 @@
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+
+namespace WeightSwarm.Node.Hosting;
+
+/// <summary>
+/// Periodically tells the <see cref="DeletionDeadlineClock"/> whether peers agree with this node's system time, so that
+/// a wrong clock cannot cause early deletions.
+/// </summary>
+internal sealed partial class ClockAgreementMonitor(
+    NodeStore store, SwarmCoreWorkQueue inbox, Clock clock, BackgroundFailureHandler failure,
+    ILogger<ClockAgreementMonitor> log)
+    : BackgroundLoop(failure)
+{
+    protected override async Task ExecuteAsync(CancellationToken stopping)
+    {
+        while (true)
+        {
+            var (timings, confirmedMs) = await inbox.QueryAsync(
+                core => (core?.Charter?.Policy.Timings, core is { IsCaughtUp: true } ? core.Now.UnixMs : (long?)null),
+                stopping);
+            try
+            {
+                store.Deadlines.Update(confirmedMs);
+            }
+            catch (NodeStoreException e) when (e is not DatabaseCorruptException)
+            {
+                LogNotSaved(e.Message);
+            }
+            await Task.Delay(TimeSpan.FromMilliseconds((timings ?? TimingProfile.Drill).PlanMs), clock.Time, stopping);
+        }
+    }
+
+    [LoggerMessage(2103, LogLevel.Warning, "Could not save the time left until scheduled deletions: {Problem}")]
+    private partial void LogNotSaved(string problem);
+}

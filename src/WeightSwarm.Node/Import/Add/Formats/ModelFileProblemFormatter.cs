@@ -1,0 +1,26 @@
+using WeightSwarm.Core.Content.Formats;
+
+namespace WeightSwarm.Node.Import.Add.Formats;
+
+/// <summary>Formats the results of inspecting a model's weights as notes for its owner.</summary>
+internal static class ModelFileProblemFormatter
+{
+    private const int MaxPerKind = 8;
+
+    public static IEnumerable<string> Format(ModelInspectionResult inspection) =>
+    [
+        .. Truncate(inspection.Errors.Select(f => $"broken, but preserved as is: {f}")),
+        .. Truncate(inspection.MissingShards.Select(path => $"missing: '{path}'")),
+        .. Truncate(inspection.Hazards.Where(h => h.Label != ModelSafetyLabels.ContainsPickle)
+            .Concat(inspection.Hazards.Where(h => h.Label == ModelSafetyLabels.ContainsPickle))
+            .DistinctBy(h => h.File).Select(h => $"{h.Label}: '{h.File}' {h.Reason}")),
+        .. Truncate(inspection.Notes),
+    ];
+
+    private static List<string> Truncate(IEnumerable<string> notes)
+    {
+        var all = notes.ToList();
+        if (all.Count <= MaxPerKind) return all;
+        return [.. all.Take(MaxPerKind), $"and {all.Count - MaxPerKind} more of this kind"];
+    }
+}

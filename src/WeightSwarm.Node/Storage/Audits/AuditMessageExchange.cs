@@ -1,0 +1,58 @@
+using System.Collections.Concurrent;
+using WeightSwarm.Core.Protocol.Proofs;
+using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Storage.Audits;
+
+/// <summary>Sends audit and fetch-progress challenges, and matches answers to callers by nonce. Thread-safe.</summary>
+internal sealed class AuditMessageExchange(IPeerConnector connector, GossipStreamTable sessions, Clock clock)
+{
+    private readonly ConcurrentDictionary<Nonce, TaskCompletionSource<Answer>> _waiting = new();
+
+    /// <summary>Delivers a response to its waiting caller. Returns false and drops it if there is none.</summary>
+    public bool TryDeliver(Answer answer) =>
+        Nonce.TryRead(answer.Nonce.Span, out var nonce) && _waiting.TryRemove(nonce, out var waiter) &&
+        waiter.TrySetResult(answer);
+
+    /// <summary>
+    /// Sends a challenge and waits for the response, dialling the peer if it is not connected.
+    /// <paramref name="timeout"/> includes dialling.
+    /// </summary>
+    /// <returns>The answer, or null on timeout, and the time elapsed since the challenge was sent.</returns>
+    internal async Task<(Answer? Answer, TimeSpan Took)> SendAsync(
+        NodeId peer, Nonce nonce, Challenge challenge, TimeSpan timeout, CancellationToken cancellation)
+    {
+        var started = clock.Time.GetTimestamp();
+        if (!await EnsureConnectedAsync(peer, timeout, cancellation)) return (null, timeout);
+        var remaining = timeout - clock.Time.GetElapsedTime(started);
+        if (remaining <= TimeSpan.Zero) return (null, timeout);
+        // Register before sending, because the answer may arrive immediately.
+        var waiting = WaitAsync(nonce, remaining, cancellation);
+        var sent = clock.Time.GetTimestamp();
+        sessions.SendTo(peer, new Frame { Challenge = challenge });
+        return (await waiting, clock.Time.GetElapsedTime(sent));
+    }
+
+    /// <summary>Dials the peer if necessary, and returns whether the gossip handshake has completed.</summary>
+    internal Task<bool> EnsureConnectedAsync(NodeId peer, TimeSpan timeout, CancellationToken cancellation) =>
+        connector.ConnectAsync(peer, timeout, cancellation);
+
+    private async Task<Answer?> WaitAsync(Nonce nonce, TimeSpan wait, CancellationToken cancellation)
+    {
+        var waiter = _waiting.GetOrAdd(nonce, _ => new(TaskCreationOptions.RunContinuationsAsynchronously));
+        try
+        {
+            return await waiter.Task.WaitAsync(wait, clock.Time, cancellation);
+        }
+        catch (TimeoutException)
+        {
+            return null;
+        }
+        finally
+        {
+            _waiting.TryRemove(nonce, out _);
+        }
+    }
+}

@@ -1,0 +1,296 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Node.Storage.Replicas.Seeding;
+using WeightSwarm.Torrent;
+
+namespace WeightSwarm.Node.Storage.Replicas.InPlace;
+
+/// <summary>
+/// Seeds the user's own files in place. They may change or disappear at any time, and are never written to. The
+/// database records each file's size, timestamp and inode number from when it was verified; only files that still match
+/// are served and advertised.
+/// </summary>
+internal sealed partial class InPlaceModelSeeder(
+    NodeStore store, StateFolder state, ReplicaWorkQueue queue, ReplicaTable table, ReplicaWarnings warnings,
+    StoredSliceTracker holdings, ModelTorrentManager torrents, LocalModelSeeder locals,
+    TouchedFileSpotChecker recogniser, ChangedFileVerifier verifier, UserFileChangeTracker findings,
+    ILogger<InPlaceModelSeeder> log)
+{
+    private const int MaxListed = 5;
+
+    // In-place models of which nothing is currently served because their files changed.
+    private readonly SortedDictionary<Hash256, ValidatedModelMetadata> _changed = [];
+
+    /// <summary>Starts serving files that the user has just added and hashed: all of a model, or part of it.</summary>
+    /// <exception cref="IOException">They are incomplete, and the model is already in a donated folder.</exception>
+    public async Task AdoptAsync(ReplicaWorkQueue.SeedUserFilesRequest adopt, CancellationToken stopping)
+    {
+        var entry = adopt.Content.Entry;
+        var key = new LocalModelKey(entry.ModelId, adopt.SourceFolder);
+        holdings.PublishAdded(entry.ModelId);
+        if (table.Models.TryGetValue(entry.ModelId, out var known))
+        {
+            if (known.Folders[0].Key != key && known.Held.Count == entry.Slices
+                && InPlaceModelFiles.FindChanges(known.Folders[0].Key.Folder, known.Files).IsEmpty) return;
+            if (!known.InPlace && adopt.Slices.Count < entry.Slices)
+                throw new IOException($"{entry.Model} is already stored in a local donated folder");
+            await torrents.UnloadAsync(known, stopping);
+        }
+        _changed.Remove(entry.ModelId);
+        ForgetOldLocations(key);
+        locals.SaveEntry(entry);
+        store.Models.Add(key, donation: null, adopt.Files);
+        store.Unshared.Remove(entry.ModelId);
+        foreach (var slice in adopt.Slices.Slices) store.Models.MarkSliceVerified(key, slice);
+        foreach (var slice in store.Scrubs.ListSuspect(key)) holdings.ClearSuspect(key, slice);
+        findings.Set(key, []);
+        warnings.Clear(new ReplicaWarnings.FileErrorProblem(key.Folder));
+        await ServeUnchangedAsync(
+            adopt.Content, new LocalModelFolder(key, Donation: null, adopt.Slices, adopt.Files), [], adopt.Slices,
+            stopping);
+        await holdings.PublishUnavailableAsync(entry, SliceSet.Empty, adopt.Slices, inPlace: true, stopping);
+        queue.SignalInPlace();
+    }
+
+    /// <summary>Permanently stops serving a model from the user's files.</summary>
+    public async Task ForgetAsync(Hash256 model, CancellationToken stopping)
+    {
+        if (table.Models.TryGetValue(model, out var known) && known.InPlace)
+        {
+            holdings.PublishDropped(model);
+            await torrents.UnloadAsync(known, stopping);
+        }
+        // Files that were being verified again are still advertised as away.
+        if (_changed.Remove(model) && !table.Models.ContainsKey(model)) holdings.PublishDropped(model);
+        // Remove the links first: after a crash, UnrecordedReplicaFinder would add their target again.
+        InPlaceModelFiles.Unlink(InPlaceModelFiles.GetSaveFolder(state, model));
+        foreach (var local in store.Models.ListFolders(model).Where(m => m.InPlace))
+        {
+            locals.Forget(local.Key);
+            warnings.Clear(new ReplicaWarnings.FileErrorProblem(local.Key.Folder));
+            ModelSymlinkFolders.Remove(state, local.Key.Folder);
+        }
+        queue.SignalInPlace();
+    }
+
+    /// <summary>Resumes serving a model from the user's own files, as an earlier run of the daemon did.</summary>
+    public async Task ResumeAsync(ValidatedModelMetadata content, LocalModelFolder local, CancellationToken stopping)
+    {
+        if (table.Models.ContainsKey(local.Key.Model) || HasNothingToLoad(local.Verified, local.Key)) return;
+        local = await recogniser.RecogniseAsync(content, local, stopping);
+        var changes = DetectChanges(local);
+        var served = GetUnchangedSlices(content, local.Verified, changes);
+        await ServeUnchangedAsync(content, local, changes, served, stopping);
+        await ReportChangesAsync(content, local, changes, served, stopping);
+        // The network still has the holding that the last run advertised.
+        holdings.PublishLost(
+            local.Key.Model,
+            local.Verified.Slices.Except(served.Slices).Except(holdings.GetUnavailable(local.Key.Model).Slices));
+    }
+
+    /// <summary>
+    /// Checks whether the user's files have changed since they were hashed, and stops or resumes advertising their
+    /// slices accordingly.
+    /// </summary>
+    public Task CheckAsync(LocalModelKey key, CancellationToken stopping) =>
+        CheckAsync(key, rereadsDamaged: false, stopping);
+
+    /// <summary>Checks the user's model files for changes, and re-reads those that failed verification.</summary>
+    public Task RecheckAsync(LocalModelKey key, CancellationToken stopping)
+    {
+        verifier.Reset(key);
+        return CheckAsync(key, rereadsDamaged: true, stopping);
+    }
+
+    /// <summary>Serves the files whose timestamps changed but whose contents turned out to be the same.</summary>
+    public Task OnVerifiedAsync(ChangedFileVerifier.FilesVerified completed, CancellationToken stopping)
+    {
+        verifier.OnCompleted(completed);
+        return CheckAsync(completed.Key, rereadsDamaged: completed.Same.Count > 0, stopping);
+    }
+
+    private async Task CheckAsync(LocalModelKey key, bool rereadsDamaged, CancellationToken stopping)
+    {
+        var known = table.Models.GetValueOrDefault(key.Model);
+        var content = known is null ? _changed.GetValueOrDefault(key.Model) : known.Content;
+        if (content is null || store.Models.Find(key) is not { InPlace: true } local) return;
+        if (store.Entries.Get(key.Model) is { } entry && !LocalCatalogueEntryStore.HaveSameSlices(entry, content.Entry))
+            return;
+        // While the files were unavailable, this node may have started another replica in a donated folder.
+        var other = known?.Folders[0].Key == key ? null : known;
+        if (other is not null && !other.IsSupersededBy(local.Verified)) return;
+        local = await recogniser.RecogniseAsync(content, local, stopping);
+        if (other is not null)
+        {
+            var changes = DetectChanges(local);
+            verifier.Start(content, key, changes, stopping);
+            if (!other.IsSupersededBy(GetUnchangedSlices(content, local.Verified, changes))) return;
+            holdings.PublishLost(key.Model, other.Held.Slices);
+            await torrents.CancelAndUnloadAsync(other, stopping);
+        }
+        await SyncWithFilesAsync(content, local, rereadsDamaged, stopping);
+    }
+
+    /// <summary>
+    /// Whether a torrent engine error occurred because the user changed a model file. If so, the file's slices are
+    /// not advertised until it is restored. <paramref name="file"/> is null if the error names no file.
+    /// </summary>
+    public async Task<bool> IsCausedByOwnerAsync(LocalReplica replica, string? file, CancellationToken stopping)
+    {
+        if (!replica.InPlace) return false;
+        var key = replica.Folders[0].Key;
+        await CheckAsync(key, stopping);
+        if (!table.IsCurrent(replica)) return true;
+        return file is not null && InPlaceModelFiles.FindChanges(key.Folder, replica.Files)
+            .Any(change => file.EndsWith($"/{change.Path}", StringComparison.Ordinal));
+    }
+
+    private async Task SyncWithFilesAsync(
+        ValidatedModelMetadata content, LocalModelFolder local, bool rereadsDamaged, CancellationToken stopping)
+    {
+        var key = local.Key;
+        var known = table.Models.GetValueOrDefault(key.Model);
+        if (known is not null) known.Files = local.Files;
+        var changes = DetectChanges(local);
+        var served = GetUnchangedSlices(content, local.Verified, changes);
+        var away = await ReportChangesAsync(content, local, changes, served, stopping);
+        // Loading the model again makes its damaged slices suspect, so that they are read once more.
+        var hasDamaged = rereadsDamaged
+            && store.Scrubs.ListSuspect(key).Any(slice => known?[slice] == SliceState.Missing);
+        if (known is null ? HasNothingToLoad(served, key) : known.Held.Equals(served) && !hasDamaged) return;
+        // Notify the network before the engine closes the files.
+        if (known is not null)
+        {
+            holdings.PublishLost(key.Model, known.Held.Slices.Except(served.Slices).Except(away.Slices));
+            await torrents.UnloadAsync(known, stopping);
+        }
+        try
+        {
+            await ServeUnchangedAsync(content, local, changes, served, stopping);
+        }
+        catch (Exception e) when (e is TorrentEngineException or IOException or UnauthorizedAccessException)
+        {
+            holdings.PublishLost(key.Model, served.Slices);
+            _changed[key.Model] = content;
+            warnings.Set(new ReplicaWarnings.FileErrorProblem(key.Folder),
+                $"{content.Entry.Model}: no longer served from {key.Folder}: {e.Message}",
+                "Fix the problem, then run `weightswarm verify`", key.Model);
+        }
+    }
+
+    /// <summary>
+    /// Warns of changed files, and starts re-hashing those whose size is the same. Returns the slices that await the
+    /// result, which are reported to peers as temporarily unavailable, not lost.
+    /// </summary>
+    private async Task<SliceSet> ReportChangesAsync(
+        ValidatedModelMetadata content, LocalModelFolder local, ImmutableArray<FileChange> changes, SliceSet served,
+        CancellationToken stopping)
+    {
+        var certain = changes.RemoveAll(change => verifier.IsUndecided(local.Key, change));
+        if (!certain.IsEmpty || changes.IsEmpty) UpdateWarning(content.Entry, local, certain);
+        verifier.Start(content, local.Key, changes, stopping);
+        // A model has one set of away slices, which belongs to its donated folders if it has any.
+        var isDonated = store.Models.ListFolders(local.Key.Model).Any(folder => !folder.InPlace);
+        var away = isDonated ? SliceSet.Empty
+            : SliceSet.Create(GetUnchangedSlices(content, local.Verified, certain).Slices.Except(served.Slices));
+        if (!isDonated || !served.IsEmpty)
+            await holdings.PublishUnavailableAsync(content.Entry, away, served, inPlace: true, stopping);
+        return away;
+    }
+
+    private ImmutableArray<FileChange> DetectChanges(LocalModelFolder local)
+    {
+        var changes = InPlaceModelFiles.FindChanges(local.Key.Folder, local.Files);
+        findings.Set(local.Key, changes);
+        return changes;
+    }
+
+    /// <summary>
+    /// Forgets the folders that the user has moved the model out of: all their files have changed or gone.
+    /// </summary>
+    private void ForgetOldLocations(LocalModelKey key)
+    {
+        warnings.ClearModel(key.Model);
+        foreach (var old in store.Models.List().Where(m => m.InPlace && m.Key.Model == key.Model && m.Key != key))
+            if (InPlaceModelFiles.FindChanges(old.Key.Folder, old.Files).Length == old.Files.Length)
+            {
+                store.Models.Remove(old.Key);
+                ModelSymlinkFolders.Remove(state, old.Key.Folder);
+            }
+    }
+
+    private async Task ServeUnchangedAsync(
+        ValidatedModelMetadata content, LocalModelFolder local, ImmutableArray<FileChange> changes, SliceSet served,
+        CancellationToken stopping)
+    {
+        var model = content.Entry.ModelId;
+        _changed.Remove(model);
+        if (HasNothingToLoad(served, local.Key))
+        {
+            _changed[model] = content;
+            return;
+        }
+        var unchanged = local.Files.Select(file => file.Path).Except(changes.Select(change => change.Path)).ToHashSet();
+        var isComplete = content.Metainfo.Files.All(file => file.Bytes == 0 || unchanged.Contains(file.Path));
+        if (!isComplete)
+            InPlaceModelFiles.LinkUnchanged(
+                content.Metainfo, local.Key.Folder, InPlaceModelFiles.GetUnchangedFolder(state, model), unchanged);
+        await locals.ServeInPlaceAsync(content, local with { Verified = served }, isComplete, stopping);
+    }
+
+    private bool HasNothingToLoad(SliceSet served, LocalModelKey key) =>
+        served.IsEmpty && store.Scrubs.ListSuspect(key).Count == 0
+        && !store.Models.Flags.Has(key, ModelFolderFlag.Scan);
+
+    private static SliceSet GetUnchangedSlices(
+        ValidatedModelMetadata content, SliceSet verified, ImmutableArray<FileChange> changes) =>
+        SliceSet.Create(verified.Slices.Except(changes.SelectMany(
+            change => SliceFileMapper.GetSlices(content.Metainfo, content.Entry, change.Path))));
+
+    private void UpdateWarning(CatalogueEntry entry, LocalModelFolder local, ImmutableArray<FileChange> changes)
+    {
+        var key = local.Key;
+        var subject = new ReplicaWarnings.FileErrorProblem(key.Folder);
+        if (changes.IsEmpty)
+        {
+            if (warnings.Clear(subject)) LogUnchanged(entry.Model, key.Folder);
+            return;
+        }
+        var folder = ModelSymlinkFolders.GetOwnerFolder(state, key.Folder);
+        var more = changes.Length > MaxListed ? $", and {changes.Length - MaxListed} more" : "";
+        var description = string.Join(", ", changes.Take(MaxListed).Select(change => change.Reason)) + more;
+        var isNew = warnings.Set(
+            subject, $"{entry.Model}: no longer fully served from {folder}: {description}",
+            SuggestRemedy(entry, local, changes, isLinkFolder: folder != key.Folder), key.Model);
+        if (isNew) LogChanged(entry.Model, folder, description);
+    }
+
+    private static string SuggestRemedy(
+        CatalogueEntry entry, LocalModelFolder local, ImmutableArray<FileChange> changes, bool isLinkFolder)
+    {
+        var folder = local.Key.Folder;
+        if (changes.All(change => change.IsDenied))
+            return "To serve them again, " +
+                FileAccessCheck.SuggestReadAccess([.. changes.Select(change => Path.Combine(folder, change.Path))]);
+        // The folder of a single file may contain anything.
+        var source = local.Files is [var only] ? Path.Combine(folder, only.Path) : folder;
+        return !isLinkFolder && Path.Exists(source)
+            ? $"Restore the original files, or serve the current ones with `{FormatAdd(entry, source)}`"
+            : $"Restore the original files, or run `weightswarm unshare {ShellQuoting.Quote(entry.Model)}` to clear " +
+                "this problem";
+    }
+
+    private static string FormatAdd(CatalogueEntry entry, string path) =>
+        $"weightswarm add {ShellQuoting.Quote(path)} --name {ShellQuoting.Quote(entry.Model)} " +
+        $"--licence {ShellQuoting.Quote(entry.Licence)}";
+
+    [LoggerMessage(2020, LogLevel.Warning, "{Model} is no longer fully served from {Folder}: {Change}")]
+    private partial void LogChanged(string model, string folder, string change);
+
+    [LoggerMessage(2022, LogLevel.Information,
+        "{Model}: the files in {Folder} are back to their original state and are served again")]
+    private partial void LogUnchanged(string model, string folder);
+}

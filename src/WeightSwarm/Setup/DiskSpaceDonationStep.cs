@@ -1,0 +1,115 @@
+using WeightSwarm.Cli.Commands;
+using WeightSwarm.Cli.Output;
+using WeightSwarm.Cli.Service;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Cli.Setup;
+
+/// <summary>The step of <c>setup</c> that asks which disk and how much space to donate, and donates it.</summary>
+internal sealed class DiskSpaceDonationStep(CliSession session, HostMachine machine, SetupPrompt prompt)
+{
+    /// <exception cref="CliException">The value of <c>--donate</c> is not a size.</exception>
+    public static void Validate(SetupOptions options)
+    {
+        if (options.Donate is { } size) ParseSize(size);
+    }
+
+    /// <summary>
+    /// Donates the space given by <c>--donate</c>, or else asks how much. Returns the daemon's warnings.
+    /// </summary>
+    public async Task<IReadOnlyList<string>> RunAsync(SetupOptions options, StatusReply status)
+    {
+        if (options.Donate is { } given)
+            return ParseSize(given) is { } size
+                ? await DonateAsync(size with { Path = options.Folder ?? "" }, options.Yes) : [];
+        if (status.Donations.Count > 0 && options.Folder is null)
+        {
+            prompt.Introduce($"This node donates {SetupReport.FormatDonations(status.Donations)}.");
+            if (!await prompt.ConfirmAsync("Donate space on another disk, or change the amount?", fallback: false))
+                return [];
+        }
+        // A container's disk was chosen when its volume was mounted.
+        var disks = options.Folder is null && prompt.IsInteractive && !ContainerEnvironment.IsCurrent
+            ? await OfferDisksAsync(status.StateFolder) : [];
+        IReadOnlyList<string> warnings = [];
+        await prompt.RetryAsync(async () =>
+        {
+            if ((disks.Count == 0 ? options.Folder ?? "" : await AskFolderAsync(disks)) is not { } folder) return;
+            var answer = await prompt.AskAsync(
+                "Size to donate, such as 500GB or 50%, or 'none'", await SuggestSizeAsync(folder, status));
+            if (ParseSize(answer) is { } size) warnings = await DonateAsync(size with { Path = folder }, options.Yes);
+        });
+        return warnings;
+    }
+
+    /// <summary>Returns half of the free space, rounded down to two significant digits, such as "470GB".</summary>
+    internal static string SuggestSize(long freeBytes)
+    {
+        var (megabytes, scale) = (freeBytes / 2 / 1_000_000, 1L);
+        while (megabytes / scale >= 100) scale *= 10;
+        return megabytes == 0 ? SetupOptions.None
+            : ByteSize.FormatCompact(megabytes / scale * scale * 1_000_000).Replace(" ", "", StringComparison.Ordinal);
+    }
+
+    /// <summary>
+    /// Parses the size to donate. Returns null for "none" or 0, which leaves any existing donation unchanged, whereas
+    /// <c>donate 0</c> would end it.
+    /// </summary>
+    private static DonateArguments? ParseSize(string text)
+    {
+        if (text.Equals(SetupOptions.None, StringComparison.OrdinalIgnoreCase)) return null;
+        var size = DonateArguments.Parse(text, null, null, out var problem);
+        if (problem.Length > 0) throw CliException.Usage(problem);
+        return size.Bytes == 0 ? null : size;
+    }
+
+    private async Task<IReadOnlyList<Disk>> OfferDisksAsync(string stateFolder)
+    {
+        var disks = await DiskFinder.FindAsync(machine, stateFolder, session.Terminal.Clock, session.Cancellation);
+        prompt.Introduce(
+            "Models are stored in disk space that you donate. The node uses a folder of its own, never uses more " +
+            "than you donate, and gives the space back when you ask.");
+        var table = new Table(">#", "DISK", "TYPE", ">FREE");
+        foreach (var (index, disk) in disks.Index())
+            table.Add($"{index + 1}", disk.MountPoint, disk.Type, ByteSize.FormatCompact(disk.FreeBytes));
+        session.Terminal.CreateErrorOutput().Table(table);
+        return disks;
+    }
+
+    /// <summary>Returns an absolute path, an empty string for the default folder, or null for no donation.</summary>
+    private async Task<string?> AskFolderAsync(IReadOnlyList<Disk> disks)
+    {
+        var mostFree = disks.Index().MaxBy(disk => disk.Item.FreeBytes).Index + 1;
+        var answer = await prompt.AskAsync("Disk number from the list, a folder's full path, or 'none'", $"{mostFree}");
+        if (answer.Equals(SetupOptions.None, StringComparison.OrdinalIgnoreCase)) return null;
+        if (Path.IsPathRooted(answer)) return Path.GetFullPath(answer);
+        if (!int.TryParse(answer, CultureInfo.InvariantCulture, out var number) || number < 1 || number > disks.Count)
+            throw CliException.Usage($"'{answer}' is neither a number in the list nor a path that starts with /");
+        return disks[number - 1] is { HoldsState: false } chosen
+            ? Path.Combine(chosen.MountPoint, ServiceSandbox.Subfolder) : "";
+    }
+
+    /// <summary>Suggests how much space to donate in a folder; "none" (no change) if it is already donated.</summary>
+    private async Task<string> SuggestSizeAsync(string folder, StatusReply status)
+    {
+        var fallback = ContainerEnvironment.IsCurrent
+            ? ContainerEnvironment.DataFolder : Path.Combine(status.StateFolder, "donation");
+        var path = Path.TrimEndingDirectorySeparator(folder.Length == 0 ? fallback : folder);
+        if (status.Donations.FirstOrDefault(
+            known => known.Path == path || known.Path == Path.Combine(path, ServiceSandbox.Subfolder)) is { } donation)
+        {
+            prompt.Introduce($"You already donate {SetupReport.FormatDonations([donation])}; answer 'none' to leave " +
+                "that unchanged.");
+            return SetupOptions.None;
+        }
+        return SuggestSize(await DiskFinder.GetFreeBytesAsync(
+            machine.ResolvePath(path), session.Terminal.Clock, session.Cancellation));
+    }
+
+    private async Task<IReadOnlyList<string>> DonateAsync(DonateArguments size, bool yes)
+    {
+        var request = new DonateRequest { Bytes = size.Bytes, Share = size.Share, Path = size.Path };
+        return (await DonateCommand.DonateAsync(request, yes, session, machine)).Warnings;
+    }
+}

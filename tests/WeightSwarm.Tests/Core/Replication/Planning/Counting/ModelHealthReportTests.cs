@@ -1,0 +1,67 @@
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Replication.Planning.Counting;
+
+namespace WeightSwarm.Tests.Core.Replication.Planning.Counting;
+
+public sealed class ModelHealthReportTests
+{
+    [Theory]
+    [InlineData(0, 1, ModelLossRisk.Lost)]
+    [InlineData(1, 1, ModelLossRisk.Safe)]
+    [InlineData(1, 2, ModelLossRisk.Critical)]
+    [InlineData(2, 2, ModelLossRisk.Safe)]
+    [InlineData(2, 3, ModelLossRisk.Thin)]
+    [InlineData(2, 4, ModelLossRisk.Endangered)]
+    [InlineData(2, 5, ModelLossRisk.Endangered)]
+    [InlineData(3, 5, ModelLossRisk.Thin)]
+    [InlineData(5, 5, ModelLossRisk.Safe)]
+    [InlineData(9, 5, ModelLossRisk.Safe)]
+    [InlineData(0, 5, ModelLossRisk.Lost)]
+    public void GetRisk_MatchesTheExamples(int copies, int target, ModelLossRisk risk) =>
+        Assert.Equal(risk, ModelHealthReport.GetRisk(copies, target));
+
+    [Fact]
+    public void FromView_UsesTheWorstSlice()
+    {
+        var view = new SwarmFixture().WithCopies(3).With(SwarmFixture.Model(0, 3)).With(SwarmFixture.Model(1, 1))
+            .Nodes(1, 4)
+            .Holds(1, 0, 1, 2).Holds(2, 0, 2).Holds(3, 0).Node(3, absentMs: 5_000).Claims(4, 1).Claims(4, 2)
+            .SeenBy(1);
+        var report = ModelHealthReport.FromView(view, SwarmFixture.Now);
+        var first = report.Models[0];
+        Assert.Equal((1, 0, 1, 1, ModelLossRisk.Critical),
+            (first.Counted, first.Fetching, first.Online, first.WorstSlice, first.Risk));
+        Assert.Equal(ModelLossRisk.Lost, report.Models[1].Risk);
+        Assert.Equal((1, 1, 0),
+            (report.Count(ModelLossRisk.Critical), report.Count(ModelLossRisk.Lost), report.Count(ModelLossRisk.Safe)));
+    }
+
+    [Fact]
+    public void FromView_ClaimsOnEverySlice_ReportsTheMinimum()
+    {
+        var view = new SwarmFixture().WithCopies(4).With(SwarmFixture.Model(0, 2)).Nodes(1, 4).Holds(1, 0, 1)
+            .Claims(2, 0).Claims(3, 0).Claims(2, 1).SeenBy(1);
+        Assert.Equal(1, ModelHealthReport.FromView(view, SwarmFixture.Now).Models[0].Fetching);
+    }
+
+    [Fact]
+    public void WholeCopies_ExcludePartialAndUncountedOnes()
+    {
+        var view = new SwarmFixture().WithCopies(3).With(SwarmFixture.Model(0, slices: 2)).Nodes(1, 3)
+            .Node(4, absentMs: 1_000_000).Holds(1, 0, 1).Holds(2, 0).Holds(3, 1).Holds(4, 0, 1).SeenBy(1);
+
+        var health = Assert.Single(ModelHealthReport.FromView(view, SwarmFixture.Now).Models);
+
+        Assert.Equal((2, 1), (health.Counted, health.Whole));
+    }
+
+    [Fact]
+    public void WholeCopy_IsNotDisplacedByAPartialCopyInItsFailureDomain()
+    {
+        var view = new SwarmFixture().WithCopies(3, FailureDomainRule.Subnet).With(SwarmFixture.Model(0, slices: 2))
+            .Node(1, site: "home").Node(2, site: "home").Node(3, site: "home")
+            .Holds(1, 0).Holds(2, 0, 1).Holds(3, 0, 1).SeenBy(1);
+
+        Assert.Equal(1, ModelHealthReport.FromView(view, SwarmFixture.Now).Models[0].Whole);
+    }
+}
