@@ -1,6 +1,7 @@
 using System.Text.Json;
 using WeightSwarm.IntegrationTests.Daemon.Support;
 using WeightSwarm.IntegrationTests.Hubs;
+using WeightSwarm.IntegrationTests.Web;
 
 namespace WeightSwarm.IntegrationTests.Daemon;
 
@@ -82,6 +83,27 @@ public sealed class MonthlyCapTests
 
         ModelFolder.AssertSame(folder, swarm.At("restored"));
         Assert.Equal(0, await GetTotalAsync(swarm[0]));
+    }
+
+    [Fact]
+    public async Task TestRestore_FromTheDashboard_RunsAtTheCap()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
+        await swarm.DonateAsync(0, "100MB");
+        await using var hub = await HubUnderTest.StartAsync(new HubRepository(Model, CreateModel(swarm)));
+        await swarm[0].AskAsync("add", Model, "--hub", hub.Url);
+        await swarm[0].AskAsync("limits", "set", "--monthly", "4MB");
+        await WaitForPauseAsync(swarm, swarm[0]);
+        using var owner = new WebUser($"http://127.0.0.1:{swarm[0].HttpPort}");
+        var link = new Uri((await swarm[0].AskAsync("open")).GetProperty("address").GetString()!);
+        await owner.GetAsync(link.PathAndQuery);
+
+        Assert.Equal(303, (await owner.PostAsync("/do/try-restore")).Status);
+
+        await swarm.UntilAsync(
+            async () => (await swarm[0].RunAsync("health")).Json.GetProperty("models")[0]
+                .TryGetProperty("last_drill", out var result) && result.GetProperty("ok").GetBoolean(),
+            "a successful test restore", Model);
     }
 
     private static string CreateModel(Swarm swarm) =>

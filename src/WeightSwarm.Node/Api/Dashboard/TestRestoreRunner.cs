@@ -39,5 +39,8 @@ internal sealed class TestRestoreRunner(RestoreHandler restoring, Clock clock) :
         public WriteOptions? WriteOptions { get; set; }
 
         public Task WriteAsync(RestoreEvent message) => Task.CompletedTask;
+
+        // The interface's default implementation throws if the token can be cancelled.
+        public Task WriteAsync(RestoreEvent message, CancellationToken cancellationToken) => Task.CompletedTask;
     }
 }
