@@ -88,7 +88,7 @@ internal sealed class StatusHandler(
 
     /// <summary>Counts models for which this node has the last replica of a slice, or one of the last two.</summary>
     private static void AddLastReplicaCounts(
-        StatusReply reply, SwarmView view, IReadOnlyDictionary<Hash256, SliceSet> held, Instant now)
+        StatusReply reply, SwarmView view, ImmutableSortedDictionary<Hash256, SliceSet> held, Instant now)
     {
         var counter = new SliceReplicaCounter(view, now);
         foreach (var model in view.Watched)
