@@ -12,7 +12,8 @@ internal sealed class AddModelPage(
     public const string Path = "/add";
 
     public void Map(WebApplication app) => app.MapGet(Path, context => DashboardPageSender.SendAsync(
-        context, async _ => await ReadAsync(new DashboardActionControls(auth.IsOwner(context.Request)), FormValues.None)));
+        context,
+        async _ => await ReadAsync(new DashboardActionControls(auth.IsOwner(context.Request)), FormValues.None)));
 
     public Task<DashboardPage> ReadAsync(DashboardActionControls controls, FormValues form)
     {

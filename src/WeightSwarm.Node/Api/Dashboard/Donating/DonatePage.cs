@@ -8,7 +8,8 @@ namespace WeightSwarm.Node.Api.Dashboard.Donating;
 internal sealed class DonatePage(DonatableFolderFinder folders, DashboardAuthenticator auth) : IHttpRouteProvider
 {
     public void Map(WebApplication app) => app.MapGet("/donate", context => DashboardPageSender.SendAsync(
-        context, async _ => await ReadAsync(new DashboardActionControls(auth.IsOwner(context.Request)), FormValues.None)));
+        context,
+        async _ => await ReadAsync(new DashboardActionControls(auth.IsOwner(context.Request)), FormValues.None)));
 
     public async Task<DashboardPage> ReadAsync(DashboardActionControls controls, FormValues form)
     {
