@@ -50,7 +50,7 @@ internal sealed class LocalNodeHealthScore
         if (isolated)
         {
             _isolatedSinceMs = now.MonotonicMs;
-            Reason = $"it hears from only {reached} of the {watched} nodes that it monitors";
+            Reason = $"only {reached} of the {watched} nodes that it monitors are responding";
             return;
         }
         var isolation = GetIsolationScore(now, timings);

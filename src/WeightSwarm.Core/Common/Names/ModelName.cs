@@ -67,7 +67,7 @@ public sealed record ModelName
 
     private static string? ValidatePart(string part)
     {
-        if (part.Length == 0) return "has nothing on one side of its '/'";
+        if (part.Length == 0) return "has an empty organisation or model";
         if (part.Length > MaxPartLength)
             return $"has {part.Length} characters on one side of its '/', more than {MaxPartLength}";
         foreach (var c in part)

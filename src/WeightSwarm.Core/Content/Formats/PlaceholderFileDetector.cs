@@ -39,7 +39,7 @@ public static class PlaceholderFileDetector
         if (head.StartsWith("# xet version "u8))
             return "it is only a Xet pointer; fetch the file with `git xet checkout` or download it again";
         return fileBytes <= MaxLinkBytes && IsLink(head)
-            ? "it is only a symbolic link saved as text; copy the file that it points to"
+            ? "it contains only the target path of a symbolic link; copy the file at that path instead"
             : null;
     }
 

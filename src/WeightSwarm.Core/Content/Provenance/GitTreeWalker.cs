@@ -40,7 +40,7 @@ internal sealed class GitTreeWalker(
             }
             else if (remaining.Count == 0)
                 return item.IsFile || item.IsLink ? (item, "") : (null, "is not a file in the commit");
-            else if (!item.IsFolder) return (null, "is below a path that is not a folder in the commit");
+            else if (!item.IsFolder) return (null, "is not in the commit, where one of its parents is not a folder");
             else if (LoadTree(item.Id) is { } folder) folders.Push(folder);
             else return (null, $"is in a folder whose Git tree {item.Id} is missing or damaged");
         }

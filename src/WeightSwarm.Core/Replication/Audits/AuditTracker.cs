@@ -144,7 +144,7 @@ public sealed class AuditTracker
         }
         return context.UnixMs - audits.DeniedMs < timings.AuditConfirmMs
             ? (audits, AuditVerdict.Denied)
-            : ApplyFailure(audits, context, "it denies holding a part that it advertises");
+            : ApplyFailure(audits, context, "the node denies holding a part that it advertises");
     }
 
     private void Put(ReplicaKey copy, ReplicaAuditHistory audits)

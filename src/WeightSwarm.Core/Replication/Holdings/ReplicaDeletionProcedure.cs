@@ -45,7 +45,7 @@ internal sealed class ReplicaDeletionProcedure(NodeId self, TimingProfile timing
     /// <summary>Maximum number of holders that one deletion attempt asks for a proof of possession.</summary>
     public const int MaxChallenged = 64;
 
-    private const string MonitorsUnreachableText = "this node can reach fewer than half of the peers that check on it";
+    private const string MonitorsUnreachableText = "this node can reach fewer than half of the peers that monitor it";
 
     public ReplicaDeletionStep Advance(ReplicaDeletionAttempt attempt, ReplicaDeletionInput input, Instant now)
     {
@@ -131,7 +131,7 @@ internal sealed class ReplicaDeletionProcedure(NodeId self, TimingProfile timing
             return KeepWaiting(attempt, $"waiting for copies elsewhere: {visible} of {needed} seen");
         if (input.BlockedReason is { } why) return KeepWaiting(attempt, why);
         if (input.MonitorsUnreachable) return KeepWaiting(attempt, MonitorsUnreachableText);
-        if (now.MonotonicMs < attempt.DueMs) return KeepWaiting(attempt, "waiting for its turn");
+        if (now.MonotonicMs < attempt.DueMs) return KeepWaiting(attempt, "waiting for this node's turn to delete");
         if (!input.MayAnnounce) return KeepWaiting(attempt, "waiting for this node's other deletions to finish");
         var announced = attempt with
         {
@@ -171,8 +171,8 @@ internal sealed class ReplicaDeletionProcedure(NodeId self, TimingProfile timing
         var ageMs = now.UnixMs - attempt.Ticket.IssuedMs;
         return ageMs < -timings.ClockSkewMs
             || ageMs > timings.ReleaseWaitMs + timings.ProofValidityMs + timings.ClockSkewMs
-            ? "the system clock jumped after the deletion was announced (by that clock, " +
-                $"{DurationFormatter.FormatCompact(Math.Abs(ageMs))} {(ageMs < 0 ? "from now" : "ago")})"
+            ? "the system clock jumped: it now says that this deletion was announced " +
+                $"{DurationFormatter.FormatCompact(Math.Abs(ageMs))} {(ageMs < 0 ? "in the future" : "ago")}"
             : null;
     }
 
@@ -202,7 +202,7 @@ internal sealed class ReplicaDeletionProcedure(NodeId self, TimingProfile timing
                 ReplicaDeletionAction.Complete);
         if (!attempt.Challenged.IsEmpty && now.MonotonicMs < attempt.DueMs)
             return new ReplicaDeletionStep(attempt, ReplicaDeletionAction.None);
-        return Withdraw(attempt, now, $"other nodes proved only {proven} of the {needed} copies needed");
+        return Withdraw(attempt, now, $"other nodes proved that they hold only {proven} of the {needed} copies needed");
     }
 
     private ReplicaDeletionAttempt Exclude(ReplicaDeletionAttempt attempt, ReplicaDeletionInput input)

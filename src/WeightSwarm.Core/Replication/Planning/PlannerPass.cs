@@ -169,7 +169,7 @@ internal sealed class PlannerPass
     {
         if (FindOwnObstacle(model, count) is { } obstacle) return obstacle;
         var clash = _nodes.Self < 0 ? -1 : _nodes.FindOccupiedConflict(_nodes.Self, out _);
-        return clash < 0 ? null : $"another copy in the same {_nodes.GetDomainName(clash)}";
+        return clash < 0 ? null : $"there is already a copy in the same {_nodes.GetDomainName(clash)}";
     }
 
     /// <summary>

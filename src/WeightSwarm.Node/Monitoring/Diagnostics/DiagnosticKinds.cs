@@ -20,18 +20,18 @@ public static class DiagnosticKinds
         NotOnVolume = new("not-on-volume", Danger,
             "replacing the container would lose data",
             "the state folder or a donated folder is not on a volume, so replacing the container deletes it",
-            "copy the state folder to a volume; empty a donated folder with `weightswarm donate 0 PATH`"),
+            "copy the state folder to a volume; move copies off a donated folder with `weightswarm donate 0 PATH`"),
         DonationUnavailable = new("donation-away", Attention,
             "a donated disk is unavailable",
             "a donated folder is missing, its volume is not responding, or another volume is in its place",
             "`sudo mount -a`; if the folder moved, donate its new path; if the disk died, `weightswarm donate 0 PATH`"),
         DiskReadOnly = new("disk-read-only", Attention,
             "a disk is read-only",
-            "a disk is read-only, often after disk errors; its copies are served until they are replaced",
+            "a disk is read-only, often after disk errors; the copies on it are served until new ones are made",
             "`sudo mount -o remount,rw MOUNTPOINT`; if that fails, `sudo dmesg` shows why"),
         DiskFull = new("disk-full", Attention,
             "a disk is full",
-            "a disk's only free space is what the node reserves for your own use",
+            "a disk is full, apart from the space that the node leaves free for your own use",
             "free some space, or donate less with `weightswarm donate SIZE PATH`")
         { IsWarning = true },
         DiskSlow = new("disk-slow", Attention,
@@ -53,7 +53,7 @@ public static class DiagnosticKinds
         FilesMissing = new("files-missing", Attention,
             "a donated folder is missing files",
             "files are gone from a donated folder, for example because one disk of a pool is not mounted",
-            "`sudo mount -a`; files are served again when they reappear, or are fetched from other nodes")
+            "mount the disk (`sudo mount -a`); files that do not reappear are fetched from other nodes")
         { IsWarning = true },
         TooManyOpenFiles = new("too-many-open-files", Attention,
             "the daemon has too many open files",
@@ -85,7 +85,7 @@ public static class DiagnosticKinds
             $"{CheckDiskHealth}, and review `weightswarm donations`")
         { IsWarning = true },
         FilesLeftBehind = new("files-left-behind", Note,
-            "a formerly donated folder has files left",
+            "files remain in a formerly donated folder",
             "a folder is no longer donated, but still has files that may exist nowhere else",
             "the files may be a model's last copy: `weightswarm ls --from PATH` lists them")
         { IsWarning = true };
@@ -120,7 +120,7 @@ public static class DiagnosticKinds
             "a model cannot be restored or copied, because the nodes have closed ports and no relay",
             "have one member forward ports 6890 (TCP) and 6891 (TCP and UDP) and leave its relay enabled"),
         SharedSubnet = new("shared-subnet", Attention,
-            "nodes in one subnet count as one",
+            "nodes in one subnet count as one location",
             "nodes share a subnet, as on a VPN, so they count as one location and make no copies for each other",
             "if the nodes are in different places, have the founder run `weightswarm network set --domains node`"),
         NoSpareNode = new("no-spare-node", Attention,
@@ -128,7 +128,7 @@ public static class DiagnosticKinds
             "the network has no spare node to replace one that fails; nodes in one home count as one location",
             "add a node with `weightswarm invite`; to use one machine alone, `weightswarm acknowledge single-copy`"),
         SingleCopy = new("single-copy", Note,
-            "you accepted keeping one copy per model",
+            "you chose to keep only one copy of each model",
             "the node is alone in its network, and you have acknowledged that its models have no other copy",
             "no action needed; `weightswarm acknowledge single-copy --undo` brings the warnings back"),
         OldVersion = new("old-version", Attention,
@@ -153,12 +153,12 @@ public static class DiagnosticKinds
         MachineBusy = new("machine-busy", Note,
             "this machine is busy",
             "the machine or its network is currently too slow for this node to tell which nodes are online",
-            "no action needed if it is temporary")
+            "no action needed unless the slowness persists")
         { IsWarning = true },
         ManyNodesGone = new("many-nodes-gone", Note,
             "many nodes went offline together",
             "many nodes went offline together, so only parts that are close to being lost are copied",
-            "no action needed if it is temporary")
+            "no action needed unless the nodes stay offline")
         { IsWarning = true },
         AuditsFailed = new("audits-failed", Note,
             "other nodes failed an audit",
@@ -166,21 +166,21 @@ public static class DiagnosticKinds
             "no action needed: other nodes replace the copies")
         { IsWarning = true },
         OriginUnusable = new("origin-unusable", Note,
-            "a model's origin serves the wrong files",
+            "a model's download URL serves the wrong files",
             "the URL that a model came from returns wrong data or no data",
             "no action needed: the model is downloaded from peers instead")
         { IsWarning = true },
         OriginChanged = new("origin-changed", Note,
             "a model has changed at its origin",
             "a model was removed, gated, renamed or changed on the site that it came from",
-            "no action needed: the network makes extra copies; `weightswarm health` shows the change"),
+            "no action needed: the network makes extra copies; `weightswarm health` shows what changed"),
         ModelIncomplete = new("model-incomplete", Attention,
             "one of your models is missing files",
             "a model that you added from a folder is missing files, so it cannot be run",
             "put the missing files in the model's folder and run the `weightswarm add` command that is shown"),
         Paused = new("paused", Note,
             "copying is paused",
-            "transfers and verification are paused by you, or for the monthly cap, the network link or the battery",
+            "you paused transfers and verification, or the monthly cap, network connection or battery caused a pause",
             "`weightswarm resume` ends a manual pause; `weightswarm doctor` explains any other cause"),
         Draining = new("draining", Note,
             "this node is draining",

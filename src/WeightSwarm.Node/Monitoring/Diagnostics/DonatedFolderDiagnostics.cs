@@ -51,7 +51,7 @@ internal sealed class DonatedFolderDiagnostics(DonationLedger ledger, NodeStore 
             DonatedFolderFaultCause.Away => (DiagnosticKinds.DonationUnavailable, "unavailable"),
             DonatedFolderFaultCause.ReadOnly => (DiagnosticKinds.DiskReadOnly, "read-only, but still served"),
             DonatedFolderFaultCause.NotPermitted => (DiagnosticKinds.WrongOwner,
-                status.State == DonatedFolderState.Away ? "unavailable" : "served, but takes no new copies"),
+                status.State == DonatedFolderState.Away ? "unavailable" : "still served, but cannot take new copies"),
             DonatedFolderFaultCause.TooManyOpenFiles => (DiagnosticKinds.TooManyOpenFiles, "unavailable"),
             DonatedFolderFaultCause.Unreadable => (DiagnosticKinds.DiskFails, "unavailable"),
             DonatedFolderFaultCause.Failing => (DiagnosticKinds.DiskFails, "being drained"),

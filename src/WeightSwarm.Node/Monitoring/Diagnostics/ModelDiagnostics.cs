@@ -49,11 +49,11 @@ internal sealed class ModelDiagnostics(
             .OrderByDescending(m => m.Origin.Verdict!.SinceMs).ToList();
         if (changed.Count == 0) return null;
         List<string> names = [.. changed.Select(m => m.Entry.Model).Distinct()];
-        var others = names.Count > 1 ? $"; also changed at the origin: {SentenceFormatter.JoinFirst(names[1..])}" : "";
+        var others = names.Count > 1 ? $"; other changed models: {SentenceFormatter.JoinFirst(names[1..])}" : "";
         return new Diagnostic(
             DiagnosticKinds.OriginChanged, "",
             $"{names[0]} {UpstreamStatusMessages.Format(changed[0], view.Policy)}{others}",
-            "The network makes extra copies of any model whose origin changes; `weightswarm health` shows details")
+            "The network makes extra copies of models that change on their site; `weightswarm health` shows details")
         {
             Items = names,
         };

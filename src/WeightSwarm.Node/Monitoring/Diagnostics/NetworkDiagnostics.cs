@@ -99,7 +99,7 @@ internal sealed class NetworkDiagnostics(
         var (independentNodes, wanted) = (CountIndependent(view, ListStoringNodes(view, now)), view.Policy.Copies);
         return independentNodes > wanted ? null : new Diagnostic(
             DiagnosticKinds.NoSpareNode, "",
-            $"Each model should have {Plural.Format(wanted, "copy", "copies")}, and there are enough nodes for " +
+            $"Each model should have {Plural.Format(wanted, "copy", "copies")}, and the nodes can hold only " +
             $"{independentNodes}: if one node leaves, no other can take over" +
             (view.Policy.Domains == FailureDomainRule.Subnet ? ". Nodes in one home count as one" : ""), InviteRemedy);
     }

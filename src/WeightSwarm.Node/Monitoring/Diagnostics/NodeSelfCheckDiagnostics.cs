@@ -30,8 +30,8 @@ internal sealed class NodeSelfCheckDiagnostics(SwarmCoreWorkQueue inbox) : IDiag
                 $"The clock of this machine is {DurationFormatter.Format(behind)} behind the newest data that this " +
                 "node has stored",
                 $"Turn on time synchronisation{ContainerEnvironment.OnHost}: `sudo timedatectl set-ntp true`. " +
-                "If the clock is correct now, it was ahead earlier, and the node recovers automatically when it " +
-                "reaches a peer");
+                "If the clock is already correct, the data was stored while it was fast; the node recovers " +
+                "automatically once it connects to a peer");
         if (core.CloneReason is not null)
             yield return new Diagnostic(
                 DiagnosticKinds.KeyShared, "",

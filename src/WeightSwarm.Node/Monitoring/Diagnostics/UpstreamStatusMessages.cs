@@ -25,7 +25,7 @@ internal static class UpstreamStatusMessages
             DownloadOriginState.Unreachable => $"cannot be reached on {host}",
             DownloadOriginState.Moved => $"has been renamed on {host}{detail}",
             DownloadOriginState.LicenceChanged => $"now has a different licence on {host}{detail}",
-            DownloadOriginState.Replaced => $"was replaced by other files on {host}{detail}",
+            DownloadOriginState.Replaced => $"now has different files on {host}{detail}",
             DownloadOriginState.Gated => $"is gated on {host}",
             DownloadOriginState.Disabled => $"was disabled by {host}",
             _ => $"is gone from {host}",

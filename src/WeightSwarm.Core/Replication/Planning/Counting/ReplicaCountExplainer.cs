@@ -34,7 +34,7 @@ internal sealed class ReplicaCountExplainer(
             ReplicaCountingDecision.NoRecord => "not counted: the node has not been seen recently",
             ReplicaCountingDecision.Lost =>
                 $"not counted: {DescribeAbsence(at, node)}, considered lost after {LostAfter}",
-            ReplicaCountingDecision.OverGrace => $"not counted: {DescribeAbsence(at, node)}, longer than {Grace}",
+            ReplicaCountingDecision.OverGrace => $"not counted: {DescribeAbsence(at, node)}, over the {Grace} limit",
             ReplicaCountingDecision.Probation => "not counted: " + DescribeProbation(node),
             ReplicaCountingDecision.FailedAudit => "not counted: failed an audit " +
                 DurationFormatter.FormatCompact(Math.Max(1, nodes.Now.UnixMs - tally.GetFailedAuditMs(at, slice))) +
@@ -69,8 +69,8 @@ internal sealed class ReplicaCountExplainer(
         var why = nodes.Young[node]
             ? "new node, on probation for another " +
                 $"{DurationFormatter.FormatCompact(nodes.Nodes[node].ProbationEndMs!.Value - nodes.Now.MonotonicMs)}"
-            : "on probation because other parts on this node failed audits";
-        return $"{why}; at most {tally.ProbationMax} of {count.Counts.Target} copies may be on such nodes";
+            : "on probation because the node failed audits of other parts";
+        return $"{why}; at most {tally.ProbationMax} of {count.Counts.Target} copies may be on nodes on probation";
     }
 
     private string DescribeConflict(int domain, int by) =>
@@ -93,7 +93,7 @@ internal sealed class ReplicaCountExplainer(
         var fetched = $"fetching, {claim.ProgressPercent} % done";
         if (tally.HasValidClaim(claim.Node)) return $"in progress: {fetched}";
         var delays = nodes.Timings.GetFetchDelays(urgency);
-        return "download ignored: " + tally.EvaluateClaim(claim, node, urgency) switch
+        return "download not counted: " + tally.EvaluateClaim(claim, node, urgency) switch
         {
             FetchClaimStatus.NoRecord => "the node has not been seen recently",
             FetchClaimStatus.Absent => $"offline for {DescribeAbsence(node)}",

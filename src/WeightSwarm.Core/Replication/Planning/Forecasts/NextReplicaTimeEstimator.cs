@@ -44,7 +44,7 @@ public sealed class NextReplicaTimeEstimator(SwarmView view, Instant now)
             .ToList();
         return best.Count > 0 ? EstimateFromProgress(model.Entry, best, bytes)
             : IsQueued(model, worst[0])
-                ? new NextReplicaTimeEstimate(bytes, 0, 0, null, "the other nodes are copying other parts first")
+                ? new NextReplicaTimeEstimate(bytes, 0, 0, null, "nodes with space are busy copying other parts")
             : EstimateStart(model, counts[worst[0]], bytes);
     }
 

@@ -24,7 +24,7 @@ internal enum ExceededLocationLimits : byte
 internal sealed record SaturatedLocation(string Name, string Kind, int Copies, int Limit, int Target)
 {
     public string Describe() => $"{Name} holds or is fetching {Copies} of {Target} copies (limit per {Kind}: {Limit})"
-        + (Copies < Limit ? ", and other nodes there rank higher" : "");
+        + (Copies < Limit ? ", and other nodes there are ahead in line" : "");
 }
 
 /// <summary>

@@ -51,7 +51,7 @@ internal static class FetchCancellationRule
             var by = nodes.GetOccupant(domain);
             if (by < 0) continue;
             var claimed = tally.ValidClaims.Any(c => c.Node == by);
-            if (!claimed) return $"another copy in the same {nodes.GetDomainName(domain)}";
+            if (!claimed) return $"there is already a copy in the same {nodes.GetDomainName(domain)}";
             if (tally.ValidClaims.Any(c => c.Node == by && c.Claim.IsBetterThan(claim)))
                 return $"another node is making a copy in the same {nodes.GetDomainName(domain)}";
         }

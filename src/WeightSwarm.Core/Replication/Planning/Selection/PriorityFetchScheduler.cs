@@ -44,7 +44,7 @@ internal sealed class PriorityFetchScheduler(
         {
             var step = wanted.Action == ReplicationPlanAction.Take ? Decide(wanted, freeBytes) : wanted;
             if (step.Action == ReplicationPlanAction.Take) freeBytes -= step.Bytes;
-            var purpose = isPinned ? "pinned on this node" : "this node has made room for this part";
+            var purpose = isPinned ? "pinned on this node" : "this node freed space to store this part";
             steps.Add(step with { Reason = step.Reason.Length == 0 ? purpose : $"{purpose}; {step.Reason}" });
         }
         return steps;

@@ -32,7 +32,7 @@ internal sealed class SliceFetchScheduler(
     ScarceSpaceAllocator? allocation)
 {
     public const string ModelTakesNoSlices =
-        "this node cannot store more of this model, which is no longer shared, in your own folder, or unreadable";
+        "this node cannot store more of this model: it is unreadable, no longer shared, or in your own folder";
 
     /// <summary>A node further back than this in the queue to fetch a model slice reserves no space for it.</summary>
     private const int LastReservingSlot = 16;
@@ -167,10 +167,10 @@ internal sealed class SliceFetchScheduler(
     private static string DescribeTurn(FetchCandidateRank candidates)
     {
         if (candidates.Rank == 0)
-            return candidates.PassesToYield == 0 ? "first in line to copy it, and about to start"
-                : "first in line; space is scarce, so waiting to see what other nodes fetch";
+            return candidates.PassesToYield == 0 ? "this node is first in line and about to copy the part"
+                : "this node is first in line, but space is scarce, so it waits to see what other nodes fetch";
         var share = candidates.Location is { } full ? $" because {full.Describe()}" : "";
-        return $"number {candidates.Rank + 1} in line{share}: starts if the nodes ahead do not";
+        return $"this node is number {candidates.Rank + 1} in line{share}; it copies the part if no node ahead does";
     }
 
     private ReplicationPlanStep TakeIfAllowed(ReplicaDeficit deficit, int slot, (Hash256, int) key)
@@ -181,7 +181,7 @@ internal sealed class SliceFetchScheduler(
                 "free space is reserved for parts with fewer copies");
         if (_freeBytes - _started.GetReservedBytes(deficit) < deficit.Bytes)
             return CreateStep(
-                ReplicationPlanAction.Wait, deficit, _timings.PlanMs, "free space is reserved for unfinished models");
+                ReplicationPlanAction.Wait, deficit, _timings.PlanMs, "space is reserved for partly fetched models");
         if (!budget.TryOpen(deficit.Bytes, deficit.Urgency))
             return CreateStep(ReplicationPlanAction.Wait, deficit, _timings.PlanMs,
                 $"this node must first fetch {Plural.Format(budget.Open, "other part", "other parts")}");
@@ -197,7 +197,7 @@ internal sealed class SliceFetchScheduler(
         var c = tally.Counts;
         var correlated = c.Correlated == 0 ? "" : $" ({c.Correlated} of them offline in a mass outage)";
         return $"{Plural.Format(c.Durable, "copy", "copies")} of {c.Target}, {c.Recent} seen recently{correlated}, " +
-            $"{c.Online} online, {c.Claims} in progress: {tally.Need} more needed";
+            $"{c.Online} online, {c.Claims} being fetched: {tally.Need} more needed";
     }
 
     private static ReplicationPlanStep CreateStep(
