@@ -33,6 +33,6 @@ internal sealed partial class ClockAgreementMonitor(
         }
     }
 
-    [LoggerMessage(2103, LogLevel.Warning, "Could not save the time left until scheduled deletions: {Problem}")]
+    [LoggerMessage(2103, LogLevel.Warning, "Could not save the countdowns of scheduled deletions: {Problem}")]
     private partial void LogNotSaved(string problem);
 }

@@ -29,7 +29,7 @@ internal static class AcknowledgeSingleCopyCommand
         session.Print(
             "acknowledge", json => json.WriteBoolean("single_copy", reply.Acknowledged),
             text => text.Hanging("", reply.Acknowledged
-                ? "Having a single copy is no longer reported as a problem, until another node joins. Damage and " +
+                ? "Until another node joins, having a single copy is no longer reported as a problem. Damage and " +
                     "loss are still reported, and `weightswarm health` still shows the risk."
                 : "From now on, having a single copy is reported as a problem again."));
         return ExitCode.Ok;

@@ -60,7 +60,7 @@ internal static class AddCommand
             "--licence", "SPDX", "Licence, such as Apache-2.0 or LicenseRef-Llama (default: from the model card)");
         licence.Aliases.Add("--license");
         var revision = CreateTextOption(
-            "--revision", "R", "Revision (default: inferred from the folder, or derived from the content)");
+            "--revision", "R", "Model revision (default: inferred from the folder, or a hash of the files)");
         var copies = CommonOptions.Copies("Number of copies to keep, 1 to 64 (default: from the network rules)");
         var force = new Option<bool>("--force") { Description = "Add the model even if a weight file is broken" };
         var origin = CreateTextOption(

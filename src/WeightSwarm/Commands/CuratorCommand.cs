@@ -41,7 +41,7 @@ internal static class CuratorCommand
             CustomParser = CommonOptions.ParseDuration,
         };
         var command = new Command(
-            "add", "Let a node add models, or change its scope, budget or expiry (requires the founder's key)")
+            "add", "Let a node add models, or change its limits (requires the founder's key)")
         {
             node, scope, budget, term,
         };
@@ -105,7 +105,7 @@ internal static class CuratorCommand
         using var daemon = await session.ConnectAsync();
         var reply = await daemon.Client.RemoveCuratorAsync(request, daemon.Unary());
         session.PrintMessage(
-            $"{Plural.Format(reply.TakenOver, "model")} transferred to the founder, {reply.Dropped} dropped from the " +
+            $"{Plural.Format(reply.TakenOver, "model")} now curated by the founder, {reply.Dropped} dropped from the " +
             "catalogue; no copies were deleted");
         return Print(session, reply);
     }

@@ -61,7 +61,7 @@ internal static class DrainCommand
         var text = session.Terminal.CreateErrorOutput();
         text.Line(now.SlicesLeft == 0
             ? "This node stores no data for the network. While draining, it will not accept any."
-            : $"This hands over the {ByteSize.FormatCompact(now.BytesLeft)} stored for the network to other nodes, " +
+            : $"This node hands its {ByteSize.FormatCompact(now.BytesLeft)} of network data over to other nodes, " +
                 "then deletes it here. It takes as long as they need to copy it; no new data is accepted in the " +
                 "meantime.");
         if (now.SlicesInPlace > 0) text.Line("Your own files are kept and remain shared.");

@@ -163,8 +163,8 @@ internal static class ExportCommand
                     + $"{ByteSize.FormatCompact(bytes)}, {how}");
                 if (outcome.UserFilesCopied > 0)
                     text.Line(
-                        "Your own large files were copied, because an edit through a hard link would change the " +
-                        "originals. They are linked only if you own them and they are read-only.");
+                        "Large files that you added were copied, because editing a hard link would change the " +
+                        "originals. Only read-only files that belong to your user are linked.");
                 text.Line(formatUsage(revision.Length == 0 ? layout.Name : $"{layout.Name}, revision {revision}"));
             });
     }

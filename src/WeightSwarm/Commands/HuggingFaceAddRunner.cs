@@ -125,10 +125,10 @@ internal static class HuggingFaceAddRunner
         {
             [] => "interrupted: if a download has started, the daemon finishes it and publishes the model; check " +
                 "with 'weightswarm jobs'",
-            [var job] => $"the daemon keeps downloading {job.Model} and will publish it: 'weightswarm jobs' shows "
+            [var job] => $"the daemon is still downloading {job.Model} and will publish it: 'weightswarm jobs' shows "
                 + $"progress, and 'weightswarm jobs cancel {job.Number}' cancels it",
-            _ => "the daemon keeps downloading these models and will publish them; 'weightswarm jobs' shows progress. "
-                + "To cancel one:",
+            _ => "the daemon is still downloading these models and will publish them; 'weightswarm jobs' shows "
+                + "progress. To cancel one:",
         })
     {
         Details = unfinished.Length > 1

@@ -17,7 +17,7 @@ internal static class InviteCommand
         if (reply.Warning.Length > 0) session.PrintHint(reply.Warning);
         if (reply.At.Length > 0 && !session.Json)
         {
-            session.PrintMessage("An invite cannot contain a host name. To join through this node's host name, run:");
+            session.PrintMessage("The invite holds only IP addresses. To join by this node's host name, add --at:");
             session.Terminal.CreateErrorOutput()
                 .Unwrapped($"  weightswarm network join {reply.Invite} --at {reply.At}");
         }

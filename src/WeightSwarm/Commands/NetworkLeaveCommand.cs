@@ -49,7 +49,7 @@ internal static class NetworkLeaveCommand
 
     private static IEnumerable<string> Describe(LeavePreview preview, int maxListed)
     {
-        yield return $"This leaves the network {(preview.Name.Length > 0 ? preview.Name : preview.NetworkId)}. "
+        yield return $"You are leaving the network {(preview.Name.Length > 0 ? preview.Name : preview.NetworkId)}. "
             + "All files stay on this node.";
         if (preview.LastCopies is { Count: > 0 and var count } last)
         {

@@ -36,7 +36,7 @@ internal static class OfferModelsCommand
         };
         var includePrivate = new Option<bool>("--include-private")
         {
-            Description = $"Make {name} also include the models that come from a private network",
+            Description = $"With {name}, also offer the models that come from a private network",
         };
         includePrivate.Validators.Add(result =>
         {

@@ -55,7 +55,7 @@ internal sealed record DiscoveredModelRow(DiscoveredModel Model, StandingInfo St
         : Model.Problem.Length > 0 ? $"cannot be shared: {Model.Problem}"
         : !Model.HasWeights ? "has no weight files"
         : Status.IsTooSmall
-            ? $"is too small a part of the catalogued model {Status.Model} to be shared: 'weightswarm restore " +
+            ? $"has too little of the catalogued model {Status.Model} to be shared: 'weightswarm restore " +
                 $"{ShellQuoting.Quote(Status.Model)} DIR' downloads the rest"
         : "";
 

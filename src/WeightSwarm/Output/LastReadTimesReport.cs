@@ -28,7 +28,7 @@ internal static class LastReadTimesReport
             text.Field("Last read", $"{read.Name}@{DisplayFormatter.Abbreviate(read.Revision)}: {Format(read, now)}");
         if (reads.Count > MaxShown)
             text.Field("Last read", $"{Plural.Format(reads.Count - MaxShown, "more model")}, all read more recently " +
-                "than these");
+                "than those above");
     }
 
     /// <summary>

@@ -114,7 +114,7 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
         foreach (var model in changed.Take(shown))
             text.Line($"{GetName(model)} {UpstreamStatusFormatter.DescribeChange(model, now)}");
         if (changed.Count > shown)
-            text.Line("Availability at the original download URL changed for " +
+            text.Line("The original site has also changed for " +
                 $"{Plural.Format(changed.Count - shown, "more model")}; see `weightswarm health --wide`");
     }
 
@@ -223,7 +223,7 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
         if (next.BytesDone == 0) return hasStarted ? "another copy is in progress" : "another copy is about to start";
         return $"another copy is in progress, {ByteSize.FormatCompact(next.BytesDone)} of " +
             $"{ByteSize.FormatCompact(next.Bytes)}"
-            + (next.ExpectedMs == 0 ? "" : $", expected around {FriendlyTime.Format(next.ExpectedMs, clock)}");
+            + (next.ExpectedMs == 0 ? "" : $", should finish around {FriendlyTime.Format(next.ExpectedMs, clock)}");
     }
 
     private string GetName(ModelHealth model) => _names.Format(model.Name, model.Revision);

@@ -47,7 +47,7 @@ internal static class NodeDetailsPrinter
     {
         (0, 0) => "forwards no ports to this node (UPnP, NAT-PMP)",
         (var gossip, 0) => $"forwards port {gossip} to the gossip port",
-        (0, var torrent) => $"forwards port {torrent} to BitTorrent, and none to the gossip port",
+        (0, var torrent) => $"forwards port {torrent} to BitTorrent, but no port for gossip",
         var (gossip, torrent) => $"forwards port {gossip} to the gossip port, and {torrent} to BitTorrent",
     };
 

@@ -30,7 +30,7 @@ internal static class NodeLabelsReport
         text.Line(reply.Domains switch
         {
             "subnet" => "Copies on nodes with the same operator, site or subnet count as one.",
-            "node" => "In this network every node's copy counts, whatever its labels.",
+            "node" => "In this network each node's copy counts separately, whatever the node's labels.",
             _ => "These labels are published once this node joins a network.",
         });
         if (reply.Domains == "subnet")

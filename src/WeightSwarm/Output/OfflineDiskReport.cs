@@ -19,7 +19,7 @@ internal static class OfflineDiskReport
             text => WriteText(text, models, verified, session.IsWide));
         foreach (var model in models.Where(model => model.Problem.Length > 0))
             session.PrintHint(
-                $"{model.Folders[0]}: {model.Problem}. Any other disk that stores part of this model also has its " +
+                $"{model.Folders[0]}: {model.Problem}. Try another disk that stores part of this model: each has the " +
                 "metadata");
         if (!verified && models.Count > 0)
             session.PrintHint(

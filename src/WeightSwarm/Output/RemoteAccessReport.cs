@@ -71,7 +71,7 @@ internal static class RemoteAccessReport
                 : $"Remote access needs a valid password in {reply.PasswordFile}; the daemon's log has the details.");
         else if (inContainer && reply.Url.StartsWith("http://127.0.0.1:", StringComparison.Ordinal))
             session.PrintHint(
-                "The address works on the container's host, if the port is published under the same number. On " +
+                "This address works on the container's host if you publish the port with the same number. On " +
                 "another machine, replace 127.0.0.1 with the host's name. To make this command print the host's " +
                 $"name, set {SettingTable.DashboardUrl.Variable}.");
         else if (reply is { Listen.Length: > 0, Url.Length: 0 })
@@ -91,7 +91,7 @@ internal static class RemoteAccessReport
         }
         else if (reply.EndpointPrivate)
             session.PrintHint(
-                "This address works only inside the container: the LAN port serves models only if this node is in a " +
+                "This address works only inside the container: this node serves models to the LAN only if it is in a " +
                 "public network. Restore the model you need to a volume instead.");
         else if (!isOpen)
             session.PrintHint(
@@ -99,7 +99,7 @@ internal static class RemoteAccessReport
                 + $"`-e {SettingTable.LanPort.Variable}=6893 -p 6893:6893`.");
         else if (session.Terminal.OutIsTerminal)
             session.PrintHint(
-                "Publish the container's port under the same number on its host. On another machine, use the "
-                + "host's name.");
+                "Publish the container's port on its host with the same number. On another machine, put the "
+                + "host's name in the address.");
     }
 }

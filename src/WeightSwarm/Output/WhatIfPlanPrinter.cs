@@ -60,7 +60,7 @@ internal static class WhatIfPlanPrinter
         if (reply.Draws == 1) return;
         text.Line("worst:  " + FormatTotals(reply.Worst));
         if (reply.Models.Any(model => model.HasDrawsLost)) text.Line("mean:   " + FormatMeanLoss(reply));
-        text.Line($"{reply.Draws} random draws of which nodes are lost, with seed {reply.Seed}; the median and worst " +
+        text.Line($"{reply.Draws} trials, each losing random nodes, with seed {reply.Seed}; the median and worst " +
             "outcomes are computed for each model");
     }
 
@@ -109,7 +109,7 @@ internal static class WhatIfPlanPrinter
         $"{totals.Thin} thin, {totals.Endangered} endangered, {totals.Critical} critical, {totals.Lost} lost; "
         + (totals.BytesToCopy == 0 ? "nothing to copy" : $"{ByteSize.FormatCompact(totals.BytesToCopy)} to copy")
         + (totals.BytesUnplaced > 0
-            ? $"; {ByteSize.FormatCompact(totals.BytesUnplaced)} has no source or nowhere to go"
+            ? $"; {ByteSize.FormatCompact(totals.BytesUnplaced)} cannot be copied (no source or no space)"
             : totals.BytesToCopy > 0 ? ", with enough free space for it" : "");
 
     private static string FormatSize(ulong bytes) => bytes == 0 ? "-" : ByteSize.FormatCompact(bytes);

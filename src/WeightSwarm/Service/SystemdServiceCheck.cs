@@ -17,7 +17,7 @@ internal sealed class SystemdServiceCheck(HostMachine machine, string folder, Ca
     public string RestartRemedy => IsService
         ? "Restart it: `sudo systemctl restart weightswarm`; its log is in `sudo journalctl -u weightswarm`"
         : ContainerEnvironment.IsCurrent ? ContainerEnvironment.RestartAdvice
-        : $"End its process, then start it as you did before, for example with `{ForegroundCommand}`";
+        : $"End the daemon's process, then start it as you did before, for example with `{ForegroundCommand}`";
 
     private string ForegroundCommand => $"weightswarm --state {ShellQuoting.Quote(folder)} daemon";
 

@@ -72,7 +72,7 @@ internal static class AuditReplyMapper
         ReplicaAuditStatus.Audited => "; audited recently",
         ReplicaAuditStatus.Stale => "; not audited recently",
         ReplicaAuditStatus.None => "; not audited yet",
-        ReplicaAuditStatus.NoAuditor => "; no node at another location can audit it yet",
+        ReplicaAuditStatus.NoAuditor => "; no node at another location can audit this copy yet",
         _ => "",
     };
 }

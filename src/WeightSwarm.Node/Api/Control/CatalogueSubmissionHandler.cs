@@ -62,8 +62,8 @@ internal sealed class CatalogueSubmissionHandler(
         if (named.FirstOrDefault(entry => core.FindWithdrawal(entry.ModelId) is not null) is { } withdrawn)
             throw new CommandException(
                 CommandExitCode.Refused, "withdrawn",
-                $"{withdrawn.Model} was withdrawn from this network; to bring it back, 'add' a folder with its files, "
-                    + "which `weightswarm restore MODEL DIR` creates");
+                $"{withdrawn.Model} was withdrawn from this network; to bring it back, get its files with "
+                    + "`weightswarm restore MODEL DIR`, then 'add' that folder");
         var nowMs = clock.Now.UnixMs;
         return
         [

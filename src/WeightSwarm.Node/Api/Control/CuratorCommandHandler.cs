@@ -20,7 +20,7 @@ internal sealed class CuratorCommandHandler(
         if (request.Scope.Length > 256 || request.Scope.Any(char.IsControl))
             throw CommandException.Usage(
                 "bad-scope",
-                $"--scope has {request.Scope.Length} characters; it must be at most 256 printable characters");
+                $"--scope must be printable text of at most 256 characters (it has {request.Scope.Length})");
         if (request.BudgetBytes > 1UL << 60 || request.TermS > 100UL * 366 * 86_400)
             throw CommandException.Usage("bad-limit", "--budget must be at most 1 EiB, and --for at most 100 years");
         await curators.AddAsync(

@@ -41,7 +41,7 @@ internal sealed class DonatedSpaceHandler(
             reply.Warnings.AddRange(warnings);
             if (request.TakeOver && result.Outcome == DonateOutcome.Created)
                 reply.Notes.Add(
-                    $"{result.Message}. The network counts the folder's copies once verified: see `weightswarm ls`");
+                    $"{result.Message}. Its parts count as copies once they are verified: see `weightswarm ls`");
             if (result.Outcome is DonateOutcome.Forgotten or DonateOutcome.Moved) reply.Notes.Add(result.Message);
             if (bytes > 0) reply.Notes.AddRange(FailureDomainWarnings.Build(await inbox.GetViewAsync(cancellation)));
             return reply;

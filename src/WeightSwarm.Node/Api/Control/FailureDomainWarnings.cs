@@ -32,7 +32,7 @@ internal static class FailureDomainWarnings
         return
         [
             $"All nodes of this network {Shared}. {Invite}",
-            "For testing, the founder can make every machine's copy count as a separate one: " +
+            "For testing, the founder can have each node's copy counted separately: " +
             "`weightswarm network set --domains node`",
         ];
     }

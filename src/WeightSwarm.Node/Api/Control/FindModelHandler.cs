@@ -21,7 +21,7 @@ internal sealed class FindModelHandler(SwarmCoreWorkQueue inbox, ManifestFileSea
     public async Task<FindReply> FindAsync(FindRequest request, CancellationToken cancellation)
     {
         if (request.Text.Length == 0 == (request.Sha256.Length == 0))
-            throw CommandException.Usage("bad-find", "give either a search text or the SHA-256 of a file");
+            throw CommandException.Usage("bad-find", "give either text to search for or the SHA-256 of a file");
         var swarm = await inbox.GetSnapshotAsync(cancellation);
         var index = GetIndex(ModelLookup.RequireModels(swarm));
         var named = index.Find(request.Text, out var by);

@@ -23,8 +23,8 @@ internal sealed class ModelHealthHandler(
 {
     private const string Basis =
         "counted: the holder has hashed every piece and signed a statement that it has the copy, and no audit by " +
-        "this node contradicts that; verified: counted, and either this node's own or recently audited with random " +
-        "samples by a node in another failure domain; claimed: counted, but not verified";
+        "this node contradicts that; verified: a counted copy that is this node's own or was recently audited with " +
+        "random samples by a node in another failure domain; claimed: any other counted copy";
     private const string NoEstimate =
         "not estimated: a yearly risk is meaningless with this network's short test timers (--pace drill)";
 

@@ -73,10 +73,10 @@ internal sealed class NetworkCommandHandler(
             FollowsNetwork = after.Entry.Copies == 0,
         };
         if (after.Entry.Copies != copies)
-            reply.Notes.Add("Someone else also added this model, and the target they set takes precedence; " +
+            reply.Notes.Add("Someone else also added this model, and their number of copies takes precedence; " +
                 "the network's founder can overrule it");
         if (after.Origin.HasChanged) reply.Notes.Add(
-            "The network keeps extra copies, because the site that the model came from has changed or removed it");
+            "The network keeps extra copies, because the model was changed or removed at its original site");
         if (after.IsFounderEntry && !before.IsFounderEntry)
             reply.Notes.Add("The model's catalogue entry now belongs to the founder, so whoever added the model " +
                 "can no longer change or withdraw it");

@@ -75,7 +75,7 @@ internal sealed class PinHandler(
                 "draining", entry, "this node is moving its copies away; to cancel, run `weightswarm drain cancel`");
         if (core.Declines.FindMatchingRule(entry) is not null || store.Unshared.List().Contains(entry.ModelId))
             throw CreateError(
-                "declined", entry, "this node is set not to store it. " +
+                "declined", entry, "a rule on this node declines the model. " +
                 "`weightswarm declined` shows the rule and how to remove it");
         var missing = GetMissingBytes(core, entry);
         if (missing == 0) return entry;

@@ -70,7 +70,7 @@ internal static class PlanExplanationMapper
             || step?.Action == ReplicationPlanAction.Blocked && isHeld;
         if (step is not null && !hasNothingToDo) return $"here: {Format(step.Action)}: {step.Reason}";
         if (count.Need == 0 && count.Claims == 0)
-            return count.Durable >= count.Target ? "nothing: all copies exist"
+            return count.Durable >= count.Target ? "nothing to do: all copies exist"
                 : "wait: the offline copies may still come back";
         return count.Need == 0 ? $"{count.Claims} being fetched"
             : $"{Plural.Format(count.Need, "more copy", "more copies")} needed; each other node decides whether to " +

@@ -18,7 +18,7 @@ internal static class MetricDefinitions
     public static readonly MetricDefinition
         BuildInfo = new("weightswarm_build_info", "always 1", "the running version") { Label = "version" },
         NeedAttention = new("weightswarm_things_need_owner", "count",
-            "problems that need attention; absent for a minute after startup"),
+            "problems that need attention; omitted in the first minute after startup"),
         Diagnostics = new("weightswarm_troubles", "count",
             "number of current problems; omitted if there are none")
         { Label = "name, gravity" },
@@ -41,7 +41,7 @@ internal static class MetricDefinitions
         LastCheck = new("weightswarm_last_check_timestamp_seconds", "Unix time",
             "when any part last passed a hash check; 0 if never"),
         OldestCheck = new("weightswarm_oldest_check_timestamp_seconds", "Unix time",
-            "when the least recently verified part was verified");
+            "last hash check of the part unchecked for longest");
 
     /// <summary>Bytes transferred or read since the daemon started.</summary>
     public static readonly MetricDefinition

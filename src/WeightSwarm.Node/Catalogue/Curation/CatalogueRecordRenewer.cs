@@ -84,7 +84,7 @@ internal sealed partial class CatalogueRecordRenewer(
     private partial void LogRenewed(int count);
 
     [LoggerMessage(2811, LogLevel.Information,
-        "The term of curator {Curator} has ended; the founder re-signed that curator's {Count} catalogue entries")]
+        "The appointment of curator {Curator} has expired; the founder took over its {Count} catalogue entries")]
     private partial void LogTermEnded(NodeId curator, int count);
 
     [LoggerMessage(2812, LogLevel.Warning, "Catalogue maintenance failed and will be retried: {Problem}")]

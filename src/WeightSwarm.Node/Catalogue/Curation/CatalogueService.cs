@@ -146,8 +146,8 @@ internal sealed class CatalogueService(SigningKeySelector keys, SwarmCoreWorkQue
         if (entry.Bytes <= curator.BudgetBytes - used) return;
         throw new CommandException(
             CommandExitCode.Refused, "over-budget",
-            $"{entry.Model} is {ByteSize.Format(entry.Bytes)}, and this node has already catalogued " +
-            $"{ByteSize.Format((ulong)used)} of a budget of {ByteSize.Format(curator.BudgetBytes)}: ask the founder " +
+            $"{entry.Model} is {ByteSize.Format(entry.Bytes)}, and this node has already used " +
+            $"{ByteSize.Format((ulong)used)} of its {ByteSize.Format(curator.BudgetBytes)} budget: ask the founder " +
             "for a larger budget, or withdraw a model");
     }
 

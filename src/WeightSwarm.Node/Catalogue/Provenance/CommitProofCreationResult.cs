@@ -10,7 +10,7 @@ namespace WeightSwarm.Node.Catalogue.Provenance;
 internal sealed record CommitProofCreationResult(Hash256? Hash, string Note)
 {
     /// <summary>Creates the result for a proof that could not be built, although no mismatch was found.</summary>
-    public static CommitProofCreationResult None(string reason) => new(null, $"no Git commit proof kept: {reason}");
+    public static CommitProofCreationResult None(string reason) => new(null, $"saved no Git commit proof: {reason}");
 
     /// <summary>
     /// Checks that every local file of a model matches its Git commit and, if so, stores the Git objects that prove it.
@@ -30,11 +30,11 @@ internal sealed record CommitProofCreationResult(Hash256? Hash, string Note)
         if (compared.Fault.Length > 0) return Mismatch(compared.Fault);
         var needed = isHashed ? manifest.Files.Length : found.Chain.Files.Count(file => !file.IsPointer);
         return compared.Files == needed
-            ? new(store.Put(bytes), $"Git commit proof kept: all files match commit {found.Chain.Id}")
+            ? new(store.Put(bytes), $"saved a proof that all files match Git commit {found.Chain.Id}")
             : None($"{needed - compared.Files} of the model's files are missing or incomplete on this node");
     }
 
     // Warn, because the files do not match their stated commit. That is more serious than a busy server.
     private static CommitProofCreationResult Mismatch(string reason) =>
-        new(null, $"warning: no Git commit proof kept: {reason}");
+        new(null, $"warning: saved no Git commit proof: {reason}");
 }

@@ -328,7 +328,7 @@ internal sealed class ModelRestorer(
         var missing = await inbox.QueryAsync(
             core => ModelSourceFinder.GetSlicesWithoutSource(core, entry.ModelId), cancellation);
         var reason = missing.IsEmpty
-            ? $"every part has an online holder, but {stall}"
+            ? $"every part is on a node that is online, but {stall}"
             : $"no node that has part {string.Join(", ", missing.Slices.Take(20))} is online " +
                 $"(see `weightswarm why {ShellQuoting.Quote(entry.Model)}`)";
         if (origins.Describe(entry) is { Length: > 0 } origin) reason += $"; the origin {entry.Origin} is {origin}";

@@ -24,7 +24,7 @@ internal static class IncompleteModelFileCheck
             throw new CommandException(
                 CommandExitCode.Refused, "donated-files",
                 $"'{donated}' is part of a donated folder, whose files can be incomplete even at their full size. " +
-                $"Restore the model with {FormatCommand(ShellQuoting.Quote(donated))}, then add DIR");
+                $"Restore the model with {FormatCommand(ShellQuoting.Quote(donated))}, then add the restored folder");
         var sparse = paths.Find(path => SparseFiles.FindHole(path) is not null);
         var suspect = paths.Find(path => DonatedFolderStructure.IsSliceFile(Path.GetFileName(path)))
             ?? (IsHubSnapshot(scan.Root) ? null : IsTorrentFolder(scan.Root) ? sparse : paths.Find(LacksPieces));

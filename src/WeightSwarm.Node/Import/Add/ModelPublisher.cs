@@ -67,7 +67,7 @@ internal sealed class ModelPublisher(
         };
         if (key?.Curator is { } curator)
             notes.AddRange(entry.Aliases.Names.Except(entry.Aliases.LimitToScope(curator.Scope).Names)
-                .Select(other => $"the model's former name {other} is ignored: this node may not catalogue that name"));
+                .Select(other => $"the model's former name {other} is ignored: it is outside this curator's scope"));
         if (completeness == ModelFileSetCompleteness.Unconfirmed)
             notes.Add("Hugging Face may have more files for this revision; to check and add the " +
                 $"rest, run `weightswarm add {ShellQuoting.Quote($"{entry.Model}@{entry.Revision}")}`");

@@ -32,7 +32,7 @@ internal sealed class LocalSliceSeeder(ReplicaWorkQueue replica, NodeStore store
         if (coverage.GetSlices().IsEmpty)
             throw new CommandException(
                 CommandExitCode.Incomplete, "less-than-a-slice",
-                $"the local files do not completely cover any of the {entry.Slices} parts of {entry.Model}: " +
+                $"none of the {entry.Slices} parts of {entry.Model} is complete in the local files: " +
                 $"`weightswarm restore {ShellQuoting.Quote(entry.Model)} {ShellQuoting.Quote(path)}` " +
                 "downloads the rest");
         if (store.Models.List().Any(local => !local.InPlace && local.Key.Model == entry.ModelId))

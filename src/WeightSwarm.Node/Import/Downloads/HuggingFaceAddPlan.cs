@@ -71,7 +71,7 @@ internal sealed record HuggingFaceAddPlan(
         if (request.Files.Count == 0 && wanted.Length < modelFiles.Length)
             notes.Add(
                 $"the {(choice.Tag.Length > 0 ? "quantisation" : "URL")} selects {wanted.Length} of " +
-                $"{modelFiles.Length} files; to get them all, add {model.Name}");
+                $"{modelFiles.Length} files; to get them all, run 'add' with just {model.Name}");
         var revision = wanted.Length == modelFiles.Length ? model.Commit
             : CommitSubsetRevisionName.GetRevision(model.Commit, wanted.Select(file => file.Path));
         return new HuggingFaceAddPlan(

@@ -154,14 +154,14 @@ internal sealed class HuggingFaceLookupRunner(
 
         async Task WaitAsync(TimeSpan wait, CancellationToken ended)
         {
-            job.Progress.SetWaiting($"the rate limit of {job.Stored.Hub} is reached", clock.Time.GetLocalNow() + wait);
+            job.Progress.SetWaiting($"reached the rate limit of {job.Stored.Hub}", clock.Time.GetLocalNow() + wait);
             await Task.Delay(wait, clock.Time, ended);
             job.Progress.SetWaiting("");
         }
     }
 
     /// <summary>Aborts a rate-limited lookup, which the caller then restarts as a background job.</summary>
-    private sealed class RateLimitedException(TimeSpan wait) : Exception("the server's rate limit is reached")
+    private sealed class RateLimitedException(TimeSpan wait) : Exception("the server's rate limit was reached")
     {
         public TimeSpan Wait => wait;
     }

@@ -87,7 +87,7 @@ internal static class CatalogueSubmissionSelector
         {
             { IsUnshared: true } => throw new CommandException(
                 CommandExitCode.Refused, "unshared",
-                $"{found[0].Model} was unshared, which added a rule that declines it; find the rule's number with "
+                $"{found[0].Model} was unshared, so a rule now declines it; find the rule's number with "
                     + "`weightswarm declined`, and remove the rule with `weightswarm accept N`"),
             { Slices: 0 } => throw new CommandException(
                 CommandExitCode.Incomplete, "not-held",

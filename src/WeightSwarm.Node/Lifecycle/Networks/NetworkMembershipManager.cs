@@ -66,7 +66,7 @@ internal sealed class NetworkMembershipManager(
         var peers = targets.Addresses.Select(address => new InviteBootstrapPeer(address, null)).ToList();
         var changed = network.Network != invite.Network;
         if (changed && !leaveCurrent && network.Network is { } current)
-            throw CreateHasNetworkError(current, "add --yes to leave it and join the other one (all files are kept)");
+            throw CreateHasNetworkError(current, "add --yes to switch to the invite's network (all files are kept)");
         if (!changed) store.Membership.Join(invite.Network, default, peers);
         else await SwitchAsync(new NetworkMembershipChange(invite.Network) { Peers = peers }, offer, cancellation);
         names.Remember(invite.Network, targets.Names);

@@ -35,9 +35,9 @@ internal sealed partial class StartupNetworkJoiner(
         else if (Current != invite.Network && store.Membership.IsConfigured(invite.Network)) LogLeft(source);
         else if (Current is { } current && current != invite.Network)
             Report(
-                $"{source} is an invite to another network, so this node has stayed in its own",
+                $"{source} is an invite to another network, but this node stays in its current network",
                 "To switch networks and keep all files, run `weightswarm network join INVITE`; to stay, remove the " +
-                "variable",
+                "environment variable",
                 invite.Network);
         else await JoinAsync(source, invite, cancellationToken);
     }

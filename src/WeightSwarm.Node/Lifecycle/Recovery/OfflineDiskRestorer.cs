@@ -30,8 +30,8 @@ internal sealed class OfflineDiskRestorer(
         return content is not null ? new OfflineDiskRestorer(model, content, report, warn) : throw new CommandException(
             CommandExitCode.Incomplete, "no-metainfo",
             $"{name} is in {model.Folders[0]}, but cannot be verified: {problem}. If another disk has parts of " +
-            "this model, add it to --from; or run `weightswarm donate --take-over` on a node whose network lists " +
-            "the model");
+            "this model, add that disk to --from; or run `weightswarm donate --take-over` on a node whose network " +
+            "lists the model");
     }
 
     /// <summary>Restores all selected files to the target folder, or none if any byte range is missing.</summary>
@@ -93,7 +93,7 @@ internal sealed class OfflineDiskRestorer(
             && m.Id.ToString().StartsWith(name, StringComparison.OrdinalIgnoreCase)) ?? throw new CommandException(
             CommandExitCode.NotFound, "no-such-model",
             $"no model named '{name}' was found" +
-            (unnamed.Count == 0 ? "" : $", but it may be among the {unnamed.Count} without recovery metadata") +
+            (unnamed.Count == 0 ? "" : $", but it may be among the {unnamed.Count} whose names are not on the disks") +
             $"; {NameSuggestions.FormatQuestion(ModelReferenceResolver.Suggest(name, entries))}" +
             $"`weightswarm ls --from {string.Join(' ', disks.Select(ShellQuoting.Quote))}` lists what the disks hold");
     }

@@ -194,7 +194,7 @@ internal sealed class HttpRangeDownloader(RestrictedHttpClient client, Clock clo
         var isIgnored = !SkipsToRange && response.StatusCode == HttpStatusCode.OK && range.Length < bytes;
         var error = HttpRangeResponseValidator.Validate(
             response, isIgnored ? new ByteRange(0, bytes - 1) : range, path, bytes, clock.Time.GetUtcNow());
-        if (isIgnored) error ??= new WebSeedError(WebSeedErrorKind.RangeIgnored, "the server sends only whole files");
+        if (isIgnored) error ??= new WebSeedError(WebSeedErrorKind.RangeIgnored, "the server ignores range requests");
         if (error is null)
             return (new HttpRangeResponse(
                 response, await response.Content.ReadAsStreamAsync(cancellation),

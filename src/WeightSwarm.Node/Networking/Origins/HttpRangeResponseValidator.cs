@@ -106,7 +106,7 @@ internal static class HttpRangeResponseValidator
         if (headers.ContentLength is { } length && length != fileBytes)
             return WrongFile($"the server's file has {length} bytes instead of {fileBytes}");
         return range.First > MaxSkippedBytes
-            ? WrongFile("the server sends only whole files, and too much of this file would have to be skipped")
+            ? WrongFile("the server ignores range requests, and the data needed is too far into the file")
             : null;
     }
 

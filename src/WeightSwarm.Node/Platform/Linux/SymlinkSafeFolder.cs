@@ -127,6 +127,6 @@ public sealed class SymlinkSafeFolder : IDisposable
     private UnauthorizedAccessException CreateAccessDenied(string name, UnixUser user, Exception? cause) => new(
         $"user {user.Id} has no access to '{System.IO.Path.Combine(Path, name)}'"
             + (user.Id == FileOwner.CurrentUserId ? ""
-                : "; root uses that user's permissions, because the user owns the folder or a symbolic link to it"),
+                : "; root acts as that user here, because that user owns the folder or a symbolic link to it"),
         cause);
 }

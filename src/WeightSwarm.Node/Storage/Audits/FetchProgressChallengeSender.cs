@@ -38,6 +38,6 @@ internal sealed partial class FetchProgressChallengeSender(
     }
 
     [LoggerMessage(3060, LogLevel.Warning,
-        "{Claimant} claims to be fetching slice {Slice} of {Model} but sent an invalid proof: {Fault}")]
+        "{Claimant} claims to be fetching slice {Slice} of {Model} but sent an invalid proof of progress: {Fault}")]
     private partial void LogFault(string claimant, int slice, string model, string fault);
 }

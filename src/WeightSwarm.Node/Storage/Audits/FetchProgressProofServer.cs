@@ -83,10 +83,10 @@ internal sealed partial class FetchProgressProofServer(
         }
     }
 
-    [LoggerMessage(3050, LogLevel.Debug, "Too busy to prove to {Peer} that slice {Slice} is being downloaded")]
+    [LoggerMessage(3050, LogLevel.Debug, "Too busy to answer {Peer}'s progress check of slice {Slice}")]
     private partial void LogBusy(string peer, int slice);
 
     [LoggerMessage(3051, LogLevel.Warning,
-        "{Model}: cannot prove to a peer that slice {Slice} is being downloaded: {Problem}")]
+        "{Model}: cannot answer a peer's check of the download progress of slice {Slice}: {Problem}")]
     private partial void LogNotReadable(string model, int slice, string problem);
 }

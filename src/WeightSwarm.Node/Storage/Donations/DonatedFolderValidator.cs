@@ -123,7 +123,7 @@ internal sealed class DonatedFolderValidator(
         foreach (var folder in DonatedFolderStructure.ListDataFolders(path))
             if (File.Exists(folder) || Directory.Exists(folder) && Directory.EnumerateFileSystemEntries(folder).Any())
                 return RejectNotOurs(
-                    $"{folder} already exists, and WeightSwarm needs that name: choose another folder, or " +
+                    $"{folder} already exists, but WeightSwarm must create it itself: choose another folder, or " +
                     "move it away");
         return null;
     }

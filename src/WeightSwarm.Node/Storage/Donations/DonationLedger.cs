@@ -356,7 +356,7 @@ internal sealed class DonationLedger
     }
 
     private static string DescribeReplaced(Donation? replaced) => replaced is null ? ""
-        : ". The disk previously at this path is no longer registered; donate it at its new path to reuse its models";
+        : ". The disk previously at this path is no longer registered; to reuse its models, donate it at its new path";
 
     private DonateResult Create(long quota, string path, Donation? replaced)
     {
@@ -419,7 +419,7 @@ internal sealed class DonationLedger
         Save(donation);
         return new DonateResult(
             DonateOutcome.ReturnStarted, donation,
-            $"giving {known.Path} back: its contents will move to another donated folder or to other nodes",
+            $"ending the donation of {known.Path}: its contents will move to another donated folder or to other nodes",
             isAway
                 ? $"the folder's data cannot be moved elsewhere: {status.Reason}. To forget the folder without " +
                   "moving its data, run this command again"

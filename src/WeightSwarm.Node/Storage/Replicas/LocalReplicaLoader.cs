@@ -66,6 +66,6 @@ internal sealed partial class LocalReplicaLoader(
         foreach (var (id, slice) in opener.Cancel(model)) holdings.PublishFailed(id, slice);
     }
 
-    [LoggerMessage(2031, LogLevel.Error, "{Model} is not served for now: {Problem}")]
+    [LoggerMessage(2031, LogLevel.Error, "{Model} cannot be served at the moment: {Problem}")]
     private partial void LogNotLoaded(string model, string problem);
 }

@@ -69,7 +69,7 @@ internal sealed class AddModelActions(ModelDownloadHandler downloads, LiveSettin
         {
             throw new CommandException(
                 CommandExitCode.Incomplete, "timeout",
-                $"{Hub.Host} is not responding, or its rate limit is reached: try again in a few minutes");
+                $"{Hub.Host} is not responding, or its rate limit was reached: try again in a few minutes");
         }
         catch (CommandException e) when (e.Code == "gated")
         {

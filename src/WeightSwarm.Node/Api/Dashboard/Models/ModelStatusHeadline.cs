@@ -39,9 +39,9 @@ internal static class ModelStatusHeadline
         var (counted, wanted) = (health.Counted, health.TargetCopies);
         var state = health.Risk switch
         {
-            "lost" => "Some parts have no usable copy left.",
+            "lost" => "Some parts of this model have no usable copy left.",
             "critical" => "Only one copy is left.",
-            "safe" => wanted == 1 ? "The one required copy exists." : $"All {wanted} required copies exist.",
+            "safe" => wanted == 1 ? "One copy is required, and it exists." : $"All {wanted} required copies exist.",
             _ => $"{counted} of {wanted} required copies exist.",
         };
         var fetching = health.StalledBy == UnreachableHolderFormatter.NoPath ? 0 : health.Fetching;

@@ -34,8 +34,8 @@ internal static class ReplicaCountHistorySection
         var worst = past.Reverse().MinBy(row => row.Copies)!;
         var current = Plural.Format(copies, "copy", "copies");
         var summary = worst.Copies < copies
-            ? $"{current} now; the fewest was {worst.Copies} ({FormatDay(worst.SinceMs, now)})."
-            : past.Any(row => row.Copies > copies) ? $"{current} now, the fewest so far."
+            ? $"{current} now; the lowest count was {worst.Copies} ({FormatDay(worst.SinceMs, now)})."
+            : past.Any(row => row.Copies > copies) ? $"{current} now, the lowest count so far."
             : $"Steady at {copies}.";
         return Html.Of($"""
             <p class="small">{summary}</p>

@@ -61,6 +61,6 @@ internal sealed record ModelRow(ModelInfo Model, ModelHealth? Health, ModelReadI
         else if (IsShortLived)
             yield return model.HasSpareNode
                 ? "The risk of loss within a year is high: request more copies with `weightswarm add --copies`"
-                : "No spare node can take over if one leaves: invite one with `weightswarm invite`";
+                : "If a node leaves, no spare node can replace its copy: invite one with `weightswarm invite`";
     }
 }

@@ -14,7 +14,7 @@ internal static class UncataloguedModelsSection
         <h2 id="unlisted">On this node, but not in the catalogue</h2>
         {ModelList.Render([.. models.Take(MaxShown).Select(model => new ModelRow(model, null, null))], controls, now)}
         {(models.Count <= MaxShown ? Html.None : Html.Of($"""
-            <p class="more"><a href="/models?show=here">{models.Count - MaxShown} more, among this node's models</a></p>
+            <p class="more"><a href="/models?show=here">{models.Count - MaxShown} more among this node's models</a></p>
             """))}
         </section>
         """);

@@ -179,7 +179,7 @@ internal sealed class ModelFileInspector(
         if (FileTypeSniffer.DescribeExecutable(head) is { } program)
             _hazards.Add(new FileSafetyWarning(ModelSafetyLabels.ContainsCode, path, $"is {program}"));
         else if (ModelFileClassifier.IsCodeName(path))
-            _hazards.Add(new FileSafetyWarning(ModelSafetyLabels.ContainsCode, path, "is code, judging by its name"));
+            _hazards.Add(new FileSafetyWarning(ModelSafetyLabels.ContainsCode, path, "is named like a code file"));
     }
 
     /// <summary>
@@ -195,7 +195,7 @@ internal sealed class ModelFileInspector(
             ? PlaceholderFileDetector.DescribeServerResponse(head, bytes.Length, isWeights) : null;
         if (path.EndsWith(".json", StringComparison.Ordinal)
             && PlaceholderFileDetector.IsBareJsonError(head, bytes.Length))
-            response = "a JSON error from a server";
+            response = "a server's error message in JSON";
         return response is null ? null : $"it contains {response} instead; download the actual file";
     }
 

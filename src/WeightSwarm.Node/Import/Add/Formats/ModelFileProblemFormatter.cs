@@ -9,7 +9,7 @@ internal static class ModelFileProblemFormatter
 
     public static IEnumerable<string> Format(ModelInspectionResult inspection) =>
     [
-        .. Truncate(inspection.Errors.Select(f => $"broken, but preserved as is: {f}")),
+        .. Truncate(inspection.Errors.Select(f => $"broken file, added as it is: {f}")),
         .. Truncate(inspection.MissingShards.Select(path => $"missing: '{path}'")),
         .. Truncate(inspection.Hazards.Where(h => h.Label != ModelSafetyLabels.ContainsPickle)
             .Concat(inspection.Hazards.Where(h => h.Label == ModelSafetyLabels.ContainsPickle))

@@ -70,7 +70,7 @@ internal sealed class SliceStateMachine
     {
         var from = _states[slice];
         if (!CanTransition(from, to))
-            throw new InvalidOperationException($"{_model}: slice {slice} cannot go from {from} to {to}");
+            throw new InvalidOperationException($"{_model}: slice {slice} cannot change state from {from} to {to}");
         _states[slice] = to;
         Volatile.Write(ref _sets[(int)to], _sets[(int)to].With(slice));
         Volatile.Write(ref _sets[(int)from], _sets[(int)from].Without(slice));

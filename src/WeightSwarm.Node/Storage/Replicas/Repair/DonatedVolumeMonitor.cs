@@ -121,7 +121,7 @@ internal sealed partial class DonatedVolumeMonitor(
     private partial void LogOutOfStep(string reason);
 
     [LoggerMessage(2099, LogLevel.Warning,
-        "The deadline for emptying {Folder} passed while it was unavailable, and is cancelled; its data is " +
+        "Cancelled the deadline for emptying {Folder}, which was unavailable when it passed; its data is " +
         "kept until it has been copied elsewhere")]
     private partial void LogDeadlineCancelled(string folder);
 }

@@ -205,7 +205,7 @@ internal sealed partial class SliceRepair(
                     $"`weightswarm restore {ShellQuoting.Quote(replica.Entry.Model)} DIR`, then run " +
                     $"`weightswarm add {ShellQuoting.Quote(path)}`"
                 : replica.IsShared ? "Other nodes will replace this copy"
-                : "The model is not in the catalogue, so no other node can repair it; the intact bytes are kept",
+                : "The model is not in the catalogue, so no other node can repair it; the undamaged data is kept",
             replica.Entry.ModelId, replica.InPlace ? null : IsOver);
     }
 

@@ -22,6 +22,6 @@ internal sealed partial class StartupReplicaLoader(
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     [LoggerMessage(2032, LogLevel.Warning,
-        "The system was not shut down cleanly; re-verifying {Slices} recently verified slices")]
+        "The system was not shut down cleanly; re-verifying {Slices} slices that may not have reached the disk")]
     private partial void LogReverifying(int slices);
 }
