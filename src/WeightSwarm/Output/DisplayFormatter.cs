@@ -1,5 +1,6 @@
 namespace WeightSwarm.Cli.Output;
 
+/// <summary>Formats names, ids, times and ranges for the terminal.</summary>
 internal static class DisplayFormatter
 {
     /// <summary>Replaces control characters, so that remote names cannot move the cursor or change colours.</summary>

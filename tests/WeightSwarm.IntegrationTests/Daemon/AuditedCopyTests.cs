@@ -22,8 +22,8 @@ public sealed class AuditedCopyTests
         Assert.Equal((1, 1, 0), await GetCopiesAsync(swarm[0]));
         Assert.Equal((1, 0, 1), await GetCopiesAsync(swarm[1]));
         Assert.Equal((true, "own"), await GetVerdictAsync(swarm[0], swarm[0], "own"));
-        Assert.Equal((false, "no node at another location can audit it yet"),
-            await GetVerdictAsync(swarm[1], swarm[0], "no node at another location can audit it yet"));
+        Assert.Equal((false, "no node at another location can audit this copy yet"),
+            await GetVerdictAsync(swarm[1], swarm[0], "no node at another location can audit this copy yet"));
         Assert.Equal(await GetSliceCountAsync(swarm[0]), await GetVerifiedSlicesAsync(swarm[0], swarm[0]));
         Assert.Equal(0, await GetVerifiedSlicesAsync(swarm[1], swarm[0]));
     }

@@ -19,7 +19,7 @@ public sealed class CommitProofEndToEndTests
         await using (var hub = await HubUnderTest.StartAsync(repository))
         {
             var added = await swarm[0].AskAsync("add", Model, "--hub", hub.Url);
-            Assert.Contains("proof kept", GetNotes(added), StringComparison.Ordinal);
+            Assert.Contains("saved a proof", GetNotes(added), StringComparison.Ordinal);
         }
         await swarm.WaitForCopiesAsync(swarm[1], Model, 2);
         // Every holder fetches the proof automatically.
@@ -50,7 +50,7 @@ public sealed class CommitProofEndToEndTests
             await HubUnderTest.StartAsync(CreateRepository(swarm) with { Commit = new string('a', 40) });
         await swarm.DonateAsync(0, "100MB");
         var added = await swarm[0].AskAsync("add", Model, "--hub", hub.Url);
-        Assert.Contains("no Git commit proof kept: git failed", GetNotes(added), StringComparison.Ordinal);
+        Assert.Contains("saved no Git commit proof: git failed", GetNotes(added), StringComparison.Ordinal);
         (await swarm[0].RunAsync("show", Model, "--proof")).Failed(3, "no-proof", Model);
         var restored = await swarm[0].AskAsync("restore", Model, swarm.At("restored"));
         Assert.Equal(JsonValueKind.Null, restored.GetProperty("proof").ValueKind);
@@ -73,7 +73,7 @@ public sealed class CommitProofEndToEndTests
 
         var added = await swarm[0].AskAsync("add", Model, "--hub", hub.Url);
 
-        Assert.Contains("no Git commit proof kept", GetNotes(added), StringComparison.Ordinal);
+        Assert.Contains("saved no Git commit proof", GetNotes(added), StringComparison.Ordinal);
         Assert.Equal(1, requests);
     }
 
@@ -90,7 +90,7 @@ public sealed class CommitProofEndToEndTests
         await swarm.DonateAsync(0, "100MB");
         await swarm.DonateAsync(1, "100MB");
         Assert.Contains(
-            "no Git commit proof kept: git failed",
+            "saved no Git commit proof: git failed",
             GetNotes(await swarm[0].AskAsync("add", Model, "--hub", hub.Url)),
             StringComparison.Ordinal);
         await swarm.WaitForCopiesAsync(swarm[1], Model, 2);
@@ -102,7 +102,7 @@ public sealed class CommitProofEndToEndTests
         var again = await swarm[0].AskAsync("add", Model, "--hub", hub.Url);
 
         Assert.True(again.GetProperty("preserved").GetBoolean());
-        Assert.Contains("proof kept", GetNotes(again), StringComparison.Ordinal);
+        Assert.Contains("saved a proof", GetNotes(again), StringComparison.Ordinal);
         await swarm.UntilAsync(
             async () => (await swarm[1].RunAsync("show", Model, "--proof")).ExitCode == 0, "a proof");
         var found = await swarm[1].AskAsync("restore", Model, swarm.At("hub"), "--verify");
@@ -120,7 +120,7 @@ public sealed class CommitProofEndToEndTests
         await swarm.DonateAsync(0, "100MB");
         var added = await swarm[0].AskAsync("add", Model, "--hub", hub.Url);
         Assert.Contains(
-            "warning: no Git commit proof kept: 'config.json' differs from the file in the commit", GetNotes(added),
+            "warning: saved no Git commit proof: 'config.json' differs from the file in the commit", GetNotes(added),
             StringComparison.Ordinal);
     }
 
@@ -139,7 +139,7 @@ public sealed class CommitProofEndToEndTests
 
         var added = await swarm.AddAsync(0, swarm.At("clone"), Model, "--revision", commit);
 
-        Assert.Contains("proof kept", GetNotes(added), StringComparison.Ordinal);
+        Assert.Contains("saved a proof", GetNotes(added), StringComparison.Ordinal);
         var proof = (await swarm[0].AskAsync("show", Model, "--proof")).GetProperty("proof");
         Assert.Equal(commit, proof.GetProperty("commit").GetString());
         Assert.Equal(2, proof.GetProperty("files_compared").GetInt32());

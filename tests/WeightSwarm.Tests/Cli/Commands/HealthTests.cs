@@ -126,7 +126,7 @@ public class HealthTests
         var health = Samples.Health("org/model", "critical", 1);
         health.NextCopy = new NextCopyInfo { Bytes = 16_000_000_000, BytesDone = 4_000_000_000, ExpectedMs = now };
         Assert.Contains(
-            "org/model: 1 of 3 copies, another copy is in progress, 4 GB of 16 GB, expected around ",
+            "org/model: 1 of 3 copies, another copy is in progress, 4 GB of 16 GB, should finish around ",
             (await FakeDaemon.Run(new HealthReply { Models = { health } }, "health")).Out,
             StringComparison.Ordinal);
         health.NextCopy = new NextCopyInfo { BeginsMs = now, WaitsFor = "the other nodes have just started" };

@@ -10,7 +10,7 @@ public class LabelsTests
 
     [Theory]
     [InlineData("subnet", SubnetNote)]
-    [InlineData("node", "In this network every node's copy counts, whatever its labels.")]
+    [InlineData("node", "In this network each node's copy counts separately, whatever the node's labels.")]
     [InlineData("", "These labels are published once this node joins a network.")]
     public async Task Labels_AsText_ShowSharingNodesAndEffect(string domains, string note)
     {

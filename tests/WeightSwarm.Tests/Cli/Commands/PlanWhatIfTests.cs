@@ -43,8 +43,8 @@ public class PlanWhatIfTests
         org/model   r1           3        2          3   thin       0          0        3   lost
 
         median: 1 thin, 0 endangered, 0 critical, 0 lost; 2 GB to copy, with enough free space for it
-        worst:  0 thin, 0 endangered, 0 critical, 1 lost; nothing to copy; 6 GB has no source or nowhere to go
-        100 random draws of which nodes are lost, with seed 1; the median and worst outcomes are computed for each model
+        worst:  0 thin, 0 endangered, 0 critical, 1 lost; nothing to copy; 6 GB cannot be copied (no source or no space)
+        100 trials, each losing random nodes, with seed 1; the median and worst outcomes are computed for each model
 
         """, (await FakeDaemon.Run(CreateReply(100), "plan", "--what-if", "lose 30%")).Out);
 

@@ -118,7 +118,7 @@ public sealed class GitCommitProofVerifierTests
         repository.SetModelFile("model.bin", Hash256.Compute("model.bin"u8), 8 * Gigabyte);
         AssertRejected(
             repository.SetModelFile("tools/x", Hash256.Compute("x"u8), 1), proof, revision,
-            "'tools/x' is below a path that is not a folder");
+            "'tools/x' is not in the commit, where one of its parents is not a folder");
     }
 
     [Fact]

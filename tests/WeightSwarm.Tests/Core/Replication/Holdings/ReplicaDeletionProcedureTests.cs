@@ -77,7 +77,7 @@ public sealed class ReplicaDeletionProcedureTests
 
     [Fact]
     public void Waiting_BeforeItsTurn_Waits() => Assert.Equal(
-        "waiting for its turn",
+        "waiting for this node's turn to delete",
         _rule.Advance(Wanted(dueMs: _start.MonotonicMs + 1), Facts(3), _start).Attempt.StatusText);
 
     [Fact]
@@ -161,7 +161,7 @@ public sealed class ReplicaDeletionProcedureTests
         var facts = Facts(3, Ticket(2, -1), Ticket(3, -2), Ticket(4, -3));
         var (release, action) = _rule.Advance(Announced(Facts(3)), facts, _start.Plus(_timings.ReleaseWaitMs));
         Assert.Equal(
-            (ReplicaDeletionAction.Withdraw, "other nodes proved only 0 of the 3 copies needed"),
+            (ReplicaDeletionAction.Withdraw, "other nodes proved that they hold only 0 of the 3 copies needed"),
             (action, release.StatusText));
     }
 

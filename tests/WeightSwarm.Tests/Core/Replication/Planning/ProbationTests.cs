@@ -65,7 +65,7 @@ public sealed class ProbationTests
         var count = SwarmFixture.ExplainReplicas(view, 0);
         Assert.Equal((2, 2), (count.Claims, count.Need));
         Assert.Contains(count.Copies, c => c.Reason.StartsWith(
-            "download ignored: new node, on probation for another 3 min", StringComparison.Ordinal));
+            "download not counted: new node, on probation for another 3 min", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -78,7 +78,7 @@ public sealed class ProbationTests
             .Copies.Select(c => c.Reason)
             .ToList();
         Assert.Equal(4, reasons.Count(r => r.EndsWith(
-            "at most 1 of 5 copies may be on such nodes", StringComparison.Ordinal)));
+            "at most 1 of 5 copies may be on nodes on probation", StringComparison.Ordinal)));
     }
 
     /// <summary>A thousand nodes on probation delay nobody, however they rank.</summary>

@@ -33,7 +33,7 @@ public sealed class ReplicationPlannerTests
     {
         var step = GetStepWhenDue(OneSlice());
         Assert.Equal((ReplicationPlanAction.Take, RepairUrgency.U0, Slice), (step.Action, step.Urgency, step.Bytes));
-        Assert.Equal("1 copy of 2, 1 seen recently, 1 online, 0 in progress: 1 more needed", step.Reason);
+        Assert.Equal("1 copy of 2, 1 seen recently, 1 online, 0 being fetched: 1 more needed", step.Reason);
     }
 
     [Fact]
@@ -186,7 +186,7 @@ public sealed class ReplicationPlannerTests
         var freeByModel = ImmutableSortedDictionary<Hash256, long>.Empty.Add(model, 14_200_000);
         var step = GetStep(swarm, SwarmFixture.CreateSituation() with { FreeBytesByModel = freeByModel });
         const string reason =
-            "this node cannot store more of this model, which is no longer shared, in your own folder, or unreadable";
+            "this node cannot store more of this model: it is unreadable, no longer shared, or in your own folder";
         Assert.Equal((ReplicationPlanAction.Blocked, reason), (step.Action, step.Reason));
         var other = freeByModel.Remove(model).Add(SwarmFixture.Model(1, 1).ModelId, 0);
         Assert.NotEqual(ReplicationPlanAction.Blocked,
@@ -226,7 +226,7 @@ public sealed class ReplicationPlannerTests
     {
         const string Subnet = "v4:203.0.113.0/24";
         var step = GetStep(OneSlice(2, FailureDomainRule.Subnet).Node(1, subnet: Subnet).Node(9, subnet: Subnet));
-        Assert.Equal("another copy in the same subnet 203.0.113.0/24", step.Reason);
+        Assert.Equal("there is already a copy in the same subnet 203.0.113.0/24", step.Reason);
     }
 
     [Fact]

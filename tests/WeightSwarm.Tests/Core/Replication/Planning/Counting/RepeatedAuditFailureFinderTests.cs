@@ -43,8 +43,8 @@ public sealed class RepeatedAuditFailureFinderTests
         var copies = SwarmFixture.ExplainReplicas(view, Slice).Copies;
         var excluded = Assert.Single(copies, copy => !copy.Counted);
         Assert.Equal(
-            "not counted: on probation because other parts on this node failed audits; at most 1 of 5 copies may be " +
-            "on such nodes", excluded.Reason);
+            "not counted: on probation because the node failed audits of other parts; at most 1 of 5 copies may be " +
+            "on nodes on probation", excluded.Reason);
     }
 
     [Fact]

@@ -31,7 +31,7 @@ public sealed class SliceReplicaCounterTests
                 "counted: offline for 3 s, less than 20 s",
                 "counted: offline for 7 s, less than 20 s",
                 "counted: offline for 12 s, less than 20 s",
-                "not counted: offline for 31 s, longer than 20 s",
+                "not counted: offline for 31 s, over the 20 s limit",
             ],
             count.Copies.Select(c => c.Reason));
         Assert.Equal([true, true, false, false, false], count.Copies.Select(c => c.Online));
@@ -123,7 +123,7 @@ public sealed class SliceReplicaCounterTests
                 "counted: volume unavailable for 3 s, less than 20 s",
                 "counted: volume unavailable for 7 s, less than 20 s",
                 "counted: volume unavailable for 12 s, less than 20 s",
-                "not counted: volume unavailable for 31 s, longer than 20 s",
+                "not counted: volume unavailable for 31 s, over the 20 s limit",
                 "counted: offline for 15 s, less than 20 s",
             ],
             count.Copies.Select(c => c.Reason));
@@ -216,7 +216,7 @@ public sealed class SliceReplicaCounterTests
         var count = Explain(OneModel().Node(1).Holds(1, 0).Node(2).Claims(2, 0, progress: 40, quietMs: 10_001));
         Assert.Equal((0, 2), (count.Claims, count.Need));
         Assert.Equal(
-            "download ignored: fetching, 40 % done, no progress for more than 10 s", count.Copies[1].Reason);
+            "download not counted: fetching, 40 % done, no progress for more than 10 s", count.Copies[1].Reason);
     }
 
     [Fact]
@@ -225,7 +225,7 @@ public sealed class SliceReplicaCounterTests
         var count = Explain(OneModel().Node(1).Node(2, absentMs: 2_000).Claims(2, 0).Claims(3, 0));
         Assert.Equal(0, count.Claims);
         Assert.Equal(
-            ["download ignored: offline for 2 s", "download ignored: the node has not been seen recently"],
+            ["download not counted: offline for 2 s", "download not counted: the node has not been seen recently"],
             count.Copies.Select(c => c.Reason));
     }
 
@@ -243,7 +243,7 @@ public sealed class SliceReplicaCounterTests
         var count = Explain(OneModel(5, FailureDomainRule.Subnet).Node(1)
             .Node(2, site: "attic").Claims(2, 0, score: 9).Node(3, site: "attic").Claims(3, 0, score: 4));
         Assert.Equal(1, count.Claims);
-        Assert.Equal($"download ignored: same site attic as {SwarmFixture.Id(3).ShortId}…", count.Copies[0].Reason);
+        Assert.Equal($"download not counted: same site attic as {SwarmFixture.Id(3).ShortId}…", count.Copies[0].Reason);
     }
 
     [Fact]

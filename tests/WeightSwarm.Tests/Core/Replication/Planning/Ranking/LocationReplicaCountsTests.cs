@@ -195,7 +195,7 @@ public sealed class LocationReplicaCountsTests
         for (var node = 2; node <= 13; node++) swarm.LocatedIn(node, 0, "DE");
         last = GetOrder(swarm)[^1];
         Assert.Equal(
-            "DE holds or is fetching 3 of 5 copies (limit per country: 4), and other nodes there rank higher",
+            "DE holds or is fetching 3 of 5 copies (limit per country: 4), and other nodes there are ahead in line",
             GetRank(swarm.SeenBy(last)).Location?.Describe());
         Assert.Null(GetRank(swarm.SeenBy(GetOrder(swarm)[0])).Location);
     }
@@ -223,8 +223,8 @@ public sealed class LocationReplicaCountsTests
         planner.Plan(swarm.SeenBy(first), SwarmFixture.CreateSituation(), SwarmFixture.Now);
         var later = new Instant(
             SwarmFixture.NowMs + TimingProfile.Drill.GetFetchDelays(step.Urgency).ConfirmMs, SwarmFixture.Now.UnixMs);
-        const string reason = "number 3 in line because AS7 holds or is fetching 3 of 5 copies (limit per AS: 3): " +
-            "starts if the nodes ahead do not";
+        const string reason = "this node is number 3 in line because AS7 holds or is fetching 3 of 5 copies " +
+            "(limit per AS: 3); it copies the part if no node ahead does";
         Assert.Equal(reason, planner.Plan(swarm.SeenBy(first), SwarmFixture.CreateSituation(), later).Steps[0].Reason);
     }
 

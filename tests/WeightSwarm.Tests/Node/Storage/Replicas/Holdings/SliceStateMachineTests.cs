@@ -12,7 +12,7 @@ public class SliceStateMachineTests
     {
         var states = CreateStates(held: [3]);
         var error = Assert.Throws<InvalidOperationException>(() => states.SetState(3, SliceState.Fetching));
-        Assert.Equal("org/model: slice 3 cannot go from Held to Fetching", error.Message);
+        Assert.Equal("org/model: slice 3 cannot change state from Held to Fetching", error.Message);
         Assert.Equal(SliceState.Held, states[3]);
     }
 
