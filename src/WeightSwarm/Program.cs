@@ -4,9 +4,9 @@ using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Service;
 using WeightSwarm.Node.Hosting;
 
-if (args is [GroupSwitchingSocketConnector.ChildArgument, var number]
+if (args is [SupplementaryGroupConnector.ChildArgument, var number]
     && int.TryParse(number, CultureInfo.InvariantCulture, out var descriptor))
-    return GroupSwitchingSocketConnector.ConnectInherited(descriptor);
+    return SupplementaryGroupConnector.ConnectInherited(descriptor);
 
 // The first signal requests cancellation; a second one ends the process immediately.
 using var stop = new CancellationTokenSource();

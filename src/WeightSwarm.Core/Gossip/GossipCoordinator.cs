@@ -21,7 +21,7 @@ internal sealed class GossipCoordinator
     /// <summary>Maximum duration of a dial: 10 s to connect and another 10 s for the handshake.</summary>
     private const long MaxDialMs = 20_000;
 
-    private readonly GossipDependencies _dependencies;
+    private readonly GossipServices _dependencies;
     private readonly CoreOutputCollector _outbox;
     private readonly GossipRecordSet _records;
     private readonly GossipSessionTable _sessions = new();
@@ -34,10 +34,10 @@ internal sealed class GossipCoordinator
     private readonly RecordSender _sender;
     private readonly AntiEntropy _antiEntropy;
     private readonly CatalogueShardReconciler _bucketReconciliation;
-    private readonly ShardNeighbourManager _bucketLinks;
+    private readonly PerShardNeighbourSelector _bucketLinks;
     private readonly GossipSchedule _schedule;
 
-    public GossipCoordinator(GossipDependencies dependencies)
+    public GossipCoordinator(GossipServices dependencies)
     {
         var (self, records, outbox, random, secret, members, _, clocks, timeout) = dependencies;
         (_dependencies, _outbox, _records) = (dependencies, outbox, records);
@@ -56,7 +56,7 @@ internal sealed class GossipCoordinator
         var exchange = new ReconciliationExchange(records, _sender, outbox, secret, dependencies.TrustsPeers);
         _antiEntropy = new AntiEntropy(records, _sessions, exchange);
         _bucketReconciliation = new CatalogueShardReconciler(records, _sessions, dependencies.Buckets, exchange);
-        _bucketLinks = new ShardNeighbourManager(
+        _bucketLinks = new PerShardNeighbourSelector(
             self, records, _sessions, dependencies.Buckets, _overlay, Addresses, _dialler, random);
         _schedule = new GossipSchedule(
             _sessions, records, _probes, _idle, _antiEntropy, _bucketReconciliation, _overlay,
@@ -427,7 +427,7 @@ internal readonly record struct NewlyAcceptedRecord(Record Record, IPAddress Sou
 /// The dependencies of a node's gossip. <c>Secret</c> is 32 private random bytes; <c>Random</c> is for choices that
 /// need not be secret. <c>Timeout</c> applies to silent peers.
 /// </summary>
-internal sealed record GossipDependencies(
+internal sealed record GossipServices(
     NodeId Self, GossipRecordSet Records, CoreOutputCollector Outbox, SplitMix64 Random, ReadOnlyMemory<byte> Secret,
     IMembershipQueries Members, LivenessState Liveness, ClockMonitor Clocks, PeerSilenceTimeout Timeout)
 {

@@ -39,7 +39,7 @@ internal sealed class AuditCoordinator(SwarmComponents parts)
             parts.Views.SetFailedAudits(parts.Audits.Tracker.Failed);
     }
 
-    public void OnEnded(CoreInput.TimedHashChallengeEnded ended, Instant now)
+    public void OnEnded(CoreInput.TimedAuditEnded ended, Instant now)
     {
         if (parts.Records.Charter is not null && parts.Timed.OnChallengeEnded(ended))
             parts.Audits.ConfirmMismatch(ended.Copy, now);

@@ -36,10 +36,10 @@ internal sealed class PlanningScheduler(SwarmComponents parts)
     /// <summary>Flags the plan as possibly stale if the input can affect model slices, fetches or space.</summary>
     public void OnInput(CoreInput input) => _ownChanged |= input is not (CoreInput.Tick
         or CoreInput.FrameArrived or CoreInput.SessionOpened or CoreInput.SessionClosed or CoreInput.DialFailed
-        or CoreInput.BootstrapRequested or CoreInput.PeersRestored or CoreInput.AddressesDiscovered
+        or CoreInput.BootstrapRequested or CoreInput.SavedPeersLoaded or CoreInput.AddressesDiscovered
         or CoreInput.DialBackEnded
         or CoreInput.BroadcastDue or CoreInput.AuditEnded or CoreInput.SavedAuditResultsLoaded
-        or CoreInput.WantedModelsChanged or CoreInput.TimedHashChallengeEnded or CoreInput.FetchProgressChallengeEnded
+        or CoreInput.WantedModelsChanged or CoreInput.TimedAuditEnded or CoreInput.DownloadProofChallengeEnded
         or CoreInput.DownloadOriginChecked);
 
     /// <summary>Requests an extra pass if a record adds a model, or may offer a slice that nobody had.</summary>

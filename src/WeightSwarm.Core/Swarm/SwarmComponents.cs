@@ -37,7 +37,7 @@ internal sealed class SwarmComponents
 
         var members = new GossipMembershipProvider(Self, Views.Members, Detector, Time);
         var subscriptions = new LocalShardSubscriptions(Self, dependencies.Buckets, now.MonotonicMs);
-        Gossip = new GossipCoordinator(new GossipDependencies(
+        Gossip = new GossipCoordinator(new GossipServices(
             Self, Records, Outbox, random.Split(), dependencies.Secret, members, Liveness, Clocks, timeout)
         {
             TrustsPeers = dependencies.TrustsPeers,
@@ -52,8 +52,8 @@ internal sealed class SwarmComponents
             Self, Outbox, Replication, dependencies.Secret, random.Split(), Publisher);
         Cache = new CacheEvictionManager(Outbox, Replication, dependencies.Secret);
         Audits = new AuditRunner(Self, Outbox, dependencies.Secret, Records);
-        Timed = new TimedHashChallenger(Self, Outbox, dependencies.Secret);
-        Progress = new FetchProgressChallenger(Outbox, Views, dependencies.Secret);
+        Timed = new TimedAuditScheduler(Self, Outbox, dependencies.Secret);
+        Progress = new DownloadProofChallenger(Outbox, Views, dependencies.Secret);
 
         var endpoints = new OwnEndpointSelector(Self, Gossip.Reachability, Views.Members);
         Node = new NodeRecordPublisher(Records, Publisher, endpoints, subscriptions, Clones);
@@ -107,6 +107,6 @@ internal sealed class SwarmComponents
     public ReplicaDeletionManager Releases { get; }
     public CacheEvictionManager Cache { get; }
     public AuditRunner Audits { get; }
-    public TimedHashChallenger Timed { get; }
-    public FetchProgressChallenger Progress { get; }
+    public TimedAuditScheduler Timed { get; }
+    public DownloadProofChallenger Progress { get; }
 }

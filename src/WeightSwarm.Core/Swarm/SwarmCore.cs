@@ -73,7 +73,7 @@ public sealed class SwarmCore
             case CoreInput.BootstrapRequested bootstrap: AddBootstrapAddresses(bootstrap, now); break;
             case CoreInput.NetworkInterfaceChanged: gossip.OnInterfaceChanged(); break;
 
-            case CoreInput.PeersRestored remembered: RestoreEarlierRun(remembered.Run, now); break;
+            case CoreInput.SavedPeersLoaded remembered: RestoreEarlierRun(remembered.Run, now); break;
             case CoreInput.RecordsRestored restored: _intake.Restore(restored.Envelopes, now); break;
             case CoreInput.SavedAuditResultsLoaded kept: _audits.Restore(kept); break;
             case CoreInput.StartupLoadCompleted: _parts.Health.HasRecovered = true; break;
@@ -87,7 +87,7 @@ public sealed class SwarmCore
             case CoreInput.UsableWebSeedsChanged origins: replication.Origins = origins.Models; break;
             case CoreInput.DownloadOriginChecked seen:
                 _parts.Publisher.Publish(
-                    RecordKind.OriginReport, seen.Model.ToArray(), DownloadOriginReportCodec.Write(seen.Finding),
+                    RecordKind.OriginReport, seen.Model.ToArray(), OriginAvailabilityCodec.Write(seen.Finding),
                     timings.LeaseTtlMs);
                 break;
             case CoreInput.CapacityChanged capacity:
@@ -104,7 +104,7 @@ public sealed class SwarmCore
             case CoreInput.FetchRequested request: replication.OnFetchRequested(request.Entry, request.Slice); break;
             case CoreInput.SliceVerified done: replication.OnSliceVerified(done.Model, done.Slice, timings, now); break;
             case CoreInput.SliceLost lost: replication.OnSliceLost(lost.Model, lost.Slice, timings, now); break;
-            case CoreInput.ModelDropped dropped:
+            case CoreInput.ModelNoLongerServed dropped:
                 replication.Cache.OnModelDropped(dropped);
                 replication.DropModel(dropped.Model, timings, now);
                 break;
@@ -132,8 +132,8 @@ public sealed class SwarmCore
                 _parts.Releases.OnProofReceived(proof, View, _plan.GetReleaseConditions(now), now);
                 break;
             case CoreInput.AuditEnded ended: _audits.OnEnded(ended, now); break;
-            case CoreInput.TimedHashChallengeEnded ended: _audits.OnEnded(ended, now); break;
-            case CoreInput.FetchProgressChallengeEnded ended:
+            case CoreInput.TimedAuditEnded ended: _audits.OnEnded(ended, now); break;
+            case CoreInput.DownloadProofChallengeEnded ended:
                 _parts.Progress.OnChallengeEnded(ended, timings, now);
                 break;
         }
@@ -389,7 +389,7 @@ public sealed class SwarmCore
     /// <summary>The results of this node's audits of other nodes' replicas.</summary>
     public AuditTracker Audits => _parts.Audits.Tracker;
     /// <summary>Results of timed challenges (audits with a response deadline) since startup.</summary>
-    public TimedChallengeTracker TimedHashes => _parts.Timed.Tracker;
+    public TimedAuditTracker TimedHashes => _parts.Timed.Tracker;
     /// <summary>
     /// Number of audits of other nodes' replicas since startup, and the total number of data blocks (Merkle leaves)
     /// that they requested.

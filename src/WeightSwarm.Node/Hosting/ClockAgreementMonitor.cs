@@ -6,7 +6,7 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Hosting;
 
 /// <summary>
-/// Periodically tells the <see cref="DeletionDeadlineClock"/> whether peers agree with this node's system time, so that
+/// Periodically tells the <see cref="JumpResistantClock"/> whether peers agree with this node's system time, so that
 /// a wrong clock cannot cause early deletions.
 /// </summary>
 internal sealed partial class ClockAgreementMonitor(

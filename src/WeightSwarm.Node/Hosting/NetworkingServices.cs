@@ -17,7 +17,7 @@ internal static class NetworkingServices
 {
     public static IServiceCollection AddNetworking(this IServiceCollection services, DaemonOptions options) => services
         .AddPauseSources(options)
-        .AddSingleton<IPauseCondition, LinkDownPauseCondition>()
+        .AddSingleton<IPauseCondition, InterfaceDownPauseCondition>()
         .AddSingleton<InterfaceBoundConnector>()
         .AddSingleton(s =>
             SelfSignedCertificate.Create(s.GetRequiredService<NodeKey>(), s.GetRequiredService<TimeProvider>()))

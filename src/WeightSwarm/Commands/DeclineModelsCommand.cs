@@ -74,7 +74,7 @@ internal static class DeclineModelsCommand
     {
         using var daemon = await session.ConnectAsync();
         var reply = await daemon.Client.DeclineAsync(request, daemon.Unary());
-        DeclineRulesReport.Print("decline", session, reply, text => DeclineRulesReport.WriteNewRule(text, reply));
+        DeclinedModelsReport.Print("decline", session, reply, text => DeclinedModelsReport.WriteNewRule(text, reply));
         return ExitCode.Ok;
     }
 
@@ -82,7 +82,7 @@ internal static class DeclineModelsCommand
     {
         using var daemon = await session.ConnectAsync();
         var reply = await daemon.Client.DeclinedAsync(new DeclinedRequest(), daemon.Unary());
-        DeclineRulesReport.Print("declined", session, reply, text => DeclineRulesReport.WriteList(text, reply));
+        DeclinedModelsReport.Print("declined", session, reply, text => DeclinedModelsReport.WriteList(text, reply));
         return ExitCode.Ok;
     }
 
@@ -90,10 +90,10 @@ internal static class DeclineModelsCommand
     {
         using var daemon = await session.ConnectAsync();
         var reply = await daemon.Client.AcceptAsync(new AcceptRequest { Number = number }, daemon.Unary());
-        DeclineRulesReport.Print("accept", session, reply, text =>
+        DeclinedModelsReport.Print("accept", session, reply, text =>
         {
             text.Line($"Removed rule {reply.Number}; {Plural.Format(reply.Rules.Count, "rule")} left.");
-            if (reply.Rules.Count > 0) DeclineRulesReport.WriteList(text, reply);
+            if (reply.Rules.Count > 0) DeclinedModelsReport.WriteList(text, reply);
         });
         return ExitCode.Ok;
     }

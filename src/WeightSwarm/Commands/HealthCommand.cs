@@ -35,8 +35,8 @@ internal static class HealthCommand
         json.WriteObjects("models", reply.Models, WriteModel);
         json.WriteStartObject("summary");
         foreach (var risk in _risks) json.WriteNumber(risk, reply.Models.Count(model => model.Risk == risk));
-        if (reply.Models.Count(model => model.Risk == UnreachableHolderFormatter.Risk) is > 0 and var unreachable)
-            json.WriteNumber(UnreachableHolderFormatter.Risk, unreachable);
+        if (reply.Models.Count(model => model.Risk == UnreachableNodeFormatter.Risk) is > 0 and var unreachable)
+            json.WriteNumber(UnreachableNodeFormatter.Risk, unreachable);
         json.WriteEndObject();
         if (reply.WatchedByOthers > 0) json.WriteNumber("watched_by_others", reply.WatchedByOthers);
         if (reply.ModelsUnlisted > 0) json.WriteNumber("models_unlisted", reply.ModelsUnlisted);

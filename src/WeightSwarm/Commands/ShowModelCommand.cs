@@ -78,7 +78,7 @@ internal static class ShowModelCommand
         if (options.Proof && reply.Proof is null) throw DaemonErrorMapper.NoResult("show --proof");
         if (options.Objects is { } folder)
         {
-            CommitProofWriter.Write(folder, reply.Proof);
+            GitProofRepositoryWriter.Write(folder, reply.Proof);
             session.PrintMessage($"wrote {folder}; inspect it with 'git --git-dir {folder} log'");
         }
         session.Print("show", json => WriteJson(json, reply, options), text =>

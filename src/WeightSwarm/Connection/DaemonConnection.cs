@@ -38,7 +38,7 @@ internal sealed class DaemonConnection(
             await socket.ConnectAsync(new UnixDomainSocketEndPoint(path), cancellation);
         }
         catch (SocketException e) when (e.SocketErrorCode == SocketError.AccessDenied
-            && stateFolder == StateFolder.SystemPath && GroupSwitchingSocketConnector.IsAvailable)
+            && stateFolder == StateFolder.SystemPath && SupplementaryGroupConnector.IsAvailable)
         {
             return await OpenAsNewMemberAsync(path, clock, cancellation);
         }
@@ -54,14 +54,14 @@ internal sealed class DaemonConnection(
     {
         try
         {
-            await using var probe = await GroupSwitchingSocketConnector.ConnectAsync(cancellation);
+            await using var probe = await SupplementaryGroupConnector.ConnectAsync(cancellation);
         }
         catch (SocketException e)
         {
             throw CreateUnreachableError(StateFolder.SystemPath, path, e.SocketErrorCode);
         }
         return new DaemonConnection(
-            ControlChannel.Open(GroupSwitchingSocketConnector.ConnectAsync),
+            ControlChannel.Open(SupplementaryGroupConnector.ConnectAsync),
             SymlinkPathResolver.Resolve(StateFolder.SystemPath),
             clock, cancellation);
     }

@@ -10,10 +10,11 @@ internal static class DiagnosticReport
     private const string Note = "note";
 
     /// <summary>Counts the problems that need the owner's attention. Those sharing a remedy count once.</summary>
-    public static int CountActionable(IEnumerable<TroubleInfo> diagnostics) => ProblemGrouper.Group(diagnostics).Count;
+    public static int CountActionable(IEnumerable<TroubleInfo> diagnostics) =>
+        DiagnosticGrouper.Group(diagnostics).Count;
 
     /// <summary>Returns the summary line. For a single problem, it includes the problem and the next step.</summary>
-    public static string Summarise(IEnumerable<TroubleInfo> diagnostics) => ProblemGrouper.Group(diagnostics) switch
+    public static string Summarise(IEnumerable<TroubleInfo> diagnostics) => DiagnosticGrouper.Group(diagnostics) switch
     {
         [] => "No problems.",
         [[{ Brief.Length: > 0 } only, ..]] => $"1 problem needs attention: {only.Brief}. Next: {GetNextStep(only)}",
@@ -62,7 +63,7 @@ internal static class DiagnosticReport
     /// </summary>
     public static void WriteActionable(TextOutput text, IEnumerable<TroubleInfo> diagnostics, DateTimeOffset? now)
     {
-        var groups = ProblemGrouper.Group(diagnostics);
+        var groups = DiagnosticGrouper.Group(diagnostics);
         for (var i = 0; i < groups.Count; i++)
             Write(text, groups.Count == 1 ? "" : FormattableString.Invariant($"{i + 1}. "), groups[i], now);
     }

@@ -17,7 +17,7 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
     private const int MaxRows = 20, MaxNotes = 5;
 
     private static readonly string[] _worstFirst =
-        ["lost", "critical", "endangered", UnreachableHolderFormatter.Risk, "thin", "not safe", "safe"];
+        ["lost", "critical", "endangered", UnreachableNodeFormatter.Risk, "thin", "not safe", "safe"];
 
     private readonly ModelNameFormatter _names = new(reply.Models.Select(model => (model.Name, model.Revision)));
     private readonly ILookup<string, string> _fullCommits =
@@ -92,9 +92,9 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
     private void WriteNetworkProblems(TextOutput text)
     {
         // The remark on a model that cannot be restored has already named its holders.
-        var holders = UnreachableHolderFormatter.ListWithoutPath(reply.Models.Where(m => m.SlicesUnreachable == 0));
+        var holders = UnreachableNodeFormatter.ListWithoutPath(reply.Models.Where(m => m.SlicesUnreachable == 0));
         if (holders.Count > 0)
-            text.Line($"This node cannot reach {UnreachableHolderFormatter.FormatHolders(holders)}: the ports " +
+            text.Line($"This node cannot reach {UnreachableNodeFormatter.FormatHolders(holders)}: the ports " +
                 "are closed on both sides, and no relay connects them.");
         foreach (var problem in reply.Troubles)
         {
@@ -179,9 +179,9 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
     /// <summary>Returns a model's problems with their remedies; none if it is safe and can run.</summary>
     private IEnumerable<string> GetRemarks(ModelHealth model)
     {
-        if (UnreachableHolderFormatter.ExplainUnrestorable(model) is { } unrestorable) yield return unrestorable;
+        if (UnreachableNodeFormatter.ExplainUnrestorable(model) is { } unrestorable) yield return unrestorable;
         if (GetRisk(model) != "safe"
-            && (model.Risk != UnreachableHolderFormatter.Risk || model.Counted < model.TargetCopies))
+            && (model.Risk != UnreachableNodeFormatter.Risk || model.Counted < model.TargetCopies))
             yield return DescribeShortfall(model);
         if (model.HasWhole && model.Whole < model.Counted) yield return WholeCopyFormatter.Describe(model);
         // In a long list, one remark with a placeholder stands for all such models.

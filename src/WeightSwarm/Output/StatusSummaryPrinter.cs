@@ -29,7 +29,7 @@ internal static class StatusSummaryPrinter
         if (TrafficFormatter.FormatRelay(reply.Traffic?.Relay) is { } relay) text.Field("Relay", relay);
         text.Field("Network", FormatNetwork(reply));
         if (reply.Reach is { UnreachableHolders.Count: > 0 } reach)
-            text.Field("No path to", UnreachableHolderFormatter.FormatHolders(reach.UnreachableHolders));
+            text.Field("No path to", UnreachableNodeFormatter.FormatHolders(reach.UnreachableHolders));
         var notes = reply.Troubles.Where(t => t is { Gravity: "note", Name: not "paused", Brief.Length: > 0 })
             .Select(t => t.Brief).Distinct().ToList();
         if (notes.Count > 0) text.Field("Note", $"{string.Join("; ", notes)}: run `weightswarm doctor` for details");

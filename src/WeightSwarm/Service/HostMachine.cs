@@ -29,9 +29,9 @@ internal sealed record HostMachine
 
     /// <summary>
     /// Creates a folder owned by the named user; pass null on a file system without owners. See
-    /// <see cref="OwnedFolderCreator"/>.
+    /// <see cref="UserOwnedFolderCreator"/>.
     /// </summary>
-    public Action<string, string?> CreateFolder { get; init; } = (path, user) => OwnedFolderCreator.Create(
+    public Action<string, string?> CreateFolder { get; init; } = (path, user) => UserOwnedFolderCreator.Create(
         path, user is null ? null : UnixUser.Find(user) ?? throw new IOException($"there is no user '{user}'"));
 
     /// <summary>The machine that this process runs on.</summary>

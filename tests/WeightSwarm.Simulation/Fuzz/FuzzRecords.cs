@@ -69,7 +69,7 @@ internal sealed class FuzzRecords(FuzzModel model)
             case RecordKind.Renewal: return LeaseRenewalCodec.GetListedIds(record).Length >= 0;
             case RecordKind.Proposal: return RecordBodyCodec.MapProposal(record) is not null;
             case RecordKind.Refusal: return RecordBodyCodec.ReadRefusal(record) is not null;
-            case RecordKind.OriginReport: return DownloadOriginReportCodec.Read(record) is not null;
+            case RecordKind.OriginReport: return OriginAvailabilityCodec.Read(record) is not null;
             default: return true;
         }
     }

@@ -53,7 +53,7 @@ internal sealed class OverlayNode(OverlayWorld world, int number) : IMembershipQ
         random.Fill(secret);
         _firstTickMs = world.NowMs + random.NextBelow(world.Timings.TickMs);
         (_tick, _broadcast) = (new DeadlineTimer(2 * number, Tick), new DeadlineTimer(2 * number + 1, Broadcast));
-        _gossip = new GossipCoordinator(new GossipDependencies(Key.Id, Records, _outbox, random, secret, this,
+        _gossip = new GossipCoordinator(new GossipServices(Key.Id, Records, _outbox, random, secret, this,
             new LivenessState(Key.Id, startedMs: 0), new ClockMonitor(), new PeerSilenceTimeout()))
         { Handshake = { GossipPort = 7000 } };
         foreach (var member in members) _gossip.Addresses.Learn(member, null, world.Now);

@@ -65,7 +65,7 @@ internal sealed class Audits(SimWorld world)
     }
 
     /// <summary>Completed timed challenges by outcome.</summary>
-    public SortedDictionary<TimedHashOutcome, long> TimedOutcomes { get; } = [];
+    public SortedDictionary<TimedAuditOutcome, long> TimedOutcomes { get; } = [];
 
     /// <summary>Nodes that respond with data fetched from others: correctly, but slowly.</summary>
     public SortedSet<int> Outsourcers { get; } = [];
@@ -81,32 +81,32 @@ internal sealed class Audits(SimWorld world)
     /// Simulates a timed hash. Nothing is hashed: the outcome follows from the two disks' contents and from whether the
     /// holder must first fetch the data.
     /// </summary>
-    public void ChallengeTimed(SimNode challenger, CoreOutput.TimedHashChallengeRequest request)
+    public void ChallengeTimed(SimNode challenger, CoreOutput.TimedAuditRequest request)
     {
         var incarnation = challenger.Incarnation;
         world.In(HashMs, () =>
         {
             var outcome = GetTimedOutcome(challenger, world.GetNode(request.Copy.Holder), request.Copy);
-            world.In(outcome == TimedHashOutcome.Unknown ? request.TimeoutMs : HashMs, () =>
+            world.In(outcome == TimedAuditOutcome.Unknown ? request.TimeoutMs : HashMs, () =>
             {
                 if (challenger.Incarnation != incarnation) return;
                 TimedOutcomes[outcome] = TimedOutcomes.GetValueOrDefault(outcome) + 1;
                 challenger.Handle(
-                    new CoreInput.TimedHashChallengeEnded(request.Copy, request.Nonce, outcome), EventKind.Audit);
+                    new CoreInput.TimedAuditEnded(request.Copy, request.Nonce, outcome), EventKind.Audit);
             });
         });
     }
 
-    private TimedHashOutcome GetTimedOutcome(SimNode challenger, SimNode holder, ReplicaKey copy)
+    private TimedAuditOutcome GetTimedOutcome(SimNode challenger, SimNode holder, ReplicaKey copy)
     {
-        if (!holder.Awake || !world.Net.CanExchange(challenger.Number, holder.Number)) return TimedHashOutcome.Unknown;
+        if (!holder.Awake || !world.Net.CanExchange(challenger.Number, holder.Number)) return TimedAuditOutcome.Unknown;
         if (!challenger.Disk.Has(copy.Model, copy.Slice) || challenger.Faults.IsUndetected(copy.Model, copy.Slice))
-            return holder.Disk.Has(copy.Model, copy.Slice) ? TimedHashOutcome.Different : TimedHashOutcome.Unknown;
-        if (Outsourcers.Contains(holder.Number)) return TimedHashOutcome.Slow;
-        if (holder.Faults.IsUndetected(copy.Model, copy.Slice)) return TimedHashOutcome.Different;
+            return holder.Disk.Has(copy.Model, copy.Slice) ? TimedAuditOutcome.Different : TimedAuditOutcome.Unknown;
+        if (Outsourcers.Contains(holder.Number)) return TimedAuditOutcome.Slow;
+        if (holder.Faults.IsUndetected(copy.Model, copy.Slice)) return TimedAuditOutcome.Different;
         var held = holder.Disk.Has(copy.Model, copy.Slice) &&
             holder.Core.Held.TryGetValue(copy.Model, out var slices) && slices.Contains(copy.Slice);
-        return held ? TimedHashOutcome.InTime : TimedHashOutcome.NotHeld;
+        return held ? TimedAuditOutcome.InTime : TimedAuditOutcome.NotHeld;
     }
 
     private int NextDelayMs() => 5 + (int)_random.NextBelow(ProofMs);

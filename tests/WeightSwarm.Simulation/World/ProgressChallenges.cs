@@ -32,7 +32,7 @@ internal sealed class ProgressChallenges(SimWorld world)
     public long Bytes => Outcomes.Values.Sum() * ChallengeBytes +
         Outcomes.GetValueOrDefault(StorageChallengeOutcome.Proven) * ProofBytes;
 
-    public void Challenge(SimNode challenger, CoreOutput.FetchProgressChallengeRequest request)
+    public void Challenge(SimNode challenger, CoreOutput.DownloadProofChallengeRequest request)
     {
         var incarnation = challenger.Incarnation;
         CountByClaim[request.Claim] = CountByClaim.GetValueOrDefault(request.Claim) + 1;
@@ -44,14 +44,14 @@ internal sealed class ProgressChallenges(SimWorld world)
                 Outcomes[outcome] = Outcomes.GetValueOrDefault(outcome) + 1;
                 if (challenger.Incarnation == incarnation)
                     challenger.Handle(
-                        new CoreInput.FetchProgressChallengeEnded(request.Claim, request.Nonce, outcome),
+                        new CoreInput.DownloadProofChallengeEnded(request.Claim, request.Nonce, outcome),
                         EventKind.Audit);
             });
         });
     }
 
     private StorageChallengeOutcome GetOutcome(
-        SimNode challenger, SimNode claimant, CoreOutput.FetchProgressChallengeRequest request)
+        SimNode challenger, SimNode claimant, CoreOutput.DownloadProofChallengeRequest request)
     {
         if (!claimant.IsResponsive || !world.Net.CanExchange(challenger.Number, claimant.Number))
             return StorageChallengeOutcome.Offline;
@@ -64,7 +64,7 @@ internal sealed class ProgressChallenges(SimWorld world)
             ? StorageChallengeOutcome.Proven : StorageChallengeOutcome.NotHeld;
     }
 
-    private static int SelectPart(CoreOutput.FetchProgressChallengeRequest request)
+    private static int SelectPart(CoreOutput.DownloadProofChallengeRequest request)
     {
         var parts = Enumerable.Range(0, SliceProgressMap.MaxParts).Where(request.Parts.Contains).ToList();
         return parts[(int)(request.Nonce.Value % (uint)parts.Count)];

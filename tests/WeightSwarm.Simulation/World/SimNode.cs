@@ -99,7 +99,7 @@ internal sealed class SimNode
         };
         _core = new SwarmCore(dependencies, Now);
         _firstTickMs = _world.NowMs + _world.Random.NextBelow(_world.TickMs);
-        Handle(new CoreInput.PeersRestored(Disk.SavedPeers), EventKind.Start);
+        Handle(new CoreInput.SavedPeersLoaded(Disk.SavedPeers), EventKind.Start);
         if (Disk.Audits.Count > 0) Handle(new CoreInput.SavedAuditResultsLoaded([.. Disk.Audits]), EventKind.Start);
         Handle(new CoreInput.RecordsRestored([.. Disk.Records.Select(r => r.Bytes)]), EventKind.Start);
         UpdateDescription();
@@ -346,12 +346,12 @@ internal sealed class SimNode
             case CoreOutput.StopFetchRequest stop: Transfers.Stop(stop.Model, stop.Slice); break;
             case CoreOutput.PossessionChallengeRequest request: _world.Releases.Challenge(this, request); break;
             case CoreOutput.AuditChallengeRequest request: _world.Audits.Challenge(this, request); break;
-            case CoreOutput.TimedHashChallengeRequest request: _world.Audits.ChallengeTimed(this, request); break;
-            case CoreOutput.FetchProgressChallengeRequest request: _world.Progress.Challenge(this, request); break;
+            case CoreOutput.TimedAuditRequest request: _world.Audits.ChallengeTimed(this, request); break;
+            case CoreOutput.DownloadProofChallengeRequest request: _world.Progress.Challenge(this, request); break;
             case CoreOutput.SaveAuditHistoryRequest kept: Disk.Save(kept); break;
             case CoreOutput.TrashSliceRequest release: _world.Releases.Release(this, release); break;
             case CoreOutput.AnchorPeersChanged anchors: Disk.Save(anchors.Anchors); break;
-            case CoreOutput.PeerReached reached: Disk.AddReached(reached.Peer); break;
+            case CoreOutput.SavePeerAddressRequest reached: Disk.AddReached(reached.Peer); break;
             case CoreOutput.ContentFrameReceived: break;
         }
     }

@@ -35,9 +35,9 @@ public sealed class ProgressVectorTests
         foreach (var vector in _file.All("answers"))
         {
             var message = V1.Frame.Parser.ParseFrom(vector.Bytes("challenge")).Challenge;
-            var challenge = FetchProgressChallenge.Read(message)!;
+            var challenge = DownloadProofChallenge.Read(message)!;
             Assert.Null(PossessionChallenge.Read(message));
-            Assert.Null(TimedHashChallenge.Read(message));
+            Assert.Null(TimedAuditChallenge.Read(message));
             Assert.Equal(message, challenge.ToMessage());
             var answer = V1.Frame.Parser.ParseFrom(vector.Bytes("answer")).Answer;
             var signer = new ReplaySigner(answer);
@@ -45,12 +45,12 @@ public sealed class ProgressVectorTests
                 ? PossessionProof.Prove(model.Metainfo, model.Leaves, challenge.SelectLeaf(model.Leaves)!.Value,
                     model.Contents[0])
                 : null;
-            var created = FetchProgressAnswer.Create(signer, _network, challenge, answer.State, proof);
+            var created = DownloadProofAnswerCodec.Create(signer, _network, challenge, answer.State, proof);
             Assert.Equal(vector.Bytes("signed_bytes"), signer.Signed);
             Assert.Equal(vector.Bytes("answer"), new V1.Frame { Answer = created }.ToByteArray());
             Assert.Equal(
                 GetExpectedOutcome(vector),
-                FetchProgressAnswer.Check(answer, NodeId.FromPublicKey(signer.PublicKey), _network,
+                DownloadProofAnswerCodec.Check(answer, NodeId.FromPublicKey(signer.PublicKey), _network,
                 new EcdsaVerifier(), challenge, model.Leaves).Outcome);
         }
     }

@@ -35,24 +35,25 @@ public sealed class TimedVectorTests
         foreach (var vector in _file.All("answers"))
         {
             var message = V1.Frame.Parser.ParseFrom(vector.Bytes("challenge")).Challenge;
-            var challenge = TimedHashChallenge.Read(message)!;
+            var challenge = TimedAuditChallenge.Read(message)!;
             Assert.Null(PossessionChallenge.Read(message));
             Assert.Equal(message, challenge.ToMessage());
             var answer = V1.Frame.Parser.ParseFrom(vector.Bytes("answer")).Answer;
             var expected = ComputeExpectedHash(model, challenge);
             var signer = new ReplaySigner(answer);
             var held = answer.State == V1.AnswerState.Held;
-            var created = TimedHashAnswer.Create(signer, _network, challenge, answer.State, held ? expected : null);
+            var created = TimedAuditAnswerCodec.Create(
+                signer, _network, challenge, answer.State, held ? expected : null);
             Assert.Equal(vector.Bytes("signed_bytes"), signer.Signed);
             Assert.Equal(vector.Bytes("answer"), new V1.Frame { Answer = created }.ToByteArray());
             Assert.Equal(
                 GetExpectedOutcome(vector),
-                TimedHashAnswer.Check(answer, NodeId.FromPublicKey(signer.PublicKey), _network,
+                TimedAuditAnswerCodec.Check(answer, NodeId.FromPublicKey(signer.PublicKey), _network,
                 new EcdsaVerifier(), challenge, expected, isLate: false));
         }
     }
 
-    private static Hash256 ComputeExpectedHash(TestModel model, TimedHashChallenge challenge)
+    private static Hash256 ComputeExpectedHash(TestModel model, TimedAuditChallenge challenge)
     {
         List<byte> hashed = [.. challenge.Nonce.ToArray()];
         foreach (var run in HashChallengeRangeSelector.Select(
@@ -79,11 +80,11 @@ public sealed class TimedVectorTests
         });
     }
 
-    private static TimedHashOutcome GetExpectedOutcome(JsonElement vector) => vector.Int("state") switch
+    private static TimedAuditOutcome GetExpectedOutcome(JsonElement vector) => vector.Int("state") switch
     {
-        1 => TimedHashOutcome.InTime,
-        3 => TimedHashOutcome.NotHeld,
-        _ => TimedHashOutcome.Unknown,
+        1 => TimedAuditOutcome.InTime,
+        3 => TimedAuditOutcome.NotHeld,
+        _ => TimedAuditOutcome.Unknown,
     };
 
     private sealed class ReplaySigner(V1.Answer answer) : ISigner

@@ -27,8 +27,8 @@ public sealed class TimedHashTests
             () => world.Nodes.All(n => n.Disk.Intact.Count == 4 || n.Number == 0));
         world.RunFor(2 * TimingProfile.Drill.TimedChallengeMs);
         // 12 pairs, 4 slices, 2 periods.
-        Assert.InRange(world.Audits.TimedOutcomes.GetValueOrDefault(TimedHashOutcome.InTime), 80, 110);
-        Assert.Equal([TimedHashOutcome.InTime], world.Audits.TimedOutcomes.Keys);
+        Assert.InRange(world.Audits.TimedOutcomes.GetValueOrDefault(TimedAuditOutcome.InTime), 80, 110);
+        Assert.Equal([TimedAuditOutcome.InTime], world.Audits.TimedOutcomes.Keys);
 
         world.Audits.Outsourcers.Add(2);
         world.RunFor(TimingProfile.Drill.TimedChallengeMs + 5_000);

@@ -18,7 +18,7 @@ internal readonly record struct FetchClaimProgress(long StartedMs, int Best, lon
     public SliceProgressMap Reported { get; init; } = SliceProgressMap.Empty;
 
     /// <summary>How much of the download the fetching node has proven; null while no proof is required.</summary>
-    public ProvenFetchProgress? Proof { get; init; }
+    public ProvenDownloadProgress? Proof { get; init; }
 
     /// <summary>When the fetching node last made progress that this node accepts as real.</summary>
     public long AcceptedAtMs => Proof?.AcceptedAtMs ?? BestAtMs;
@@ -58,7 +58,7 @@ internal readonly record struct FetchClaimProgress(long StartedMs, int Best, lon
     public FetchClaimProgress AsSuspect(long ttlMs, long nowMs) => Proof is not null ? this
         : this with
         {
-            Proof = new ProvenFetchProgress(Math.Min(BestAtMs, nowMs - ttlMs / 2), SliceProgressMap.Empty, false),
+            Proof = new ProvenDownloadProgress(Math.Min(BestAtMs, nowMs - ttlMs / 2), SliceProgressMap.Empty, false),
         };
 
     /// <summary>Marks parts of the slice, reported at <paramref name="reportedAtMs"/>, as proven.</summary>
@@ -80,4 +80,4 @@ internal readonly record struct FetchClaimProgress(long StartedMs, int Best, lon
 /// The parts of a slice that a fetching node has backed with Merkle proofs. <c>AcceptedAtMs</c> is the time of its
 /// latest proven progress report, and <c>Failed</c> means that one of its proofs was wrong.
 /// </summary>
-internal sealed record ProvenFetchProgress(long AcceptedAtMs, SliceProgressMap Proven, bool Failed);
+internal sealed record ProvenDownloadProgress(long AcceptedAtMs, SliceProgressMap Proven, bool Failed);

@@ -69,7 +69,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
                 ApplyIntent(record);
                 break;
             case RecordKind.OriginReport:
-                ApplyOriginReport(record, DownloadOriginReportCodec.Read(record));
+                ApplyOriginReport(record, OriginAvailabilityCodec.Read(record));
                 break;
         }
     }
@@ -255,7 +255,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
 
     private void ApplyOriginReport(Record record, UpstreamCheckResult? finding)
     {
-        if (!DownloadOriginReportCodec.IsAboutModel(record)) return;
+        if (!OriginAvailabilityCodec.IsAboutModel(record)) return;
         var known = _models.GetValueOrDefault(RecordBodyCodec.GetModel(record))?.OriginReports;
         if (finding == known?.GetValueOrDefault(record.Author)) return;
         if (finding is null) GetForUpdate(record).OriginReports.Remove(record.Author);

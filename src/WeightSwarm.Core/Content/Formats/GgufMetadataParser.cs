@@ -55,7 +55,7 @@ internal sealed class GgufMetadataParser(ulong count, bool isWide)
         if (type == TypeArray ? !TryReadArrayHeader(ref cursor, 1, bytesRemaining)
             : !TryReadValue(ref cursor, type, key, bytesRemaining)) return 0;
         // Record the key only now, because it is parsed again if its value was incomplete.
-        if (!_names.Add(WeightHeaderKeyHasher.Compute(key)))
+        if (!_names.Add(HeaderFieldNameHasher.Compute(key)))
             Fail($"the key '{JsonChunkParser.Abbreviate(key)}' appears twice");
         Remaining--;
         return cursor.Position;

@@ -103,7 +103,7 @@ internal sealed class GgufTensorListParser(ulong count, bool isWide, uint alignm
         if (length > GgufParser.MaxNameBytes)
             Fail($"a tensor's name has {length} bytes; {GgufParser.MaxNameBytes} is the limit");
         if (Error is not null || !cursor.TryReadBytes((int)length, out var bytes)) return false;
-        (name, hash) = (JsonChunkParser.Abbreviate(bytes), WeightHeaderKeyHasher.Compute(bytes));
+        (name, hash) = (JsonChunkParser.Abbreviate(bytes), HeaderFieldNameHasher.Compute(bytes));
         return true;
     }
 

@@ -91,7 +91,7 @@ public sealed class SafetensorsParser(string file, long fileBytes, QuantisationC
             NameOffset = at,
             Name = Abbreviate(name),
             FullName = Encoding.UTF8.GetString(name),
-            Hash = WeightHeaderKeyHasher.Compute(name),
+            Hash = HeaderFieldNameHasher.Compute(name),
         };
         if (_inMetadata && _metadataSeen) Fail(at, "'__metadata__' appears twice");
         _metadataSeen |= _inMetadata;

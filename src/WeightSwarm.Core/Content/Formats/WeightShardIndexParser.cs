@@ -72,7 +72,7 @@ public sealed class WeightShardIndexParser(string file) : JsonChunkParser(file)
         }
         var name = ReadText(ref reader, at);
         if (IsDone) return;
-        var hash = WeightHeaderKeyHasher.Compute(name);
+        var hash = HeaderFieldNameHasher.Compute(name);
         if (!_indexOf.TryGetValue(hash, out var index))
         {
             index = _shards.Count;

@@ -19,7 +19,7 @@ public sealed class ModelDeclineRuleSet(ImmutableArray<ModelDeclineRule> rules)
     public bool IsEmpty => Rules.IsEmpty;
 
     /// <summary>Returns the first rule that declines a model, or null. Every node gets the same result.</summary>
-    public ModelDeclineRule? FindMatchingRule(DeclineRuleModelAttributes model)
+    public ModelDeclineRule? FindMatchingRule(ModelFilterAttributes model)
     {
         for (var i = 0; i < Rules.Length; i++)
             if (Applies(i, model))
@@ -27,11 +27,11 @@ public sealed class ModelDeclineRuleSet(ImmutableArray<ModelDeclineRule> rules)
         return null;
     }
 
-    /// <inheritdoc cref="FindMatchingRule(DeclineRuleModelAttributes)"/>
+    /// <inheritdoc cref="FindMatchingRule(ModelFilterAttributes)"/>
     public ModelDeclineRule? FindMatchingRule(CatalogueEntry model) =>
-        IsEmpty ? null : FindMatchingRule(new DeclineRuleModelAttributes(model));
+        IsEmpty ? null : FindMatchingRule(new ModelFilterAttributes(model));
 
-    private bool Applies(int at, DeclineRuleModelAttributes model)
+    private bool Applies(int at, ModelFilterAttributes model)
     {
         var rule = Rules[at];
         return !rule.IsEmpty && (rule.LargerThan == 0 || model.Bytes > rule.LargerThan) &&
@@ -42,7 +42,7 @@ public sealed class ModelDeclineRuleSet(ImmutableArray<ModelDeclineRule> rules)
 }
 
 /// <summary>A model's size, name, licence and safety labels, prepared once for matching against many rules.</summary>
-public sealed class DeclineRuleModelAttributes(CatalogueEntry model)
+public sealed class ModelFilterAttributes(CatalogueEntry model)
 {
     internal long Bytes { get; } = model.Bytes;
     internal string Name { get; } = AsciiCase.ToLower(model.Model);

@@ -1,7 +1,7 @@
 namespace WeightSwarm.Core.Content.Provenance;
 
 /// <summary>Whether a commit has a file or folder at some path.</summary>
-public enum PresenceInCommit
+public enum PathExistence
 {
     /// <summary>The available Git objects do not show whether the commit has the path.</summary>
     Unknown,
@@ -30,16 +30,16 @@ public sealed class CommitFileListing
     }
 
     /// <summary>Looks up a '/'-separated path. Symbolic links are not followed.</summary>
-    public PresenceInCommit GetState(string path)
+    public PathExistence GetState(string path)
     {
         var folder = _trees.GetValueOrDefault(_root);
         foreach (var name in path.Split('/'))
         {
-            if (folder is null) return PresenceInCommit.Unknown;
-            if (!folder.TryGetValue(name, out var item)) return PresenceInCommit.Absent;
+            if (folder is null) return PathExistence.Unknown;
+            if (!folder.TryGetValue(name, out var item)) return PathExistence.Absent;
             folder = item.IsFile ? [] : item.IsFolder ? _trees.GetValueOrDefault(item.Id) : null;
         }
-        return PresenceInCommit.Present;
+        return PathExistence.Present;
     }
 
     /// <summary>Whether the commit provably has no files other than these.</summary>

@@ -149,7 +149,7 @@ internal sealed class PeerAddressDirectory(
         SetDialling(address, false);
         (address.Failures, address.KnownMs, address.Unconfirmed) = (0, now.MonotonicMs, false);
         _book.MarkTried(address);
-        outbox.Add(new CoreOutput.PeerReached(new RememberedPeer(session.Peer, address.EndPoint)));
+        outbox.Add(new CoreOutput.SavePeerAddressRequest(new RememberedPeer(session.Peer, address.EndPoint)));
     }
 
     /// <summary>Records a closed connection. If it was short-lived, the next dial is delayed.</summary>

@@ -76,7 +76,7 @@ public abstract record CoreInput
     /// Supplies what this node knew about its peers before it restarted. Must be sent before
     /// <see cref="RecordsRestored"/>.
     /// </summary>
-    public sealed record PeersRestored(SavedPeerState Run) : CoreInput;
+    public sealed record SavedPeersLoaded(SavedPeerState Run) : CoreInput;
 
     /// <summary>Signed records that were saved before the last restart have been loaded.</summary>
     public sealed record RecordsRestored(IReadOnlyList<ReadOnlyMemory<byte>> Envelopes) : CoreInput;
@@ -185,7 +185,7 @@ public abstract record CoreInput
     public sealed record SliceLost(Hash256 Model, int Slice) : CoreInput;
 
     /// <summary>This node no longer serves any slice of a model, either from storage or from its trash.</summary>
-    public sealed record ModelDropped(Hash256 Model) : CoreInput
+    public sealed record ModelNoLongerServed(Hash256 Model) : CoreInput
     {
         /// <summary>
         /// Whether the model was dropped because of an error. Slices that were only cached for HTTP clients then keep
@@ -223,10 +223,10 @@ public abstract record CoreInput
         : CoreInput;
 
     /// <summary>The result of asking another node to hash a stored model slice within a time limit.</summary>
-    public sealed record TimedHashChallengeEnded(ReplicaKey Copy, Nonce Nonce, TimedHashOutcome Outcome) : CoreInput;
+    public sealed record TimedAuditEnded(ReplicaKey Copy, Nonce Nonce, TimedAuditOutcome Outcome) : CoreInput;
 
     /// <summary>The result of asking another node to prove the download progress that it reported.</summary>
-    public sealed record FetchProgressChallengeEnded(ReplicaKey Claim, Nonce Nonce, StorageChallengeOutcome Outcome)
+    public sealed record DownloadProofChallengeEnded(ReplicaKey Claim, Nonce Nonce, StorageChallengeOutcome Outcome)
         : CoreInput;
 
     /// <summary>Audit results saved by the previous run. Must precede the first audit.</summary>

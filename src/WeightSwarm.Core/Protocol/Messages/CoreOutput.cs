@@ -37,7 +37,7 @@ public abstract record CoreOutput
     public sealed record BanPeerRequest(PeerBan Details) : CoreOutput;
 
     /// <summary>Save the address of a peer that was dialled successfully.</summary>
-    public sealed record PeerReached(RememberedPeer Peer) : CoreOutput;
+    public sealed record SavePeerAddressRequest(RememberedPeer Peer) : CoreOutput;
 
     /// <summary>Save the anchors: the long-lived neighbours to dial first after a restart.</summary>
     public sealed record AnchorPeersChanged(IReadOnlyList<RememberedPeer> Anchors) : CoreOutput;
@@ -69,15 +69,15 @@ public abstract record CoreOutput
     /// Ask a node to hash 1 to <see cref="HashChallengeRangeSelector.MaxSpans"/> byte ranges, selected by the nonce, of
     /// a model slice that this node also stores. The outcome is always reported back.
     /// </summary>
-    public sealed record TimedHashChallengeRequest(ReplicaKey Copy, Nonce Nonce, int Spans, long TimeoutMs)
+    public sealed record TimedAuditRequest(ReplicaKey Copy, Nonce Nonce, int Spans, long TimeoutMs)
         : CoreOutput;
 
     /// <summary>
     /// Ask a node that is fetching a model slice for one block and its Merkle proof. The nonce selects the block from
     /// the parts that the node reported as downloaded. Always reply with
-    /// <see cref="CoreInput.FetchProgressChallengeEnded"/>.
+    /// <see cref="CoreInput.DownloadProofChallengeEnded"/>.
     /// </summary>
-    public sealed record FetchProgressChallengeRequest(
+    public sealed record DownloadProofChallengeRequest(
         ReplicaKey Claim, Nonce Nonce, SliceProgressMap Parts, long TimeoutMs)
         : CoreOutput;
 

@@ -5,9 +5,9 @@ using WeightSwarm.Core.Content.Torrents;
 namespace WeightSwarm.Core.Protocol.Proofs;
 
 /// <summary>
-/// Selects the spans to hash for a <see cref="TimedHashChallenge"/>. A span is 4 MiB at an unpredictable offset derived
-/// from the nonce, large enough that downloading it takes longer than reading it. A slice no larger than all spans
-/// together is hashed completely.
+/// Selects the spans to hash for a <see cref="TimedAuditChallenge"/>. A span is 4 MiB at an unpredictable offset
+/// derived from the nonce, large enough that downloading it takes longer than reading it. A slice no larger than all
+/// spans together is hashed completely.
 /// </summary>
 public static class HashChallengeRangeSelector
 {

@@ -84,7 +84,7 @@ internal sealed class ReadThroughCache(CoreOutputCollector outbox)
         if (Stored.TryGetValue(model, out var stored)) SetStored(model, stored.Slices.Except(slices.Slices));
     }
 
-    public void OnModelDropped(CoreInput.ModelDropped dropped)
+    public void OnModelDropped(CoreInput.ModelNoLongerServed dropped)
     {
         if (dropped.IsFault) Stored = Stored.Remove(dropped.Model);
         else Unmark(dropped.Model);

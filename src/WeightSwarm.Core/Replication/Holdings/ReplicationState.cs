@@ -18,14 +18,14 @@ namespace WeightSwarm.Core.Replication.Holdings;
 /// </summary>
 internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, OwnRecordPublisher publisher)
 {
-    private readonly SortedDictionary<Hash256, LocalHolding> _held = [];
+    private readonly SortedDictionary<Hash256, StoredSlicesOfModel> _held = [];
     private readonly ActiveFetchTracker _fetches = new(outbox, publisher);
     private readonly ReplicationPlanner _planner = new();
     private long? _oldestPublishedMs;
     // No record is due before this time. Reset by any change to the held or fetching slices.
     private long _idleUntilMs = long.MinValue;
 
-    private sealed class LocalHolding
+    private sealed class StoredSlicesOfModel
     {
         public SliceSet Slices { get; set; } = SliceSet.Empty;
         public SliceSet Releasing { get; set; } = SliceSet.Empty;
@@ -348,7 +348,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
         return current;
     }
 
-    private static bool IsDue(LocalHolding held, TimingProfile timings, Instant now) =>
+    private static bool IsDue(StoredSlicesOfModel held, TimingProfile timings, Instant now) =>
         held.Dirty && (held.PublishedMs == long.MinValue || now.MonotonicMs - held.PublishedMs >= timings.HoldingGapMs);
 
     private LocalPlannerInput CreatePlannerInput(bool quiet, FetchThroughput throughput)
@@ -382,7 +382,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
         if (!isCached) _fetches.Start(step, timings, now);
     }
 
-    private void PublishHolding(Hash256 model, LocalHolding held, TimingProfile timings, Instant now)
+    private void PublishHolding(Hash256 model, StoredSlicesOfModel held, TimingProfile timings, Instant now)
     {
         held.Dirty = held.IsAwaitingRecovery = false;
         held.PublishedMs = now.MonotonicMs;
@@ -399,16 +399,16 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
         held.PublishedId = publisher.Publish(RecordKind.Holding, model.ToArray(), body, timings.LeaseTtlMs).Id;
     }
 
-    private void SetSlices(Hash256 model, LocalHolding held, SliceSet slices)
+    private void SetSlices(Hash256 model, StoredSlicesOfModel held, SliceSet slices)
     {
         held.Slices = slices;
         HeldSlices = slices.IsEmpty ? HeldSlices.Remove(model) : HeldSlices.SetItem(model, slices);
     }
 
-    private LocalHolding GetOrAddHeld(Hash256 model)
+    private StoredSlicesOfModel GetOrAddHeld(Hash256 model)
     {
         _idleUntilMs = long.MinValue;
-        if (!_held.TryGetValue(model, out var held)) _held[model] = held = new LocalHolding();
+        if (!_held.TryGetValue(model, out var held)) _held[model] = held = new StoredSlicesOfModel();
         return held;
     }
 

@@ -18,7 +18,7 @@ internal sealed class PlannerPass
     private readonly PlannerNodeTable _nodes;
     private readonly ReplicaPlacementRanker _candidates;
     private readonly ConcurrentFetchLimiter _budget;
-    private readonly ProgressCheckSelector _claimChecks;
+    private readonly DownloadProofSelector _claimChecks;
     private readonly ScarceSpaceAllocator _allocation;
     private readonly PartialCopyCompleter _consolidator;
     private readonly PriorityFetchScheduler _committed;
@@ -39,7 +39,7 @@ internal sealed class PlannerPass
         _candidates = new ReplicaPlacementRanker(_nodes, own);
         _budget = new ConcurrentFetchLimiter(view.Policy, own);
         _committed = new PriorityFetchScheduler(own, _budget, view.Policy.Timings);
-        _claimChecks = new ProgressCheckSelector(_nodes, _candidates);
+        _claimChecks = new DownloadProofSelector(_nodes, _candidates);
         _allocation = new ScarceSpaceAllocator(_nodes, _candidates);
     }
 

@@ -9,7 +9,7 @@ namespace WeightSwarm.Core.Replication.Planning;
 public sealed record ReplicationPlan(long ViewVersion, ulong Epoch, ImmutableArray<ReplicationPlanStep> Steps)
 {
     /// <summary>Other nodes' announced fetches for which this node must request proof of progress.</summary>
-    internal ImmutableArray<FetchProgressCheck> ClaimChecks { get; init; } = [];
+    internal ImmutableArray<PeerDownloadToVerify> ClaimChecks { get; init; } = [];
 
     /// <summary>
     /// The monotonic time at which this node may fetch the next missing slice of a model that it stores only in part;

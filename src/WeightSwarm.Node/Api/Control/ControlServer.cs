@@ -32,7 +32,7 @@ internal sealed class ControlServer(StateFolder state, ControlService service, S
         services.Configure<GrpcServiceOptions>(options => options.Interceptors.Add<ControlErrorInterceptor>());
     }
 
-    protected override void Map(WebApplication app) => app.MapGrpcService<GrpcServiceBinding>();
+    protected override void Map(WebApplication app) => app.MapGrpcService<GrpcMethodRegistration>();
 
     protected override void OnStarted() => File.SetUnixFileMode(state.ControlSocketPath, Mode0660);
 }

@@ -110,7 +110,7 @@ internal sealed partial class DonatedFolderConfigApplier(
         {
             if (isFromEnvironment && store.ConfiguredDonations.GetVariable(path)?.Bytes != bytes)
                 store.ConfiguredDonations.SaveVariable(
-                    path, new EnvironmentFolderQuota(bytes, GetCommandedSize(path)));
+                    path, new QuotaFromEnvironment(bytes, GetCommandedSize(path)));
             if (GetCommandOverride(path) is { } commanded && commanded != bytes)
             {
                 // Without a record, taking the folder back later would look as if it had never been donated.
@@ -144,7 +144,7 @@ internal sealed partial class DonatedFolderConfigApplier(
     {
         if (ledger.Find(path) is { } applied)
             store.ConfiguredDonations.Save(path, new ConfiguredFolderQuota(applied.Id, bytes));
-        if (isFromEnvironment) store.ConfiguredDonations.SaveVariable(path, new EnvironmentFolderQuota(bytes, null));
+        if (isFromEnvironment) store.ConfiguredDonations.SaveVariable(path, new QuotaFromEnvironment(bytes, null));
     }
 
     [LoggerMessage(2211, LogLevel.Error, "Cannot donate '{Path}' as configured: {Problem}")]

@@ -145,7 +145,7 @@ internal sealed class DonatedSpaceHandler(
             Donations = { donations.Donations },
             Releases = { donations.Releases },
             Trash = { donations.Trash },
-            Advice = { StalledNodeDrainAdvice.Build(await inbox.GetViewAsync(cancellation), isFounder, clock.Now) },
+            Advice = { BlockedDrainExplainer.Build(await inbox.GetViewAsync(cancellation), isFounder, clock.Now) },
         };
     }
 

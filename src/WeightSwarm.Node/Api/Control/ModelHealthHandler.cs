@@ -96,7 +96,7 @@ internal sealed class ModelHealthHandler(
             info.Origin = UpstreamStatusMapper.Map(model, view.Policy);
             var failure = unwanted.Find(model);
             info.WantedByNobody = failure?.Text ?? "";
-            info.StalledBy = failure is { LacksPath: true } ? UnreachableHolderFormatter.NoPath
+            info.StalledBy = failure is { LacksPath: true } ? UnreachableNodeFormatter.NoPath
                 : failure is { SharesDomain: true } && sharesSubnet ? DiagnosticKinds.SharedSubnet.Name : "";
             AddReachability(info, health.Risk, reach.Check(model));
             info.HasSpareNode = health.Entry.Slices > 0 && unwanted.HasCandidate(model, health.WorstSlice);
@@ -112,12 +112,12 @@ internal sealed class ModelHealthHandler(
         return reply;
     }
 
-    private static void AddReachability(V1.ModelHealth info, ModelLossRisk risk, ModelReachability reachability)
+    private static void AddReachability(V1.ModelHealth info, ModelLossRisk risk, UnreachableModelReplicas reachability)
     {
-        info.UnreachableHolders.AddRange(reachability.Holders.Select(UnreachableHolderFormatter.Map));
+        info.UnreachableHolders.AddRange(reachability.Holders.Select(UnreachableNodeFormatter.Map));
         info.SlicesUnreachable = (uint)reachability.Slices;
         // The worse levels already call for action, and say how few copies are left.
-        if (reachability.Slices > 0 && risk <= ModelLossRisk.Thin) info.Risk = UnreachableHolderFormatter.Risk;
+        if (reachability.Slices > 0 && risk <= ModelLossRisk.Thin) info.Risk = UnreachableNodeFormatter.Risk;
     }
 
     private static V1.ModelHealth Map(ModelHealth health) => new()

@@ -99,7 +99,7 @@ internal sealed class StopSharingHandler(
     /// </summary>
     private bool HasUnknownSlices(CatalogueEntry entry, List<LocalModelFolder> donated) =>
         donated.Exists(local =>
-            store.Models.Flags.Has(local.Key, ModelFolderFlag.Scan)
+            store.Models.Flags.Has(local.Key, ModelFolderStateKey.Scan)
             || !store.Models.Flags.GetPartial(local.Key).IsEmpty)
         || ledger.GetStatus().Where(status => status.State != DonatedFolderState.Away)
             .Select(status => DonatedFolderStructure.GetModelFolder(status.Donation.Path, entry.ModelId))

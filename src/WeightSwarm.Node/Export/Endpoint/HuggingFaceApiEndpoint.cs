@@ -130,7 +130,7 @@ internal sealed class HuggingFaceApiEndpoint(
                 AccessCheck = GetAccessCheck(revision.Revision, target),
                 EditListing = isListing
                     ? hub =>
-                        GgufFileListExtender.Merge(revision, json => WriteTree(json, context, revision, ""), hub)
+                        UpstreamGgufListMerger.Merge(revision, json => WriteTree(json, context, revision, ""), hub)
                     : null,
                 OwnCommit = revision.Revision.Commit,
             });

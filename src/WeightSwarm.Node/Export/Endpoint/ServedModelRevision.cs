@@ -38,7 +38,7 @@ internal sealed class ServedModelRevision(
 
     /// <summary>Whether a path is missing from the catalogued files but may exist in the upstream repository.</summary>
     public bool MayOmit(string path) => !Files.ContainsKey(path)
-        && (IsPartial ? listing?.GetState(path) != PresenceInCommit.Absent : MayLackQuantisations && IsGguf(path));
+        && (IsPartial ? listing?.GetState(path) != PathExistence.Absent : MayLackQuantisations && IsGguf(path));
 
     /// <summary>Returns the file at a path, or throws <see cref="ModelEndpointException"/> if there is none.</summary>
     public ServedModelFile GetFile(string path) => Files.GetValueOrDefault(path) ?? throw CreateNotFoundError(path);
@@ -49,6 +49,6 @@ internal sealed class ServedModelRevision(
     /// </summary>
     public ModelEndpointException CreateNotFoundError(string path) => MayOmit(path)
         ? ModelEndpointException.FileNotPreserved(
-            Revision, path, listing?.GetState(path) == PresenceInCommit.Present)
+            Revision, path, listing?.GetState(path) == PathExistence.Present)
         : ModelEndpointException.FileNotFound(path, Revision.Commit);
 }

@@ -8,7 +8,7 @@ namespace WeightSwarm.Node.Export.Restore;
 /// <param name="Incomplete">The selected files that still lack a piece.</param>
 /// <param name="MissingSlices">The slices that contain the missing pieces.</param>
 /// <param name="FoundDamage">Whether a missing piece is in a local replica, which must therefore be damaged.</param>
-internal sealed record LocalCopyResult(
+internal sealed record LocalPieceCopyResult(
     IReadOnlyList<MetainfoFileEntry> Incomplete, SliceSet MissingSlices, bool FoundDamage);
 
 /// <summary>
@@ -27,7 +27,7 @@ internal sealed class LocalPieceCopier(
 
     /// <summary>Copies the local pieces that the restore's staging folder still lacks. Call it once.</summary>
     /// <exception cref="CommandException">The target volume is full or faulty.</exception>
-    public async Task<LocalCopyResult> CopyAsync(CancellationToken cancellation)
+    public async Task<LocalPieceCopyResult> CopyAsync(CancellationToken cancellation)
     {
         var staged = await _writer.FindStagedAsync(cancellation);
         List<MetainfoFileEntry> incomplete = [];
@@ -39,7 +39,7 @@ internal sealed class LocalPieceCopier(
         }
         // The download starts from this record.
         if (incomplete.Count > 0 && staging.GetAllocatedBytes() > 0) staging.SaveVerified(staged);
-        return new LocalCopyResult(
+        return new LocalPieceCopyResult(
             incomplete, SliceSet.Create(_missing.Select(selection.Content.Entry.GetSliceIndex).Distinct()),
             _missing.Exists(source.IsHeld));
     }

@@ -77,7 +77,8 @@ internal sealed class ModelRestorer(
     /// copied, and how the rest are downloaded.
     /// </summary>
     private sealed record FetchPlan(
-        ValidatedModelMetadata Content, string StagingFolder, Func<LocalPieceReader, Task<LocalCopyResult>> CopyLocal,
+        ValidatedModelMetadata Content, string StagingFolder,
+        Func<LocalPieceReader, Task<LocalPieceCopyResult>> CopyLocal,
         Func<ITorrentEngine, RestoreDownloader> CreateDownloader)
     {
         public bool SwarmOnly { get; init; }
@@ -271,7 +272,7 @@ internal sealed class ModelRestorer(
             entry, plan.StagingFolder, timeout, DescribeStall(fetch, local.FoundDamage || last.FoundDamage),
             cancellation);
 
-        async Task<LocalCopyResult> CopyLocalAsync()
+        async Task<LocalPieceCopyResult> CopyLocalAsync()
         {
             var folders = await FindLocalFoldersAsync(plan.Content, timeout, cancellation);
             // If no peer can supply a piece, even unrecorded data is worth reading.

@@ -32,13 +32,13 @@ internal sealed class PieceSender(
     }
 
     /// <summary>Sends the CLI each piece in <see cref="Missing"/> that is on this node's disks.</summary>
-    public async Task<LocalCopyResult> SendLocalAsync(LocalPieceReader source, CancellationToken cancellation)
+    public async Task<LocalPieceCopyResult> SendLocalAsync(LocalPieceReader source, CancellationToken cancellation)
     {
         foreach (var piece in _missing.ToArray())
             if (await source.ReadAsync(piece, cancellation) is { IsEmpty: false } bytes)
                 await SendAsync(piece, bytes, cancellation);
         var metainfo = content.Metainfo;
-        return new LocalCopyResult(
+        return new LocalPieceCopyResult(
             [.. _missing.Select(metainfo.GetFileIndex).Distinct().Select(index => metainfo.Files[index])],
             SliceSet.Create(_missing.Select(content.Entry.GetSliceIndex).Distinct()), _missing.Any(source.IsHeld));
     }

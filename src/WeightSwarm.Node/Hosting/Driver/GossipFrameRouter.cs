@@ -16,7 +16,7 @@ namespace WeightSwarm.Node.Hosting.Driver;
 internal sealed class GossipFrameRouter(
     GossipStreamTable sessions, PeerMetadataServer content, AuditMessageExchange exchange,
     PossessionProofServer possessionProofs, TunnelAcceptor tunnels, SwarmCoreWorkQueue inbox,
-    TimedAuditResponder timed, FetchProgressProofServer progress, ReplicaWorkQueue fetches)
+    TimedAuditResponder timed, DownloadProofResponder progress, ReplicaWorkQueue fetches)
 {
     /// <summary>Passes a frame to its handler. An unrequested response counts as a protocol violation.</summary>
     public void Route(SessionId session, Frame frame)

@@ -19,7 +19,7 @@ namespace WeightSwarm.Node.Hosting.Driver;
 internal sealed class SwarmEventLoop(
     Clock clock, SwarmCoreWorkQueue inbox, NodeStore store, GossipStreamTable sessions, GossipFrameRouter router,
     ReplicaWorkQueue fetches, PreDeletionProofRequester releaseProofs, AuditChallengeSender audits,
-    TimedAuditSender timed, FetchProgressChallengeSender progress, GossipAdmissionControl gate,
+    TimedAuditSender timed, DownloadProofRequester progress, GossipAdmissionControl gate,
     BackgroundFailureHandler failure) : BackgroundLoop(failure)
 {
     private const int MaxInputsPerBatch = 256;
@@ -183,7 +183,8 @@ internal sealed class SwarmEventLoop(
         if (renewed.Count > 0) store.Peers.MarkSeen(renewed, clock.Now.UnixMs);
         store.Reputation.RecordContact(
             accepted.Where(r => r.Kind == RecordKind.Node).Select(r => r.Author).Concat(renewed), clock.Now.UnixMs);
-        store.Reputation.RecordReached(outputs.OfType<CoreOutput.PeerReached>().Select(r => r.Peer), clock.Now.UnixMs);
+        store.Reputation.RecordReached(
+            outputs.OfType<CoreOutput.SavePeerAddressRequest>().Select(r => r.Peer), clock.Now.UnixMs);
         if (outputs.OfType<CoreOutput.AnchorPeersChanged>().LastOrDefault() is { } anchors)
             store.Peers.SaveAnchors(anchors.Anchors);
         store.Audits.Save(outputs.OfType<CoreOutput.SaveAuditHistoryRequest>());
@@ -217,8 +218,8 @@ internal sealed class SwarmEventLoop(
             case CoreOutput.StopFetchRequest stop: fetches.Stop(stop.Model, stop.Slice); break;
             case CoreOutput.PossessionChallengeRequest request: releaseProofs.Enqueue(request); break;
             case CoreOutput.AuditChallengeRequest request: audits.Enqueue(request); break;
-            case CoreOutput.TimedHashChallengeRequest request: timed.Enqueue(request); break;
-            case CoreOutput.FetchProgressChallengeRequest request: progress.Enqueue(request); break;
+            case CoreOutput.TimedAuditRequest request: timed.Enqueue(request); break;
+            case CoreOutput.DownloadProofChallengeRequest request: progress.Enqueue(request); break;
             case CoreOutput.TrashSliceRequest release: fetches.MoveToTrash(release); break;
             case CoreOutput.EvictSliceRequest evict: fetches.Evict(evict.Model, evict.Slice); break;
         }

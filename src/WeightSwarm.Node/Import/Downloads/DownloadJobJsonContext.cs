@@ -6,5 +6,5 @@ namespace WeightSwarm.Node.Import.Downloads;
 /// <summary>JSON serialisation for the files that let a job resume after a restart.</summary>
 [JsonSerializable(typeof(StoredDownloadJob))]
 [JsonSerializable(typeof(HuggingFaceModel))]
-[JsonSerializable(typeof(StoredTorrentSource))]
+[JsonSerializable(typeof(SavedTorrentDownload))]
 internal sealed partial class DownloadJobJsonContext : JsonSerializerContext;

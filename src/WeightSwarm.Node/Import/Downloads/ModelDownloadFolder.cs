@@ -58,14 +58,14 @@ internal sealed record ModelDownloadFolder(string Path)
     /// Creates or reuses the folder for a torrent download. Existing data is kept, because the folder's name identifies
     /// the files.
     /// </summary>
-    public void PrepareTorrent(StoredTorrentSource torrent) =>
-        Write(torrent, DownloadJobJsonContext.Default.StoredTorrentSource);
+    public void PrepareTorrent(SavedTorrentDownload torrent) =>
+        Write(torrent, DownloadJobJsonContext.Default.SavedTorrentDownload);
 
     /// <summary>Reads the file list of a Hugging Face download; null if it is missing or unreadable.</summary>
     public HuggingFaceModel? ReadModel() => Read(DownloadJobJsonContext.Default.HuggingFaceModel);
 
     /// <summary>Reads the saved .torrent, trackers and peers; null if they are missing or unreadable.</summary>
-    public StoredTorrentSource? ReadTorrent() => Read(DownloadJobJsonContext.Default.StoredTorrentSource);
+    public SavedTorrentDownload? ReadTorrent() => Read(DownloadJobJsonContext.Default.SavedTorrentDownload);
 
     private void Write<T>(T list, JsonTypeInfo<T> typeInfo)
     {

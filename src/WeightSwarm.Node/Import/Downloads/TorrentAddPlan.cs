@@ -21,7 +21,7 @@ internal sealed record TorrentAddRequest(
 /// A torrent's .torrent file, tracker URLs and known peers (ADDRESS:PORT), saved so that its download can resume.
 /// Trackers and the DHT supply more peers.
 /// </summary>
-internal sealed record StoredTorrentSource(
+internal sealed record SavedTorrentDownload(
     byte[] Metainfo, ImmutableArray<string> Trackers, ImmutableArray<string> Peers);
 
 /// <summary>
@@ -29,7 +29,7 @@ internal sealed record StoredTorrentSource(
 /// from the torrent's model card. <c>Magnet</c> is a magnet link with only the info-hash.
 /// </summary>
 internal sealed record TorrentAddPlan(
-    ModelName Name, string Licence, string Magnet, StoredTorrentSource Source,
+    ModelName Name, string Licence, string Magnet, SavedTorrentDownload Source,
     ImmutableArray<ThirdPartyTorrentFile> Files)
 {
     public long Bytes => Files.Sum(file => file.Bytes);
@@ -70,7 +70,7 @@ internal sealed record TorrentAddPlan(
             throw CatalogueMatcher.CreateNoLicenceError(request.Name, "");
         var allowedTrackers = torrent.Trackers.Concat(trackers).Distinct(StringComparer.Ordinal)
             .Where(url => !options.IsLoopbackOnly || IsLoopback(url));
-        var list = new StoredTorrentSource(
+        var list = new SavedTorrentDownload(
             metainfo, [.. allowedTrackers], [.. FilterAllowed(peers, options).Select(peer => peer.ToString())]);
         return new TorrentAddPlan(
             ModelName.Parse(request.Name, out _)!, licence, CreateMagnetLink(metainfo), list, torrent.Files);

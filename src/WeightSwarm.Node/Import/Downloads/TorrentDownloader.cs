@@ -74,7 +74,7 @@ internal sealed class TorrentDownloader(
     /// keeps it if cancelled. <paramref name="onPoll"/> throws if the download must stop.
     /// </summary>
     private async Task FetchAsync(
-        StoredTorrentSource torrent, string folder, DownloadJobProgress progress, Action onPoll,
+        SavedTorrentDownload torrent, string folder, DownloadJobProgress progress, Action onPoll,
         CancellationToken cancellation)
     {
         await using var engine = await Task.Run(() => engines.Create(CreateEngineOptions()), cancellation);

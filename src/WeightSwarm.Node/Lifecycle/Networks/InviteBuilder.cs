@@ -12,7 +12,7 @@ namespace WeightSwarm.Node.Lifecycle.Networks;
 /// <c>network join --at</c>: an invite holds only IP addresses. <c>Warning</c> says why the invite may not work from
 /// elsewhere, or is empty.
 /// </summary>
-internal sealed record InviteWithWarning(NetworkInvite Invite, HostAndPort? At, string Warning);
+internal sealed record InviteWithNotes(NetworkInvite Invite, HostAndPort? At, string Warning);
 
 /// <summary>Creates invites with addresses of this node and of other members.</summary>
 internal sealed class InviteBuilder(
@@ -23,7 +23,7 @@ internal sealed class InviteBuilder(
     private static readonly TimeSpan _lookupTimeout = TimeSpan.FromSeconds(3);
 
     /// <exception cref="CommandException">The node belongs to no network.</exception>
-    public async Task<InviteWithWarning> CreateAsync(CancellationToken cancellation)
+    public async Task<InviteWithNotes> CreateAsync(CancellationToken cancellation)
     {
         await ResolveAnnouncedHostAsync(cancellation);
         var (announced, interfaces) =
@@ -31,7 +31,7 @@ internal sealed class InviteBuilder(
         var (invite, observed) = await inbox.QueryNetworkAsync(
             core => (new NetworkInvite(core.Network, Select(core, announced, interfaces)), core.PublicIPv4),
             cancellation);
-        return new InviteWithWarning(invite, endpoints.AnnouncedName, GetWarning(invite, observed));
+        return new InviteWithNotes(invite, endpoints.AnnouncedName, GetWarning(invite, observed));
     }
 
     /// <summary>

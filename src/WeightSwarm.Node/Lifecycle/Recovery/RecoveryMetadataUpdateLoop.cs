@@ -35,12 +35,12 @@ internal sealed class RecoveryMetadataUpdateLoop(
     /// The inputs of a model's recovery metadata, which is checked on disk whenever one changes. <c>Epoch</c> rises
     /// once a day to force a check.
     /// </summary>
-    private sealed record MetadataInputs(
+    private sealed record RecoveryMetadataVersion(
         ValidatedModelMetadata Content, SignedCatalogueEntry? Signed, bool HasProof, long Epoch);
 
     private sealed record MetadataWriteResult(long MissingBytes, string? Error);
 
-    private sealed record MetadataWriteAttempt(MetadataInputs Inputs, MetadataWriteResult Outcome, long AtMs);
+    private sealed record MetadataWriteAttempt(RecoveryMetadataVersion Inputs, MetadataWriteResult Outcome, long AtMs);
 
     public async Task OnCreatedAsync(
         ValidatedModelMetadata content, Guid donation, string saveFolder, CancellationToken stopping)
@@ -113,7 +113,8 @@ internal sealed class RecoveryMetadataUpdateLoop(
         var last = _attempts.GetValueOrDefault((replica, folder));
         var hadProof = last is { Inputs.HasProof: true } && last.Inputs.Content == content;
         var hasProof = hadProof || content.Entry.ProofHash is { } proof && store.Content.GetSize(proof) is not null;
-        var inputs = new MetadataInputs(content, signed, hasProof, nowMs / (timings.TrashMs / ChecksPerTrashPeriod));
+        var inputs = new RecoveryMetadataVersion(
+            content, signed, hasProof, nowMs / (timings.TrashMs / ChecksPerTrashPeriod));
         if (last is not null && last.Inputs == inputs && !ShouldRetry(last, status, timings, nowMs))
             return last.Outcome;
         var outcome = await RunLockedAsync(

@@ -24,7 +24,7 @@ internal sealed class ReplicaDiagnostics(ReplicaWarnings warnings, DonationLedge
                 (DiagnosticKinds.CopyDamaged, FormattableString.Invariant($"{damage.Folder} slice {damage.Slice}")),
             ReplicaWarnings.LeftoverFilesProblem left => (DiagnosticKinds.FilesLeftBehind, left.Folder),
             ReplicaWarnings.MissingFilesProblem missing => (DiagnosticKinds.FilesMissing, missing.Folder),
-            ReplicaWarnings.FolderRollbackProblem donation => (DiagnosticKinds.Reverifying, donation.Folder),
+            ReplicaWarnings.BackupRollbackProblem donation => (DiagnosticKinds.Reverifying, donation.Folder),
             ReplicaWarnings.TooManyOpenFilesProblem => (DiagnosticKinds.TooManyOpenFiles, ""),
             ReplicaWarnings.ModelFolderProblem files => (
                 donations.Values.Any(path => files.Folder.StartsWith(path + "/", StringComparison.Ordinal))

@@ -81,7 +81,7 @@ internal sealed class GossipServer(
         .AddGrpcService(V1.Gossip.BindService(new GossipService(sessions, gate)))
         .AddPlainGrpc(GossipLimits.FrameBytes);
 
-    protected override void Map(WebApplication app) => app.MapGrpcService<GrpcServiceBinding>();
+    protected override void Map(WebApplication app) => app.MapGrpcService<GrpcMethodRegistration>();
 
     private sealed class GossipService(GossipStreamTable sessions, GossipAdmissionControl gate) : V1.Gossip.GossipBase
     {

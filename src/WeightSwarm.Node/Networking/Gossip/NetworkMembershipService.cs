@@ -115,7 +115,7 @@ internal sealed class NetworkMembershipService(
             new CoreInput.ReplicaSearchStateChanged(IsPending: true),
             new CoreInput.CacheRestored(store.Cache.List()),
             new CoreInput.PinsChanged(store.Pins.List()),
-            new CoreInput.PeersRestored(store.Reputation.Load(store.Peers.LoadAnchors(), clock.Now)),
+            new CoreInput.SavedPeersLoaded(store.Reputation.Load(store.Peers.LoadAnchors(), clock.Now)),
             new CoreInput.SavedAuditResultsLoaded(store.Audits.Load()),
             new CoreInput.RecordsRestored([.. LoadRecordsCharterFirst()]),
             new CoreInput.BootstrapRequested([.. peers.Select(p => p.EndPoint).Concat(known).Distinct()]),

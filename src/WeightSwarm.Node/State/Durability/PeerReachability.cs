@@ -15,7 +15,8 @@ internal enum UnreachableReason
 }
 
 /// <summary>The unreachable nodes that store a model, and the number of slices that only they have.</summary>
-internal sealed record ModelReachability(IReadOnlyList<(NodeId Node, UnreachableReason Reason)> Holders, int Slices);
+internal sealed record UnreachableModelReplicas(
+    IReadOnlyList<(NodeId Node, UnreachableReason Reason)> Holders, int Slices);
 
 /// <summary>Determines which peers this node can download from. Valid for one snapshot of the network.</summary>
 internal sealed class PeerReachability(SwarmView view, NodeConnectivity connectivity)
@@ -37,19 +38,19 @@ internal sealed class PeerReachability(SwarmView view, NodeConnectivity connecti
         : !connectivity.HasPeers ? UnreachableReason.CutOff
         : connectivity.CanConnect(view.Self, node) ? null : UnreachableReason.NoPath;
 
-    public ModelReachability Check(ModelReplicationSnapshot model)
+    public UnreachableModelReplicas Check(ModelReplicationSnapshot model)
     {
         List<(NodeId Node, UnreachableReason Reason)> holders = [];
         foreach (var holder in model.Holders)
             if (!holder.Verified.IsEmpty && Check(holder.Node) is { } reason) holders.Add((holder.Node, reason));
-        if (holders.Count == 0) return new ModelReachability([], 0);
+        if (holders.Count == 0) return new UnreachableModelReplicas([], 0);
         var unreachable = holders.Select(holder => holder.Node).ToHashSet();
         var slices = model.Holders.Where(holder => unreachable.Contains(holder.Node))
             .SelectMany(holder => holder.Verified.Slices).Where(slice => slice < model.Entry.Slices).ToHashSet();
         foreach (var holder in model.Holders.Where(holder => Check(holder.Node) is null))
             slices.ExceptWith(
                 holder.Verified.Slices.Where(slice => !holder.Unavailable.Contains(slice)).Concat(holder.Trash.Slices));
-        return new ModelReachability(holders, slices.Count);
+        return new UnreachableModelReplicas(holders, slices.Count);
     }
 
     /// <summary>

@@ -10,7 +10,7 @@ internal sealed record ConfiguredFolderQuota(Guid Id, long Bytes);
 /// The quota that WEIGHTSWARM_DONATE last specified for a donated folder. While that quota is not yet applied,
 /// <c>Superseded</c> is the one that a CLI command had set before, if any.
 /// </summary>
-internal sealed record EnvironmentFolderQuota(long Bytes, long? Superseded);
+internal sealed record QuotaFromEnvironment(long Bytes, long? Superseded);
 
 /// <summary>Records which donated folders were set up by the configuration file. Thread-safe.</summary>
 internal sealed class ConfiguredFolderQuotaStore(Database database)
@@ -28,12 +28,12 @@ internal sealed class ConfiguredFolderQuotaStore(Database database)
         database.SetMeta(Prefix + path, string.Create(CultureInfo.InvariantCulture, $"{donation.Id} {donation.Bytes}"));
 
     /// <summary>Returns the size that WEIGHTSWARM_DONATE last specified for a path; null if it never did.</summary>
-    public EnvironmentFolderQuota? GetVariable(string path) => database.Read(session =>
+    public QuotaFromEnvironment? GetVariable(string path) => database.Read(session =>
         session.GetMeta($"{VariablePrefix}size:{path}") is { } bytes
-            ? new EnvironmentFolderQuota(bytes, session.GetMeta($"{VariablePrefix}superseded:{path}")) : null);
+            ? new QuotaFromEnvironment(bytes, session.GetMeta($"{VariablePrefix}superseded:{path}")) : null);
 
     /// <summary>Durably records the size that WEIGHTSWARM_DONATE specifies for a path.</summary>
-    public void SaveVariable(string path, EnvironmentFolderQuota seen) => database.Write(session =>
+    public void SaveVariable(string path, QuotaFromEnvironment seen) => database.Write(session =>
         session.SetMeta($"{VariablePrefix}size:{path}", seen.Bytes)
         + session.SetMeta($"{VariablePrefix}superseded:{path}", seen.Superseded));
 }

@@ -14,7 +14,7 @@ internal sealed record Donation(
     DiskEvacuationState? Drain = null)
 {
     /// <summary>
-    /// The <see cref="DeletionDeadlineClock"/> time after which data over this folder's quota is deleted even if it has
+    /// The <see cref="JumpResistantClock"/> time after which data over this folder's quota is deleted even if it has
     /// no replicas elsewhere; null for never.
     /// </summary>
     public long? DeadlineMs { get; init; }

@@ -19,7 +19,7 @@ internal sealed class LocalModelFolderStore(Database database, TimeProvider time
 
     private sealed record ModelRow(long Id, LocalModelKey Key, Guid? Donation);
 
-    internal ModelFolderFlagStore Flags => new(database);
+    internal ModelFolderStateStore Flags => new(database);
 
     /// <summary>Lists the ids of all local models, from a cache.</summary>
     internal IReadOnlySet<Hash256> ListIds() => database.Read(session =>
@@ -59,7 +59,7 @@ internal sealed class LocalModelFolderStore(Database database, TimeProvider time
             "ON CONFLICT DO NOTHING",
             [.. key.ToParameters(), ("$donation", donation is { } id ? SqliteColumnCodec.ToBlob(id) : null)]);
         _ids = null;
-        ModelFolderFlagStore.Clear(session, key, ModelFolderFlag.Delete);
+        ModelFolderStateStore.Clear(session, key, ModelFolderStateKey.Delete);
         ReplaceFiles(session, key, files);
     });
 
@@ -69,7 +69,7 @@ internal sealed class LocalModelFolderStore(Database database, TimeProvider time
     internal int Remove(SqlSession session, LocalModelKey key)
     {
         _ids = null;
-        foreach (var mark in Enum.GetValues<ModelFolderFlag>()) ModelFolderFlagStore.Clear(session, key, mark);
+        foreach (var mark in Enum.GetValues<ModelFolderStateKey>()) ModelFolderStateStore.Clear(session, key, mark);
         return session.Execute("DELETE FROM local_model WHERE model = $model AND folder = $folder", key.ToParameters());
     }
 
@@ -78,7 +78,7 @@ internal sealed class LocalModelFolderStore(Database database, TimeProvider time
 
     internal static int Move(SqlSession session, LocalModelKey key, string folder)
     {
-        ModelFolderFlagStore.Move(session, key, key with { Folder = folder });
+        ModelFolderStateStore.Move(session, key, key with { Folder = folder });
         return session.Execute(
             "UPDATE OR REPLACE local_model SET folder = $new WHERE model = $model AND folder = $folder",
             [.. key.ToParameters(), ("$new", folder)]);
@@ -110,7 +110,7 @@ internal sealed class LocalModelFolderStore(Database database, TimeProvider time
             ("$model", model.ToArray())))
         {
             ClearSlices(session, row.Id);
-            ModelFolderFlagStore.Set(session, row.Key, ModelFolderFlag.Delete, 1);
+            ModelFolderStateStore.Set(session, row.Key, ModelFolderStateKey.Delete, 1);
         }
     });
 
@@ -141,7 +141,7 @@ internal sealed class LocalModelFolderStore(Database database, TimeProvider time
             session.ExecuteEach(
                 $"DELETE FROM {table} WHERE local_model = {IdSubquery} AND slice = $slice", slices.Slices,
                 slice => [.. key.ToParameters(), ("$slice", slice)]);
-        return ModelFolderFlagStore.Set(session, key, ModelFolderFlag.Scan, 1);
+        return ModelFolderStateStore.Set(session, key, ModelFolderStateKey.Scan, 1);
     });
 
     /// <summary>Replaces the fingerprints of the user's own files in a model's folder.</summary>

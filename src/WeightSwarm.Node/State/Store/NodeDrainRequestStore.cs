@@ -2,7 +2,7 @@ namespace WeightSwarm.Node.State.Store;
 
 /// <summary>The owner's request to drain the node, that is, to move all its replicas to other nodes.</summary>
 /// <param name="SinceMs">The time of the request, Unix milliseconds.</param>
-/// <param name="DeadlineMs">The <see cref="DeletionDeadlineClock"/> time at which to stop waiting for other nodes; null
+/// <param name="DeadlineMs">The <see cref="JumpResistantClock"/> time at which to stop waiting for other nodes; null
 /// for never.</param>
 internal sealed record NodeDrainRequest(long SinceMs, long? DeadlineMs);
 

@@ -41,7 +41,7 @@ internal sealed class NodeStore : IDisposable
         TestRestores = new TestRestoreHistoryStore(database);
         CopyHistory = new ReplicaCountHistoryStore(database);
         Scrubs = new ScrubStateStore(database, time);
-        Deadlines = new DeletionDeadlineClock(database, time);
+        Deadlines = new JumpResistantClock(database, time);
         Trash = new SliceTrashStore(database, time, Deadlines);
         Drain = new NodeDrainRequestStore(database);
         Pause = new NodePauseRequestStore(database);
@@ -123,7 +123,7 @@ internal sealed class NodeStore : IDisposable
     public ReplicaCountHistoryStore CopyHistory { get; }
     public ScrubStateStore Scrubs { get; }
     public SliceTrashStore Trash { get; }
-    internal DeletionDeadlineClock Deadlines { get; }
+    internal JumpResistantClock Deadlines { get; }
 
     public NodeDrainRequestStore Drain { get; }
     public NodePauseRequestStore Pause { get; }

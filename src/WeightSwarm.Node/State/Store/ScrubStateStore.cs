@@ -110,7 +110,7 @@ internal sealed class ScrubStateStore(Database database, TimeProvider time)
             session.Execute($"DELETE FROM {table} WHERE {InDonation}", id);
         }
         return DonatedFolderStore.ListModels(session, donation)
-            .Sum(key => ModelFolderFlagStore.Set(session, key, ModelFolderFlag.Scan, 1));
+            .Sum(key => ModelFolderStateStore.Set(session, key, ModelFolderStateKey.Scan, 1));
     });
 
     /// <summary>

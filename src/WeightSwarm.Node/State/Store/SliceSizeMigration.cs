@@ -17,15 +17,15 @@ internal static class SliceSizeMigration
             ("$model", to.ModelId.ToArray()));
         foreach (var (id, key, isDonated) in folders)
         {
-            var partial = Renumber(session, id, ModelFolderFlagStore.GetPartial(session, key), from, to);
+            var partial = Renumber(session, id, ModelFolderStateStore.GetPartial(session, key), from, to);
             if (!isDonated) continue;
-            if (ModelFolderFlagStore.GetNumber(session, key, ModelFolderFlag.Cut) is null)
-                ModelFolderFlagStore.Set(session, key, ModelFolderFlag.Cut, from.PiecesPerSlice);
-            ModelFolderFlagStore.Clear(session, key, ModelFolderFlag.Partial);
+            if (ModelFolderStateStore.GetNumber(session, key, ModelFolderStateKey.Cut) is null)
+                ModelFolderStateStore.Set(session, key, ModelFolderStateKey.Cut, from.PiecesPerSlice);
+            ModelFolderStateStore.Clear(session, key, ModelFolderStateKey.Partial);
             if (partial.IsEmpty) continue;
-            ModelFolderFlagStore.Set(session, key, ModelFolderFlag.Partial, partial.ToBitmap());
+            ModelFolderStateStore.Set(session, key, ModelFolderStateKey.Partial, partial.ToBitmap());
             // Slices that an earlier change left incomplete may now be complete again.
-            ModelFolderFlagStore.Set(session, key, ModelFolderFlag.Scan, 1);
+            ModelFolderStateStore.Set(session, key, ModelFolderStateKey.Scan, 1);
         }
     }
 

@@ -6,7 +6,7 @@ namespace WeightSwarm.Node.State.Store;
 /// <summary>A model slice that the node no longer keeps, but whose bytes are still on disk.</summary>
 /// <param name="Key">The model and its folder.</param>
 /// <param name="Slice">The slice index.</param>
-/// <param name="TrashedMs">When it was trashed, by the <see cref="DeletionDeadlineClock"/>.</param>
+/// <param name="TrashedMs">When it was trashed, by the <see cref="JumpResistantClock"/>.</param>
 /// <param name="Reason">Why it was trashed.</param>
 /// <param name="CopiesLeft">Replicas on other nodes at that time.</param>
 /// <param name="Unproven">Whether it was trashed without proofs of possession for those replicas, because a deadline
@@ -21,7 +21,7 @@ internal sealed record TrashedSlice(
 /// never both. It is marked before its bytes are deleted, so that a crash cannot leave this node advertising deleted
 /// data. Thread-safe.
 /// </summary>
-internal sealed class SliceTrashStore(Database database, TimeProvider time, DeletionDeadlineClock deadlines)
+internal sealed class SliceTrashStore(Database database, TimeProvider time, JumpResistantClock deadlines)
 {
     private const string IdSubquery = LocalModelFolderStore.IdSubquery;
 

@@ -15,7 +15,7 @@ internal static class AuditedRangeHasher
     /// <exception cref="IOException">A file is missing, too short or unreadable.</exception>
     /// <exception cref="UnauthorizedAccessException">Access to a file is denied.</exception>
     public static Hash256 Compute(
-        ReplicaTable replica, TimedHashChallenge challenge, SliceMerkleLeafMap layout,
+        ReplicaTable replica, TimedAuditChallenge challenge, SliceMerkleLeafMap layout,
         ImmutableArray<MerkleLeafRange> runs, CancellationToken cancellation)
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);

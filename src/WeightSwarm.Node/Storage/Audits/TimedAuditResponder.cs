@@ -16,19 +16,19 @@ namespace WeightSwarm.Node.Storage.Audits;
 internal sealed partial class TimedAuditResponder(
     ReplicaTable replica, SwarmCoreWorkQueue inbox, WorkPauseGate gate, NodeKey key, Clock clock,
     BackgroundFailureHandler failure, ILogger<TimedAuditResponder> log)
-    : AuditResponderLoop<TimedHashChallenge>(maxQueued: 8, failure)
+    : AuditResponderLoop<TimedAuditChallenge>(maxQueued: 8, failure)
 {
     private readonly TimedAuditRateLimiter _budget = new(clock.Time);
 
     private sealed record LocalSliceStatus(NetworkId Network, bool Held, bool PeerHolds);
 
-    protected override TimedHashChallenge? Parse(Challenge message) => TimedHashChallenge.Read(message);
+    protected override TimedAuditChallenge? Parse(Challenge message) => TimedAuditChallenge.Read(message);
 
-    protected override void OnRejected(TimedHashChallenge challenge, NodeId peer) =>
+    protected override void OnRejected(TimedAuditChallenge challenge, NodeId peer) =>
         LogBusy(peer.ShortId, challenge.Slice);
 
     protected override async Task<Answer?> AnswerAsync(
-        TimedHashChallenge challenge, NodeId peer, CancellationToken stopping)
+        TimedAuditChallenge challenge, NodeId peer, CancellationToken stopping)
     {
         var snapshot = await inbox.QueryAsync(
             core => core is null || !core.Nodes.ContainsKey(peer) ? null : new LocalSliceStatus(
@@ -37,16 +37,16 @@ internal sealed partial class TimedAuditResponder(
                 .Any(h => h.Node == peer && h.Verified.Contains(challenge.Slice)) ?? false), stopping);
         if (snapshot is null) return null;
         if (!snapshot.Held || !replica.GetSliceState(challenge.Model, challenge.Slice).Held)
-            return TimedHashAnswer.Create(key, snapshot.Network, challenge, AnswerState.NotHeld, null);
+            return TimedAuditAnswerCodec.Create(key, snapshot.Network, challenge, AnswerState.NotHeld, null);
         // A peer that does not hold the slice cannot check the hash, so read nothing for it.
         var hash = snapshot.PeerHolds && !gate.IsPaused && _budget.TryTake(peer)
             ? ComputeHash(challenge, stopping) : null;
         if (hash is null) LogBusy(peer.ShortId, challenge.Slice);
-        return TimedHashAnswer.Create(
+        return TimedAuditAnswerCodec.Create(
             key, snapshot.Network, challenge, hash is null ? AnswerState.Busy : AnswerState.Held, hash);
     }
 
-    private Core.Common.Values.Hash256? ComputeHash(TimedHashChallenge challenge, CancellationToken stopping)
+    private Core.Common.Values.Hash256? ComputeHash(TimedAuditChallenge challenge, CancellationToken stopping)
     {
         if (replica.GetContent(challenge.Model) is not { } content) return null;
         var layout = SliceMerkleLeafMap.Create(content.Metainfo, content.Entry.PiecesPerSlice);

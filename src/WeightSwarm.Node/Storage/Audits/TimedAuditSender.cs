@@ -15,7 +15,7 @@ namespace WeightSwarm.Node.Storage.Audits;
 internal sealed partial class TimedAuditSender(
     ReplicaTable replica, AuditMessageExchange exchange, SwarmCoreWorkQueue inbox, WorkPauseGate gate,
     BackgroundFailureHandler failure, ILogger<TimedAuditSender> log)
-    : AuditSenderLoop<CoreOutput.TimedHashChallengeRequest>(inbox, failure)
+    : AuditSenderLoop<CoreOutput.TimedAuditRequest>(inbox, failure)
 {
     private readonly EcdsaVerifier _verifier = new();
     private readonly SwarmCoreWorkQueue _inbox = inbox;
@@ -24,41 +24,41 @@ internal sealed partial class TimedAuditSender(
     protected override int MaxConcurrent => 1;
 
     protected override async Task<CoreInput> RunChallengeAsync(
-        CoreOutput.TimedHashChallengeRequest request, CancellationToken cancellation) =>
-        new CoreInput.TimedHashChallengeEnded(request.Copy, request.Nonce, await ChallengeAsync(request, cancellation));
+        CoreOutput.TimedAuditRequest request, CancellationToken cancellation) =>
+        new CoreInput.TimedAuditEnded(request.Copy, request.Nonce, await ChallengeAsync(request, cancellation));
 
-    private async Task<TimedHashOutcome> ChallengeAsync(
-        CoreOutput.TimedHashChallengeRequest request, CancellationToken cancellation)
+    private async Task<TimedAuditOutcome> ChallengeAsync(
+        CoreOutput.TimedAuditRequest request, CancellationToken cancellation)
     {
         var (copy, timeout) = (request.Copy, TimeSpan.FromMilliseconds(request.TimeoutMs));
-        if (gate.IsPaused || replica.GetContent(copy.Model) is not { } content) return TimedHashOutcome.Unknown;
-        var challenge = new TimedHashChallenge(request.Nonce, copy.Model, copy.Slice, request.Spans);
+        if (gate.IsPaused || replica.GetContent(copy.Model) is not { } content) return TimedAuditOutcome.Unknown;
+        var challenge = new TimedAuditChallenge(request.Nonce, copy.Model, copy.Slice, request.Spans);
         var layout = SliceMerkleLeafMap.Create(content.Metainfo, content.Entry.PiecesPerSlice);
         var runs = HashChallengeRangeSelector.Select(layout, request.Nonce, copy.Model, copy.Slice, request.Spans);
         // Connect first, so that dialling is not included in the measured time.
-        if (!await exchange.EnsureConnectedAsync(copy.Holder, timeout, cancellation)) return TimedHashOutcome.Unknown;
+        if (!await exchange.EnsureConnectedAsync(copy.Holder, timeout, cancellation)) return TimedAuditOutcome.Unknown;
         var (answer, elapsed) = await exchange.SendAsync(
             copy.Holder, request.Nonce, challenge.ToMessage(), timeout, cancellation);
-        if (answer is null) return TimedHashOutcome.Unknown;
+        if (answer is null) return TimedAuditOutcome.Unknown;
         try
         {
             // Hash only after the answer, or two nodes on one machine would compete for the disk.
             var expected = answer.State == V1.AnswerState.Held
                 ? AuditedRangeHasher.Compute(replica, challenge, layout, runs, cancellation) : default;
-            var isLate = elapsed.TotalMilliseconds > TimedHashAnswer.GetTimeLimitMs(
+            var isLate = elapsed.TotalMilliseconds > TimedAuditAnswerCodec.GetTimeLimitMs(
                 HashChallengeRangeSelector.CountBytes(layout, runs));
             if (await _inbox.GetNetworkAsync(cancellation) is not { } network)
-                return TimedHashOutcome.Unknown;
-            var outcome = TimedHashAnswer.Check(
+                return TimedAuditOutcome.Unknown;
+            var outcome = TimedAuditAnswerCodec.Check(
                 answer, copy.Holder, network, _verifier, challenge, expected, isLate);
-            if (outcome == TimedHashOutcome.Different)
+            if (outcome == TimedAuditOutcome.Different)
                 LogDifferent(copy.Holder.ShortId, content.Entry.Model, copy.Slice);
             return outcome;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             LogNotReadable(content.Entry.Model, copy.Slice, e.Message);
-            return TimedHashOutcome.Unknown;
+            return TimedAuditOutcome.Unknown;
         }
     }
 

@@ -15,7 +15,7 @@ internal sealed record DonatedFolderMarkerFile(
 {
     /// <summary>
     /// A counter that the database also stores. If the two differ, one of them was restored to an earlier state: see
-    /// <see cref="FolderRollbackDetector"/>.
+    /// <see cref="BackupRollbackDetector"/>.
     /// </summary>
     [JsonPropertyName("generation")]
     public long Generation { get; init; }

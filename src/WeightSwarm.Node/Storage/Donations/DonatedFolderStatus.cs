@@ -52,7 +52,7 @@ internal sealed record DonatedFolderStatus(
     /// <summary>Whether the folder is available and this process may write to it.</summary>
     public bool IsWritable { get; init; }
 
-    /// <summary>The marker file's counter for <see cref="FolderRollbackDetector"/>; 0 while unavailable.</summary>
+    /// <summary>The marker file's counter for <see cref="BackupRollbackDetector"/>; 0 while unavailable.</summary>
     public long Generation { get; init; }
 
     /// <summary>Whether <see cref="UsedBytes"/> may be too high, and should be measured again.</summary>

@@ -16,7 +16,7 @@ namespace WeightSwarm.Node.Storage.Replicas;
 /// </summary>
 internal sealed partial class DeleteModelOperation(
     NodeStore store, DonationLedger ledger, ReplicaTable table, ReplicaWarnings warnings, StoredSliceTracker holdings,
-    IdenticalFileFinder identical, LocalModelSeeder locals, FolderRollbackDetector generations,
+    IdenticalFileFinder identical, LocalModelSeeder locals, BackupRollbackDetector generations,
     LocalReplicaLoader loader, Clock clock, ILogger<DeleteModelOperation> log)
 {
     private const long RetryMs = 60_000;
@@ -25,7 +25,7 @@ internal sealed partial class DeleteModelOperation(
 
     /// <summary>
     /// Deletes a model from all donated folders. Any folder that cannot be deleted now stays flagged for deletion
-    /// (<see cref="ModelFolderFlag.Delete"/>).
+    /// (<see cref="ModelFolderStateKey.Delete"/>).
     /// </summary>
     public async Task DeleteAsync(Hash256 model, CancellationToken stopping)
     {
@@ -51,7 +51,7 @@ internal sealed partial class DeleteModelOperation(
     public async Task UpdateAsync(CancellationToken stopping)
     {
         if (clock.Now.MonotonicMs < _retryAtMs) return;
-        foreach (var key in store.Models.Flags.List(ModelFolderFlag.Delete))
+        foreach (var key in store.Models.Flags.List(ModelFolderStateKey.Delete))
             if (store.Models.Find(key) is { } local)
                 await EraseAsync(local, stopping);
     }

@@ -24,7 +24,7 @@ namespace WeightSwarm.Node.Storage.Replicas;
 internal sealed partial class DonatedSpaceReclaimer(
     NodeStore store, DonationLedger ledger, SwarmCoreWorkQueue inbox, Clock clock, ReplicaTable table,
     ReplicaWarnings warnings, StoredSliceTracker holdings, LocalModelSeeder locals, DonatedReplicaLoader loader,
-    DonatedDataEraser eraser, FileDeduplicator deduplicator, StopSharingModelOperation unsharing,
+    DonatedFolderCleaner eraser, FileDeduplicator deduplicator, StopSharingModelOperation unsharing,
     UncataloguedModelEvictor unlisted, ILogger<DonatedSpaceReclaimer> log)
 {
     private const int MaxListed = 5;
@@ -84,21 +84,21 @@ internal sealed partial class DonatedSpaceReclaimer(
             ? demand with { DeadlineUnixMs = store.Deadlines.ToUnixMs(demand.DeadlineUnixMs) } : null;
 
     /// <summary>
-    /// Sets <see cref="ModelFolderFlag.Handover"/> on the catalogued models in folders that are no longer donated. Call
-    /// before <see cref="ReplicaReconciler"/> runs, or a model that has just been withdrawn would miss the flag.
+    /// Sets <see cref="ModelFolderStateKey.Handover"/> on the catalogued models in folders that are no longer donated.
+    /// Call before <see cref="ReplicaReconciler"/> runs, or a model that has just been withdrawn would miss the flag.
     /// </summary>
     public void MarkHandovers()
     {
         var returning = store.Donations.List().Where(d => d.Returning).Select(d => (Guid?)d.Id).ToHashSet();
         var marks = store.Models.Flags;
-        var marked = marks.List(ModelFolderFlag.Handover).ToHashSet();
+        var marked = marks.List(ModelFolderStateKey.Handover).ToHashSet();
         if (returning.Count == 0 && marked.Count == 0) return;
         foreach (var (replica, folder) in table.ListFolders())
         {
             var (key, isReturning) = (folder.Key, returning.Contains(folder.Donation));
-            if (!isReturning && marked.Contains(key)) marks.Clear(key, ModelFolderFlag.Handover);
+            if (!isReturning && marked.Contains(key)) marks.Clear(key, ModelFolderStateKey.Handover);
             if (isReturning && replica.Listing == ModelCatalogueState.Catalogued && !marked.Contains(key))
-                marks.Set(key, ModelFolderFlag.Handover);
+                marks.Set(key, ModelFolderStateKey.Handover);
         }
     }
 
@@ -184,14 +184,14 @@ internal sealed partial class DonatedSpaceReclaimer(
     /// </summary>
     private bool MustWaitFor(Donation donation, LocalModelFolder local)
     {
-        if (store.Models.Flags.Has(local.Key, ModelFolderFlag.Delete)) return true;
+        if (store.Models.Flags.Has(local.Key, ModelFolderStateKey.Delete)) return true;
         if (table.Find(local.Key) is not var (replica, folder)) return false;
         if (replica.IsBusy || folder.Scan.IsPending || !replica.Moving.IsEmpty) return true;
         if (replica.GetSlicesIn(folder, replica.Stored).Slices.All(replica.Trash.Contains))
             return store.Trash.ListSlices(local.Key).Count > 0;
         return donation.DeadlineMs is not null
             || replica.Listing != ModelCatalogueState.Local
-            && store.Models.Flags.Has(local.Key, ModelFolderFlag.Handover);
+            && store.Models.Flags.Has(local.Key, ModelFolderStateKey.Handover);
     }
 
     /// <summary>Removes a model's folder from the database and the torrent engine. No files are touched.</summary>

@@ -106,7 +106,7 @@ internal sealed class LocalReplicaEventLoop(
         EvictSliceRequest evict => EvictAsync(evict, stopping),
         SliceChecked found => CompleteAsync(found.Done, repair.OnFindingAsync(found.Finding, stopping)),
         SeedUserFilesRequest adopt => CompleteAsync(adopt.Done, inPlace.AdoptAsync(adopt, stopping)),
-        ImportDownloadRequest ingest => CompleteAsync(ingest.Done, importer.IngestAsync(ingest, stopping)),
+        ImportDownloadedFilesRequest ingest => CompleteAsync(ingest.Done, importer.IngestAsync(ingest, stopping)),
         ReconcileReplicasRequest reconcile => CompleteAsync(reconcile.Done, poller.ReconcileAsync(stopping)),
         SwitchNetworkRequest replace => reconciler.ReplaceNetworkAsync(replace, stopping),
         RegisterReplicaRequest rebuild => reconciler.RebuildAsync(rebuild, stopping),

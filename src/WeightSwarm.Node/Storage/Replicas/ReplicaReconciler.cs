@@ -67,7 +67,7 @@ internal sealed partial class ReplicaReconciler(
         if (store.Models.Find(key) is not null || !Directory.Exists(key.Folder)
             || donation is { } id && ledger.GetStatus(id) is null) return;
         if (store.Entries.Get(key.Model) is null) store.Entries.Save(rebuild.Entry);
-        store.Models.Flags.Set(key, ModelFolderFlag.Scan);
+        store.Models.Flags.Set(key, ModelFolderStateKey.Scan);
         store.Models.Add(key, donation, files);
         LogRebuilding(rebuild.Entry.Model, key.Folder);
         await (loaded is null ? RefreshAsync(key.Model, stopping) : donated.ReloadAsync(key.Model, stopping));

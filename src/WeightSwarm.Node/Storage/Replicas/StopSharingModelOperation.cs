@@ -14,7 +14,7 @@ namespace WeightSwarm.Node.Storage.Replicas;
 /// </summary>
 internal sealed class StopSharingModelOperation(
     NodeStore store, ReplicaTable table, ReplicaWarnings warnings, SliceFetcher fetcher, InPlaceModelSeeder inPlace,
-    DonatedDataEraser eraser, DeleteModelOperation deletion, ReplicaReconciler reconciler)
+    DonatedFolderCleaner eraser, DeleteModelOperation deletion, ReplicaReconciler reconciler)
 {
     /// <summary>
     /// Stops serving the user's own files, cancels fetches and clears the model's warnings.

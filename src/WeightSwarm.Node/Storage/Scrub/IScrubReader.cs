@@ -20,10 +20,10 @@ internal interface IScrubReader
     /// </summary>
     (PathEntryKind Content, long Bytes) Stat(string path, bool followLinks);
 
-    IScrubFile Open(string path, bool followLinks);
+    IScrubbedFileReader Open(string path, bool followLinks);
 }
 
-internal interface IScrubFile : IDisposable
+internal interface IScrubbedFileReader : IDisposable
 {
     /// <summary>
     /// Reads up to <paramref name="max"/> bytes (at most <see cref="UncachedDiskReader.BlockBytes"/>) from an offset

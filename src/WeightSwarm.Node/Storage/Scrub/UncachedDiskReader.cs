@@ -33,7 +33,7 @@ internal sealed class UncachedDiskReader : IScrubReader
         throw new IOException($"'{path}': {LinuxFileSyscalls.Describe(error)}", error);
     }
 
-    public IScrubFile Open(string path, bool followLinks)
+    public IScrubbedFileReader Open(string path, bool followLinks)
     {
         var direct = ScrubSyscalls.Open(path, followLinks, bypassCache: true, out var error);
         if (direct is not null) return new DirectIoFile(this, direct, isDirect: true);
@@ -42,7 +42,8 @@ internal sealed class UncachedDiskReader : IScrubReader
         throw new IOException($"'{path}' cannot be opened: {LinuxFileSyscalls.Describe(error)}", error);
     }
 
-    private sealed class DirectIoFile(UncachedDiskReader reader, SafeFileHandle handle, bool isDirect) : IScrubFile
+    private sealed class DirectIoFile(UncachedDiskReader reader, SafeFileHandle handle, bool isDirect)
+        : IScrubbedFileReader
     {
         public ReadOnlySpan<byte> Read(long offset, int max)
         {

@@ -11,10 +11,10 @@ internal sealed class FaultyReader(Faults faults) : IScrubReader
 
     public (PathEntryKind Content, long Bytes) Stat(string path, bool followLinks) => _disk.Stat(path, followLinks);
 
-    public IScrubFile Open(string path, bool followLinks) =>
+    public IScrubbedFileReader Open(string path, bool followLinks) =>
         new FaultyFile(_disk.Open(path, followLinks), path, faults);
 
-    private sealed class FaultyFile(IScrubFile file, string path, Faults faults) : IScrubFile
+    private sealed class FaultyFile(IScrubbedFileReader file, string path, Faults faults) : IScrubbedFileReader
     {
         public ReadOnlySpan<byte> Read(long offset, int maxBytes)
         {

@@ -46,7 +46,7 @@ public sealed class GroupMembershipStepTests
     [InlineData("weightswarm:x:990:annabel", false)]
     [InlineData("sudo:x:27:anna", false)]
     public void NewMember_IsFoundInTheGroupFile(string line, bool isMember) =>
-        Assert.Equal(isMember, GroupSwitchingSocketConnector.IsMember([line], "anna"));
+        Assert.Equal(isMember, SupplementaryGroupConnector.IsMember([line], "anna"));
 
     private static GroupMembershipStep CreateStep(RecordingTerminal terminal, FakeMachine machine, bool yes)
     {

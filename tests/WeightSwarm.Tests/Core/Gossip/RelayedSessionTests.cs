@@ -30,7 +30,7 @@ public sealed class RelayedSessionTests
         Assert.Null(_bench.Core.PublicIPv4);
         Assert.False(_bench.Core.IsBehindNat);
         Assert.Empty(outputs.OfType<CoreOutput.DialBackRequest>());
-        Assert.Empty(outputs.OfType<CoreOutput.PeerReached>());
+        Assert.Empty(outputs.OfType<CoreOutput.SavePeerAddressRequest>());
         Assert.Empty(CoreRig.GetFramesTo(outputs, _relayed).Single(f => f.Hello is not null).Hello.ObservedIp);
     }
 

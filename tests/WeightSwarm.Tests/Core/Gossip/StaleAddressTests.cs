@@ -15,7 +15,7 @@ public sealed class StaleAddressTests
     {
         var dead = Enumerable.Range(0, 256)
             .Select(i => new RememberedPeer(NodeId.FromPublicKey([(byte)i]), CoreRig.GetPeerAddress(i)));
-        _bench.Handle(new CoreInput.PeersRestored(new SavedPeerState { Reached = [.. dead] }));
+        _bench.Handle(new CoreInput.SavedPeersLoaded(new SavedPeerState { Reached = [.. dead] }));
         TimeOutDials(rounds: 6);
         var invite = IPEndPoint.Parse("10.1.0.1:7000");
 

@@ -56,7 +56,7 @@ public sealed class LargeCatalogueTests
         var (damaged, dropped) = (before.Held.Keys.First(), before.Held.Keys.Last());
 
         bench.Handle(new CoreInput.SliceLost(damaged, 0));
-        bench.Handle(new CoreInput.ModelDropped(dropped));
+        bench.Handle(new CoreInput.ModelNoLongerServed(dropped));
         Assert.Equal([KeyValuePair.Create(damaged, SliceSet.Create([1, 2, 3]))], bench.Core.Held);
         foreach (var slice in new[] { 1, 2, 3 }) bench.Handle(new CoreInput.SliceLost(damaged, slice));
 

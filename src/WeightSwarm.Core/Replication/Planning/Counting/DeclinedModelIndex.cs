@@ -31,7 +31,7 @@ internal sealed class DeclinedModelIndex
     private void MatchModel(CatalogueEntry model)
     {
         _model = model;
-        var subject = new DeclineRuleModelAttributes(model);
+        var subject = new ModelFilterAttributes(model);
         foreach (var (node, rules) in _nodesWithRules) _matches[node] = rules.FindMatchingRule(subject);
     }
 }

@@ -13,7 +13,7 @@ internal readonly record struct FetchCandidateRank(int Rank, int Others, int Ful
     public const int PassesToBeSeen = 2;
 
     /// <summary>This node's autonomous system or country, if it has enough replicas of the slice; else null.</summary>
-    public SaturatedLocation? Location { get; init; }
+    public LocationWithMaxReplicas? Location { get; init; }
 
     /// <summary>
     /// Number of extra planner passes that this node waits before fetching. It waits if nodes in locations with fewer

@@ -21,7 +21,7 @@ internal enum ExceededLocationLimits : byte
 /// <param name="Copies">Replicas at the location, including those being fetched.</param>
 /// <param name="Limit">The location's limit.</param>
 /// <param name="Target">Target number of replicas.</param>
-internal sealed record SaturatedLocation(string Name, string Kind, int Copies, int Limit, int Target)
+internal sealed record LocationWithMaxReplicas(string Name, string Kind, int Copies, int Limit, int Target)
 {
     public string Describe() => $"{Name} holds or is fetching {Copies} of {Target} copies (limit per {Kind}: {Limit})"
         + (Copies < Limit ? ", and other nodes there are ahead in line" : "");
@@ -93,12 +93,12 @@ internal sealed class LocationReplicaCounts
     }
 
     /// <summary>Returns the country or autonomous system whose replica limit the node would exceed, or null.</summary>
-    public SaturatedLocation? Explain(int node, ExceededLocationLimits crowding) => crowding switch
+    public LocationWithMaxReplicas? Explain(int node, ExceededLocationLimits crowding) => crowding switch
     {
         ExceededLocationLimits.None => null,
-        ExceededLocationLimits.Country => new SaturatedLocation(
+        ExceededLocationLimits.Country => new LocationWithMaxReplicas(
             _names[_countries[node]], "country", GetCount(_countries[node]), _maxInCountry, _target),
-        _ => new SaturatedLocation(
+        _ => new LocationWithMaxReplicas(
             _names[_systems[node]], "AS", GetCount(_systems[node]), _maxInSystem, _target),
     };
 

@@ -33,7 +33,7 @@ internal sealed class AddModelActions(ModelDownloadHandler downloads, LiveSettin
                         + "changed between public and private: check again"),
             });
         using var call = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        var events = new FirstProgressMessageCapture();
+        var events = new FirstEventCapturingWriter();
         var adding = downloads.AddAsync(AddModelForm.ToRequest(form, Hub), events, call.Token);
         await await Task.WhenAny(adding, events.First);
         // The job belongs to the daemon, and continues without the call.
@@ -79,7 +79,7 @@ internal sealed class AddModelActions(ModelDownloadHandler downloads, LiveSettin
         }
     }
 
-    private sealed class FirstProgressMessageCapture : IServerStreamWriter<AddEvent>
+    private sealed class FirstEventCapturingWriter : IServerStreamWriter<AddEvent>
     {
         private readonly TaskCompletionSource<AddEvent> _first =
             new(TaskCreationOptions.RunContinuationsAsynchronously);

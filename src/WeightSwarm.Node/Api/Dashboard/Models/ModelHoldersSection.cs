@@ -66,8 +66,8 @@ internal static class ModelHoldersSection
     }
 
     private static Html RenderUnreachable(ModelHealth? health) =>
-        UnreachableHolderFormatter.ListWithoutPath(health is null ? [] : [health]) is { Count: > 0 } ids
-            ? Html.Of($"<p>This node cannot reach {UnreachableHolderFormatter.FormatHolders(ids)}.</p>") : Html.None;
+        UnreachableNodeFormatter.ListWithoutPath(health is null ? [] : [health]) is { Count: > 0 } ids
+            ? Html.Of($"<p>This node cannot reach {UnreachableNodeFormatter.FormatHolders(ids)}.</p>") : Html.None;
 
     private static Html RenderTotal(WhyReply why)
     {

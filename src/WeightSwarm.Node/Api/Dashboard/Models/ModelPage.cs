@@ -11,8 +11,9 @@ namespace WeightSwarm.Node.Api.Dashboard.Models;
 
 /// <summary>Serves a model's page, at /models/ followed by its info-hash.</summary>
 internal sealed class ModelPage(
-    ModelCommandHandler models, ReplicationPlanHandler planning, ModelHealthHandler health, GitCommitCheckCache proofs,
-    StopSharingHandler unsharing, NodeStore store, SwarmCoreWorkQueue inbox, DashboardAuthenticator auth, Clock clock)
+    ModelCommandHandler models, ReplicationPlanHandler planning, ModelHealthHandler health,
+    CommitFileVerificationCache proofs, StopSharingHandler unsharing, NodeStore store, SwarmCoreWorkQueue inbox,
+    DashboardAuthenticator auth, Clock clock)
     : IHttpRouteProvider
 {
     public void Map(WebApplication app) => app.MapGet("/models/{model}", context => DashboardPageSender.SendAsync(

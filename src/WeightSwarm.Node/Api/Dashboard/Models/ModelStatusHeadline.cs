@@ -30,7 +30,7 @@ internal static class ModelStatusHeadline
     private static string GetCssClass(string? risk) => risk switch
     {
         "lost" or "critical" => "danger",
-        "endangered" or "thin" or UnreachableHolderFormatter.Risk => "care",
+        "endangered" or "thin" or UnreachableNodeFormatter.Risk => "care",
         _ => "well",
     };
 
@@ -44,12 +44,12 @@ internal static class ModelStatusHeadline
             "safe" => wanted == 1 ? "One copy is required, and it exists." : $"All {wanted} required copies exist.",
             _ => $"{counted} of {wanted} required copies exist.",
         };
-        var fetching = health.StalledBy == UnreachableHolderFormatter.NoPath ? 0 : health.Fetching;
+        var fetching = health.StalledBy == UnreachableNodeFormatter.NoPath ? 0 : health.Fetching;
         var next = fetching == 1 ? " Another copy is being made." : fetching > 1 ? " More copies are being made."
             : counted >= wanted || health.WantedByNobody.Length == 0 ? ""
             : $" No node is making another copy: {health.WantedByNobody}.";
         return (health.Origin is { ExtraCopies: > 0 } origin ? $"It {origin.Words}. " : "") + state + next
-            + (UnreachableHolderFormatter.ExplainUnrestorable(health) is { } why ? $" It {why}." : "");
+            + (UnreachableNodeFormatter.ExplainUnrestorable(health) is { } why ? $" It {why}." : "");
     }
 
     private static string DescribeLocalShare(ModelInfo model) =>

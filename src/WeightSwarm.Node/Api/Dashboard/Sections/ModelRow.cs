@@ -18,7 +18,7 @@ internal sealed record ModelRow(ModelInfo Model, ModelHealth? Health, ModelReadI
     /// The risk level for display; empty if unknown. "unreachable" is shown as "endangered", and "safe" as "thin" if
     /// the chance of loss within a year exceeds 5 %.
     /// </summary>
-    public string Risk => Health is null ? "" : Health.Risk == UnreachableHolderFormatter.Risk ? "endangered"
+    public string Risk => Health is null ? "" : Health.Risk == UnreachableNodeFormatter.Risk ? "endangered"
         : Health.Risk == "safe" && IsShortLived ? "thin" : Health.Risk;
 
     /// <summary>Whether the owner has run <c>acknowledge single-copy</c>, accepting a network of one node.</summary>
@@ -51,7 +51,7 @@ internal sealed record ModelRow(ModelInfo Model, ModelHealth? Health, ModelReadI
         if (UncataloguedModelMessages.Explain(Model) is { Length: > 0 } state)
             yield return $"Not in the catalogue; {state}. Yours may be the last copy";
         if (Health is not { } model) yield break;
-        if (UnreachableHolderFormatter.ExplainUnrestorable(model) is { } why) yield return $"This model {why}";
+        if (UnreachableNodeFormatter.ExplainUnrestorable(model) is { } why) yield return $"This model {why}";
         if (model.Origin is { ExtraCopies: > 0 } origin)
             yield return $"This model {origin.Words}, so the network keeps extra copies";
         if (model.Missing is { } missing)

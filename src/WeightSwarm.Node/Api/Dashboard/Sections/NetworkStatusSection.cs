@@ -16,7 +16,7 @@ internal static class NetworkStatusSection
             <span>of {Plural.Format(node.NodesKnown + 1, "node")} online</span></p>
         {NetworkNodesDiagram.Render((int)node.NodesOnline, (int)(node.NodesKnown - node.NodesOnline))}
         <p>{DescribeReachability(node)}{(node.Reach is not { UnreachableHolders.Count: > 0 } reach ? ""
-            : $" You cannot reach {UnreachableHolderFormatter.FormatHolders(reach.UnreachableHolders)}.")}</p>
+            : $" You cannot reach {UnreachableNodeFormatter.FormatHolders(reach.UnreachableHolders)}.")}</p>
         {controls.Button("invite", "Invite someone", "weightswarm invite")}
         </section>
         """);

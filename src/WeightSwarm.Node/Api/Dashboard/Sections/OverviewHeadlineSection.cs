@@ -45,7 +45,7 @@ internal static class OverviewHeadlineSection
 
     /// <summary>Returns problems that need attention, except "no network", which has a section of its own.</summary>
     private static IReadOnlyList<IReadOnlyList<TroubleInfo>> GetActionItems(StatusReply node) =>
-        ProblemGrouper.Group(node.Troubles.Where(diagnostic => diagnostic.Name != DiagnosticKinds.NoNetwork.Name));
+        DiagnosticGrouper.Group(node.Troubles.Where(diagnostic => diagnostic.Name != DiagnosticKinds.NoNetwork.Name));
 
     /// <summary>Renders the problem summaries, worded as in the first line of <c>status</c>.</summary>
     private static Html RenderSummaries(IReadOnlyList<IReadOnlyList<TroubleInfo>> needs)

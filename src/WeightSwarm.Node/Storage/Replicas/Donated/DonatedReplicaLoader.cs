@@ -17,7 +17,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Donated;
 /// unavailable ("away"): the network counts them like those of an offline node, not as lost.
 /// </summary>
 internal sealed partial class DonatedReplicaLoader(
-    NodeStore store, DonationLedger ledger, FolderRollbackDetector generations, SwarmCoreWorkQueue inbox,
+    NodeStore store, DonationLedger ledger, BackupRollbackDetector generations, SwarmCoreWorkQueue inbox,
     ReplicaWorkQueue queue, ReplicaTable table, ReplicaWarnings warnings, StoredSliceTracker holdings,
     ModelTorrentManager torrents, LocalModelSeeder locals, ILogger<DonatedReplicaLoader> log)
 {
@@ -34,7 +34,7 @@ internal sealed partial class DonatedReplicaLoader(
         var model = content.Entry.ModelId;
         if (table.Models.ContainsKey(model)) return;
         var recorded = store.Models.ListFolders(model)
-            .Where(local => !local.InPlace && !store.Models.Flags.Has(local.Key, ModelFolderFlag.Delete)).ToList();
+            .Where(local => !local.InPlace && !store.Models.Flags.Has(local.Key, ModelFolderStateKey.Delete)).ToList();
         if (!ForgetUnavailable(model) && recorded.Count == 0) return;
         List<LoadedReplicaFolder> opened = [];
         foreach (var local in recorded)
@@ -143,7 +143,7 @@ internal sealed partial class DonatedReplicaLoader(
     {
         var (key, donation) = (local.Key, local.Donation!.Value);
         if (ledger.GetStatus(donation) is not { State: not DonatedFolderState.Away } status
-            || generations.Compare(status) != FolderRollbackState.InStep
+            || generations.Compare(status) != FolderVersionComparison.InStep
             // The engine creates a missing folder, which it cannot do here.
             || !status.IsWritable && !Directory.Exists(key.Folder))
         {

@@ -15,12 +15,12 @@ namespace WeightSwarm.Node.Storage.Replicas.Fetch;
 /// </summary>
 internal sealed class DownloadedModelImporter(
     NodeStore store, DonationLedger ledger, ReplicaTable table, SliceFetcher fetcher, ModelTorrentManager torrents,
-    LocalModelSeeder locals, DonatedReplicaLoader loader, FolderRollbackDetector generations,
+    LocalModelSeeder locals, DonatedReplicaLoader loader, BackupRollbackDetector generations,
     StoredSliceTracker holdings)
 {
     /// <summary>Moves a download to the model's folder and serves it. It must be complete and already hashed.</summary>
     /// <exception cref="IOException">The donated folder is unavailable, or a disk operation failed.</exception>
-    public async Task IngestAsync(ReplicaWorkQueue.ImportDownloadRequest request, CancellationToken stopping)
+    public async Task IngestAsync(ReplicaWorkQueue.ImportDownloadedFilesRequest request, CancellationToken stopping)
     {
         var (entry, content) = (request.Content.Entry, request.Content);
         holdings.PublishAdded(entry.ModelId);

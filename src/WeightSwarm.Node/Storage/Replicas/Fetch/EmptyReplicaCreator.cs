@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Fetch;
 /// </summary>
 internal sealed partial class EmptyReplicaCreator(
     SwarmCoreWorkQueue inbox, ReplicaWorkQueue queue, ModelMetadataProvider contents, ReplicaTable table,
-    SlicePlacer placer,
+    SliceFolderSelector placer,
     DonatedReplicaLoader loader, ModelCatalogueStatusLookup listings, ILogger<EmptyReplicaCreator> log)
 {
     // Slices waiting for their model's metadata.

@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Fetch;
 internal sealed class SliceFetcher(
     ReplicaWorkQueue queue, DonationLedger ledger, ReplicaTable table, StoredSliceTracker holdings,
     ModelTorrentManager torrents,
-    SliceTrashBin trash, SlicePlacer placer, EmptyReplicaCreator opener, LeftoverPieceScanner leftovers,
+    SliceTrashBin trash, SliceFolderSelector placer, EmptyReplicaCreator opener, LeftoverPieceScanner leftovers,
     SliceFlusher flusher, IdenticalFileFinder identical, SharedFileCorruptionHandler shared)
 {
     public Task StartFetchAsync(Hash256 model, int slice, CancellationToken stopping)

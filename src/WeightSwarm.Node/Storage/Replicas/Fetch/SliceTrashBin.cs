@@ -17,7 +17,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Fetch;
 /// donated folder.
 /// </summary>
 internal sealed partial class SliceTrashBin(
-    NodeStore store, DonationLedger ledger, SwarmCoreWorkQueue inbox, ReplicaTable table, DonatedDataEraser eraser,
+    NodeStore store, DonationLedger ledger, SwarmCoreWorkQueue inbox, ReplicaTable table, DonatedFolderCleaner eraser,
     ILogger<SliceTrashBin> log)
 {
     /// <summary>Moves a slice to the trash. Peers have already been told that this node no longer keeps it.</summary>

@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 internal sealed class FolderScanState
 {
     /// <summary>
-    /// Whether the folder's contents are new to the database (<c>ModelFolderFlag.Scan</c>). The scan then includes
+    /// Whether the folder's contents are new to the database (<c>ModelFolderStateKey.Scan</c>). The scan then includes
     /// hard-linked files, which are otherwise skipped.
     /// </summary>
     public bool IsFlagged { get; set; }

@@ -39,7 +39,7 @@ internal sealed class ReplicaWarnings(TimeProvider time)
     /// <param name="file">The affected file, if known.</param>
     internal void SetFileError(string folder, string problem, Exception error, string? file = null)
     {
-        var (subject, text) = (new FileErrorProblem(folder), $"{problem}: {error.Message}");
+        var (subject, text) = (new FileIoProblem(folder), $"{problem}: {error.Message}");
         if (DiskErrorClassifier.IsOutOfDescriptors(error)) SetTooManyOpenFiles(text);
         else if (DiskErrorClassifier.IsAccessDenied(error)
             && (file ?? FileAccessCheck.FindUnwritable(folder)) is { } path
@@ -83,7 +83,7 @@ internal sealed class ReplicaWarnings(TimeProvider time)
 
     internal abstract record ModelFolderProblem(string Folder) : ReplicaProblem;
 
-    internal sealed record FileErrorProblem(string Folder) : ModelFolderProblem(Folder);
+    internal sealed record FileIoProblem(string Folder) : ModelFolderProblem(Folder);
 
     internal sealed record UnreadableFilesProblem(string Folder) : ModelFolderProblem(Folder);
 
@@ -94,7 +94,7 @@ internal sealed class ReplicaWarnings(TimeProvider time)
     internal sealed record DiskFullProblem(Guid Donation) : ReplicaProblem;
 
     /// <summary>A donated folder or the database was rolled back, so the folder is being verified again.</summary>
-    internal sealed record FolderRollbackProblem(string Folder) : ReplicaProblem;
+    internal sealed record BackupRollbackProblem(string Folder) : ReplicaProblem;
 
     internal sealed record TooManyOpenFilesProblem : ReplicaProblem;
 

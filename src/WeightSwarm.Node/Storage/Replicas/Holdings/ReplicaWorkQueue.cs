@@ -46,7 +46,7 @@ internal sealed class ReplicaWorkQueue
         ValidatedModelMetadata Content, string SourceFolder, ImmutableArray<UserFileFingerprint> Files, SliceSet Slices,
         TaskCompletionSource Done) : WorkItem;
 
-    internal sealed record ImportDownloadRequest(
+    internal sealed record ImportDownloadedFilesRequest(
         ValidatedModelMetadata Content, Guid Donation, string Folder, TaskCompletionSource Done) : WorkItem;
 
     internal sealed record ReconcileReplicasRequest(TaskCompletionSource Done) : WorkItem;
@@ -117,7 +117,7 @@ internal sealed class ReplicaWorkQueue
     public Task IngestAsync(ValidatedModelMetadata content, Guid donation, string folder)
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        Post(new ImportDownloadRequest(content, donation, folder, done));
+        Post(new ImportDownloadedFilesRequest(content, donation, folder, done));
         return done.Task;
     }
 

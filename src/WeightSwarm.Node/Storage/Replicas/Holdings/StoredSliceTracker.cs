@@ -14,7 +14,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 /// </summary>
 internal sealed partial class StoredSliceTracker(
     SwarmCoreWorkQueue inbox, NodeStore store, DonationLedger ledger, ReplicaTable table, ReplicaWarnings warnings,
-    WorkPauseGate gate, FolderRollbackDetector generations, ModelCatalogueStatusLookup listings,
+    WorkPauseGate gate, BackupRollbackDetector generations, ModelCatalogueStatusLookup listings,
     ILogger<StoredSliceTracker> log)
 {
     // Reservations of stopped fetches whose data on disk has not been counted yet.
@@ -40,7 +40,7 @@ internal sealed partial class StoredSliceTracker(
         if (replica.Repairing.Contains(slice)) LogRepaired(replica.Entry.Model, slice);
         replica.SetState(slice, SliceState.Held);
         if (GetUnavailable(model).Contains(slice)) SetAway(model, GetUnavailable(model).Without(slice));
-        warnings.Clear(new ReplicaWarnings.FileErrorProblem(folder.SaveFolder));
+        warnings.Clear(new ReplicaWarnings.FileIoProblem(folder.SaveFolder));
         if (folder.Donation is { } donation)
         {
             generations.MarkChanged(donation);
@@ -166,7 +166,7 @@ internal sealed partial class StoredSliceTracker(
     public void PublishDropped(Hash256 model, bool isFault = false)
     {
         _away.Remove(model);
-        inbox.Post(new CoreInput.ModelDropped(model) { IsFault = isFault });
+        inbox.Post(new CoreInput.ModelNoLongerServed(model) { IsFault = isFault });
     }
 
     public void PublishLost(Hash256 model, IEnumerable<int> slices)

@@ -16,7 +16,7 @@ namespace WeightSwarm.Node.Storage.Replicas.InPlace;
 internal sealed partial class InPlaceModelSeeder(
     NodeStore store, StateFolder state, ReplicaWorkQueue queue, ReplicaTable table, ReplicaWarnings warnings,
     StoredSliceTracker holdings, ModelTorrentManager torrents, LocalModelSeeder locals,
-    TouchedFileSpotChecker recogniser, ChangedFileVerifier verifier, UserFileChangeTracker findings,
+    UnchangedContentDetector recogniser, ChangedFileVerifier verifier, UserFileChangeTracker findings,
     ILogger<InPlaceModelSeeder> log)
 {
     private const int MaxListed = 5;
@@ -47,7 +47,7 @@ internal sealed partial class InPlaceModelSeeder(
         foreach (var slice in adopt.Slices.Slices) store.Models.MarkSliceVerified(key, slice);
         foreach (var slice in store.Scrubs.ListSuspect(key)) holdings.ClearSuspect(key, slice);
         findings.Set(key, []);
-        warnings.Clear(new ReplicaWarnings.FileErrorProblem(key.Folder));
+        warnings.Clear(new ReplicaWarnings.FileIoProblem(key.Folder));
         await ServeUnchangedAsync(
             adopt.Content, new LocalModelFolder(key, Donation: null, adopt.Slices, adopt.Files), [], adopt.Slices,
             stopping);
@@ -70,7 +70,7 @@ internal sealed partial class InPlaceModelSeeder(
         foreach (var local in store.Models.ListFolders(model).Where(m => m.InPlace))
         {
             locals.Forget(local.Key);
-            warnings.Clear(new ReplicaWarnings.FileErrorProblem(local.Key.Folder));
+            warnings.Clear(new ReplicaWarnings.FileIoProblem(local.Key.Folder));
             ModelSymlinkFolders.Remove(state, local.Key.Folder);
         }
         queue.SignalInPlace();
@@ -175,7 +175,7 @@ internal sealed partial class InPlaceModelSeeder(
         {
             holdings.PublishLost(key.Model, served.Slices);
             _changed[key.Model] = content;
-            warnings.Set(new ReplicaWarnings.FileErrorProblem(key.Folder),
+            warnings.Set(new ReplicaWarnings.FileIoProblem(key.Folder),
                 $"{content.Entry.Model}: no longer served from {key.Folder}: {e.Message}",
                 "Fix the problem, then run `weightswarm verify`", key.Model);
         }
@@ -243,7 +243,7 @@ internal sealed partial class InPlaceModelSeeder(
 
     private bool HasNothingToLoad(SliceSet served, LocalModelKey key) =>
         served.IsEmpty && store.Scrubs.ListSuspect(key).Count == 0
-        && !store.Models.Flags.Has(key, ModelFolderFlag.Scan);
+        && !store.Models.Flags.Has(key, ModelFolderStateKey.Scan);
 
     private static SliceSet GetUnchangedSlices(
         ValidatedModelMetadata content, SliceSet verified, ImmutableArray<FileChange> changes) =>
@@ -253,7 +253,7 @@ internal sealed partial class InPlaceModelSeeder(
     private void UpdateWarning(CatalogueEntry entry, LocalModelFolder local, ImmutableArray<FileChange> changes)
     {
         var key = local.Key;
-        var subject = new ReplicaWarnings.FileErrorProblem(key.Folder);
+        var subject = new ReplicaWarnings.FileIoProblem(key.Folder);
         if (changes.IsEmpty)
         {
             if (warnings.Clear(subject)) LogUnchanged(entry.Model, key.Folder);

@@ -31,7 +31,7 @@ internal sealed class LocalModelSeeder(
             key, donation: null, isComplete ? saveFolder : InPlaceModelFiles.GetUnchangedFolder(state, key.Model),
             ModelDiskLayout.CreateWhole(content.Metainfo))
         {
-            Scan = { IsFlagged = store.Models.Flags.Has(key, ModelFolderFlag.Scan) },
+            Scan = { IsFlagged = store.Models.Flags.Has(key, ModelFolderStateKey.Scan) },
         };
         var suspect = SliceSet.Create(store.Scrubs.ListSuspect(key));
         var states = new SliceStateMachine(entry.Model, entry.Slices, local.Verified, trash: SliceSet.Empty, suspect);
@@ -86,7 +86,7 @@ internal sealed class LocalModelSeeder(
     public ReplicaFolder OpenFolder(ValidatedModelMetadata content, LocalModelKey key, DonatedFolderStatus status)
     {
         var (marks, areCut) = (store.Models.Flags, ledger.UsesSliceFiles(status.Donation.Id));
-        var cut = areCut ? (int?)marks.GetNumber(key, ModelFolderFlag.Cut) : null;
+        var cut = areCut ? (int?)marks.GetNumber(key, ModelFolderStateKey.Cut) : null;
         if (cut is not null && status.IsWritable) ModelDiskLayout.SaveSliceSize(key.Folder, cut.Value);
         var original =
             content with { Entry = content.Entry with { PiecesPerSlice = cut ?? content.Entry.PiecesPerSlice } };
@@ -96,7 +96,7 @@ internal sealed class LocalModelSeeder(
             Volume = status.Volume,
             IsWritable = status.IsWritable,
             Partial = marks.GetPartial(key),
-            Scan = { IsFlagged = marks.Has(key, ModelFolderFlag.Scan) },
+            Scan = { IsFlagged = marks.Has(key, ModelFolderStateKey.Scan) },
         };
     }
 }

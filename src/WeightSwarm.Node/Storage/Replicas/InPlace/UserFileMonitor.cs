@@ -81,7 +81,7 @@ internal sealed partial class UserFileMonitor(
 
     private void UpdateWatchers(List<LocalModelFolder> locals)
     {
-        var wanted = WatchedFolderSelector.List(locals);
+        var wanted = FoldersToWatchSelector.List(locals);
         var moved = Interlocked.Exchange(ref _moved, 0) != 0;
         foreach (var folder in _watchers.Keys
             .Where(folder => moved || !wanted.Contains(folder) || _unwatchable.ContainsKey(folder)).ToList())

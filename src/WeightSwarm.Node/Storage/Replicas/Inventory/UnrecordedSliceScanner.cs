@@ -39,7 +39,7 @@ internal sealed partial class UnrecordedSliceScanner(
             if (state.IsRunning || !replica.Moving.IsEmpty) continue;
             if (state is { IsFlagged: true, IsRequested: false, Scanned: not null } && replica.Flushing.IsEmpty)
             {
-                store.Models.Flags.Clear(folder.Key, ModelFolderFlag.Scan);
+                store.Models.Flags.Clear(folder.Key, ModelFolderStateKey.Scan);
                 state.IsFlagged = false;
             }
             // The user's own files are watched separately.

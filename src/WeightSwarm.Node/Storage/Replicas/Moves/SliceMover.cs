@@ -21,9 +21,9 @@ namespace WeightSwarm.Node.Storage.Replicas.Moves;
 /// </para>
 /// </summary>
 internal sealed partial class SliceMover(
-    NodeStore store, DonationLedger ledger, FolderRollbackDetector generations, SwarmCoreWorkQueue inbox,
+    NodeStore store, DonationLedger ledger, BackupRollbackDetector generations, SwarmCoreWorkQueue inbox,
     ReplicaWorkQueue queue, ReplicaTable table, ReplicaWarnings warnings, StoredSliceTracker holdings,
-    ModelTorrentManager torrents, SlicePlacer placer, SliceTrashBin trash, DonatedDataEraser eraser,
+    ModelTorrentManager torrents, SliceFolderSelector placer, SliceTrashBin trash, DonatedFolderCleaner eraser,
     Func<IScrubReader> readers, Clock clock, ILogger<SliceMover> log)
 {
     // Each batch ends with a reload of the model in the torrent engine, which disconnects its peers.
@@ -78,7 +78,7 @@ internal sealed partial class SliceMover(
         if (!table.IsCurrent(replica, source) || !table.IsCurrent(replica, target)) return;
 
         if (ledger.GetStatus(target.Donation.Value) is not { } status || !target.Matches(status)
-            || generations.Compare(status) != FolderRollbackState.InStep) return;
+            || generations.Compare(status) != FolderVersionComparison.InStep) return;
         var verified = SliceSet.Create(completed.Verified.Slices.Where(replica.Held.Contains));
         // A scan accounts for whatever else was written to the target.
         target.Scan.IsRequested |= verified.Count < completed.Batch.Slices.Count;
@@ -184,7 +184,7 @@ internal sealed partial class SliceMover(
         store.Models.MoveSlices(source.Key, target.Key, slices);
         generations.MarkChanged(target.Donation!.Value);
         ledger.OnWriteSucceeded(target.Donation.Value);
-        warnings.Clear(new ReplicaWarnings.FileErrorProblem(target.SaveFolder));
+        warnings.Clear(new ReplicaWarnings.FileIoProblem(target.SaveFolder));
         foreach (var slice in slices.Slices) replica.SetFolder(slice, target);
         source.Duplicates = SliceSet.Create([.. source.Duplicates.Slices, .. slices.Slices]);
         source.Scan.Changes++;

@@ -13,7 +13,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Repair;
 /// again.
 /// </summary>
 internal sealed partial class DonatedVolumeMonitor(
-    NodeStore store, DonationLedger ledger, FolderRollbackDetector generations, ReplicaTable table,
+    NodeStore store, DonationLedger ledger, BackupRollbackDetector generations, ReplicaTable table,
     ReplicaWarnings warnings, StoredSliceTracker holdings, DonatedReplicaLoader loader, LocalModelSeeder locals,
     ILogger<DonatedVolumeMonitor> log)
 {
@@ -30,7 +30,7 @@ internal sealed partial class DonatedVolumeMonitor(
         {
             TrackAvailability(status);
             if (status.State != DonatedFolderState.Away && generations.Compare(status) is var age
-                && age != FolderRollbackState.InStep) await ReverifyAsync(status, age, stopping);
+                && age != FolderVersionComparison.InStep) await ReverifyAsync(status, age, stopping);
         }
         var changed = table
             .FindFolders((_, folder) => folder.Donation is { } id && !folder.Matches(donations.GetValueOrDefault(id)))
@@ -84,10 +84,11 @@ internal sealed partial class DonatedVolumeMonitor(
     /// missing or corrupt, so it is not advertised until verified again. Nothing is deleted, because even a slice in
     /// the trash may be the last copy.
     /// </summary>
-    private async Task ReverifyAsync(DonatedFolderStatus status, FolderRollbackState age, CancellationToken stopping)
+    private async Task ReverifyAsync(
+        DonatedFolderStatus status, FolderVersionComparison age, CancellationToken stopping)
     {
         var (donation, recorded) = (status.Donation, locals.ListInDonation(status.Donation.Id));
-        var reason = age == FolderRollbackState.NewerThanDatabase
+        var reason = age == FolderVersionComparison.NewerThanDatabase
             ? $"the database is older than the data in {donation.Path}, perhaps restored from a backup"
             : $"the data in {donation.Path} is older than the database, perhaps rolled back to a snapshot";
 
@@ -104,7 +105,7 @@ internal sealed partial class DonatedVolumeMonitor(
         if (recorded.Count == 0) return;
         LogOutOfStep(reason);
         warnings.Set(
-            new ReplicaWarnings.FolderRollbackProblem(donation.Path),
+            new ReplicaWarnings.BackupRollbackProblem(donation.Path),
             $"Some copies on this node do not count in the network until they have been verified again: {reason}",
             "These copies are being verified in the background; to finish sooner, run `weightswarm verify`",
             isResolved: () => table.ListFolders(donation.Id)

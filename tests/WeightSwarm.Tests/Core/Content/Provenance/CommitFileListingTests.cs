@@ -9,16 +9,16 @@ public class CommitFileListingTests
         .AddFile("onnx/model.onnx", "o", isInModel: false).AddFile("link", "onnx", "120000", isInModel: false);
 
     [Theory]
-    [InlineData("config.json", PresenceInCommit.Present)]
-    [InlineData("gguf/b.gguf", PresenceInCommit.Present)]
-    [InlineData("onnx", PresenceInCommit.Present)]
-    [InlineData("none.json", PresenceInCommit.Absent)]
-    [InlineData("gguf/c.gguf", PresenceInCommit.Absent)]
-    [InlineData("none/a", PresenceInCommit.Absent)]
-    [InlineData("config.json/a", PresenceInCommit.Absent)]
-    [InlineData("onnx/model.onnx", PresenceInCommit.Unknown)]
-    [InlineData("link/model.onnx", PresenceInCommit.Unknown)]
-    public void GetState_ReportsOnlyWhatTheProofShows(string path, PresenceInCommit state) =>
+    [InlineData("config.json", PathExistence.Present)]
+    [InlineData("gguf/b.gguf", PathExistence.Present)]
+    [InlineData("onnx", PathExistence.Present)]
+    [InlineData("none.json", PathExistence.Absent)]
+    [InlineData("gguf/c.gguf", PathExistence.Absent)]
+    [InlineData("none/a", PathExistence.Absent)]
+    [InlineData("config.json/a", PathExistence.Absent)]
+    [InlineData("onnx/model.onnx", PathExistence.Unknown)]
+    [InlineData("link/model.onnx", PathExistence.Unknown)]
+    public void GetState_ReportsOnlyWhatTheProofShows(string path, PathExistence state) =>
         Assert.Equal(state, List(_selection).GetState(path));
 
     [Fact]
@@ -34,7 +34,7 @@ public class CommitFileListingTests
     public void ForeignOrDamagedTrees_ProveNothing()
     {
         var listing = new CommitFileListing(new string('a', 40), [.. _selection.BuildProof().Trees, new byte[] { 1 }]);
-        Assert.Equal(PresenceInCommit.Unknown, listing.GetState("none.json"));
+        Assert.Equal(PathExistence.Unknown, listing.GetState("none.json"));
         Assert.False(listing.IsCoveredBy([]));
     }
 

@@ -129,7 +129,7 @@ internal sealed class AuditedNetwork
             if (!member.IsOn || Suspends && member.Runner is not null) continue;
             member.Runner = new AuditRunner(member.Key.Id, member.Outbox, new byte[32], _reports);
             member.Runner.Restore(member.Saved);
-            member.Timed = new TimedHashChallenger(member.Key.Id, member.Outbox, new byte[32]);
+            member.Timed = new TimedAuditScheduler(member.Key.Id, member.Outbox, new byte[32]);
             if (!Suspends) member.StartedMs = Now.UnixMs;
         }
         if (switched.Count > 0) UpdateViews();
@@ -185,10 +185,10 @@ internal sealed class AuditedNetwork
             case CoreOutput.SaveAuditHistoryRequest { Audits: { } audits } save:
                 member.Saved[save.Copy] = audits;
                 break;
-            case CoreOutput.TimedHashChallengeRequest timed:
+            case CoreOutput.TimedAuditRequest timed:
                 if (member.Key.Id == Holder || timed.Copy.Holder == Holder) TimedHashes.Add(ElapsedMs);
                 member.Timed.OnChallengeEnded(
-                    new CoreInput.TimedHashChallengeEnded(timed.Copy, timed.Nonce, TimedHashOutcome.InTime));
+                    new CoreInput.TimedAuditEnded(timed.Copy, timed.Nonce, TimedAuditOutcome.InTime));
                 break;
             case CoreOutput.AuditChallengeRequest audit when audit.Copy.Holder == Holder
                 && !_limit.TryTake(member.Key.Id, IsHolderOlder ? 8 : audit.Leaves):
@@ -221,7 +221,7 @@ internal sealed class AuditedNetwork
         public CoreOutputCollector Outbox { get; } = new();
         public Dictionary<ReplicaKey, ReplicaAuditHistory> Saved { get; } = [];
         public AuditRunner Runner { get; set; } = null!;
-        public TimedHashChallenger Timed { get; set; } = null!;
+        public TimedAuditScheduler Timed { get; set; } = null!;
         public OlderAuditor? Older { get; set; }
         public SwarmView View { get; set; } = null!;
         public bool HasNewView { get; set; }

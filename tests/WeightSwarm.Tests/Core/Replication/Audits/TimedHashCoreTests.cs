@@ -53,7 +53,7 @@ public sealed class TimedHashCoreTests
     /// <summary>
     /// Advances time while the peer stays online and holds slice 0. Challenges end with the given outcomes.
     /// </summary>
-    private List<CoreOutput> Advance(long ms, TimedHashOutcome timed, StorageChallengeOutcome audit)
+    private List<CoreOutput> Advance(long ms, TimedAuditOutcome timed, StorageChallengeOutcome audit)
     {
         List<CoreOutput> all = [];
         for (var passed = 0L; passed < ms; passed += 100)
@@ -73,8 +73,8 @@ public sealed class TimedHashCoreTests
                 {
                     Pong = new V1.Pong { Nonce = ping.Frame.Ping.Nonce, UnixMs = (ulong)_bench.Now.UnixMs },
                 });
-            foreach (var request in outputs.OfType<CoreOutput.TimedHashChallengeRequest>())
-                all.AddRange(_bench.Handle(new CoreInput.TimedHashChallengeEnded(request.Copy, request.Nonce, timed)));
+            foreach (var request in outputs.OfType<CoreOutput.TimedAuditRequest>())
+                all.AddRange(_bench.Handle(new CoreInput.TimedAuditEnded(request.Copy, request.Nonce, timed)));
             foreach (var request in outputs.OfType<CoreOutput.AuditChallengeRequest>())
                 all.AddRange(
                     _bench.Handle(new CoreInput.AuditEnded(request.Copy, request.Nonce, audit, "other bytes")));
@@ -83,16 +83,16 @@ public sealed class TimedHashCoreTests
     }
 
     [Theory]
-    [InlineData(TimedHashOutcome.InTime)]
-    [InlineData(TimedHashOutcome.Slow)]
-    [InlineData(TimedHashOutcome.NotHeld)]
-    [InlineData(TimedHashOutcome.Unknown)]
-    public void TimedChallenge_WithoutAMismatch_TriggersNoFullAudit(TimedHashOutcome outcome)
+    [InlineData(TimedAuditOutcome.InTime)]
+    [InlineData(TimedAuditOutcome.Slow)]
+    [InlineData(TimedAuditOutcome.NotHeld)]
+    [InlineData(TimedAuditOutcome.Unknown)]
+    public void TimedChallenge_WithoutAMismatch_TriggersNoFullAudit(TimedAuditOutcome outcome)
     {
         var outputs = Advance(
             2 * _timings.TimedChallengeMs + _timings.StartupQuietMs, outcome, StorageChallengeOutcome.Proven);
-        var requests = outputs.OfType<CoreOutput.TimedHashChallengeRequest>().ToList();
-        var perPeriod = outcome == TimedHashOutcome.Slow ? 2 : 1;
+        var requests = outputs.OfType<CoreOutput.TimedAuditRequest>().ToList();
+        var perPeriod = outcome == TimedAuditOutcome.Slow ? 2 : 1;
         Assert.InRange(requests.Count, perPeriod, 2 * perPeriod);
         Assert.All(requests, request => Assert.Equal(Copy(0), request.Copy));
         Assert.DoesNotContain(
@@ -105,9 +105,9 @@ public sealed class TimedHashCoreTests
     public void TimedChallenge_WithWrongHash_IsResolvedByAnAudit()
     {
         var outputs = Advance(
-            2 * _timings.TimedChallengeMs + _timings.StartupQuietMs, TimedHashOutcome.Different,
+            2 * _timings.TimedChallengeMs + _timings.StartupQuietMs, TimedAuditOutcome.Different,
             StorageChallengeOutcome.Proven);
-        Assert.NotEmpty(outputs.OfType<CoreOutput.TimedHashChallengeRequest>());
+        Assert.NotEmpty(outputs.OfType<CoreOutput.TimedAuditRequest>());
         Assert.InRange(
             outputs.OfType<CoreOutput.AuditChallengeRequest>()
                 .Count(request => request.Leaves == ChallengeLeafSelector.MaxLeaves), 2, 4);

@@ -249,7 +249,7 @@ public sealed class ReadThroughCacheTests
     {
         Read(_a, 0);
 
-        Handle(new CoreInput.ModelDropped(_a.ModelId) { IsFault = isFault });
+        Handle(new CoreInput.ModelNoLongerServed(_a.ModelId) { IsFault = isFault });
         Assert.Empty(_bench.Core.Cached);
         Handle(new CoreInput.HeldSlicesReported(_a.ModelId, SliceSet.Create([0]), InPlace: false));
 

@@ -89,7 +89,7 @@ internal sealed class WatchedModel
             return;
         if (task.IsCheck) Checks.Add((holder, Now.UnixMs));
         if ((task.IsCheck ? scheduler.OnChecked(task, state, "", TimingProfile.Real, Now) : task.Own) is { } finding)
-            Report(key, Id, DownloadOriginReportCodec.Write(finding));
+            Report(key, Id, OriginAvailabilityCodec.Write(finding));
     }
 
     private void Offer(Record record)

@@ -70,7 +70,7 @@ public sealed class FullNetworkPlanningTests
         var view = new SwarmFixture().WithCopies(2, timings: TimingProfile.Real).With(SwarmFixture.Model(0, slices: 2))
             .Node(1, draining: true).Node(2).Holds(1, 0, 1).Holds(2, 0).Claims(2, slice: 1).SeenBy(1);
 
-        Assert.Equal(1, Assert.Single(DrainObstacle.Find(view, SwarmFixture.Now)).ReachableTarget);
-        Assert.Equal(0, DrainObstacle.CountFewestOtherCopies(view, SwarmFixture.Now));
+        Assert.Equal(1, Assert.Single(ModelBlockingDrain.Find(view, SwarmFixture.Now)).ReachableTarget);
+        Assert.Equal(0, ModelBlockingDrain.CountFewestOtherCopies(view, SwarmFixture.Now));
     }
 }

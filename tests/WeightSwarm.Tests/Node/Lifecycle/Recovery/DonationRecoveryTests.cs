@@ -147,8 +147,8 @@ public sealed class DonationRecoveryTests : IDisposable
         Assert.Contains("--take-over", _ledger.GetStatus(id)!.Reason);
         Assert.Equal(id, TakeOver(Quota).Donation!.Id);
         Assert.Equal(
-            FolderRollbackState.NewerThanDatabase,
-            new FolderRollbackDetector(_store.Donations, _ledger).Compare(_ledger.GetStatus(id)!));
+            FolderVersionComparison.NewerThanDatabase,
+            new BackupRollbackDetector(_store.Donations, _ledger).Compare(_ledger.GetStatus(id)!));
     }
 
     [Fact]

@@ -23,7 +23,7 @@ public sealed class ReachabilityDiagnosticsTests
         return new PeerReachability(view, new NodeConnectivity(view, [], hasPeers ? [Id(Server)] : []));
     }
 
-    private static ModelReachability CheckModel(SwarmFixture swarm, bool hasPeers = true) =>
+    private static UnreachableModelReplicas CheckModel(SwarmFixture swarm, bool hasPeers = true) =>
         GetReach(swarm, hasPeers).Check(swarm.SeenBy(1).Models[0]);
 
     private static Diagnostic? Diagnose(SwarmFixture swarm) =>

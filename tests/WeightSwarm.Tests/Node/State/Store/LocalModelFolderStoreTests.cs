@@ -120,7 +120,7 @@ public sealed class LocalModelFolderStoreTests : IDisposable
         Assert.True(store.Donations.HasModels(_donation.Id));
         store.Donations.Delete(_donation.Id);
         Assert.Empty(store.Models.ListIds());
-        Assert.Empty(store.Models.Flags.List(ModelFolderFlag.Delete));
+        Assert.Empty(store.Models.Flags.List(ModelFolderStateKey.Delete));
         Assert.Empty(store.Donations.List());
     }
 }

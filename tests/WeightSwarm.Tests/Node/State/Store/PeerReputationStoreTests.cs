@@ -99,7 +99,7 @@ public sealed class PeerReputationStoreTests : IDisposable
             Bans = [new PeerBan(_nodeA, IPAddress.Parse("203.0.113.7"), now + 60_000, 1, "garbage")],
             Scores = [(_nodeB, -25)],
         };
-        var outputs = bench.Handle(new CoreInput.PeersRestored(saved));
+        var outputs = bench.Handle(new CoreInput.SavedPeersLoaded(saved));
         Assert.Equal(_nodeA, Assert.Single(outputs.OfType<CoreOutput.BanPeerRequest>()).Details.Peer);
         Assert.Equal(_nodeA, Assert.Single(bench.Core.Bans).Peer);
         Assert.Equal(-25, bench.Core.GetPeerScore(_nodeB));

@@ -120,7 +120,7 @@ public sealed class DonationLedgerTests : IDisposable
     public void RecoverDefault_AfterStoreLoss_RecoversOwnFolder()
     {
         var donation = _ledger.Donate(5 * Giga, null).Donation!;
-        new FolderRollbackDetector(_store.Donations, _ledger).Update(_ledger.GetStatus(donation.Id)!);
+        new BackupRollbackDetector(_store.Donations, _ledger).Update(_ledger.GetStatus(donation.Id)!);
         _store.Donations.Delete(donation.Id);
         _ledger = CreateLedger();
         _ledger.RecoverDefault();

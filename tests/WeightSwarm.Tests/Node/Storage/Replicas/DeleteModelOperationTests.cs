@@ -70,7 +70,7 @@ public sealed class DeleteModelOperationTests : IAsyncLifetime, IAsyncDisposable
         Directory.Move(_rig.Donation.Path, _rig.At("away"));
         await _rig.TickAsync(60_000);
         await _rig.Queue.UnshareAsync(_rig.Key.Model, deleteFiles: true);
-        Assert.Equal([_rig.Key], _rig.Store.Models.Flags.List(ModelFolderFlag.Delete));
+        Assert.Equal([_rig.Key], _rig.Store.Models.Flags.List(ModelFolderStateKey.Delete));
         Directory.Move(_rig.At("away"), _rig.Donation.Path);
         await _rig.TickAsync(60_000);
         AssertDeleted();
@@ -125,6 +125,6 @@ public sealed class DeleteModelOperationTests : IAsyncLifetime, IAsyncDisposable
         Assert.False(Directory.Exists(_rig.Key.Folder));
         Assert.Empty(_rig.Store.Models.List());
         Assert.Empty(_rig.Store.Entries.List());
-        Assert.Empty(_rig.Store.Models.Flags.List(ModelFolderFlag.Delete));
+        Assert.Empty(_rig.Store.Models.Flags.List(ModelFolderStateKey.Delete));
     }
 }

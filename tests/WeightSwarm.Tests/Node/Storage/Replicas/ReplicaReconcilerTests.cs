@@ -133,13 +133,13 @@ public sealed class ReplicaReconcilerTests : IAsyncLifetime, IAsyncDisposable
     {
         await _rig.RecordAsync();
         File.Delete(_rig.GetFilePath("b"));
-        _rig.Store.Models.Flags.Set(_rig.Key, ModelFolderFlag.Scan);
+        _rig.Store.Models.Flags.Set(_rig.Key, ModelFolderStateKey.Scan);
         _rig.Store.Entries.Save(_rig.Content.Entry);
         await _rig.SetListingAsync(ModelCatalogueState.Local);
         await _rig.WaitUntilAsync(() => !_rig.Loaded.Held.IsEmpty, "the scan");
         await _rig.TickAsync();
         Assert.Equal([0], _rig.Store.Models.Find(_rig.Key)!.Verified.Slices);
-        Assert.Empty(_rig.Store.Models.Flags.List(ModelFolderFlag.Scan));
+        Assert.Empty(_rig.Store.Models.Flags.List(ModelFolderStateKey.Scan));
         Assert.DoesNotContain("core: verified 0", await _rig.GetStepsAsync());
     }
 

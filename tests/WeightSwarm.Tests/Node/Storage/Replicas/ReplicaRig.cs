@@ -280,7 +280,7 @@ internal sealed class ReplicaRig : IAsyncDisposable
     {
         CoreInput.SliceVerified i => $"core: verified {i.Slice}{FormatUnrecordedSuffix(i.Slice)}",
         CoreInput.SliceLost i => $"core: lost {i.Slice}",
-        CoreInput.ModelDropped => "core: dropped",
+        CoreInput.ModelNoLongerServed => "core: dropped",
         CoreInput.FetchFailed i => $"core: failed {i.Slice}",
         CoreInput.HeldSlicesReported i => $"core: held [{string.Join(' ', i.Slices.Slices)}]",
         CoreInput.TrashedSlicesChanged i => $"core: trash [{string.Join(' ', i.Slices.Slices)}]",

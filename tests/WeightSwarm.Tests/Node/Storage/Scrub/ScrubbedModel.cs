@@ -93,10 +93,10 @@ internal sealed class FaultyReader(IScrubReader inner) : IScrubReader
         return inner.Stat(path, followLinks);
     }
 
-    public IScrubFile Open(string path, bool followLinks) =>
+    public IScrubbedFileReader Open(string path, bool followLinks) =>
         new FaultyFile(this, path, inner.Open(path, followLinks));
 
-    private sealed class FaultyFile(FaultyReader reader, string path, IScrubFile inner) : IScrubFile
+    private sealed class FaultyFile(FaultyReader reader, string path, IScrubbedFileReader inner) : IScrubbedFileReader
     {
         public ReadOnlySpan<byte> Read(long offset, int maxBytes)
         {

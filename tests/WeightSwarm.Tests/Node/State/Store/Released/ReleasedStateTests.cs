@@ -53,7 +53,8 @@ public sealed class ReleasedStateTests : IDisposable
         Assert.Equal(
             (Path.Combine(_state, "donation"), 50_000_000L, false),
             (donation.Donation.Path, donation.Donation.QuotaBytes, donation.Donation.Returning));
-        Assert.Equal(FolderRollbackState.InStep, new FolderRollbackDetector(store.Donations, ledger).Compare(donation));
+        Assert.Equal(
+            FolderVersionComparison.InStep, new BackupRollbackDetector(store.Donations, ledger).Compare(donation));
     }
 
     [Fact]

@@ -1,0 +1,86 @@
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Gossip.Dialling;
+using WeightSwarm.Core.Protocol.Records;
+
+namespace WeightSwarm.Core.Gossip.Buckets;
+
+/// <summary>
+/// Keeps three gossip neighbours among the other subscribers of each catalogue shard that this node subscribes to, in
+/// addition to its six general neighbours. It seeks at most 48 such links, so with many shards each gets fewer.
+/// </summary>
+internal sealed class PerShardNeighbourSelector(
+    NodeId self, GossipRecordSet records, GossipSessionTable sessions, CatalogueShardSubscriberTracker? buckets,
+    GossipNeighbourManager overlay, PeerAddressDirectory addresses, PeerDialler dialler, SplitMix64 random)
+{
+    private const int LinksPerBucket = 3, MaxBucketLinks = 48;
+
+    /// <summary>
+    /// Drops the gossip neighbours that were kept for a shard and no longer share one with this node. Seeks new ones,
+    /// starting with the shards that have the fewest.
+    /// </summary>
+    /// <returns>Whether links are still missing.</returns>
+    public bool Update(Instant now)
+    {
+        foreach (var session in sessions.All)
+            if (session.Active && session.ForBucket && !overlay.ServesBucket(session.Peer)) overlay.Unlink(session);
+        if (FindUnderlinked() is not { Count: > 0 } underlinked) return false;
+        foreach (var session in sessions.All)
+            if (session.IsEstablished && TryRequestLink(session, underlinked, now))
+                underlinked = FindUnderlinked();
+        return underlinked.Count > 0 && Dial(underlinked, now);
+    }
+
+    /// <summary>Drops all links kept for catalogue shards. Call after leaving sharded mode.</summary>
+    public void UnlinkAll()
+    {
+        foreach (var session in sessions.All)
+        {
+            if (session.ForBucket && session.Active) overlay.Unlink(session);
+            session.ForBucket = false;
+        }
+    }
+
+    /// <summary>Requests a link to a new peer if it shares a catalogue shard that has too few links.</summary>
+    public void OnHandshakeCompleted(GossipSession session, Instant now)
+    {
+        if (records.IsSharded && !session.WeWantLink) TryRequestLink(session, FindUnderlinked(), now);
+    }
+
+    private bool TryRequestLink(GossipSession session, List<(int Links, int Bucket)> underlinked, Instant now)
+    {
+        if (session.WeWantLink || !underlinked.Exists(l => buckets!.IsSubscribed(session.Peer, l.Bucket))) return false;
+        if (!overlay.RequestLink(session, now)) return false;
+        return session.ForBucket = true;
+    }
+
+    private bool Dial(List<(int Links, int Bucket)> underlinked, Instant now)
+    {
+        var subscribers = buckets!.GetSubscribers(underlinked.Select(l => l.Bucket));
+        var isLacking = false;
+        foreach (var (_, bucket) in underlinked)
+        {
+            var candidates = subscribers[bucket];
+            candidates.RemoveAll(
+                n => n == self || sessions.FindByPeer(n) is not null || addresses.GetAddresses(n).Count == 0);
+            isLacking |= candidates.Count > 0;
+            if (dialler.HasFreeSlot && candidates.Count > 0)
+                dialler.Dial(candidates[(int)random.NextBelow(candidates.Count)], now);
+        }
+        return isLacking;
+    }
+
+    /// <summary>Returns the subscribed shards that too few gossip neighbours share, fewest first.</summary>
+    private List<(int Links, int Bucket)> FindUnderlinked()
+    {
+        if (sessions.All.Count(static s => s.ForBucket && s.WeWantLink) >= MaxBucketLinks) return [];
+        List<(int Links, int Bucket)> underlinked = [];
+        foreach (var bucket in buckets!.Own.Own)
+        {
+            var links = sessions.All.Count(s => s.WeWantLink && buckets.IsSubscribed(s.Peer, bucket));
+            if (links < LinksPerBucket) underlinked.Add((links, bucket));
+        }
+        underlinked.Sort();
+        return underlinked;
+    }
+}

@@ -1,0 +1,64 @@
+using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.Node.State.Durability;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>
+/// Describes the nodes that store a model but cannot be reached from this one, for the CLI and the dashboard.
+/// </summary>
+public static class UnreachableNodeFormatter
+{
+    /// <summary>
+    /// The <c>Risk</c> value of a model that has enough copies, but a slice whose holders this node cannot reach.
+    /// </summary>
+    public const string Risk = "unreachable";
+
+    /// <summary>Reason code for a holder that is online but cannot be reached directly or through a relay.</summary>
+    public const string NoPath = "no-path";
+
+    private const string Offline = "offline", CutOff = "cut-off";
+    private const int ShownIdLength = 12;
+
+    /// <summary>Formats the ids of nodes that store a model: "the holders abc, def, ghi and 2 more".</summary>
+    public static string FormatHolders(IReadOnlyCollection<string> ids) =>
+        $"the holder{(ids.Count == 1 ? "" : "s")} {SentenceFormatter.JoinFirst([.. ids.Select(Abbreviate)])}";
+
+    /// <summary>Lists the ids of the models' holders that are online but cannot be reached from this node.</summary>
+    public static IReadOnlyList<string> ListWithoutPath(IEnumerable<ModelHealth> models) =>
+    [
+        .. models.SelectMany(model => model.UnreachableHolders).Where(holder => holder.Reason == NoPath)
+            .Select(holder => holder.NodeId).Distinct(),
+    ];
+
+    /// <summary>
+    /// Explains why a model cannot be restored here; null if every part is on a node that this one can reach.
+    /// </summary>
+    public static string? ExplainUnrestorable(ModelHealth model)
+    {
+        if (model.SlicesUnreachable == 0) return null;
+        var parts = model.SlicesUnreachable == model.Slices ? ""
+            : $" for {model.SlicesUnreachable} of its {model.Slices} parts";
+        var holders = model.UnreachableHolders.Select(holder => $"{Abbreviate(holder.NodeId)}: " + holder.Reason switch
+        {
+            NoPath => "no path",
+            Offline => "offline",
+            _ => "not connected",
+        });
+        return $"cannot be restored here now, because no holder can be reached{parts} " +
+            $"({SentenceFormatter.JoinFirst([.. holders])})";
+    }
+
+    internal static UnreachableHolder Map((NodeId Node, UnreachableReason Reason) holder) => new()
+    {
+        NodeId = holder.Node.ToString(),
+        Reason = holder.Reason switch
+        {
+            UnreachableReason.NoPath => NoPath,
+            UnreachableReason.Offline => Offline,
+            _ => CutOff,
+        },
+    };
+
+    private static string Abbreviate(string id) => id.Length <= ShownIdLength ? id : id[..ShownIdLength];
+}

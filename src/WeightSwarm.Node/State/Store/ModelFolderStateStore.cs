@@ -1,0 +1,68 @@
+using WeightSwarm.Core.Content.Models;
+
+namespace WeightSwarm.Node.State.Store;
+
+/// <summary>
+/// The kinds of state recorded for a local model's folder; some carry a value. The names are persisted.
+/// </summary>
+internal enum ModelFolderStateKey
+{
+    /// <summary>The folder may have complete model slices that the database lacks, and must be scanned.</summary>
+    Scan,
+    /// <summary>The owner requested the folder's deletion, which has not finished.</summary>
+    Delete,
+    /// <summary>The owner took back the donated space, so this catalogued model must move to other nodes.</summary>
+    Handover,
+    /// <summary>Stores a bitmap of the slices that a change of slice size left only partly present.</summary>
+    Partial,
+    /// <summary>Stores the folder's original slice size, in pieces, once the model's slice size has changed.</summary>
+    Cut,
+}
+
+/// <summary>
+/// Stores each <see cref="ModelFolderStateKey"/> of a local model's folder until that folder is removed from the
+/// database. Thread-safe.
+/// </summary>
+internal sealed class ModelFolderStateStore(Database database)
+{
+    public bool Has(LocalModelKey key, ModelFolderStateKey flag) => GetNumber(key, flag) is not null;
+
+    public void Set(LocalModelKey key, ModelFolderStateKey flag) =>
+        database.Write(session => Set(session, key, flag, 1));
+
+    public void Clear(LocalModelKey key, ModelFolderStateKey flag) =>
+        database.Write(session => Clear(session, key, flag));
+
+    public long? GetNumber(LocalModelKey key, ModelFolderStateKey flag) =>
+        database.Read(session => GetNumber(session, key, flag));
+
+    public SliceSet GetPartial(LocalModelKey key) => database.Read(session => GetPartial(session, key));
+
+    public void SetPartial(LocalModelKey key, SliceSet slices) => database.Write(session => slices.IsEmpty
+        ? Clear(session, key, ModelFolderStateKey.Partial)
+        : Set(session, key, ModelFolderStateKey.Partial, slices.ToBitmap()));
+
+    public IReadOnlyList<LocalModelKey> List(ModelFolderStateKey flag) => database.Read(session => session.Query(
+        $"SELECT key FROM meta WHERE key GLOB 'folder:{flag}:*'", row => row.GetString(0).Split(':', 4)))
+        .ConvertAll(parts => new LocalModelKey(new Hash256(Convert.FromHexString(parts[2])), parts[3]));
+
+    internal static int Set(SqlSession session, LocalModelKey key, ModelFolderStateKey flag, object value) =>
+        session.SetMeta(GetKey(key, flag), value);
+
+    internal static int Clear(SqlSession session, LocalModelKey key, ModelFolderStateKey flag) =>
+        session.SetMeta(GetKey(key, flag), null);
+
+    internal static void Move(SqlSession session, LocalModelKey from, LocalModelKey to) => session.ExecuteEach(
+        "UPDATE OR REPLACE meta SET key = $to WHERE key = $from", Enum.GetValues<ModelFolderStateKey>(),
+        flag => [("$from", GetKey(from, flag)), ("$to", GetKey(to, flag))]);
+
+    internal static long? GetNumber(SqlSession session, LocalModelKey key, ModelFolderStateKey flag) =>
+        session.GetMeta(GetKey(key, flag));
+
+    internal static SliceSet GetPartial(SqlSession session, LocalModelKey key) =>
+        session.GetMetaBytes(GetKey(key, ModelFolderStateKey.Partial)) is { } bitmap
+            ? SliceSet.FromBitmap(bitmap, 8 * bitmap.Length) : SliceSet.Empty;
+
+    private static string GetKey(LocalModelKey key, ModelFolderStateKey flag) =>
+        $"folder:{flag}:{key.Model}:{key.Folder}";
+}
