@@ -69,7 +69,7 @@ internal sealed class FetchClaimTracker(NodeId self)
         return changed;
     }
 
-    /// <summary>Changes the recorded progress of a fetch. Returns whether that changed an active claim.</summary>
+    /// <summary>Changes a fetch's recorded progress; true if it differs and the fetch is still announced.</summary>
     public static bool Change(
         GossipedModelRecords model, ReplicaKey key, Func<FetchClaimProgress, FetchClaimProgress> change)
     {

@@ -32,7 +32,7 @@ public sealed class SliceProgressMap : IEquatable<SliceProgressMap>
     /// <summary>Returns how many pieces each bit covers (at least one), given a model slice's piece count.</summary>
     public static int GetPiecesPerPart(int pieces) => (pieces - 1) / MaxParts + 1;
 
-    /// <summary>Creates a map from a model slice's piece flags. A part is set if all its pieces are.</summary>
+    /// <summary>Creates a map from one flag per piece. A bit is set if all the pieces that it covers are.</summary>
     public static SliceProgressMap FromPieces(ReadOnlySpan<bool> pieces)
     {
         var bits = new byte[MaxBytes];

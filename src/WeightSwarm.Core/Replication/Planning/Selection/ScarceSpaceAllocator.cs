@@ -35,9 +35,9 @@ internal sealed class ScarceSpaceAllocator(PlannerNodeTable nodes, ReplicaPlacem
     }
 
     /// <summary>
-    /// Assigns each slice to a node. Moves this node to the front of the line for the slices assigned to it, and behind
-    /// other nodes for the rest. Even at the front, it waits for other nodes' fetch claims to arrive, because it has no
-    /// space to waste on a duplicate.
+    /// Assigns each slice to a node. This node ranks first to fetch its own slices, and behind other nodes for the
+    /// rest. Even when first, it waits for other nodes to announce their fetches, because it has no space for a
+    /// duplicate.
     /// </summary>
     public void Apply(List<ReplicaDeficit> deficits)
     {

@@ -131,10 +131,10 @@ internal sealed class SliceFetchScheduler(
         var timeoutFactor = deficit.Workers.GetTimeoutFactor(deficit.Tally);
         var seen = memory.GetValueOrDefault(key, SliceFetchWaitState.None)
             .WithObservation(deficit.Urgency, turn, _spaceIsScarce ? deficit.Copies : 0, now)
-            .WithWorkers(timeoutFactor > 0 ? deficit.Workers.Slices : null, now);
+            .WithFetcherProgress(timeoutFactor > 0 ? deficit.Workers.Slices : null, now);
         StillWaiting[key] = seen;
         var confirmed = seen.GetSinceMs(deficit.Urgency) + waits.ConfirmMs;
-        var leftUntil = seen.GetLeftToWorkersUntilMs(deficit.Urgency, waits, timeoutFactor);
+        var leftUntil = seen.GetDeferredUntilMs(deficit.Urgency, waits, timeoutFactor);
         var due = Math.Max(leftUntil, seen.GetTurnsStartMs(deficit.Urgency, waits.ConfirmMs)) + turn * waits.StepMs
             + deficit.JitterMs;
         // If space is scarce, the workers may well fill up before they reach the slice.

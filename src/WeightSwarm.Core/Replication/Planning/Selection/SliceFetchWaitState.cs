@@ -45,16 +45,16 @@ internal readonly record struct SliceFetchWaitState(long? U0, long? U1, long? U2
     /// Records the progress of the <see cref="HigherRankedFetchers"/>. Pass null once this node stops waiting for them.
     /// That restarts its wait in the queue, so that the queued nodes do not all take over at once.
     /// </summary>
-    public SliceFetchWaitState WithWorkers(int? slices, long nowMs) =>
+    public SliceFetchWaitState WithFetcherProgress(int? slices, long nowMs) =>
         slices is not { } count ? Delivered is null ? this : this with { Delivered = null, SlotsFromMs = nowMs }
         : count <= Delivered?.Slices ? this : this with { Delivered = (count, nowMs) };
 
     /// <summary>
-    /// Returns when this node stops waiting for the <see cref="HigherRankedFetchers"/>: once they have completed no
-    /// slice for <c>ClaimTtlMs</c>, or the slice has lacked replicas for <c>MaxFetchMs</c>. Both timeouts are
-    /// multiplied by <paramref name="timeoutFactor"/>.
+    /// Returns the time until which this node leaves the slice to the <see cref="HigherRankedFetchers"/>. That is
+    /// <c>ClaimTtlMs</c> after they last completed a slice, but at most <c>MaxFetchMs</c> after the slice began to lack
+    /// replicas. Both timeouts are multiplied by <paramref name="timeoutFactor"/>.
     /// </summary>
-    public long GetLeftToWorkersUntilMs(RepairUrgency urgency, ReplicaFetchDelays waits, int timeoutFactor) =>
+    public long GetDeferredUntilMs(RepairUrgency urgency, ReplicaFetchDelays waits, int timeoutFactor) =>
         Delivered is not { } delivered ? long.MinValue : Math.Min(
             delivered.AtMs + timeoutFactor * waits.ClaimTtlMs, GetSinceMs(urgency) + timeoutFactor * waits.MaxFetchMs);
 

@@ -74,8 +74,8 @@ internal sealed class IdenticalFileFinder(ReplicaTable table)
     }
 
     /// <summary>
-    /// Call after deleting a hard link, with the file's other links. If only one model still has the file, the ranges
-    /// that it does not use become <see cref="ReplicaFolder.LeftByOthers"/>, so that their space is freed.
+    /// Call after deleting a hard link, with the file's other links. If one model is left with the file, the slices
+    /// that only the other models needed are added to <see cref="ReplicaFolder.LeftByOthers"/>, to be erased.
     /// </summary>
     internal static void OnUnlinked(IEnumerable<DeduplicationCandidateFile> others)
     {
