@@ -61,8 +61,11 @@ internal sealed class GitCommitCatalogueMatcher(
     {
         foreach (var entry in plan.Partial) await RecordAsync(entry, ModelFileSetCompleteness.Selection, cancellation);
         if (plan.IsPreserved
-            && plan.Known is { Completeness: ModelFileSetCompleteness.Unknown
-                or ModelFileSetCompleteness.Unconfirmed } known)
+            && plan.Known is
+            {
+                Completeness: ModelFileSetCompleteness.Unknown
+                or ModelFileSetCompleteness.Unconfirmed
+            } known)
         {
             var extent = plan.IsCompleteCommit ? ModelFileSetCompleteness.Commit : ModelFileSetCompleteness.Selection;
             plan = plan with { Known = await RecordAsync(known, extent, cancellation) };

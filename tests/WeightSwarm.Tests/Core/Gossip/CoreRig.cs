@@ -27,8 +27,12 @@ internal sealed class CoreRig
         }, Now);
         if (drill)
             Publish(
-                ReplicationPolicy.Default with { Timings = TimingProfile.Drill, Domains = FailureDomainRule.Node,
-                    Copies = 2 });
+                ReplicationPolicy.Default with
+                {
+                    Timings = TimingProfile.Drill,
+                    Domains = FailureDomainRule.Node,
+                    Copies = 2
+                });
     }
 
     public SwarmCore Core { get; }

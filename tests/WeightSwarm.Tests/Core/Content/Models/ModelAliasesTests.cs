@@ -108,7 +108,8 @@ public sealed class ModelAliasesTests
         var whole = _new with { Completeness = ModelFileSetCompleteness.Commit };
         var part =
             NamedEntry.Create(
-                "org/m", $"{whole.Revision}+a", 7) with { Completeness = ModelFileSetCompleteness.Selection };
+                "org/m", $"{whole.Revision}+a", 7) with
+            { Completeness = ModelFileSetCompleteness.Selection };
 
         Assert.True(ModelAliasRecorder.CanStandIn(part, GetCommit(9), [part, _old]));
         Assert.True(ModelAliasRecorder.CanStandIn(whole, GetCommit(9), [part, whole]));

@@ -11,7 +11,8 @@ public sealed class UpstreamLocationTests
 
     private static readonly ReplicationPolicy _public = new(5, TimingProfile.Real, FailureDomainRule.Subnet, 1 << 30);
     private static readonly CatalogueEntry _cached = TestRecords.EntryValue(
-        "org/model") with { Revision = Commit + "+1a2b" };
+        "org/model") with
+    { Revision = Commit + "+1a2b" };
 
     [Theory]
     [InlineData("https://hub.example/a/b/resolve/main/", "https://hub.example/ a/b main")]

@@ -10,7 +10,8 @@ public class HuggingFaceRefsTests
     public void WriteRefs_ListsRecordedNamesByKind()
     {
         var main = new CataloguedModelRevision(
-            "org/m", new string('a', 40), 0, []) { Refs = [Create("v1", isTag: true)] };
+            "org/m", new string('a', 40), 0, [])
+        { Refs = [Create("v1", isTag: true)] };
         var other = main with { Commit = new string('b', 40), Refs = [Create("fp16"), Create("refs/pr/4")] };
         using var bytes = new MemoryStream();
         using (var json = new Utf8JsonWriter(bytes)) HuggingFaceApiJsonWriter.WriteRefs(json, [main, other]);
