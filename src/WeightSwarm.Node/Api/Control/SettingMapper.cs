@@ -24,7 +24,7 @@ public static class SettingMapper
         Name = value.Setting.Name,
         Item = (uint)(value.Item + 1),
         Value = value.Text,
-        Source = "{value.Place.Source}".ToLowerInvariant(),
+        Source = $"{value.Place.Source}".ToLowerInvariant(),
         Place = $"{value.Place}",
     };
 
