@@ -1,8 +1,7 @@
-using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Protocol.Proofs;
 
-namespace WeightSwarm.Core.Replication.Audits;
+namespace WeightSwarm.Core.Cluster.Views;
 
 /// <summary>Looks up which slices of a model a node stores. A model's holders are sorted by node id.</summary>
 internal static class ModelHolderLookup
