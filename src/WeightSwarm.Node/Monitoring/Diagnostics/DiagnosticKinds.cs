@@ -128,7 +128,7 @@ public static class DiagnosticKinds
             "the network has no spare node to replace one that fails; nodes in one home count as one location",
             "add a node with `weightswarm invite`; to use one machine alone, `weightswarm acknowledge single-copy`"),
         SingleCopy = new("single-copy", Note,
-            "you chose to keep only one copy of each model",
+            "you chose to keep one copy of each model",
             "the node is alone in its network, and you have acknowledged that its models have no other copy",
             "no action needed; `weightswarm acknowledge single-copy --undo` brings the warnings back"),
         OldVersion = new("old-version", Attention,
@@ -166,7 +166,7 @@ public static class DiagnosticKinds
             "no action needed: other nodes replace the copies")
         { IsWarning = true },
         OriginUnusable = new("origin-unusable", Note,
-            "a model's download URL serves the wrong files",
+            "a model's download URL does not work",
             "the URL that a model came from returns wrong data or no data",
             "no action needed: the model is downloaded from peers instead")
         { IsWarning = true },
