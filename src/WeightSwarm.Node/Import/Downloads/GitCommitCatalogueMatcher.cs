@@ -60,12 +60,8 @@ internal sealed class GitCommitCatalogueMatcher(
     internal async Task<HuggingFaceAddPlan> RecordAsync(HuggingFaceAddPlan plan, CancellationToken cancellation)
     {
         foreach (var entry in plan.Partial) await RecordAsync(entry, ModelFileSetCompleteness.Selection, cancellation);
-        if (plan.IsPreserved
-            && plan.Known is
-            {
-                Completeness: ModelFileSetCompleteness.Unknown
-                or ModelFileSetCompleteness.Unconfirmed
-            } known)
+        if (plan is { IsPreserved: true, Known: { } known }
+            && known.Completeness is ModelFileSetCompleteness.Unknown or ModelFileSetCompleteness.Unconfirmed)
         {
             var extent = plan.IsCompleteCommit ? ModelFileSetCompleteness.Commit : ModelFileSetCompleteness.Selection;
             plan = plan with { Known = await RecordAsync(known, extent, cancellation) };

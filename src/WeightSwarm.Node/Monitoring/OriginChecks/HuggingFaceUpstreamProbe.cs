@@ -88,11 +88,8 @@ internal sealed class HuggingFaceUpstreamProbe(WebSeedRegistry origins, Clock cl
 
     // A download records its URL only if the model is not gated. Otherwise only earlier checks can tell.
     private static bool WasPublic(ModelReplicationSnapshot model) =>
-        model.Entry is
-        {
-            Origin.Length: > 0, Completeness: ModelFileSetCompleteness.Commit
-            or ModelFileSetCompleteness.Selection
-        }
+        model.Entry.Origin.Length > 0
+        && model.Entry.Completeness is ModelFileSetCompleteness.Commit or ModelFileSetCompleteness.Selection
         || model.Origin.Watchers.Any(watcher => watcher.Finding switch
         {
             { State: DownloadOriginState.There, Detail: var detail } => detail != UpstreamCheckResult.AlwaysGated,
