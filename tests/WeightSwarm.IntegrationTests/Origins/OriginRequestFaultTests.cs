@@ -91,17 +91,17 @@ public sealed class OriginRequestFaultTests(ITestOutputHelper output)
         const int limit = 1_000_000;
         var torrent = TestTorrent.Create(4, "model", 64 << 10, ("w.bin", 96 << 16));
         await using var origin = await OriginUnderTest.StartAsync(path => torrent.Files.GetValueOrDefault(path));
+        // The engine saves up unused quota, and reports pieces some time after it receives them, so a shorter
+        // interval can exceed the limit. The average over the engine's lifetime cannot, however busy the machine is.
+        var started = Stopwatch.GetTimestamp();
         await using var rig = await OriginRig.StartAsync(torrent, origin);
         await rig.Probe.Engine.SetLimitsAsync(0, limit, default);
 
-        await rig.WaitUntilAsync(() => rig.Probe.Verified(torrent.Key).Count > torrent.Pieces / 2, "first half");
-        var (started, before) = (Stopwatch.GetTimestamp(), rig.Probe.Verified(torrent.Key).Count);
         await rig.AssertFinishesAsync();
 
-        var rate = (torrent.Pieces - before) * (64L << 10) / Stopwatch.GetElapsedTime(started).TotalSeconds;
+        var rate = torrent.Pieces * (64L << 10) / Stopwatch.GetElapsedTime(started).TotalSeconds;
         output.WriteLine($"{rate / limit:P1} of the limit");
-        // A busy machine may be slower. The first half used up the engine's initial burst allowance.
-        Assert.InRange(rate, 0, 1.25 * limit);
+        Assert.InRange(rate, 0, limit);
     }
 
     private static async Task<EngineProbe> StartSeederAsync(OriginRig rig)
