@@ -53,8 +53,8 @@ public sealed class CatalogueEntryValidatorTests
         AssertMismatch("files", _entry with { Files = 3 });
         AssertMismatch("bytes", _entry with { Bytes = 1 });
         AssertMismatch("3 pieces per part", _entry with { PiecesPerSlice = 3 });
-        AssertMismatch("slices", _entry with { SliceLeaves = _entry.SliceLeaves.SetItem(0, 1) });
-        AssertMismatch("slices", _entry with { SliceLeaves = ImmutableArray<int>.Empty });
+        AssertMismatch("part sizes", _entry with { SliceLeaves = _entry.SliceLeaves.SetItem(0, 1) });
+        AssertMismatch("part sizes", _entry with { SliceLeaves = ImmutableArray<int>.Empty });
     }
 
     [Fact]
