@@ -79,12 +79,24 @@ internal sealed class Database : IDisposable
     internal int Write(string sql, params (string Name, object? Value)[] values) =>
         Write(session => session.Execute(sql, values));
 
-    /// <summary>Registers a callback that gets the table name of each changed row, during the write.</summary>
-    internal void SetChangeCallback(Action<string, SqliteRowChange> changed)
+    /// <summary>
+    /// Registers callbacks that get the table name of each changed row, and the key of each changed row of
+    /// <c>meta</c>. They run during the write, so they must not use the database. Call at most once.
+    /// </summary>
+    internal void SetChangeCallbacks(Action<string, SqliteRowChange> rowChanged, Action<string> metaChanged)
     {
         lock (_lock)
+        {
             raw.sqlite3_update_hook(
-                _connection.Handle, (_, type, _, table, _) => changed(table, (SqliteRowChange)type), null);
+                _connection.Handle, (_, type, _, table, _) => rowChanged(table, (SqliteRowChange)type), null);
+            raw.sqlite3_create_function(
+                _connection.Handle, "meta_changed", 1, null,
+                (_, _, arguments) => metaChanged(raw.sqlite3_value_text(arguments[0]).utf8_to_string()));
+        }
+        // The update hook gets only a row id. Temporary triggers see the key, and are not stored in the file.
+        foreach (var (change, row) in new[] { ("INSERT", "new"), ("UPDATE", "new"), ("DELETE", "old") })
+            Read(session => session.Execute(
+                $"CREATE TEMP TRIGGER meta_{change} AFTER {change} ON meta BEGIN SELECT meta_changed({row}.key); END"));
     }
 
     /// <summary>

@@ -8,10 +8,8 @@ namespace WeightSwarm.Node.State.Store;
 /// </summary>
 internal static class DatabaseSalvage
 {
-    private static readonly string[] _tables =
-    [
-        "membership", "invite_peer", "sequence", "label", "limit_rule", "decline_rule", "donation", "record", "peer",
-    ];
+    // Peers can supply the additional tables again, but this node may be unable to reach one without them.
+    private static readonly string[] _tables = [.. IrreplaceableData.SalvagedTables, "sequence", "record", "peer"];
 
     /// <summary>Copies the intact rows into a new, empty database, without modifying the corrupt file.</summary>
     internal static void Salvage(string damaged, Database database)
@@ -25,6 +23,8 @@ internal static class DatabaseSalvage
             new SqlSession(connection).Execute("PRAGMA writable_schema = ON");
             new SqlSession(connection).Scalar("SELECT count(*) FROM sqlite_schema");
             foreach (var table in _tables) database.Write(session => Copy(connection, session, table));
+            var isSetting = string.Join(" OR ", IrreplaceableData.SettingPrefixes.Select(key => $"key GLOB '{key}*'"));
+            database.Write(session => Copy(connection, session, "meta", isSetting));
         }
         catch (SqliteException)
         {

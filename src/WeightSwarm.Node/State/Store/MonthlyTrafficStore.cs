@@ -19,8 +19,9 @@ internal sealed record MonthlyTrafficState(MonthTraffic Current, MonthTraffic? P
 /// <summary>Stores the monthly traffic total and the cap that was set by command. Thread-safe.</summary>
 internal sealed class MonthlyTrafficStore(Database database)
 {
-    private const string Current = "traffic", Previous = "traffic_previous", ChangedKey = "traffic_changed_ms",
-        CapKey = "traffic_cap";
+    internal const string CapKey = "traffic_cap";
+
+    private const string Current = "traffic", Previous = "traffic_previous", ChangedKey = "traffic_changed_ms";
 
     public MonthlyTrafficState? Get() => database.Read(session => ReadMonth(session, Current) is { } current
         ? new MonthlyTrafficState(current, ReadMonth(session, Previous), session.GetMeta(ChangedKey) ?? 0) : null);

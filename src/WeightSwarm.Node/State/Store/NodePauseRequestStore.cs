@@ -8,7 +8,7 @@ internal sealed record NodePauseRequest(long? UntilMs, long? DurationMs = null);
 /// <summary>Stores whether the owner has paused the node. Thread-safe.</summary>
 internal sealed class NodePauseRequestStore(Database database)
 {
-    private const string Key = "paused_until_ms", DurationKey = "paused_for_ms";
+    internal const string Key = "paused_until_ms", DurationKey = "paused_for_ms";
 
     /// <summary>Returns the owner's pause request, even if it has expired; null if there is none.</summary>
     public NodePauseRequest? Get() => database.Read(session => session.GetMeta(Key) is not { } until ? null

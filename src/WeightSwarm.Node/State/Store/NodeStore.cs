@@ -11,13 +11,6 @@ internal sealed class NodeStore : IDisposable
     /// <summary>The key in the <c>meta</c> table that records whether the last run shut down cleanly.</summary>
     internal const string CleanKey = "closed_cleanly";
 
-    /// <summary>Tables whose data cannot be restored from the disks or from other nodes.</summary>
-    private static readonly HashSet<string> _irreplaceableTables =
-    [
-        "membership", "invite_peer", "donation", "donation_deadline", "drain", "label", "limit_rule", "decline_rule",
-        "local_model", "local_entry", "offer", "offer_restriction", "receiver",
-    ];
-
     private readonly Database _database;
     private readonly SemaphoreSlim _irreplaceableChanged = new(1);
     private bool _disposed;
@@ -60,7 +53,9 @@ internal sealed class NodeStore : IDisposable
         ClosedCleanly = database.GetMeta(CleanKey) != 0;
         LastRecovery = CorruptDatabaseRecovery.Read(database);
         WasRebuilt = rescued && LastRecovery is { CopyMs: null };
-        database.SetChangeCallback(OnRowChanged);
+        database.SetChangeCallbacks(
+            (table, change) => RequestBackupIf(IrreplaceableData.IsAffectedBy(table, change)),
+            key => RequestBackupIf(IrreplaceableData.IsSetting(key)));
         MarkClean(0);
         SuspectSliceCount =
             PowerCutRecovery.Run(database, ClosedCleanly, bootId, time.GetUtcNow().ToUnixTimeMilliseconds());
@@ -198,12 +193,9 @@ internal sealed class NodeStore : IDisposable
         }
     }
 
-    // Ignore updates to local_model rows, where the engine frequently saves its resume data.
-    private void OnRowChanged(string table, SqliteRowChange change)
+    private void RequestBackupIf(bool isIrreplaceable)
     {
-        if (!_irreplaceableTables.Contains(table) || table == "local_model" && change == SqliteRowChange.Changed)
-            return;
-        if (_irreplaceableChanged.CurrentCount == 0) _irreplaceableChanged.Release();
+        if (isIrreplaceable && _irreplaceableChanged.CurrentCount == 0) _irreplaceableChanged.Release();
     }
 
     private void MarkClean(int clean) => _database.SetMeta(CleanKey, clean);

@@ -3,8 +3,8 @@ namespace WeightSwarm.Node.State.Store;
 /// <summary>Stores the pinned models, which this node must keep in full at its owner's request. Thread-safe.</summary>
 internal sealed class PinnedModelStore(Database database)
 {
-    // The key prefix in the meta table.
-    private const string Prefix = "pinned:";
+    /// <summary>The prefix of the <c>meta</c> keys, which a model id follows.</summary>
+    internal const string Prefix = "pinned:";
 
     public ImmutableSortedSet<Hash256> List() => [.. database.ListMetaModels(Prefix)];
 

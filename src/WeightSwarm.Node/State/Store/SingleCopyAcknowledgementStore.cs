@@ -3,7 +3,7 @@ namespace WeightSwarm.Node.State.Store;
 /// <summary>Records that the owner accepts having only one copy of the models in a network. Thread-safe.</summary>
 internal sealed class SingleCopyAcknowledgementStore(Database database)
 {
-    private const string Key = "single_copy_network";
+    internal const string Key = "single_copy_network";
 
     public bool IsSetFor(NetworkId network) => database.Read(session => session.GetMetaText(Key)) == network.ToString();
 

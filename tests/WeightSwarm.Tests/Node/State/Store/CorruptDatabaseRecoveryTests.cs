@@ -259,6 +259,59 @@ public sealed class CorruptDatabaseRecoveryTests : IDisposable
         Assert.False(await HasChangedAsync(store));
     }
 
+    [Fact]
+    public async Task IrreplaceableChange_IsSignalledForSettings_ButNotForCounters()
+    {
+        using var store = StoreFiles.Open(_folder);
+        await HasChangedAsync(store);
+        Action[] changes =
+        [
+            () => store.Pins.Set(_donated.Model, isPinned: true),
+            () => store.Pins.Set(_donated.Model, isPinned: false),
+            () => store.Unshared.AddWithLocalRule(_donated.Model),
+            () => store.Declines.Remove(UnsharedModelStore.FirstLocalRule),
+            () => store.MonthlyTraffic.SaveCap(1_000),
+            () => store.MonthlyTraffic.SaveCap(2_000),
+            () => store.Pause.Save(new NodePauseRequest(UntilMs: null)),
+            () => store.SingleCopy.Save(_network),
+        ];
+        foreach (var (index, change) in changes.Index())
+        {
+            change();
+            Assert.True(await HasChangedAsync(store), $"change {index} must trigger a backup");
+        }
+        store.Shortages.Save(_donation.Id, 5);
+        store.UploadTotal.Save(new UploadTotal(1, Now));
+        Assert.False(await HasChangedAsync(store));
+    }
+
+    [Fact]
+    public void Open_TailLostWithoutBackup_SalvagesSettings_ButNoDeadline()
+    {
+        var recipient = new NotificationRecipient("me@example.org");
+        using (var before = StoreFiles.Open(_folder))
+        {
+            before.Pins.Set(_donated.Model, isPinned: true);
+            before.Unshared.AddWithLocalRule(_inPlace.Model);
+            before.MonthlyTraffic.SaveCap(1_000);
+            before.Notifications.Add(recipient);
+            before.Offers.Restrict(_donated.Model, CatalogueSubmissionRestriction.Private);
+            before.Drain.Save(new NodeDrainRequest(Now, Now + 1));
+        }
+        Fill(withBackup: false);
+        DamageTail(isTruncated: true, 10 * Page);
+
+        using var store = StoreFiles.Open(_folder);
+
+        Assert.True(store.WasRebuilt);
+        Assert.Equal([_donated.Model], store.Pins.List());
+        Assert.Equal([_inPlace.Model], store.Unshared.List());
+        Assert.Equal(1_000, store.MonthlyTraffic.GetCap());
+        Assert.Equal([recipient], store.Notifications.ListRecipients());
+        Assert.Equal(CatalogueSubmissionRestriction.Private, store.Offers.GetRestrictions()[_donated.Model]);
+        Assert.Null(store.Drain.Get());
+    }
+
     private static Task<bool> HasChangedAsync(NodeStore store) =>
         store.WaitForIrreplaceableChangeAsync(TimeSpan.Zero, CancellationToken.None);
 

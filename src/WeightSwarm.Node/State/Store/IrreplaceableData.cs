@@ -1,0 +1,34 @@
+namespace WeightSwarm.Node.State.Store;
+
+/// <summary>
+/// Lists the data in the database that cannot be restored from the disks or from other nodes. A change to it triggers a
+/// backup, and it is salvaged from a corrupt database that has no backup.
+/// </summary>
+internal static class IrreplaceableData
+{
+    /// <summary>The tables that are both backed up after a change and salvaged.</summary>
+    internal static readonly ImmutableArray<string> SalvagedTables =
+    [
+        "membership", "invite_peer", "label", "limit_rule", "decline_rule", "donation", "offer_restriction", "receiver",
+    ];
+
+    /// <summary>The prefixes of the <c>meta</c> keys that hold the owner's settings.</summary>
+    internal static readonly ImmutableArray<string> SettingPrefixes =
+    [
+        PinnedModelStore.Prefix, UnsharedModelStore.Prefix, MonthlyTrafficStore.CapKey, NodePauseRequestStore.Key,
+        NodePauseRequestStore.DurationKey, SingleCopyAcknowledgementStore.Key,
+    ];
+
+    // The additional tables are not salvaged, because a damaged row could delete, advertise or publish the wrong data.
+    private static readonly HashSet<string> _tables =
+        [.. SalvagedTables, "donation_deadline", "drain", "local_model", "local_entry", "offer"];
+
+    /// <summary>Whether a change to a table's row calls for a backup.</summary>
+    /// <remarks>Updates to <c>local_model</c> do not, because the engine often saves its resume data there.</remarks>
+    internal static bool IsAffectedBy(string table, SqliteRowChange change) =>
+        _tables.Contains(table) && (table, change) is not ("local_model", SqliteRowChange.Changed);
+
+    /// <summary>Whether a key of the <c>meta</c> table holds one of the owner's settings.</summary>
+    internal static bool IsSetting(string key) =>
+        SettingPrefixes.Any(prefix => key.StartsWith(prefix, StringComparison.Ordinal));
+}
