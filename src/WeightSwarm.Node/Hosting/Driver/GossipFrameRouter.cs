@@ -24,7 +24,7 @@ internal sealed class GossipFrameRouter(
         var stream = sessions.Find(session);
         var isExpected = frame.KindCase switch
         {
-            Frame.KindOneofCase.ContentPart => content.TryDeliver(frame.ContentPart),
+            Frame.KindOneofCase.ContentPart => stream is not null && content.TryDeliver(stream.Peer, frame.ContentPart),
             Frame.KindOneofCase.Answer => exchange.TryDeliver(frame.Answer),
             _ => true,
         };

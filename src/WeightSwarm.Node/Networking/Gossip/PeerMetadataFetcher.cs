@@ -83,7 +83,7 @@ internal sealed class PeerMetadataFetcher(
     private async Task<ContentPart?> RequestPartAsync(
         NodeId peer, Hash256 hash, long offset, CancellationToken cancellation)
     {
-        var response = parts.WaitAsync(hash, offset, _partTimeout, cancellation);
+        var response = parts.WaitAsync(peer, hash, offset, _partTimeout, cancellation);
         var get = new ContentGet { Hash = ByteString.CopyFrom(hash.ToArray()), Offset = (ulong)offset };
         return sessions.SendTo(peer, new Frame { ContentGet = get }) ? await response : null;
     }

@@ -21,9 +21,11 @@ internal sealed class PeerMetadataServer(NodeStore store, SwarmCoreWorkQueue inb
 
     private const int CachedContents = 8;
 
-    private readonly ConcurrentDictionary<(Hash256 Hash, long Offset), TaskCompletionSource<ContentPart>> _waiting = [];
+    private readonly ConcurrentDictionary<ChunkRequest, TaskCompletionSource<ContentPart>> _waiting = [];
     private readonly Lock _lock = new();
     private readonly List<(Hash256 Hash, byte[] Bytes)> _recent = [];
+
+    private readonly record struct ChunkRequest(NodeId Peer, Hash256 Hash, long Offset);
 
     /// <summary>Serves a peer's chunk request on a pool thread, since it may read and hash a whole file.</summary>
     public void Serve(ContentGet get, Action<Frame> send)
@@ -38,23 +40,30 @@ internal sealed class PeerMetadataServer(NodeStore store, SwarmCoreWorkQueue inb
         });
     }
 
-    /// <summary>Passes a chunk to the task waiting for it. Returns false, dropping it, if there is none.</summary>
-    public bool TryDeliver(ContentPart part) =>
+    /// <summary>
+    /// Passes a chunk to the task that requested it from this peer. Returns false, dropping it, if there is none.
+    /// </summary>
+    public bool TryDeliver(NodeId peer, ContentPart part) =>
         Hash256.TryRead(part.Hash.Span, out var hash) &&
-        _waiting.TryRemove((hash, (long)part.Offset), out var waiter) && waiter.TrySetResult(part);
+        _waiting.TryRemove(new(peer, hash, (long)part.Offset), out var waiter) && waiter.TrySetResult(part);
 
-    /// <summary>Waits for a requested chunk; null on timeout.</summary>
-    public async Task<ContentPart?> WaitAsync(
-        Hash256 hash, long offset, TimeSpan timeout, CancellationToken cancellation)
+    /// <summary>Waits for a chunk that was requested from a peer; null on timeout.</summary>
+    /// <remarks>After a cancellation the reply is still expected, so that the peer is not penalised for it.</remarks>
+    public Task<ContentPart?> WaitAsync(
+        NodeId peer, Hash256 hash, long offset, TimeSpan timeout, CancellationToken cancellation) =>
+        ExpectAsync(new ChunkRequest(peer, hash, offset), timeout).WaitAsync(cancellation);
+
+    private async Task<ContentPart?> ExpectAsync(ChunkRequest request, TimeSpan timeout)
     {
-        var waiter = _waiting.GetOrAdd((hash, offset), _ => new(TaskCreationOptions.RunContinuationsAsynchronously));
+        var waiter = _waiting[request] = new(TaskCreationOptions.RunContinuationsAsynchronously);
         try
         {
-            return await waiter.Task.WaitAsync(timeout, cancellation);
+            return await waiter.Task.WaitAsync(timeout);
         }
         catch (TimeoutException)
         {
-            _waiting.TryRemove((hash, offset), out _);
+            // A later request for the same chunk may have replaced this waiter.
+            _waiting.TryRemove(KeyValuePair.Create(request, waiter));
             return null;
         }
     }
