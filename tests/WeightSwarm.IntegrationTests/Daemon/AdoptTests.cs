@@ -99,6 +99,31 @@ public sealed class AdoptTests
         Assert.Equal("shared", (await ScanAsync(swarm, 1)).GetProperty("standing").GetString());
     }
 
+    [NamespaceFact]
+    public async Task Adopt_PartOfACataloguedModel_RejectsFilesCallerCannotRead()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 2);
+        File.SetUnixFileMode(swarm.At(), (UnixFileMode)0b111_101_101);
+        var weights = RandomBytes(5 * ModelFolder.MiB, 5);
+        ToolStores.Write(swarm.At("folder", "README.md"), RandomBytes(ModelFolder.MiB / 2, 6));
+        ToolStores.Write(swarm.At("folder", "w.bin"), weights);
+        await swarm.AddAsync(0, swarm.At("folder"), "org/m");
+        var snapshot = ToolStores.Hub(swarm.At("hub"), "org/m", Commit, [("w.bin", weights)], "README.md");
+        File.SetUnixFileMode(Path.Combine(snapshot, "w.bin"), UnixFileMode.UserRead);
+        await swarm.WaitForCopiesAsync(swarm[1], "org/m", 1);
+
+        // The group grants access to the control socket. The capability lets the command see more than its user may.
+        var result = await RunResult.RunAsync("setpriv", [
+            "--reuid=65534", "--regid=65534", "--groups=0", "--inh-caps=+dac_read_search",
+            "--ambient-caps=+dac_read_search", "env", $"HF_HUB_CACHE={swarm.At("hub")}", ProgramUnderTest.Path,
+            "--state", swarm[1].State, "adopt", "org/m",
+        ]);
+
+        Assert.Contains("is not readable by user 65534", result.Output + result.Error, StringComparison.Ordinal);
+        Assert.Equal(5, result.ExitCode);
+        Assert.Equal(0, await Swarm.CountSlicesAsync(swarm[1]));
+    }
+
     private static async Task<JsonElement> ScanAsync(Swarm swarm, int node) =>
         Assert.Single((await AdoptAsync(swarm, node, "adopt", "--scan")).GetProperty("models").EnumerateArray());
 

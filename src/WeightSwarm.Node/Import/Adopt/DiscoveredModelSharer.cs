@@ -46,7 +46,8 @@ internal sealed class DiscoveredModelSharer(
         if (coverage is not null && await matcher.IsHeldAsync(coverage.Entry, cancellation))
             return new AddModelResult(coverage.Entry, true, [], coverage.Files.Keys) { AlreadyHeld = true };
         if (coverage is { IsComplete: false })
-            return await parts.AdoptAsync(coverage, model.IsPlain ? model.Path : "DIR", progress, phase, cancellation);
+            return await parts.AdoptAsync(
+                coverage, model.IsPlain ? model.Path : "DIR", caller, progress, phase, cancellation);
         if (coverage is not null && !MatchesCataloguedLayout(coverage, model))
             return await AddViaLinksAsync(
                 MapPaths(coverage),

@@ -14,7 +14,8 @@ namespace WeightSwarm.Node.Import.Adopt;
 /// Shares part of a catalogued model: the model slices that lie entirely within local files. For example, the user may
 /// have only one of the model's quantisations, or lack its model card.
 /// </summary>
-internal sealed class LocalSliceSeeder(ReplicaWorkQueue replica, NodeStore store, StateFolder state)
+internal sealed class LocalSliceSeeder(
+    ReplicaWorkQueue replica, NodeStore store, StateFolder state, FilePublishPermissionCheck guard)
 {
     private const int MaxListed = 3;
 
@@ -22,11 +23,11 @@ internal sealed class LocalSliceSeeder(ReplicaWorkQueue replica, NodeStore store
     /// Hashes the local files and shares the model slices that they contain. The result is on disk on return; if
     /// cancelled, nothing is shared. <paramref name="path"/> is used only in error messages.
     /// </summary>
-    /// <exception cref="CommandException">There is no complete slice, or a file does not match the
-    /// manifest.</exception>
+    /// <exception cref="CommandException">There is no complete slice, a file does not match the manifest, or the
+    /// caller may not publish it.</exception>
     public async Task<AddModelResult> AdoptAsync(
-        LocallyAvailableModelFiles coverage, string path, IProgress<FileHashProgress> progress, Action<string> phase,
-        CancellationToken cancellation)
+        LocallyAvailableModelFiles coverage, string path, UnixUser caller, IProgress<FileHashProgress> progress,
+        Action<string> phase, CancellationToken cancellation)
     {
         var entry = coverage.Entry;
         if (coverage.GetSlices().IsEmpty)
@@ -43,7 +44,7 @@ internal sealed class LocalSliceSeeder(ReplicaWorkQueue replica, NodeStore store
         try
         {
             phase("hashing");
-            var verified = await HashAsync(coverage, folder, progress, cancellation);
+            var verified = await HashAsync(coverage, folder, caller, progress, cancellation);
             var slices = coverage.GetSlices(verified.Select(file => file.Path));
             if (slices.IsEmpty)
                 throw new CommandException(
@@ -61,7 +62,7 @@ internal sealed class LocalSliceSeeder(ReplicaWorkQueue replica, NodeStore store
     }
 
     private async Task<ImmutableArray<ScannedFile>> HashAsync(
-        LocallyAvailableModelFiles coverage, string folder, IProgress<FileHashProgress> progress,
+        LocallyAvailableModelFiles coverage, string folder, UnixUser caller, IProgress<FileHashProgress> progress,
         CancellationToken cancellation)
     {
         var files = coverage.Files.Keys.Select(path => Path.Combine(folder, path))
@@ -70,6 +71,7 @@ internal sealed class LocalSliceSeeder(ReplicaWorkQueue replica, NodeStore store
         var scan = new FolderScanResult(
             FolderScanOutcome.Complete, "", folder, [.. coverage.Content.Metainfo.Files.Join(
                 files, file => file.Path, file => file.Path, (_, file) => file)], []);
+        guard.Check(scan, caller);
         WriteInProgressCheck.CheckWriters(scan);
         var torrent = coverage.Content.Metainfo.Name;
         var hashed = await new ModelHasher().HashAsync(
