@@ -66,7 +66,7 @@ internal sealed record TorrentAddPlan(
             ?? throw CommandException.Usage("bad-torrent", $"this torrent cannot be downloaded: {reason}");
         Validate(request, torrent.Name);
         var licence = AddModelPlan.ParseLicence(request.Licence);
-        if (licence.Length == 0 && !torrent.Files.Any(file => file.Path.Equals("README.md", StringComparison.Ordinal)))
+        if (licence.Length == 0 && !torrent.Files.Any(file => ModelCardReader.IsCard(file.Path)))
             throw CatalogueMatcher.CreateNoLicenceError(request.Name, "");
         var allowedTrackers = torrent.Trackers.Concat(trackers).Distinct(StringComparer.Ordinal)
             .Where(url => !options.IsLoopbackOnly || IsLoopback(url));

@@ -1,0 +1,26 @@
+using WeightSwarm.Node.Import.Downloads;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Tests.Torrent;
+
+namespace WeightSwarm.Tests.Node.Import.Downloads;
+
+/// <summary>A torrent is downloaded without --licence only if it has a model card that may name the licence.</summary>
+public sealed class TorrentAddPlanTests
+{
+    [Theory]
+    [InlineData("README.md")]
+    [InlineData("readme.md")]
+    public void Create_WithModelCard_NeedsNoLicence(string card) => Assert.Empty(CreatePlan(card).Licence);
+
+    [Fact]
+    public void Create_WithCardOnlyInASubfolder_NeedsLicence() =>
+        Assert.Equal("no-licence", Assert.Throws<CommandException>(() => CreatePlan("docs/README.md")).Code);
+
+    private static TorrentAddPlan CreatePlan(string document)
+    {
+        var metainfo = TestTorrent.Create(seed: 1, "model", 16_384, (document, 100), ("weights.bin", 40_000)).Metainfo;
+        return TorrentAddPlan.Create(
+            new TorrentAddRequest("org/m", "", "", 0, Force: false, "", metainfo), metainfo, [], [],
+            new DaemonOptions { StateFolder = "/nowhere" });
+    }
+}
