@@ -48,6 +48,11 @@ internal sealed record HuggingFaceModelReference(HuggingFaceServerUrl Hub, strin
             throw CommandException.Usage(
                 "no-model",
                 $"'{model}' is listed under '{parts[0]}' on Hugging Face and is not a model; only models can be added");
+        // This is often an unset shell variable, so it must not select every quantisation.
+        if (model.EndsWith(':'))
+            throw CommandException.Usage(
+                "bad-name",
+                $"'{model}' has no quantisation after the colon; use the form ORG/MODEL:Q4_K_M, or remove the colon");
         if (parts.Length > 2 || parts.Any(part => !IsValidSegment(part)))
             throw CommandException.Usage("bad-name", $"'{model}' is not a valid model name; use the form ORG/MODEL");
         if (tag.Length > 0 && parts is [_] or ["ollama", _] && hubOption.Length == 0)

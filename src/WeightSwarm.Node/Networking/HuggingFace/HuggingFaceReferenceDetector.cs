@@ -12,7 +12,7 @@ public static class HuggingFaceReferenceDetector
     public static bool IsModelReference(string text) =>
         _schemes.Any(scheme => text.StartsWith(scheme, StringComparison.OrdinalIgnoreCase))
             || text is not ([] or ['/' or '.' or '~', ..])
-                && ModelReference.Parse(text).SplitTag().Reference.Name is var name
+                && ModelReference.Parse(text.TrimEnd(':')).SplitTag().Reference.Name is var name
                 && ModelName.Parse(IsSingleWord(name, text) ? $"x/{name}" : name, out _) is not null;
 
     // Early models have no organisation. A trailing slash or the extension of a weight file marks a path.

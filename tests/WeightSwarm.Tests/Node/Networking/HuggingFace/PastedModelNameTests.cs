@@ -36,6 +36,17 @@ public sealed class PastedModelNameTests
     }
 
     [Theory]
+    [InlineData("org/m:")]
+    [InlineData("org/m@v1:")]
+    [InlineData("hf.co/org/m:")]
+    public void EmptyQuantisation_IsRejected(string text)
+    {
+        Assert.True(HuggingFaceReferenceDetector.IsModelReference(text));
+        Assert.Contains(
+            "no quantisation", Assert.Throws<CommandException>(() => Parse(text)).Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData("model.gguf")]
     [InlineData("folder/")]
     [InlineData("./gpt2")]
