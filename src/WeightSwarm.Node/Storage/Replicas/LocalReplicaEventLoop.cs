@@ -43,12 +43,13 @@ internal sealed class LocalReplicaEventLoop(
         }
         finally
         {
-            queue.Close();
             // The current item may be writing to a disk or to the database, which is closed next. The timeout is
             // for a disk that hangs.
             if (stopping.IsCancellationRequested)
                 await processing.WaitAsync(_stopTimeout, CancellationToken.None)
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            // Only now, because a cancelled caller cleans up files that its work item may have been using.
+            queue.Close();
         }
     }
 

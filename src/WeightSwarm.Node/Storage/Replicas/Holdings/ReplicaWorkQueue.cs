@@ -12,7 +12,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
 /// <summary>
 /// The ordered work queue of <see cref="LocalReplicaEventLoop"/>: requests to fetch, serve and delete model slices, and
-/// the results of background work.
+/// the results of background work. A method that waits for its request is cancelled if the loop stops first.
 /// </summary>
 internal sealed class ReplicaWorkQueue
 {
@@ -102,24 +102,16 @@ internal sealed class ReplicaWorkQueue
     /// </summary>
     public Task AdoptAsync(
         ValidatedModelMetadata content, string folder, ImmutableArray<UserFileFingerprint> files,
-        SliceSet? slices = null)
-    {
-        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        Post(new SeedUserFilesRequest(content, folder, files, slices ?? SliceSet.All(content.Entry.Slices), done));
-        return done.Task;
-    }
+        SliceSet? slices = null) => RunAsync(
+        done => new SeedUserFilesRequest(content, folder, files, slices ?? SliceSet.All(content.Entry.Slices), done));
 
     /// <summary>
     /// Moves a complete model to its final place within a donated folder and starts serving it. Every byte in
     /// <paramref name="folder"/> must have been hashed and flushed. Completes once the model is loaded into the
     /// torrent engine and recorded in the database.
     /// </summary>
-    public Task IngestAsync(ValidatedModelMetadata content, Guid donation, string folder)
-    {
-        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        Post(new ImportDownloadedFilesRequest(content, donation, folder, done));
-        return done.Task;
-    }
+    public Task IngestAsync(ValidatedModelMetadata content, Guid donation, string folder) =>
+        RunAsync(done => new ImportDownloadedFilesRequest(content, donation, folder, done));
 
     /// <summary>
     /// Updates which local models are open and seeded, to match the database and the current network's catalogue. This
@@ -143,11 +135,11 @@ internal sealed class ReplicaWorkQueue
         RunAsync(done => new StopSharingRequest(model, deleteFiles, done));
 
     /// <summary>Cancels a drain, restores the drained slices from the trash, and returns their number.</summary>
-    public Task<int> EndDrainAsync()
+    public async Task<int> EndDrainAsync()
     {
         var done = new TaskCompletionSource<int>(TaskCreationOptions.RunContinuationsAsynchronously);
-        Post(new CancelDrainRequest(done));
-        return done.Task;
+        await PostAndWaitAsync(new CancelDrainRequest(done), done.Task);
+        return await done.Task;
     }
 
     /// <summary>
@@ -206,10 +198,15 @@ internal sealed class ReplicaWorkQueue
 
     private long NextSequence() => Interlocked.Increment(ref _sequence);
 
-    private async Task RunAsync(Func<TaskCompletionSource, WorkItem> create)
+    private Task RunAsync(Func<TaskCompletionSource, WorkItem> create)
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        Post(create(done));
-        await await Task.WhenAny(done.Task, _stopped.Task);
+        return PostAndWaitAsync(create(done), done.Task);
+    }
+
+    private async Task PostAndWaitAsync(WorkItem work, Task done)
+    {
+        Post(work);
+        await await Task.WhenAny(done, _stopped.Task);
     }
 }

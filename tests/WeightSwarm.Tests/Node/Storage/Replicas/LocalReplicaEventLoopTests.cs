@@ -45,6 +45,22 @@ public sealed class LocalReplicaEventLoopTests : IAsyncLifetime, IAsyncDisposabl
     }
 
     [Fact]
+    public async Task Stop_CancelsRequestsThatCannotRun()
+    {
+        await _rig.HoldAsync(0);
+        await _rig.Get<LocalReplicaEventLoop>().StopAsync(CancellationToken.None);
+
+        Task[] requests =
+        [
+            _rig.Queue.AdoptAsync(_rig.Content, "/unused", []),
+            _rig.Queue.IngestAsync(_rig.Content, Guid.Empty, "/unused"),
+            _rig.Queue.EndDrainAsync(),
+        ];
+
+        Assert.All(requests, request => Assert.True(request.IsCanceled));
+    }
+
+    [Fact]
     public async Task Fetched_IsFlushedAndRecorded_BeforeItIsAdvertised()
     {
         await _rig.HoldAsync(0);
