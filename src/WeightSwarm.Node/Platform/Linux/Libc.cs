@@ -124,9 +124,6 @@ internal static class Libc
     [DllImport("libc", EntryPoint = "isatty")]
     internal static extern int IsTerminal(int descriptor);
 
-    [DllImport("libc", EntryPoint = "setpriority")]
-    internal static extern int SetPriority(int which, int who, int priority);
-
     [DllImport("libc", EntryPoint = "getrlimit")]
     internal static extern int GetLimit(int resource, out ResourceLimit limit);
 

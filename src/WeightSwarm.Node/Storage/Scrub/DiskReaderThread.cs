@@ -3,24 +3,24 @@ using System.Collections.Concurrent;
 namespace WeightSwarm.Node.Storage.Scrub;
 
 /// <summary>
-/// Runs disk reads on a dedicated thread. Linux sets I/O priority per thread, and a slow disk must not block reads from
-/// other disks.
+/// Runs disk reads on a dedicated thread at a low I/O priority. Linux sets I/O priority per thread, and a slow disk
+/// must not block reads from other disks.
 /// </summary>
+/// <remarks>
+/// The thread keeps the daemon's CPU priority. A garbage collection stops all managed threads and waits for each of
+/// them, so on a busy machine a single thread that gets no CPU time would freeze the whole daemon.
+/// </remarks>
 internal sealed class DiskReaderThread : IDisposable
 {
     private readonly BlockingCollection<Action> _work = [];
+    private readonly int _ioPriority;
 
     /// <summary>Starts the thread. An <paramref name="idle"/> thread reads only when the disk is free.</summary>
-    public DiskReaderThread(string name, bool idle) => new Thread(() =>
+    public DiskReaderThread(string name, bool idle)
     {
-        ScrubSyscalls.LowerPriority(idle);
-        foreach (var work in _work.GetConsumingEnumerable()) work();
-        _work.Dispose();
-    })
-    {
-        IsBackground = true,
-        Name = name,
-    }.Start();
+        _ioPriority = idle ? ScrubSyscalls.IdleClass : ScrubSyscalls.LowestBestEffort;
+        new Thread(Run) { IsBackground = true, Name = name }.Start();
+    }
 
     /// <summary>Runs work on the thread, propagating its exceptions to the caller.</summary>
     public Task<T> RunAsync<T>(Func<T> work)
@@ -30,7 +30,7 @@ internal sealed class DiskReaderThread : IDisposable
         {
             try
             {
-                done.SetResult(work());
+                done.SetResult(RunAtLowPriority(work));
             }
             catch (Exception e)
             {
@@ -42,4 +42,26 @@ internal sealed class DiskReaderThread : IDisposable
 
     /// <summary>Stops the thread once its queued work is done.</summary>
     public void Dispose() => _work.CompleteAdding();
+
+    private void Run()
+    {
+        foreach (var work in _work.GetConsumingEnumerable()) work();
+        _work.Dispose();
+    }
+
+    // Completing a task can start a thread pool worker, which inherits this thread's priority for good and may later
+    // write the database. So the priority is restored first.
+    private T RunAtLowPriority<T>(Func<T> work)
+    {
+        var normal = ScrubSyscalls.GetIoPriority();
+        ScrubSyscalls.SetIoPriority(_ioPriority);
+        try
+        {
+            return work();
+        }
+        finally
+        {
+            ScrubSyscalls.SetIoPriority(normal);
+        }
+    }
 }

@@ -4,17 +4,19 @@ using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Storage.Scrub;
 
-/// <summary>Linux system calls for low-priority reads. See open(2), ioprio_set(2) and setpriority(2).</summary>
+/// <summary>Linux system calls for low-priority reads. See open(2) and ioprio_set(2).</summary>
 internal static class ScrubSyscalls
 {
-    private const int ThisThread = 1;   // IOPRIO_WHO_PROCESS, which with id 0 is the calling thread
-    private const int IdleClass = 3 << 13, LowestBestEffort = 2 << 13 | 7;
-    private const int Process = 0;      // PRIO_PROCESS, likewise
-    private const int MaxNiceness = 19;
+    /// <summary>I/O priorities, in the encoding of ioprio_set(2).</summary>
+    public const int IdleClass = 3 << 13, LowestBestEffort = 2 << 13 | 7;
+
+    private const int WhoThread = 1; // IOPRIO_WHO_PROCESS, which takes a thread id
 
     private static bool IsArm => RuntimeInformation.ProcessArchitecture == Architecture.Arm64;
 
     private static int IoprioSetNumber => IsArm ? 30 : 251;
+
+    private static int IoprioGetNumber => IsArm ? 31 : 252;
 
     /// <summary>Opens a file for reading. Returns null on failure, with errno in <paramref name="error"/>.</summary>
     public static SafeFileHandle? Open(string path, bool followLinks, bool bypassCache, out int error)
@@ -27,13 +29,9 @@ internal static class ScrubSyscalls
         return descriptor < 0 ? null : new SafeFileHandle(descriptor, ownsHandle: true);
     }
 
-    /// <summary>
-    /// Lowers the calling thread's I/O priority to the idle class (which also lowers its CPU priority) or to the lowest
-    /// best-effort level. Failure is ignored.
-    /// </summary>
-    public static void LowerPriority(bool idle)
-    {
-        _ = Libc.Syscall(IoprioSetNumber, ThisThread, 0, idle ? IdleClass : LowestBestEffort);
-        if (idle) _ = Libc.SetPriority(Process, 0, MaxNiceness);
-    }
+    /// <summary>Returns a thread's I/O priority, or -1 on failure. Thread 0 is the calling thread.</summary>
+    public static int GetIoPriority(int thread = 0) => (int)Libc.Syscall(IoprioGetNumber, WhoThread, thread, 0);
+
+    /// <summary>Sets the calling thread's I/O priority. Failure is ignored.</summary>
+    public static void SetIoPriority(int priority) => _ = Libc.Syscall(IoprioSetNumber, WhoThread, 0, priority);
 }
