@@ -191,7 +191,7 @@ internal sealed class PickleStackSimulator
     private void Push(object? value)
     {
         if (_stack.Count < MaxStackDepth) _stack.Add(value);
-        else FailAnalysis(string.Create(CultureInfo.InvariantCulture, $"its stack is deeper than {MaxStackDepth}"));
+        else if (AnalysisFailure is null) FailAnalysis($"its stack is deeper than {MaxStackDepth}");
     }
 
     private void Replace(int count)
@@ -203,7 +203,7 @@ internal sealed class PickleStackSimulator
     private void Mark()
     {
         if (_marks.Count < MaxStackDepth) _marks.Push(_stack.Count);
-        else FailAnalysis($"it has more than {MaxStackDepth} nested MARK opcodes");
+        else if (AnalysisFailure is null) FailAnalysis($"it has more than {MaxStackDepth} nested MARK opcodes");
     }
 
     private void Pop()
