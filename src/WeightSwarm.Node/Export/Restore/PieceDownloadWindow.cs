@@ -35,15 +35,18 @@ internal sealed class PieceDownloadWindow(IEnumerable<int> pieces, int piecesPer
             queue.Waiting.UnionWith(queue.Active);
             queue.Active.Clear();
         }
-        for (var free = capacity - Active.Count(); free >= run;)
+        var free = capacity - _slices.Values.Sum(slice => slice.Active.Count);
+        if (free < run) return;
+        var candidates = new PriorityQueue<PerSlicePieceQueue, (bool IsSourceless, int Active, int Slice)>(_slices
+            .Where(slice => slice.Value.Waiting.Count > 0)
+            .Select(slice => (slice.Value, (sourceless.Contains(slice.Key), slice.Value.Active.Count, slice.Key))));
+        while (free >= run && candidates.TryDequeue(out var next, out var rank))
         {
-            if (_slices.Where(slice => slice.Value.Waiting.Count > 0)
-                .OrderBy(slice => (sourceless.Contains(slice.Key), slice.Value.Active.Count))
-                .FirstOrDefault().Value is not { } next) return;
             var entering = next.Waiting.Take(run).ToList();
             next.Waiting.ExceptWith(entering);
             next.Active.AddRange(entering);
             free -= entering.Count;
+            if (next.Waiting.Count > 0) candidates.Enqueue(next, rank with { Active = next.Active.Count });
         }
     }
 }
