@@ -11,6 +11,7 @@ public sealed class ChurnTests
     private static readonly ChurnSettings _small = new() { Nodes = 100, Slices = 1_000, Days = 60 };
 
     [Fact]
+    [Trait("takes", "long")]
     public void SixtyDaysOfChurn_LosesNothing_WithTheLeastTraffic()
     {
         var ours = Measure(_small, "ours");
@@ -46,6 +47,7 @@ public sealed class ChurnTests
     }
 
     [Fact]
+    [Trait("takes", "long")]
     public void ThirtyPercentLeavePermanently_OnlySlicesWithoutHoldersAreLost()
     {
         var setting = _small with { Scenario = ChurnScenario.Lose30, Days = 24 };

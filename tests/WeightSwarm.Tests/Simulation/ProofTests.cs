@@ -8,10 +8,16 @@ public sealed class ProofTests
     private const ulong Seed = 3;
 
     [Fact]
-    public void HonestProofsNeverFail_AndMutatedProofsNeverPass()
+    public void HonestProofsNeverFail_AndMutatedProofsNeverPass() => AssertProofsHold(1_000);
+
+    [Fact]
+    [Trait("takes", "long")]
+    public void HonestProofsNeverFail_AndMutatedProofsNeverPass_InManyTrials() => AssertProofsHold(10_000);
+
+    private static void AssertProofsHold(int trials)
     {
-        var tally = ProofTally.Run(10_000, Seed);
-        Assert.Equal((10_000, 0, 0, null), (tally.Trials, tally.FalseFailures, tally.Accepted, tally.FirstWrong));
-        Assert.InRange(tally.Lost, 300, 700);
+        var tally = ProofTally.Run(trials, Seed);
+        Assert.Equal((trials, 0, 0, null), (tally.Trials, tally.FalseFailures, tally.Accepted, tally.FirstWrong));
+        Assert.InRange(tally.Lost, trials * 3 / 100, trials * 7 / 100);
     }
 }

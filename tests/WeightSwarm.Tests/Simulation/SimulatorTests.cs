@@ -83,7 +83,6 @@ public sealed class SimulatorTests
     [InlineData("eclipse", 10)]
     [InlineData("clone", 10)]
     [InlineData("squatters", 8)]
-    [InlineData("squatters-lie", 8)]
     [InlineData("liars-3", 16)]
     [InlineData("outsource", 14)]
     [InlineData("crash-30", 12)]
@@ -112,6 +111,10 @@ public sealed class SimulatorTests
         Assert.True(
             result.Failure is null, $"tests/simulate run {name} --seeds 1..1 --nodes {nodes}: {result.Failure}");
     }
+
+    [Fact]
+    [Trait("takes", "long")]
+    public void LyingSquattersScenario_Passes() => MultiDayFaultScenario_Passes("squatters-lie", 8);
 
     [Fact]
     public void CommandLine_FailingRun_PrintsReplayCommand()

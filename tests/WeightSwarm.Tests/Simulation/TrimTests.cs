@@ -12,15 +12,14 @@ public sealed class TrimTests
 
     [Theory]
     [MemberData(nameof(Cells))]
-    public void ReleaseRule_UnderAllFaults_NeverGoesBelowTheFloor(int drainPercent, int maxSurplus)
-    {
-        var setting = new TrimSetting { DrainPercent = drainPercent, MaxSurplus = maxSurplus };
-        var tally = TrimTally.Run(setting, 4_000, FirstSeed);
-        Assert.True(tally.BelowFloor == 0,
-            $"{tally.BelowFloor} of {tally.Trials} trials went below the floor, first with seed " +
-            $"{tally.FirstFailingSeed}");
-        Assert.True(tally.Released > 0, "no replica was released, so the trial proves nothing");
-    }
+    public void ReleaseRule_UnderAllFaults_NeverGoesBelowTheFloor(int drainPercent, int maxSurplus) =>
+        AssertFloorHolds(drainPercent, maxSurplus, trials: 1_000);
+
+    [Theory]
+    [MemberData(nameof(Cells))]
+    [Trait("takes", "long")]
+    public void ReleaseRule_InManyTrials_NeverGoesBelowTheFloor(int drainPercent, int maxSurplus) =>
+        AssertFloorHolds(drainPercent, maxSurplus, trials: 4_000);
 
     [Fact]
     public void ReleaseRule_WithTicketsOnlyInGossip_HoldsWithinItsAssumptions()
@@ -59,5 +58,15 @@ public sealed class TrimTests
             Assert.True(any.IntentTtlMs > any.ReleaseWaitMs + any.ProofValidityMs + any.ClockSkewMs);
             Assert.True(any.IntentTtlMs <= any.LeaseTtlMs);
         }
+    }
+
+    private static void AssertFloorHolds(int drainPercent, int maxSurplus, int trials)
+    {
+        var setting = new TrimSetting { DrainPercent = drainPercent, MaxSurplus = maxSurplus };
+        var tally = TrimTally.Run(setting, trials, FirstSeed);
+        Assert.True(tally.BelowFloor == 0,
+            $"{tally.BelowFloor} of {tally.Trials} trials went below the floor, first with seed " +
+            $"{tally.FirstFailingSeed}");
+        Assert.True(tally.Released > 0, "no replica was released, so the trial proves nothing");
     }
 }
