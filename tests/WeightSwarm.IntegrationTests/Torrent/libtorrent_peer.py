@@ -1,6 +1,6 @@
 """A BitTorrent peer on 127.0.0.1, for tests: libtorrent_peer.py TORRENT FOLDER
 
-Prints "port N", then "finished" when it has all pieces. Reads "connect PORT" from stdin; ends at its end."""
+Prints "port N", then "finished" when all pieces are written. Reads "connect PORT" from stdin; ends at its end."""
 import os
 import sys
 import threading
@@ -13,7 +13,7 @@ session = lt.session({
     "enable_dht": False, "enable_lsd": False, "enable_upnp": False, "enable_natpmp": False,
     "enable_outgoing_utp": False, "enable_incoming_utp": False,
     "allow_multiple_connections_per_ip": True,
-    "alert_mask": lt.alert.category_t.all_categories,
+    "alert_mask": lt.alert.category_t.status_notification | lt.alert.category_t.storage_notification,
 })
 torrent = session.add_torrent({"ti": lt.torrent_info(sys.argv[1]), "save_path": sys.argv[2]})
 while session.listen_port() == 0:
@@ -28,11 +28,12 @@ def commands():
 
 
 threading.Thread(target=commands, daemon=True).start()
-said = False
-while True:
+while not torrent.status().is_seeding:
     session.wait_for_alert(1000)
     session.pop_alerts()
-    if not said and torrent.status().is_seeding:
-        torrent.flush_cache()
-        print("finished", flush=True)
-        said = True
+# libtorrent verifies pieces from its write queue, so it can be seeding before the files are complete.
+torrent.flush_cache()
+while not any(isinstance(alert, lt.cache_flushed_alert) for alert in session.pop_alerts()):
+    session.wait_for_alert(1000)
+print("finished", flush=True)
+threading.Event().wait()
