@@ -49,8 +49,8 @@ internal sealed class DiskReaderThread : IDisposable
         _work.Dispose();
     }
 
-    // Completing a task can start a thread pool worker, which inherits this thread's priority for good and may later
-    // write the database. So the priority is restored first.
+    // Completing a task can start a thread pool worker, which inherits this thread's priority permanently and may
+    // later write the database. So the priority is restored first.
     private T RunAtLowPriority<T>(Func<T> work)
     {
         var normal = ScrubSyscalls.GetIoPriority();
