@@ -118,6 +118,7 @@ internal sealed class NodeRecordPublisher(
             KeepsPrivate = _isPrivate,
             UsesRelays = self.UsesRelays,
             OffersRelay = self.OffersRelay,
+            UsualAbsenceS = (uint)(self.UsualAbsenceMs / 1000),
         };
         if (subscriptions.IsSharded) node.Buckets.AddRange(subscriptions.Own.Select(b => (uint)b));
         node.Declines.AddRange(self.Declines.Select(DeclineRuleCodec.Encode));

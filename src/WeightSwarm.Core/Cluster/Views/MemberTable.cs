@@ -168,6 +168,7 @@ internal sealed class MemberTable(NodeId self, ulong salt)
         Buckets = [.. node.Buckets.Select(b => (int)b)],
         Declines = DeclineRuleCodec.Decode(node),
         StartedMs = (long)Math.Min(node.StartedMs, 1UL << 53),
+        UsualAbsenceMs = Math.Min(node.UsualAbsenceS * 1000L, TimingProfile.Real.GraceMs),
     };
 
     /// <summary>

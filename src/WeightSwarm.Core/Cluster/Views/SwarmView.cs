@@ -97,6 +97,12 @@ public sealed record NetworkMemberSnapshot
     /// <summary>When the member went offline, on the local monotonic clock; null while it is online.</summary>
     public long? AbsentSinceMs { get; init; }
 
+    /// <summary>
+    /// How long the member's machine is regularly off or asleep, by its own account (<see cref="AbsenceHistory"/>).
+    /// It is 0 for a machine that is always on, a new member and an older daemon.
+    /// </summary>
+    public long UsualAbsenceMs { get; init; }
+
     /// <summary>When this new member becomes trusted, on the local monotonic clock; null if it need not wait.</summary>
     public long? ProbationEndMs { get; init; }
 
@@ -105,6 +111,9 @@ public sealed record NetworkMemberSnapshot
 
     /// <summary>Whether the member is still too new to be trusted.</summary>
     public bool IsOnProbation(Instant now) => ProbationEndMs > now.MonotonicMs;
+
+    /// <summary>Whether the member is offline, but for no longer than it regularly is.</summary>
+    public bool IsAwayAsUsual(Instant now) => AbsentSinceMs is not null && GetAbsentMs(now) <= UsualAbsenceMs;
 
     /// <summary>Returns how long the node has been offline; 0 while it is online.</summary>
     public long GetAbsentMs(Instant now) =>

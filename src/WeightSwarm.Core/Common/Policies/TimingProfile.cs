@@ -47,6 +47,8 @@ public sealed record TimingProfile
     public required long GraceMs { get; init; }
     /// <summary>A replica counts as recently seen if its node was seen within this window.</summary>
     public required long RecentMs { get; init; }
+    /// <summary>The longest absence that is still an ordinary night.</summary>
+    public required long NightMs { get; init; }
     /// <summary>A replica counts as online if its node was seen within this window.</summary>
     public required long OnlineMs { get; init; }
     /// <summary>Interval between liveness probes of a monitored node.</summary>
@@ -188,6 +190,7 @@ public sealed record TimingProfile
         LeaseTtlMs = 72 * Hour,
         GraceMs = 72 * Hour,
         RecentMs = Day,
+        NightMs = 16 * Hour,
         OnlineMs = 15 * Minute,
         ProbeMs = Minute,
         ProbeMisses = 3,
@@ -243,6 +246,7 @@ public sealed record TimingProfile
         LeaseTtlMs = 30 * Second,
         GraceMs = 20 * Second,
         RecentMs = 8 * Second,
+        NightMs = 6 * Second,
         OnlineMs = 3 * Second,
         ProbeMs = Second,
         ProbeMisses = 3,

@@ -46,4 +46,7 @@ public sealed record AdvertisedNodeInfo(
 
     /// <summary>Whether the node currently relays for members that cannot reach each other.</summary>
     public bool OffersRelay { get; init; }
+
+    /// <summary>How long the machine is regularly off or asleep; 0 if it is always on or has no history yet.</summary>
+    public long UsualAbsenceMs { get; init; }
 }

@@ -34,11 +34,12 @@ internal sealed class OutageCircuitBreaker(TimingProfile timings)
     public long AverageSeen => (long)(_average >> FractionBits);
 
     /// <summary>
-    /// Counts the recently seen nodes. Offline ones are included, so that nightly shutdowns are not losses. New ones
-    /// are excluded, or an attacker could halt all repairs by starting and stopping many nodes.
+    /// Counts the recently seen nodes. Offline ones are included, so that nights and weekends are not losses. New
+    /// ones are excluded, or an attacker could halt all repairs by starting and stopping many nodes.
     /// </summary>
     public static int CountRecentlySeen(SwarmView view, Instant now) => view.Nodes.Values.Count(n =>
-        n.Id == view.Self || !n.IsOnProbation(now) && n.GetAbsentMs(now) <= view.Policy.Timings.RecentMs);
+        n.Id == view.Self
+        || !n.IsOnProbation(now) && n.GetAbsentMs(now) <= Math.Max(view.Policy.Timings.RecentMs, n.UsualAbsenceMs));
 
     /// <summary>
     /// Updates the breaker and returns whether it is open. Call it about once per planner pass. <paramref name="seen"/>

@@ -28,7 +28,7 @@ internal static class ReplicationPlanExpiry
         foreach (var node in view.Nodes.Values)
         {
             if (node.AbsentSinceMs is { } since)
-                until = Math.Min(until, GetNextPresenceChangeMs(since, view.Policy.Timings, now));
+                until = Math.Min(until, GetNextPresenceChangeMs(since, node.UsualAbsenceMs, view.Policy.Timings, now));
             if (node.IsOnProbation(now)) until = Math.Min(until, node.ProbationEndMs!.Value);
         }
         return until;
@@ -67,12 +67,12 @@ internal static class ReplicationPlanExpiry
         return false;
     }
 
-    private static long GetNextPresenceChangeMs(long sinceMs, TimingProfile timings, Instant now)
+    private static long GetNextPresenceChangeMs(long sinceMs, long usualMs, TimingProfile timings, Instant now)
     {
         var absent = now.MonotonicMs - sinceMs;
         var next = long.MaxValue;
         foreach (var threshold in (ReadOnlySpan<long>)[timings.OnlineMs, timings.RecentMs, timings.GraceMs,
-            timings.LostMs])
+            timings.LostMs, usualMs])
             if (absent <= threshold)
                 next = Math.Min(next, sinceMs + threshold + 1);
         return next;

@@ -157,7 +157,7 @@ internal sealed class ModelReplicaCounter
 
     private ReplicaCounts CountHolders(int slice)
     {
-        int durable = 0, recent = 0, online = 0, correlated = 0, stayingDurable = 0, stayingRecent = 0;
+        int durable = 0, recent = 0, online = 0, correlated = 0, sleeping = 0, stayingDurable = 0, stayingRecent = 0;
         _physical = _holders = _sources = 0;
         _shortestAbsence = long.MaxValue;
         // Among equally present replicas in one failure domain, prefer one that is staying and available.
@@ -171,7 +171,7 @@ internal sealed class ModelReplicaCounter
                 else if (IsAway(holder, slice)) Tally(holder, slice, stays: 1);
         }
         return new ReplicaCounts(_target, durable, recent, online, 0, stayingDurable, stayingRecent)
-        { Correlated = correlated };
+        { Correlated = correlated, Sleeping = sleeping };
 
         void Tally(int holder, int slice, int stays)
         {
@@ -183,7 +183,10 @@ internal sealed class ModelReplicaCounter
             if (presence <= NodeOnlineStatus.Recent) recent++;
             if (presence <= NodeOnlineStatus.Recent) stayingRecent += stays;
             if (presence <= NodeOnlineStatus.Online) online++;
-            if (presence == NodeOnlineStatus.Recent && _nodes.InCorrelatedFailure[_nodeIndexes[holder]]) correlated++;
+            if (presence != NodeOnlineStatus.Recent) return;
+            var node = _nodeIndexes[holder];
+            if (_nodes.InCorrelatedFailure[node]) correlated++;
+            else if (_nodes.Nodes[node].IsAwayAsUsual(_nodes.Now) && !IsAway(holder, slice)) sleeping++;
         }
     }
 

@@ -17,7 +17,8 @@ internal enum NodeOnlineStatus : byte
     /// <summary>Unreachable, but for so short a time that the node still counts as online.</summary>
     Online,
     /// <summary>
-    /// Offline, but seen so recently that the node's replicas still count when deciding how urgent a repair is.
+    /// Offline, but seen recently or away as usual, so that the node's replicas still count when deciding how urgent a
+    /// repair is.
     /// </summary>
     Recent,
     /// <summary>Offline, but within the grace period during which the node's replicas still count.</summary>
@@ -235,6 +236,8 @@ internal sealed class PlannerNodeTable
             Nodes[at] = node;
             AbsentMs[at] = id == view.Self ? 0 : node.GetAbsentMs(now);
             Presences[at] = GetPresence(AbsentMs[at], view.Policy.Timings);
+            if (Presences[at] == NodeOnlineStatus.Grace && node.IsAwayAsUsual(now))
+                Presences[at] = NodeOnlineStatus.Recent;
             Domains[at] = view.Policy.Domains == FailureDomainRule.Subnet
                 ? GetDomainNumbers(node, numbers) : _noDomains;
             Digests[at] = RendezvousHashing.ComputeNodeDigest(id);

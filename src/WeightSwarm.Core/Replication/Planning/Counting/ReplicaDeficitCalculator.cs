@@ -6,7 +6,8 @@ namespace WeightSwarm.Core.Replication.Planning.Counting;
 /// <param name="Target">Target number of replicas (N).</param>
 /// <param name="Durable">Replicas that count towards the target: online, or offline within the grace period
 /// (D).</param>
-/// <param name="Recent">Durable replicas seen within <see cref="TimingProfile.RecentMs"/> (R).</param>
+/// <param name="Recent">Durable replicas seen within <see cref="TimingProfile.RecentMs"/>, or away as usual
+/// (R).</param>
 /// <param name="Online">Durable replicas seen within <see cref="TimingProfile.OnlineMs"/> (O).</param>
 /// <param name="Claims">Replicas being fetched (P).</param>
 /// <param name="StayingDurable">Durable replicas that their node is not giving up.</param>
@@ -17,23 +18,30 @@ internal readonly record struct ReplicaCounts(
     /// <summary>How many of the <see cref="Recent"/> replicas have gone offline in a correlated failure.</summary>
     public int Correlated { get; init; }
 
-    public int Reliable => Recent - Correlated;
+    /// <summary>How many of the <see cref="Recent"/> replicas are on nodes that are away as they usually are.</summary>
+    public int Sleeping { get; init; }
+
+    /// <summary>Replicas that are online, or expected back because their holder is only away as usual (E).</summary>
+    public int Expected => Online + Sleeping;
+
+    /// <summary>Whether the slice depends on one replica, or on none, because of absences that are not usual.</summary>
+    public bool IsExposed => Expected < Math.Min(2, Target);
+
+    /// <summary>The number of replicas that determines the urgency class.</summary>
+    public int Reliable => Math.Min(Recent - Correlated, IsExposed ? 2 : int.MaxValue);
 }
 
 /// <summary>
-/// Computes how many additional replicas a model slice needs, and how urgently. <para> An offline node is usually only
-/// switched off, so its replica counts for days. The fewer replicas remain, the riskier it is to wait, so a repair
-/// starts earlier if at most half were seen in the last day, or the last two are not both online. This has the low
-/// traffic of a long grace period and the low loss rate of a short one. Below, N is the target number of replicas and
-/// P the number being fetched. D, R and O count the replicas within the grace period, seen in the last day and online:
-/// </para> <code>need = max(0, N - D - P, ceil((N+1)/2) - R - P, (O &lt;= 1 and R &lt;= 2 and P = 0) ? 1 : 0)</code>
-/// <para>There are three refinements:</para> <list type="bullet"> <item>"O &lt;= 1" is evaluated as "O &lt; min(2, N)",
-/// so that one online replica satisfies N = 1. With all replicas online, the need is then max(0, N - D - P) for every
-/// N. If none is on a draining node, it never exceeds max(0, N - O - P).</item> <item>In this formula only, D and R
-/// exclude replicas on draining nodes, so the need is one higher until a replacement is verified.</item> <item>"R &lt;=
-/// 2" and the urgency class use R - S, where S is the number of replicas affected by a correlated failure
-/// (<see cref="CorrelatedFailureDetector"/>). Otherwise they would count as recent for a day, during which the last
-/// replica could fail too. This adds at most one replica, and none if two are reachable.</item> </list>
+/// Computes how many additional replicas a model slice needs, and how urgently.
+/// <para>An offline node is usually only switched off, so its replica counts for days. The fewer replicas remain, the
+/// riskier it is to wait, so a repair starts earlier if at most half were seen in the last day, or if fewer than two
+/// are online or expected back. This has the low traffic of a long grace period and the low loss rate of a short one.
+/// With the letters of <see cref="ReplicaCounts"/>:</para>
+/// <code>need = max(0, N - D - P, ceil((N+1)/2) - R - P, (E &lt; min(2, N) and P = 0) ? 1 : 0)</code>
+/// <para>In this formula only, D and R exclude replicas on draining nodes, so the need is one higher until a
+/// replacement is verified. With all replicas online, the need is max(0, N - D - P) for every N.</para>
+/// <para>Replicas affected by a correlated failure (<see cref="CorrelatedFailureDetector"/>) are not expected back, and
+/// do not count for the urgency class.</para>
 /// </summary>
 internal static class ReplicaDeficitCalculator
 {
@@ -41,11 +49,9 @@ internal static class ReplicaDeficitCalculator
     {
         var durable = c.Target - c.StayingDurable - c.Claims;
         var recent = (c.Target + 2) / 2 - c.StayingRecent - c.Claims;
-        var online = HasTooFewOnline(c) && c.Claims == 0 ? 1 : 0;
+        var online = c.IsExposed && c.Claims == 0 ? 1 : 0;
         return Math.Max(0, Math.Max(Math.Max(durable, recent), online));
     }
-
-    private static bool HasTooFewOnline(ReplicaCounts c) => c.Online < Math.Min(2, c.Target) && c.Reliable <= 2;
 
     public static RepairUrgency GetClass(ReplicaCounts counts) => GetClass(counts.Target, counts.Reliable);
 
