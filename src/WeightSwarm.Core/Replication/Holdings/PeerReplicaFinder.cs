@@ -3,7 +3,6 @@ using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Protocol.Messages;
-using WeightSwarm.Core.Protocol.Proofs;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Replication.Planning.Selection;
 
@@ -60,9 +59,7 @@ internal sealed class PeerReplicaFinder(SwarmView view, NodeId self, Instant now
     private PeerReplica ToReleaseHolder(ModelSlicesOnNode holder, Hash256 model, int slice)
     {
         var known = view.Nodes.TryGetValue(holder.Node, out var node);
-        var counts = known && node!.AbsentSinceMs is null && !node.Draining && !holder.Releasing.Contains(slice)
-            && !holder.Unavailable.Contains(slice)
-            && !view.FailedAudits.ContainsKey(new ReplicaKey(holder.Node, model, slice));
+        var counts = view.GetAvailability(model, holder, slice) == ReplicaAvailability.Staying;
         var onProbation = known && (node!.IsOnProbation(now) || _discredited.Contains(holder.Node));
         return new PeerReplica(holder.Node, known ? GetDomains(node!) : [], counts, onProbation);
     }

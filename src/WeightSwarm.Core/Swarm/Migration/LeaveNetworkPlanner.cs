@@ -1,7 +1,6 @@
-using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Core.Protocol.Proofs;
 using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Core.Replication.Planning.Counting;
 
 namespace WeightSwarm.Core.Swarm.Migration;
 
@@ -9,15 +8,8 @@ namespace WeightSwarm.Core.Swarm.Migration;
 public static class LeaveNetworkPlanner
 {
     /// <summary>Returns the models for which this node stores a model slice no other online node can serve.</summary>
-    public static IReadOnlyList<CatalogueEntry> FindLastCopies(SwarmCore core)
-    {
-        if (core.View is not { } view) return [];
-        var held = core.Held;
-        return [.. view.Models
-            .Where(model => held.TryGetValue(model.Entry.ModelId, out var slices)
-                && slices.Slices.Any(slice => !IsHeldElsewhere(view, model, slice)))
-            .Select(model => model.Entry)];
-    }
+    public static IReadOnlyList<CatalogueEntry> FindLastCopies(SwarmCore core) =>
+        [.. core.View?.FindLastCopies(core.Held) ?? []];
 
     /// <summary>
     /// Creates unsigned records that retract what this node has announced: its stored slices, its running fetches, its
@@ -58,10 +50,4 @@ public static class LeaveNetworkPlanner
         node.HostName = "";
         return node;
     }
-
-    private static bool IsHeldElsewhere(SwarmView view, ModelReplicationSnapshot model, int slice) =>
-        model.Holders.Any(holder =>
-        holder.Node != view.Self && holder.Verified.Contains(slice) && !holder.Unavailable.Contains(slice)
-        && view.Nodes.TryGetValue(holder.Node, out var node) && node.AbsentSinceMs is null
-        && !view.FailedAudits.ContainsKey(new ReplicaKey(holder.Node, model.Entry.ModelId, slice)));
 }

@@ -12,10 +12,10 @@ public static class LastReplicaWarningFormatter
     {
         var (models, only, last) = (reply.ModelsHeld, reply.ModelsOnlyHere, reply.ModelsLastCopies);
         if (last == 0) return "";
-        if (models == 1) return $"Yours is {(only == 1 ? "the last copy" : "one of the last two copies")}.";
-        return only == 0 ? $"Yours is one of the last two copies of {FormatCount(last)}."
-            : $"Yours is the last copy of {FormatCount(only)}"
-                + (last == only ? "." : $", and one of the last two copies of {last - only} more.");
+        if (models == 1) return $"Yours is {(only == 1 ? "the last copy" : "one of the last two copies")} online.";
+        return only == 0 ? $"Yours is one of the last two copies online of {FormatCount(last)}."
+            : $"Yours is the last copy online of {FormatCount(only)}"
+                + (last == only ? "." : $", and one of the last two of {last - only} more.");
 
         string FormatCount(uint count) => count == models ? "each" : $"{count} of them";
     }

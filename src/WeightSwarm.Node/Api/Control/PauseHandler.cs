@@ -1,4 +1,4 @@
-using WeightSwarm.Core.Swarm;
+using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Node.Networking.Pausing;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
@@ -39,14 +39,8 @@ internal sealed class PauseHandler(
         owner.Set(pause);
         await loop.ApplyAsync(cancellation);
         var reply = new PauseReply { Reasons = { ListReasons() } };
-        if (gate.IsPaused) reply.ModelsOnlyHere = CountModelsOnlyHere(await inbox.GetSnapshotAsync(cancellation));
+        if (gate.IsPaused && await inbox.GetSnapshotAsync(cancellation) is { View: { } view } swarm)
+            reply.ModelsOnlyHere = (uint)view.FindLastCopies(swarm.Held).Count();
         return reply;
     }
-
-    /// <summary>Counts the models of which this node stores a part that no other online node has.</summary>
-    private static uint CountModelsOnlyHere(SwarmSnapshot? swarm) =>
-        swarm?.View is not { } view ? 0 : (uint)view.Models.Count(model =>
-        swarm.Held.TryGetValue(model.Entry.ModelId, out var held) && held.Slices.Any(slice => !model.Holders.Any(h =>
-            h.Node != view.Self && h.Verified.Contains(slice) && view.Nodes.TryGetValue(h.Node, out var node)
-            && node.AbsentSinceMs is null)));
 }

@@ -1,6 +1,6 @@
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Core.Protocol.Proofs;
+using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Store;
@@ -87,7 +87,8 @@ internal sealed class StopSharingHandler(
         if (deletes && slices.Count > 0 && !hasUnknownSlices && listing.CanSeed(entry)
             && view?.Find(entry.ModelId) is { IsWatched: true } model)
         {
-            var copies = slices.Distinct().Select(slice => CountOtherCopies(view, model, slice)).ToList();
+            var copies = slices.Distinct()
+                .Select(slice => view.GetOtherHolders(model, [slice], ReplicaAvailability.Staying).Count()).ToList();
             (reply.OtherCopies, reply.SlicesOnlyHere) = ((uint)copies.Min(), (uint)copies.Count(count => count == 0));
         }
         return reply;
@@ -108,14 +109,4 @@ internal sealed class StopSharingHandler(
     private IEnumerable<int> ListSlicesOnDisk(LocalModelFolder local) =>
         local.Verified.Slices.Union(store.Trash.GetRestorable(local.Key).Slices)
             .Union(store.Scrubs.ListSuspect(local.Key));
-
-    /// <summary>
-    /// Counts the other online nodes that hold a slice, intend to keep it and have failed no audit of it.
-    /// </summary>
-    private static int CountOtherCopies(SwarmView view, ModelReplicationSnapshot model, int slice) =>
-        model.Holders.Count(holder =>
-        holder.Node != view.Self && holder.Verified.Contains(slice)
-        && !holder.Unavailable.Contains(slice) && !holder.Releasing.Contains(slice)
-        && view.Nodes.GetValueOrDefault(holder.Node) is { AbsentSinceMs: null, Draining: false }
-        && !view.FailedAudits.ContainsKey(new ReplicaKey(holder.Node, model.Entry.ModelId, slice)));
 }

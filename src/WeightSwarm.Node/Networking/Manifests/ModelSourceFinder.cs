@@ -1,7 +1,9 @@
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.State.Swarm;
+using static WeightSwarm.Core.Replication.Planning.Counting.ReplicaAvailability;
 
 namespace WeightSwarm.Node.Networking.Manifests;
 
@@ -26,15 +28,15 @@ internal static class ModelSourceFinder
     public static IReadOnlyList<IPEndPoint> GetHolderAddresses(SwarmCore? core, Hash256 model)
     {
         if (core?.View?.Find(model) is not { } view) return [];
-        return [.. view.Holders.Where(h => h.Verified.Count > 0)
-            .Where(h => h.Node == core.Self || IsPresent(core, h.Node))
+        return [.. view.Holders
+            .Where(h => h.Verified.Slices.Any(s => core.View.GetAvailability(model, h, s) >= Readable))
             .Where(h => PeerAddressReader.GetGossipAddresses(core, h.Node).Count > 0)
             .OrderByDescending(h => h.Node == core.Self).ThenByDescending(h => h.Verified.Count)
             .ThenBy(h => Hash256.Compute([.. model.ToArray(), .. h.Node.Hash.ToArray()]))
             .SelectMany(h => PeerAddressReader.GetTorrentAddresses(core, h.Node))];
     }
 
-    /// <summary>Returns the other online nodes that store part of the model or have part of it in the trash.</summary>
+    /// <summary>Returns the other online nodes that can supply the model's metadata, even without its data.</summary>
     public static IReadOnlyList<NodeId> GetHolders(SwarmCore? core, Hash256 model) =>
         core?.View?.Find(model) is { } view ? [.. view.Holders.Select(h => h.Node).Where(n => IsPresent(core, n))] : [];
 
@@ -42,56 +44,60 @@ internal static class ModelSourceFinder
         this SwarmCoreWorkQueue queue, Hash256 model, CancellationToken cancellation) =>
         queue.QueryAsync(core => GetHolders(core, model), cancellation);
 
-    /// <summary>Returns the other online nodes that store the whole model.</summary>
-    public static IReadOnlyList<NodeId> GetCompleteHolders(SwarmCore? core, Hash256 model)
-    {
-        if (core?.View?.Find(model) is not { } view) return [];
-        var complete = view.Holders.Where(h => h.Verified.Count == view.Entry.Slices);
-        return [.. complete.Select(h => h.Node).Where(n => IsPresent(core, n))];
-    }
-
-    /// <summary>Returns the model slices that neither this node nor any other online node stores.</summary>
-    public static SliceSet GetSlicesWithoutSource(SwarmCore? core, Hash256 model)
-    {
-        if (core?.View?.Find(model) is not { } view) return SliceSet.Empty;
-        var present = view.Holders.Where(h => h.Node == core.Self || IsPresent(core, h.Node)).ToList();
-        var cached = core.Cached.GetValueOrDefault(model, SliceSet.Empty);
-        return SliceSet
-            .Create(Enumerable.Range(0, view.Entry.Slices).Where(s => !cached.Contains(s) && !present.Any(
-                h => h.Verified.Contains(s) && !h.Unavailable.Contains(s) || h.Trash.Contains(s))));
-    }
-
-    /// <summary>Returns the slices that no other online node serves; all of them if the model is unknown.</summary>
-    public static SliceSet GetSlicesNotHeldByPeers(SwarmCore? core, CatalogueEntry entry)
-    {
-        var peers = core?.View?.Find(entry.ModelId)?.Holders
-            .Where(h => h.Node != core.Self && IsPresent(core, h.Node)).ToList() ?? [];
-        return SliceSet.Create(Enumerable.Range(0, entry.Slices)
-            .Where(s => !peers.Exists(h => h.Verified.Contains(s) && !h.Unavailable.Contains(s))));
-    }
-
-    public static Task<SliceSet> GetSlicesNotHeldByPeersAsync(
-        this SwarmCoreWorkQueue queue, CatalogueEntry entry, CancellationToken cancellation) =>
-        queue.QueryAsync(core => GetSlicesNotHeldByPeers(core, entry), cancellation);
+    /// <summary>Returns the other nodes from which the whole model can be read.</summary>
+    public static IReadOnlyList<NodeId> GetCompleteHolders(SwarmCore? core, Hash256 model) =>
+        core?.View is { } view && view.Find(model) is { } seen
+            ? [.. seen.Holders.Where(h => h.Node != view.Self && Enumerable.Range(0, seen.Entry.Slices)
+                .All(s => view.GetAvailability(model, h, s) >= Readable)).Select(h => h.Node)]
+            : [];
 
     /// <summary>
-    /// Returns the slices that fewer than two other online nodes store. The node may fetch these from the download
-    /// origin as well as from peers.
+    /// Returns the other nodes to download the <paramref name="wanted"/> slices from. A replica that failed an audit is
+    /// tried only if a slice has no other source: most of its pieces may be intact, and each is verified on arrival.
     /// </summary>
-    public static SliceSet GetScarceSlices(SwarmCore? core, Hash256 model)
+    public static IEnumerable<NodeId> GetSources(SwarmCore? core, Hash256 model, IReadOnlyList<int> wanted)
     {
-        if (core?.View?.Find(model) is not { } view) return SliceSet.Empty;
-        var present = view.Holders.Where(h => IsPresent(core, h.Node)).ToList();
-        return SliceSet.Create(Enumerable.Range(0, view.Entry.Slices)
-            .Where(s => present.Count(h => h.Verified.Contains(s)) < EnoughHolders));
+        if (core?.View is not { } view || view.Find(model) is not { } seen) return [];
+        var sourceless = view.GetSlicesWithFewerHolders(seen, 1, Fetchable);
+        return view.GetOtherHolders(seen, wanted, Fetchable)
+            .Concat(view.GetOtherHolders(seen, wanted.Where(sourceless.Contains), Offered))
+            .Select(holder => holder.Node).Distinct();
     }
 
-    private static IEnumerable<NodeId> GetSourceNodes(SwarmCore? core, Hash256 model)
+    /// <summary>Returns the model slices that neither this node nor any other node can supply now.</summary>
+    public static SliceSet GetSlicesWithoutSource(SwarmCore? core, Hash256 model)
     {
-        if (core?.View?.Find(model) is not { } view) return [];
-        return view.Holders.Select(h => h.Node).Concat(view.Claims.Select(c => c.Node)).Distinct()
-            .Where(n => IsPresent(core, n));
+        if (core?.View is not { } view || view.Find(model) is not { } seen) return SliceSet.Empty;
+        var own = seen.Holders.FirstOrDefault(h => h.Node == view.Self);
+        var cached = core.Cached.GetValueOrDefault(model, SliceSet.Empty);
+        return SliceSet.Create(view.GetSlicesWithFewerHolders(seen, 1, Fetchable).Slices
+            .Where(s => !cached.Contains(s) && (own is null || view.GetAvailability(model, own, s) < Fetchable)));
     }
+
+    /// <summary>Returns the slices that no other node has; all of them if the model is unknown.</summary>
+    public static SliceSet GetSlicesNotHeldByPeers(
+        SwarmCore? core, CatalogueEntry entry, ReplicaAvailability atLeast = Readable) =>
+        core?.View is { } view && view.Find(entry.ModelId) is { } seen && seen.Entry.Slices == entry.Slices
+            ? view.GetSlicesWithFewerHolders(seen, 1, atLeast) : SliceSet.All(entry.Slices);
+
+    /// <summary>Returns the slices whose local data must not be erased, because no other node keeps them.</summary>
+    public static Task<SliceSet> GetSlicesNotHeldByPeersAsync(
+        this SwarmCoreWorkQueue queue, CatalogueEntry entry, CancellationToken cancellation) =>
+        queue.QueryAsync(core => GetSlicesNotHeldByPeers(core, entry, Staying), cancellation);
+
+    /// <summary>
+    /// Returns the slices that are readable on fewer than two other nodes. The node may fetch these from the download
+    /// origin as well as from peers.
+    /// </summary>
+    public static SliceSet GetScarceSlices(SwarmCore? core, Hash256 model) =>
+        core?.View is { } view && view.Find(model) is { } seen
+            ? view.GetSlicesWithFewerHolders(seen, EnoughHolders, Readable) : SliceSet.Empty;
+
+    private static IEnumerable<NodeId> GetSourceNodes(SwarmCore? core, Hash256 model) =>
+        core?.View?.Find(model) is { } seen
+            ? GetSources(core, model, [.. Enumerable.Range(0, seen.Entry.Slices)])
+                .Union(seen.Claims.Select(c => c.Node).Where(n => IsPresent(core, n)))
+            : [];
 
     private static bool IsPresent(SwarmCore core, NodeId node) =>
         node != core.Self && core.View!.Nodes.TryGetValue(node, out var seen) && seen.AbsentSinceMs is null;

@@ -21,7 +21,7 @@ public sealed class StatusTests
         Assert.Equal("""
             No problems.
 
-            You keep 12 models alive, 340 GB. Yours is one of the last two copies of 2 of them.
+            You keep 12 models alive, 340 GB. Yours is one of the last two copies online of 2 of them.
 
             Your disk:   500 GB donated, 1.2 GB used, 499 GB free
             Now:         sending 1.2 MB/s
@@ -32,10 +32,10 @@ public sealed class StatusTests
 
     [Theory]
     [InlineData(0, 0, 0, "This node stores no models yet.")]
-    [InlineData(1, 1, 1, "You keep 1 model alive, 340 GB. Yours is the last copy.")]
-    [InlineData(1, 0, 1, "Yours is one of the last two copies.")]
-    [InlineData(9, 2, 2, "Yours is the last copy of 2 of them.")]
-    [InlineData(9, 2, 5, "Yours is the last copy of 2 of them, and one of the last two copies of 3 more.")]
+    [InlineData(1, 1, 1, "You keep 1 model alive, 340 GB. Yours is the last copy online.")]
+    [InlineData(1, 0, 1, "Yours is one of the last two copies online.")]
+    [InlineData(9, 2, 2, "Yours is the last copy online of 2 of them.")]
+    [InlineData(9, 2, 5, "Yours is the last copy online of 2 of them, and one of the last two of 3 more.")]
     [InlineData(9, 0, 0, "You keep 9 models alive, 340 GB.\n")]
     public async Task Status_ReportsLastCopies(uint models, uint only, uint last, string expected)
     {

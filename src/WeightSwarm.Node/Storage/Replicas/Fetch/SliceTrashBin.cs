@@ -136,8 +136,8 @@ internal sealed partial class SliceTrashBin(
     }
 
     /// <summary>
-    /// Returns a catalogued model's slices that no other online node is known to store. Such a slice stays in the trash
-    /// past its expiry: peers may have lost their replicas since this node gave up its own.
+    /// Returns a catalogued model's slices of which no other node keeps a good replica. Such a slice stays in
+    /// the trash past its expiry: peers may have lost their replicas since this node gave up its own.
     /// </summary>
     private async Task<SliceSet> FindLastCopiesAsync(LocalReplica replica, CancellationToken stopping) =>
         replica.Listing != ModelCatalogueState.Catalogued ? SliceSet.Empty

@@ -6,6 +6,7 @@ using Microsoft.Extensions.Hosting;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Hosting;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Torrents;
@@ -80,6 +81,9 @@ internal sealed class ReplicaRig : IAsyncDisposable
 
     /// <summary>The listing returned for the model; initially catalogued.</summary>
     public ModelCatalogueStatus Listing { get; set; }
+
+    /// <summary>The core that answers queries; initially none.</summary>
+    public SwarmCore? Core { get; set; }
 
     public Donation Donation { get; }
 
@@ -271,7 +275,7 @@ internal sealed class ReplicaRig : IAsyncDisposable
     private async Task ServeAsync(SwarmCoreWorkQueue inbox)
     {
         await foreach (var work in inbox.Reader.ReadAllAsync(_stop.Token))
-            if (work is SwarmCoreWorkQueue.QueryItem query) query.Run(null);
+            if (work is SwarmCoreWorkQueue.QueryItem query) query.Run(Core);
             else if (work is SwarmCoreWorkQueue.InputItem { Value: var input } && Describe(input) is { } step)
                 _steps.Enqueue(step);
     }

@@ -1,0 +1,65 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Proofs;
+
+namespace WeightSwarm.Core.Replication.Planning.Counting;
+
+/// <summary>How far this node can rely on a node's copy of a slice now. Each level includes the ones before.</summary>
+public enum ReplicaAvailability
+{
+    /// <summary>The node does not have the slice, is offline, or cannot reach the disk that stores it.</summary>
+    None,
+    /// <summary>The node offers the slice, but the replica may have failed this node's audit.</summary>
+    Offered,
+    /// <summary>The slice can be downloaded from the node, perhaps only from its trash.</summary>
+    Fetchable,
+    /// <summary>The slice is a replica, which its node may be handing over.</summary>
+    Readable,
+    /// <summary>The node intends to keep the replica. Nothing less justifies deleting another copy.</summary>
+    Staying,
+}
+
+/// <summary>
+/// The only answer to "does another node have this slice now?". It ignores failure domains and offline nodes, which
+/// <see cref="ModelReplicaCounter"/> takes into account when it counts replicas towards the target.
+/// </summary>
+public static class OtherHolderLookup
+{
+    /// <summary>Returns the availability of one holder's copy of a slice. The holder may be this node.</summary>
+    public static ReplicaAvailability GetAvailability(
+        this SwarmView view, Hash256 model, ModelSlicesOnNode holder, int slice)
+    {
+        var isReplica = holder.Verified.Contains(slice);
+        if ((isReplica ? holder.Unavailable.Contains(slice) : !holder.Trash.Contains(slice))
+            || view.Nodes.GetValueOrDefault(holder.Node) is not { AbsentSinceMs: null } node)
+            return ReplicaAvailability.None;
+        return view.FailedAudits.ContainsKey(new ReplicaKey(holder.Node, model, slice)) ? ReplicaAvailability.Offered
+            : !isReplica ? ReplicaAvailability.Fetchable
+            : node.Draining || holder.Releasing.Contains(slice) ? ReplicaAvailability.Readable
+            : ReplicaAvailability.Staying;
+    }
+
+    /// <summary>Lists the other nodes that have at least one of the slices with the given availability.</summary>
+    public static IEnumerable<ModelSlicesOnNode> GetOtherHolders(
+        this SwarmView view, ModelReplicationSnapshot model, IEnumerable<int> slices, ReplicaAvailability atLeast) =>
+        model.Holders.Where(holder => holder.Node != view.Self
+            && slices.Any(slice => view.GetAvailability(model.Entry.ModelId, holder, slice) >= atLeast));
+
+    /// <summary>Returns the slices that fewer than <paramref name="holders"/> other nodes have.</summary>
+    public static SliceSet GetSlicesWithFewerHolders(
+        this SwarmView view, ModelReplicationSnapshot model, int holders, ReplicaAvailability atLeast) =>
+        SliceSet.Create(ColocatedSliceRange.Split(model, view)
+            .Where(run => view.GetOtherHolders(model, [run.First], atLeast).Take(holders).Count() < holders)
+            .SelectMany(run => Enumerable.Range(run.First, run.Count)));
+
+    /// <summary>
+    /// Lists the models with a <paramref name="held"/> slice of which at most <paramref name="others"/> replicas are
+    /// readable on other nodes.
+    /// </summary>
+    public static IEnumerable<CatalogueEntry> FindLastCopies(
+        this SwarmView view, IReadOnlyDictionary<Hash256, SliceSet> held, int others = 0) => view.Models
+        .Where(model => held.TryGetValue(model.Entry.ModelId, out var own)
+            && view.GetSlicesWithFewerHolders(model, others + 1, ReplicaAvailability.Readable).Slices.Any(own.Contains))
+        .Select(model => model.Entry);
+}
