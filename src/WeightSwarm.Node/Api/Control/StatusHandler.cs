@@ -38,7 +38,8 @@ internal sealed class StatusHandler(
         if (swarm?.View is { } view)
         {
             AddCounts(reply, view, swarm.Held);
-            AddLastReplicaCounts(reply, view, swarm.Held, clock.Now);
+            reply.ModelsOnlyHere = (uint)view.FindLastCopies(swarm.Held).Count();
+            reply.ModelsLastCopies = (uint)view.FindLastCopies(swarm.Held, others: 1).Count();
         }
         if (reply.Reach is not null && await inbox.QueryAsync(PeerReachability.FromCore, cancellation) is { } reach)
         {
@@ -83,21 +84,6 @@ internal sealed class StatusHandler(
             reply.ModelsHeld++;
             reply.SlicesHeld += (uint)slices.Count;
             reply.BytesHeld += (ulong)slices.Slices.Where(slice => slice < entry.Slices).Sum(entry.GetSliceBytes);
-        }
-    }
-
-    /// <summary>Counts models for which this node has the last replica of a slice, or one of the last two.</summary>
-    private static void AddLastReplicaCounts(
-        StatusReply reply, SwarmView view, ImmutableSortedDictionary<Hash256, SliceSet> held, Instant now)
-    {
-        var counter = new SliceReplicaCounter(view, now);
-        foreach (var model in view.Watched)
-        {
-            if (!held.TryGetValue(model.Entry.ModelId, out var slices) || slices.IsEmpty) continue;
-            var minReplicas = ColocatedSliceRange.Split(model, view).Where(run => run.Overlaps(slices))
-                .Min(run => (int?)counter.Count(model, run.First).Durable);
-            if (minReplicas <= 1) reply.ModelsOnlyHere++;
-            if (minReplicas <= 2) reply.ModelsLastCopies++;
         }
     }
 
