@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Policies;
 
 namespace WeightSwarm.Core.Replication.Planning.Counting;
 
@@ -16,6 +17,20 @@ public static class FailureDomains
         if (node.Site.Length > 0) domains.Add($"site {node.Site}");
         foreach (var subnet in node.Subnets) domains.Add($"subnet {WithoutFamily(subnet)}");
         return domains.DrainToImmutable();
+    }
+
+    /// <summary>Picks at most one of the nodes from each failure domain, preferring those that come first.</summary>
+    public static IEnumerable<NetworkMemberSnapshot> PickIndependent(
+        SwarmView view, IEnumerable<NetworkMemberSnapshot> nodes)
+    {
+        var taken = new SortedSet<string>(StringComparer.Ordinal);
+        foreach (var node in nodes)
+        {
+            var domains = view.Policy.Domains == FailureDomainRule.Subnet ? FromNode(node) : [];
+            if (domains.Any(taken.Contains)) continue;
+            taken.UnionWith(domains);
+            yield return node;
+        }
     }
 
     private static string WithoutFamily(string subnet) =>

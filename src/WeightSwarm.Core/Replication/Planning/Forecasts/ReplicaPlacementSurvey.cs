@@ -1,0 +1,62 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Replication.Planning.Counting;
+
+namespace WeightSwarm.Core.Replication.Planning.Forecasts;
+
+/// <summary>
+/// Finds where a model's replicas are and where they could be, which are the inputs of the loss estimate. An instance
+/// is valid for one view at one time, and is not thread-safe.
+/// </summary>
+public sealed class ReplicaPlacementSurvey(SwarmView view, Instant now, NodeConnectivity connectivity)
+{
+    private readonly PlannerNodeTable _nodes = new(view, now);
+
+    /// <summary>
+    /// Splits a model into ranges of consecutive slices, and returns for each range whether each of the model's holders
+    /// has a replica of it that counts.
+    /// </summary>
+    public IEnumerable<bool[]> ListRanges(ModelReplicationSnapshot model)
+    {
+        var counter = new ModelReplicaCounter(_nodes, model);
+        foreach (var (slice, _) in ColocatedSliceRange.Split(model, view))
+        {
+            counter.Count(slice, withOwnClaim: true);
+            yield return Array.ConvertAll(counter.Statuses.ToArray(), at => at == ReplicaCountingDecision.Counted);
+        }
+    }
+
+    /// <summary>
+    /// Counts the copies of a model that independent nodes hold or have room for, up to <paramref name="max"/>. The
+    /// result does not fall when a node fetches a slice, or is offline within the grace period.
+    /// </summary>
+    public int CountPossibleCopies(ModelReplicationSnapshot model, int max)
+    {
+        var (size, paths) = (Math.Max(1, model.Entry.Bytes), ConnectivityFlags.None);
+        var stored = new SortedDictionary<NodeId, long>();
+        foreach (var holder in model.Holders.Where(holder => !holder.Verified.IsEmpty))
+        {
+            paths |= connectivity.GetPaths(holder.Node);
+            stored[holder.Node] = holder.Verified.Slices.Where(slice => slice < model.Entry.Slices)
+                .Sum(model.Entry.GetSliceBytes);
+        }
+        // A fetch has reserved its space.
+        var claimed = model.Claims.Where(c => c.Slice < model.Entry.Slices && !model.IsStoredOn(c.Node, c.Slice))
+            .ToLookup(claim => claim.Node, claim => model.Entry.GetSliceBytes(claim.Slice));
+        long bytes = 0;
+        foreach (var node in FailureDomains.PickIndependent(view, view.Nodes.Values.Where(node => GetRoom(node) > 0)))
+            if ((bytes += GetRoom(node)) / size >= max)
+                return max;
+        return (int)(bytes / size);
+
+        long GetRoom(NetworkMemberSnapshot node)
+        {
+            if (node.Draining || node.GetAbsentMs(now) > view.Policy.Timings.GraceMs) return 0;
+            var held = stored.GetValueOrDefault(node.Id);
+            return node.AcceptsNothingNew || node.Declines.FindMatchingRule(model.Entry) is not null
+                || held == 0 && !connectivity.CanConnect(node.Id, paths)
+                ? held : Math.Min(size, held + claimed[node.Id].Sum() + Math.Min(size, node.FreeBytes));
+        }
+    }
+}
