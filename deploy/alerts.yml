@@ -11,19 +11,22 @@ groups:
           summary: "The node on {{ $labels.instance }} is down"
           description: "Start it with `sudo systemctl start weightswarm`; its log says why it ended."
 
-      # After `weightswarm acknowledge single-copy`, only lost models count.
+      # The node leaves out models that are being repaired, that wait for a sleeping machine, or whose single copy you
+      # have acknowledged. The second sum is for daemons older than 0.3.0.
       - alert: WeightSwarmLastCopy
         expr: >-
+          (sum by(job, instance) (weightswarm_last_copy_models) or
           sum by(job, instance) (weightswarm_models{risk="lost"} or (weightswarm_models{risk="critical"}
-          unless on(job, instance) weightswarm_troubles{name="single-copy"} > 0)) > 0
+          unless on(job, instance) weightswarm_troubles{name="single-copy"} > 0))) > 0
         for: 1h
         labels: {severity: critical}
         annotations:
           summary: "Models with one copy or none: {{ $value }}"
           description: "`weightswarm health` names them, and `weightswarm why MODEL` what is in the way of more."
 
+      # A problem is deferred while it may be no more than an ordinary night.
       - alert: WeightSwarmDanger
-        expr: weightswarm_troubles{gravity="danger"} > 0
+        expr: weightswarm_troubles{gravity="danger"} > 0 unless weightswarm_troubles <= weightswarm_troubles_deferred
         for: 5m
         labels: {severity: critical}
         annotations:
@@ -31,7 +34,7 @@ groups:
           description: "Copies are in danger: `weightswarm doctor` says what mends it."
 
       - alert: WeightSwarmNeedsYou
-        expr: weightswarm_troubles{gravity="attention"} > 0
+        expr: weightswarm_troubles{gravity="attention"} > 0 unless weightswarm_troubles <= weightswarm_troubles_deferred
         for: 15m
         labels: {severity: warning}
         annotations:

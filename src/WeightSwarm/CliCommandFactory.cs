@@ -47,7 +47,7 @@ internal static class CliCommandFactory
         ["notify"] = NotifyCommand.Create,
         ["pause"] = PauseCommand.Create,
         ["resume"] = PauseCommand.CreateResume,
-        ["acknowledge"] = AcknowledgeSingleCopyCommand.Create,
+        ["acknowledge"] = AcknowledgeCommand.Create,
         ["pin"] = PinCommand.CreatePin,
         ["unpin"] = PinCommand.CreateUnpin,
         ["service"] = ServiceCommand.Create,

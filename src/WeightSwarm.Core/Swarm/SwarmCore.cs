@@ -10,6 +10,7 @@ using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Core.Replication.Audits;
 using WeightSwarm.Core.Replication.Holdings;
 using WeightSwarm.Core.Replication.Planning;
+using WeightSwarm.Core.Replication.Planning.Counting;
 
 namespace WeightSwarm.Core.Swarm;
 
@@ -27,6 +28,7 @@ public sealed class SwarmCore
     private readonly PlanningScheduler _plan;
     private readonly AuditCoordinator _audits;
     private readonly TickScheduler _wake;
+    private long _awakeSinceMs;
 
     /// <summary>Creates the protocol state machine, with no records yet.</summary>
     public SwarmCore(SwarmCoreDependencies parts, Instant now)
@@ -37,11 +39,13 @@ public sealed class SwarmCore
         _plan = new PlanningScheduler(_parts);
         _audits = new AuditCoordinator(_parts);
         _wake = new TickScheduler(_parts, _plan, _audits);
+        _awakeSinceMs = now.MonotonicMs;
     }
 
     /// <summary>Handles one input and returns the outputs to perform, in order.</summary>
     public IReadOnlyList<CoreOutput> Handle(CoreInput input, Instant now)
     {
+        if (HasSlept(now)) _awakeSinceMs = now.MonotonicMs;
         _parts.Time.Now = now;
         var wasSet = _clock.Update(now);
         _plan.OnInput(input);
@@ -51,6 +55,14 @@ public sealed class SwarmCore
         if (_clock.Recover(now) || wasSet) _wake.RequestTick(now);
         return _parts.Outbox.Drain();
     }
+
+    /// <summary>
+    /// Whether the node was asleep since the last input. The monotonic clock stops while a machine is suspended, and
+    /// runs on while a process or virtual machine is paused.
+    /// </summary>
+    private bool HasSlept(Instant now) => Math.Max(
+        now.UnixMs - Now.UnixMs - (now.MonotonicMs - Now.MonotonicMs),
+        now.MonotonicMs - Math.Max(Now.MonotonicMs, NextWakeMs)) > _parts.Records.Timings.OnlineMs;
 
     private void Dispatch(CoreInput input, Instant now)
     {
@@ -215,6 +227,30 @@ public sealed class SwarmCore
     /// thread. No data is copied.
     /// </summary>
     public SwarmSnapshot Snapshot => new(View, Held, Pinned, Plan);
+
+    /// <summary>
+    /// Returns which nodes are online and reachable, for reports; null until the network rules have been received. A
+    /// node without peers cannot tell whose fault that is, but must not show a node that has fallen silent as online.
+    /// </summary>
+    public PeerReachability? GetReachability(Instant now)
+    {
+        if (View is not { } view) return null;
+        var silenceMs = view.Policy.Timings.ProbeMs * view.Policy.Timings.ProbeMisses;
+        var awakeMs = HasSlept(now) ? 0 : now.MonotonicMs - _awakeSinceMs;
+        if (!Peers.Any() && awakeMs > silenceMs)
+            view = view with
+            {
+                Nodes = view.Nodes.SetItems(view.Nodes.Values
+                    .Where(node => node.Id != Self && node.AbsentSinceMs is null)
+                    .Select(node => node with { AbsentSinceMs = GetUnheardSinceMs(node.Id) })
+                    .Where(node => node.GetAbsentMs(now) > silenceMs)
+                    .Select(node => KeyValuePair.Create(node.Id, node))),
+            };
+        return new PeerReachability(view, new NodeConnectivity(view, Nodes, Peers.Select(peer => peer.Peer)), now)
+        {
+            AwakeMs = awakeMs,
+        };
+    }
 
     /// <summary>This node's id.</summary>
     public NodeId Self => _parts.Self;

@@ -180,7 +180,7 @@ internal static class DaemonServices
         .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<NotificationFailureTracker>())
         .AddSingleton<DiagnosticCollector>()
         .AddSingleton<PortForwardingAdvice>()
-        .AddSingleton<SingleCopyAcknowledgement>()
+        .AddSingleton<CopyCountAcknowledgement>()
         .AddSingleton<DiagnosticResultCache>()
         .AddSingleton<NotificationFailureTracker>()
         .AddSingleton<NotificationReceivers>()

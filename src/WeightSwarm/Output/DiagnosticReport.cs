@@ -17,6 +17,7 @@ internal static class DiagnosticReport
     public static string Summarise(IEnumerable<TroubleInfo> diagnostics) => DiagnosticGrouper.Group(diagnostics) switch
     {
         [] => "No problems.",
+        [[{ NextStep: true } step, ..]] => $"Next step: {step.Brief} with {GetNextStep(step)}",
         [[{ Brief.Length: > 0 } only, ..]] => $"1 problem needs attention: {only.Brief}. Next: {GetNextStep(only)}",
         [_] => "1 problem needs attention.",
         var groups => FormattableString.Invariant($"{groups.Count} problems need attention."),
@@ -55,6 +56,7 @@ internal static class DiagnosticReport
             item.WriteOptional("command", diagnostic.Command);
             item.WriteTime("since", diagnostic.SinceMs);
             item.WriteOptional("brief", diagnostic.Brief);
+            if (diagnostic.NextStep) item.WriteBoolean("next_step", true);
         });
 
     /// <summary>

@@ -5,11 +5,21 @@ namespace WeightSwarm.Cli.Output;
 /// <summary>Formats the probability of loss within a year for <c>health</c>.</summary>
 internal static class LossProbabilityFormatter
 {
-    private const double MinProbability = 1e-9;
+    private const double MinProbability = 1e-9, HighProbability = 0.05;
 
-    /// <summary>Formats the annual probability of loss, such as "1 in 40,000"; a dash if not estimated.</summary>
-    public static string Format(ModelHealth model) =>
-        !model.HasLossWithinAYear ? "-" : model.Risk == "lost" ? "lost now" : Format(model.LossWithinAYear);
+    /// <summary>Whether a model's loss is likely enough to deserve a remark, even if it meets its target.</summary>
+    public static bool IsHigh(ModelHealth model) => model.LossWithinAYear > HighProbability;
+
+    /// <summary>
+    /// Formats the annual probability of loss, such as "1 in 40,000"; a dash if not estimated. A figure would suggest
+    /// a precision that an assumed node lifetime cannot give, so that gets a word instead.
+    /// </summary>
+    public static string Format(ModelHealth model, LifetimeInfo? lifetime) =>
+        !model.HasLossWithinAYear ? "-"
+        : model.Risk == "lost" ? "lost now"
+        : lifetime is { Measured: true } ? Format(model.LossWithinAYear)
+        : !IsHigh(model) ? "unlikely"
+        : model.LossWithinAYear < 0.5 ? "possible" : "likely";
 
     /// <summary>Formats a probability (0 to 1) with at most two significant digits, the estimate's precision.</summary>
     public static string Format(double chance) =>
@@ -21,8 +31,8 @@ internal static class LossProbabilityFormatter
     /// <summary>States the assumption behind the loss estimate: how long a node stays in the network.</summary>
     public static string DescribeBasis(LifetimeInfo lifetime) => lifetime.Days == 0
         ? $"Chance of loss: {lifetime.Words}"
-        : $"Chance of loss: {lifetime.Words}; nodes are assumed to leave independently of each other; see " +
-            "docs/internals/durability.md";
+        : $"The chance of loss assumes that {lifetime.Words}, that nodes leave independently of each other, and that " +
+            "new members join about as often.";
 
     /// <summary>Writes the assumed node lifetime as JSON, or nothing if the daemon did not report it.</summary>
     public static void WriteLifetime(Utf8JsonWriter json, LifetimeInfo? lifetime)

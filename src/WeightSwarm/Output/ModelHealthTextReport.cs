@@ -8,16 +8,13 @@ namespace WeightSwarm.Cli.Output;
 internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider clock)
 {
     private const int MaxShortList = 10;
-
-    // A model with a higher annual probability of loss is never shown as safe, whatever its target.
-    private const double MaxSafeLoss = 0.05;
     private const int MaxOriginsShown = 5;
 
     // Limits on a terminal: the rows of the table, and the lines of each list below it.
     private const int MaxRows = 20, MaxNotes = 5;
 
     private static readonly string[] _worstFirst =
-        ["lost", "critical", "endangered", UnreachableNodeFormatter.Risk, "thin", "not safe", "safe"];
+        ["lost", "critical", UnreachableNodeFormatter.Risk, "endangered", "thin", "safe"];
 
     private readonly ModelNameFormatter _names = new(reply.Models.Select(model => (model.Name, model.Revision)));
     private readonly ILookup<string, string> _fullCommits =
@@ -35,9 +32,8 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
                 "This node cannot reach any peers, so the following may be out of date. Run `weightswarm doctor`.");
         List<ModelHealth> models = [.. text.IsTerminal ? SortWorstFirst(reply.Models) : reply.Models];
         text.Line(Summarise());
-        if (text.IsTerminal && models.Count > MaxRows && GetRisk(models[0]) != "safe")
-            text.Line(
-                $"By risk: {string.Join(", ", models.CountBy(GetRisk).Select(risk => $"{risk.Value} {risk.Key}"))}.");
+        if (text.IsTerminal && models.Count > MaxRows && models[0].Risk != "safe")
+            text.Line($"By risk: {string.Join(", ", models.CountBy(m => m.Risk).Select(r => $"{r.Value} {r.Key}"))}.");
         if (reply.ModelsUnlisted > 0) text.Line(UncataloguedModelHints.Summarise(reply.ModelsUnlisted));
         WriteOrigins(text, now);
         if (models.Count > 0) WriteTable(text, models);
@@ -59,10 +55,15 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
             text.Line($"Not shown: {Plural.Format(reply.WatchedByOthers, "model")} whose copies only other nodes " +
                 "track.");
         if (text.IsWide) WriteBasis(text);
+        else if (reply.Lifetime is { } lifetime && models.Exists(model => model.HasLossWithinAYear))
+        {
+            text.Line();
+            text.Line(LossProbabilityFormatter.DescribeBasis(lifetime));
+        }
     }
 
     private static IEnumerable<ModelHealth> SortWorstFirst(IEnumerable<ModelHealth> models) => models
-        .OrderBy(model => Array.IndexOf(_worstFirst, GetRisk(model)))
+        .OrderBy(model => Array.IndexOf(_worstFirst, model.Risk))
         .ThenByDescending(UpstreamStatusFormatter.HasChanged).ThenBy(model => model.Missing is null)
         .ThenBy(model => model.Counted).ThenByDescending(model => model.LossWithinAYear)
         .ThenBy(model => model.Name, StringComparer.Ordinal);
@@ -73,7 +74,7 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
         var rows = text.IsTerminal
             ? models.Take(shown) : models.OrderByDescending(UpstreamStatusFormatter.HasChanged);
         text.Line();
-        text.Table(BuildTable(rows, text.IsWide, text.IsTerminal && models.TrueForAll(model => model.HasWhole)));
+        text.Table(BuildTable(rows, text.IsWide, text.IsTerminal));
         if (shown < models.Count)
             text.Line($"And {Plural.Format(models.Count - shown, "more model")} at equal or lower risk; " +
                 "`weightswarm health --wide` lists all.");
@@ -120,7 +121,7 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
 
     private string Summarise()
     {
-        var (all, unsafeCount) = (reply.Models.Count, reply.Models.Count(model => GetRisk(model) != "safe"));
+        var (all, unsafeCount) = (reply.Models.Count, reply.Models.Count(model => model.Risk != "safe"));
         var incomplete = reply.Models.Count(model => model.Missing is not null);
         var missingNote = incomplete == 0 ? "" : all == 1
             ? " Some of its files are missing." : $" {incomplete} {(incomplete == 1 ? "is" : "are")} missing files.";
@@ -137,27 +138,24 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
         return summary + missingNote;
     }
 
-    /// <summary>
-    /// Returns the model's risk level; "safe" becomes "not safe" if loss within a year is too likely.
-    /// </summary>
-    private static string GetRisk(ModelHealth model) =>
-        model.Risk == "safe" && model is { HasLossWithinAYear: true, LossWithinAYear: > MaxSafeLoss }
-            ? "not safe" : model.Risk;
-
-    private Table BuildTable(IEnumerable<ModelHealth> rows, bool isWide, bool showsWhole)
+    private Table BuildTable(IEnumerable<ModelHealth> rows, bool isWide, bool isTerminal)
     {
+        var showsWhole = isTerminal && reply.Models.All(model => model.HasWhole);
         var isEstimated = reply.Models.Any(model => model.HasLossWithinAYear);
         string[] estimate = isEstimated ? ["?LOST IN A YEAR"] : [];
         string[] more = isWide
             ? [">SIZE", ">CHECKED", ">NOT YET CHECKED", ">ONLINE", ">ON THE WAY", "REVISION"] : ["?>SIZE"];
         string[] origin = reply.Models.Any(model => model.Origin is not null) ? ["?ORIGIN"] : [];
         string[] whole = showsWhole ? ["?>WHOLE"] : [];
-        var table = new Table(["MODEL", "COPIES", .. whole, "RISK", .. origin, .. estimate, .. more]);
+        // Scripts rely on the piped columns, so there a remark says if copies are offline.
+        string[] online = isTerminal && !isWide ? [">ONLINE"] : [];
+        var table = new Table(["MODEL", "COPIES", .. whole, "RISK", .. online, .. origin, .. estimate, .. more]);
         foreach (var model in rows)
         {
             TableCell[] state = origin.Length > 0 ? [UpstreamStatusFormatter.FormatState(model)] : [];
             TableCell[] wholeCopies = showsWhole ? [TableCell.FromNumber(model.Whole)] : [];
-            TableCell[] chance = isEstimated ? [LossProbabilityFormatter.Format(model)] : [];
+            TableCell[] onlineCopies = online.Length > 0 ? [TableCell.FromNumber(model.Online)] : [];
+            TableCell[] chance = isEstimated ? [LossProbabilityFormatter.Format(model, reply.Lifetime)] : [];
             TableCell[] rest = isWide
                 ?
                 [
@@ -170,7 +168,7 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
             table.Add(
             [
                 GetName(model), $"{model.Counted} of {model.TargetCopies}", .. wholeCopies,
-                TableCell.FromRisk(GetRisk(model), model.Missing), .. state, .. chance, .. rest,
+                TableCell.FromRisk(model.Risk, model.Missing), .. onlineCopies, .. state, .. chance, .. rest,
             ]);
         }
         return table;
@@ -180,8 +178,10 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
     private IEnumerable<string> GetRemarks(ModelHealth model)
     {
         if (UnreachableNodeFormatter.ExplainUnrestorable(model) is { } unrestorable) yield return unrestorable;
-        if (GetRisk(model) != "safe"
-            && (model.Risk != UnreachableNodeFormatter.Risk || model.Counted < model.TargetCopies))
+        else if (model.Online < model.Counted)
+            yield return $"{model.Online} of its {Plural.Format(model.Counted, "copy", "copies")} online"
+                + (model.Fetching > 0 && model.NextCopy is null ? ", and another copy is in progress" : "");
+        if (model.Counted < model.TargetCopies || model.Risk == "safe" && LossProbabilityFormatter.IsHigh(model))
             yield return DescribeShortfall(model);
         if (model.HasWhole && model.Whole < model.Counted) yield return WholeCopyFormatter.Describe(model);
         // In a long list, one remark with a placeholder stands for all such models.

@@ -106,7 +106,8 @@ internal static class StatusSummaryPrinter
         { CharterKnown: false } => "joining; waiting for the network rules",
         { Name: var name } when reply.NodesKnown == 0 => $"{name}, no other nodes yet",
         var network => $"{network.Name}, {Plural.Format(reply.NodesKnown, "other node")}, "
-            + (reply.Troubles.Any(diagnostic => diagnostic.Name == "nobody-online") ? "unreachable"
+            + (reply.NodesOnline == 0 && reply.Troubles.Any(t => t is { Name: "nobody-online", Gravity: not "note" })
+                ? "unreachable"
                 : reply.NodesOnline < reply.NodesKnown ? $"{reply.NodesOnline} online"
                 : reply.NodesKnown == 1 ? "online" : "all online"),
     };

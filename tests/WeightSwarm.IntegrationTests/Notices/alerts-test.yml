@@ -70,6 +70,34 @@ tests:
       - {eval_time: 50m, alertname: WeightSwarmDanger}
       - {eval_time: 50m, alertname: WeightSwarmNeedsYou}
 
+  # An ordinary night, and then the other member stays away.
+  - interval: 1m
+    input_series:
+      - {series: 'weightswarm_models{job="weightswarm", instance="nas", risk="critical"}', values: '2x200'}
+      - {series: 'weightswarm_last_copy_models{job="weightswarm", instance="nas"}', values: '0x100 2x100'}
+      - {series: 'weightswarm_troubles{name="model-at-risk", gravity="danger"}', values: '2x200'}
+      - {series: 'weightswarm_troubles_deferred{name="model-at-risk", gravity="danger"}', values: '2x100 1x100'}
+      - {series: 'weightswarm_troubles{name="nobody-online", gravity="attention"}', values: '1x200'}
+      - {series: 'weightswarm_troubles_deferred{name="nobody-online", gravity="attention"}', values: '1x200'}
+    alert_rule_test:
+      - {eval_time: 90m, alertname: WeightSwarmLastCopy}
+      - {eval_time: 90m, alertname: WeightSwarmDanger}
+      - {eval_time: 90m, alertname: WeightSwarmNeedsYou}
+      - eval_time: 180m
+        alertname: WeightSwarmLastCopy
+        exp_alerts:
+          - exp_labels: {severity: critical, job: weightswarm, instance: nas}
+            exp_annotations:
+              summary: "Models with one copy or none: 2"
+              description: "`weightswarm health` names them, and `weightswarm why MODEL` what is in the way of more."
+      - eval_time: 180m
+        alertname: WeightSwarmDanger
+        exp_alerts:
+          - exp_labels: {severity: critical, name: model-at-risk, gravity: danger}
+            exp_annotations:
+              summary: "model-at-risk on "
+              description: "Copies are in danger: `weightswarm doctor` says what mends it."
+
   # Time begins at 0 here: the oldest part was read 35 days before that.
   - interval: 5m
     input_series:

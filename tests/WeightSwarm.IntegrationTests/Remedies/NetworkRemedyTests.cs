@@ -71,6 +71,25 @@ public sealed class NetworkRemedyTests
         await rig.WaitForAsync("model-at-risk");
     }
 
+    [RemedyFact("few-copies")]
+    [Trait("takes", "long")]
+    public async Task FewCopies_AcknowledgeAndUndo_AndALossIsReportedAgain()
+    {
+        await using var rig = await RemedyRig.StartAsync(nodes: 2, copies: 5);
+        await rig.Swarm.DonateAsync(1, "50MB");
+        await rig.Swarm.WaitForCopiesAsync(rig.Node, RemedyRig.Model, 2);
+        var problem = await rig.WaitForAsync("no-spare-node");
+
+        await rig.RunAsync(problem.FindCommand("acknowledge"));
+        await rig.RunAsync((await rig.WaitForAsync("few-copies")).FindCommand("--undo"));
+        await rig.RunAsync((await rig.WaitForAsync("no-spare-node")).FindCommand("acknowledge"));
+
+        await rig.Swarm.UntilAsync(async () => (await rig.Node.RunAsync("doctor")).ExitCode == 0, "no problems");
+        await rig.AssertResolvedAsync(problem);
+        await rig.WaitForAsync("model-at-risk");
+        await rig.WaitForAsync("no-spare-node");
+    }
+
     [RemedyFact("nobody-online")]
     [Trait("takes", "long")]
     public async Task NobodyOnline_JoinWithNewInvite()

@@ -13,7 +13,7 @@ internal sealed class ControlService(
     StopSharingHandler unsharing, PinHandler pins, BandwidthLimitHandler limits, ConfigCommandHandler settings,
     NodeLabelHandler labels, AdoptLocalModelsHandler adopting, PauseHandler pausing, DashboardCommandHandler web,
     NotificationCommandHandler notifying, FindModelHandler finding, LocateModelFilesHandler locating,
-    LeaveNetworkHandler leaving, SingleCopyAcknowledgement singleCopy, CatalogueSubmissionHandler offers)
+    LeaveNetworkHandler leaving, CopyCountAcknowledgement copyCount, CatalogueSubmissionHandler offers)
     : V1.Control.ControlBase
 {
     public override Task<StatusReply> Status(StatusRequest request, ServerCallContext context) =>
@@ -52,9 +52,12 @@ internal sealed class ControlService(
     public override async Task<SingleCopyReply> AcknowledgeSingleCopy(
         SingleCopyRequest request, ServerCallContext context)
     {
-        if (request.Acknowledged) await singleCopy.AcknowledgeAsync(context.CancellationToken);
-        else singleCopy.Withdraw();
-        return new SingleCopyReply { Acknowledged = request.Acknowledged };
+        if (request is { Acknowledged: true, FewCopies: true })
+            await copyCount.AcknowledgeFewCopiesAsync(context.CancellationToken);
+        else if (request.Acknowledged) await copyCount.AcknowledgeSingleCopyAsync(context.CancellationToken);
+        else if (request.FewCopies) copyCount.WithdrawFewCopies();
+        else copyCount.WithdrawSingleCopy();
+        return new SingleCopyReply { Acknowledged = request.Acknowledged, FewCopies = request.FewCopies };
     }
 
     public override Task<InviteReply> Invite(InviteRequest request, ServerCallContext context) =>

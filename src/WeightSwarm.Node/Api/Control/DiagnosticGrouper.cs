@@ -12,7 +12,7 @@ public static class DiagnosticGrouper
 
     /// <summary>
     /// Groups problems in their given order, omitting notes. Problems with the same remedy share a group, unless they
-    /// are about a particular item such as a model or a folder.
+    /// are about a particular item such as a model or a folder. A next step leads its group.
     /// </summary>
     public static IReadOnlyList<IReadOnlyList<TroubleInfo>> Group(IEnumerable<TroubleInfo> diagnostics)
     {
@@ -20,7 +20,7 @@ public static class DiagnosticGrouper
         foreach (var diagnostic in diagnostics.Where(t => t.Gravity != Note))
             if (diagnostic is { About.Length: 0, Remedy.Length: > 0 }
                 && items.Find(item => item[0].About.Length == 0 && item[0].Remedy == diagnostic.Remedy) is { } same)
-                same.Add(diagnostic);
+                same.Insert(diagnostic.NextStep ? 0 : same.Count, diagnostic);
             else items.Add([diagnostic]);
         return items;
     }

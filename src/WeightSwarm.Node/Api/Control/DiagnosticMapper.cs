@@ -16,6 +16,7 @@ public static class DiagnosticMapper
         Text = diagnostic.Text,
         Remedy = diagnostic.Remedy,
         Command = diagnostic.Command,
+        NextStep = diagnostic.IsNextStep,
         SinceMs = (ulong)diagnostic.SinceMs,
     };
 }

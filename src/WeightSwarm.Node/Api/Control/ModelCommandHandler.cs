@@ -74,7 +74,7 @@ internal sealed class ModelCommandHandler(
         var (model, holders, report) = await inbox.QueryAsync(
             core => (
                 ModelReplyMapper.Describe(core, entry, table), ModelSourceFinder.GetHolders(core, entry.ModelId),
-                ModelReportSnapshot.FromCore(core, entry.ModelId)),
+                ModelReportSnapshot.FromCore(core, entry.ModelId, clock.Now)),
             cancellation);
         var reply = new ShowReply { Model = model };
         if (report?.View.Find(entry.ModelId) is { } catalogued) AddNetworkState(reply, report, catalogued);

@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Replication.Planning.Alerts;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Replication.Planning.Forecasts;
 using WeightSwarm.Core.Replication.Planning.Selection;
@@ -32,7 +33,7 @@ internal sealed class ModelHealthHandler(
     {
         var only = request.Model.Length > 0 ? await FindCataloguedAsync(request.Model, cancellation) : (Hash256?)null;
         var (report, hasPeers) = await inbox.QueryNetworkAsync(
-            core => (ModelReportSnapshot.FromCore(core, only), core.Peers.Any()), cancellation);
+            core => (ModelReportSnapshot.FromCore(core, only, clock.Now), core.Peers.Any()), cancellation);
         var reply = report is not null ? Read(report, only) : new HealthReply { Basis = Basis, CutOff = !hasPeers };
         var causes = FindCauses(reply, report?.Reach, only, network.IsFounder, ports.Text);
         reply.Troubles.AddRange(causes.OfType<Diagnostic>().Select(DiagnosticMapper.Map));
@@ -55,22 +56,29 @@ internal sealed class ModelHealthHandler(
     private IEnumerable<Diagnostic?> FindCauses(
         HealthReply reply, PeerReachability? reach, Hash256? only, bool isFounder, string portAdvice)
     {
-        var now = clock.Now;
-        if (reply.CutOff || reach?.View.Nodes.Count <= 1 && portAdvice.Length > 0)
-            yield return NetworkDiagnostics.CheckMembership(reach?.View, now, silentMs: long.MaxValue, portAdvice);
-        if (reach is null) yield break;
-        yield return UnreachableHolderDiagnostics.Check(
-            reach, reach.View.Watched.Where(model => only is null || model.Entry.ModelId == only), now, portAdvice);
+        if (reach is null)
+        {
+            if (reply.CutOff) yield return NetworkDiagnostics.CreateNotJoined(portAdvice);
+            yield break;
+        }
+        if (reply.CutOff || new AlertEvaluator(reach).CheckIsolation() != AlertState.None)
+            yield return NetworkDiagnostics.CreateIsolated(reach, portAdvice);
+        else if (!reach.Others.Any() && portAdvice.Length > 0)
+            yield return NetworkDiagnostics.CreateNoSpareNode(reach, portAdvice);
+        yield return UnreachableHolderDiagnostics.Check(Select(reach, only), portAdvice);
         if (reply.Models.Count == 0 || reply.Models.Any(model => model.StalledBy == DiagnosticKinds.SharedSubnet.Name))
-            yield return SharedSubnetCheck.Check(reach.View, now, isFounder);
+            yield return SharedSubnetCheck.Check(reach.View, reach.Now, isFounder);
     }
+
+    private static PeerReachability Select(PeerReachability reach, Hash256? only) => only is null ? reach
+        : reach.WithView(reach.View with { Models = reach.View.Find(only.Value) is { } one ? [one] : [] });
 
     private HealthReply Read(ModelReportSnapshot report, Hash256? only)
     {
-        var (reach, view, now) = (report.Reach, report.View, clock.Now);
+        var (reach, view, now) = (report.Reach, report.View, report.Reach.Now);
         var lastDrills = drills.GetLatest().ToDictionary(d => d.Model);
         var lifetime = NodeLifetimeEstimate.FromRecord(store.Lifetimes.Load(daemon.StartedMs, now.UnixMs));
-        var requested = only is null ? view : view with { Models = view.Find(only.Value) is { } one ? [one] : [] };
+        var requested = Select(reach, only).View;
         var isEstimated = view.Policy.Timings == TimingProfile.Real;
         var reply = new HealthReply
         {
@@ -88,7 +96,7 @@ internal sealed class ModelHealthHandler(
             requested.Watched.Select(model => model.Entry.WeightMetadata?.Related));
         var next = new NextReplicaTimeEstimator(view, now);
         var loss = isEstimated ? new ModelDurabilityEstimator(view, now, lifetime.Days, reach.Connectivity) : null;
-        foreach (var health in ModelHealthReport.FromView(requested, now).Models)
+        foreach (var health in ModelHealthReport.Compute(reach.WithView(requested)).Models)
         {
             var model = view.Find(health.Entry.ModelId)!;
             var info = Map(health);
@@ -98,7 +106,6 @@ internal sealed class ModelHealthHandler(
             info.WantedByNobody = failure?.Text ?? "";
             info.StalledBy = failure is { LacksPath: true } ? UnreachableNodeFormatter.NoPath
                 : failure is { SharesDomain: true } && sharesSubnet ? DiagnosticKinds.SharedSubnet.Name : "";
-            AddReachability(info, health.Risk, reach.Check(model));
             info.HasSpareNode = health.Entry.Slices > 0 && unwanted.HasCandidate(model, health.WorstSlice);
             if (health.Risk != ModelLossRisk.Safe && info.WantedByNobody.Length == 0
                 && next.Estimate(model) is { } copy)
@@ -110,14 +117,6 @@ internal sealed class ModelHealthHandler(
             reply.Models.Add(info);
         }
         return reply;
-    }
-
-    private static void AddReachability(V1.ModelHealth info, ModelLossRisk risk, UnreachableModelReplicas reachability)
-    {
-        info.UnreachableHolders.AddRange(reachability.Holders.Select(UnreachableNodeFormatter.Map));
-        info.SlicesUnreachable = (uint)reachability.Slices;
-        // The worse levels already call for action, and say how few copies are left.
-        if (reachability.Slices > 0 && risk <= ModelLossRisk.Thin) info.Risk = UnreachableNodeFormatter.Risk;
     }
 
     private static V1.ModelHealth Map(ModelHealth health) => new()
@@ -133,6 +132,8 @@ internal sealed class ModelHealthHandler(
         Fetching = (uint)health.Fetching,
         Online = (uint)health.Online,
         Risk = ModelHealthReport.FormatRisk(health.Risk),
+        UnreachableHolders = { health.Unreachable.Holders.Select(UnreachableNodeFormatter.Map) },
+        SlicesUnreachable = (uint)health.Unreachable.Slices,
         SlicesBelowTarget = (uint)health.SlicesBelowTarget,
         Missing = ModelMetadataReplyMapper.MapMissingFiles(health.Entry),
         Extent = ModelReplyMapper.FormatExtent(health.Entry),

@@ -1,7 +1,7 @@
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Swarm;
-using WeightSwarm.Node.State.Durability;
 
 namespace WeightSwarm.Node.Api.Control;
 
@@ -18,7 +18,7 @@ internal sealed record ModelReportSnapshot(
     /// Takes a snapshot that includes the replica audit results for one model, or for all if <paramref name="model"/>
     /// is null. Returns null if the node has no network, or has not received the network rules yet.
     /// </summary>
-    public static ModelReportSnapshot? FromCore(SwarmCore? core, Hash256? model) =>
-        PeerReachability.FromCore(core) is { } reach
-            ? new ModelReportSnapshot(core!.Snapshot, reach, new AuditSnapshot(core, model), core.Proposals) : null;
+    public static ModelReportSnapshot? FromCore(SwarmCore? core, Hash256? model, Instant now) =>
+        core?.GetReachability(now) is not { } reach ? null : new ModelReportSnapshot(
+            core.Snapshot with { View = reach.View }, reach, new AuditSnapshot(core, model), core.Proposals);
 }

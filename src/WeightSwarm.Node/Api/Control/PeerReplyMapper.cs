@@ -11,9 +11,12 @@ internal static class PeerReplyMapper
     {
         var reply = new PeersReply();
         var sessions = core.Peers.GroupBy(p => p.Peer).ToDictionary(g => g.Key, g => g.First());
+        var view = core.GetReachability(now)?.View;
         foreach (var (id, record) in core.Nodes)
             if (id != core.Self)
-                reply.Peers.Add(Map(core, id, record, sessions.GetValueOrDefault(id), now));
+                reply.Peers.Add(Map(
+                    core, id, record, sessions.GetValueOrDefault(id),
+                    view?.Nodes.GetValueOrDefault(id)?.GetAbsentMs(now) ?? 0));
         reply.Bans.AddRange(core.Bans.Select(ban => new BanInfo
         {
             NodeId = ban.Peer.ToString(),
@@ -25,12 +28,8 @@ internal static class PeerReplyMapper
         return reply;
     }
 
-    private static PeerInfo Map(SwarmCore core, NodeId id, V1.Node record, ConnectedPeerInfo? session, Instant now)
+    private static PeerInfo Map(SwarmCore core, NodeId id, V1.Node record, ConnectedPeerInfo? session, long absentMs)
     {
-        var seen = core.View?.Nodes.GetValueOrDefault(id);
-        // An isolated node marks no peer as absent, since the fault may be its own, but it must not show any as online.
-        var absentMs = core.Peers.Any() ? seen?.GetAbsentMs(now) ?? 0
-            : Math.Max(0, now.MonotonicMs - core.GetUnheardSinceMs(id));
         return new PeerInfo
         {
             NodeId = id.ToString(),
@@ -64,7 +63,7 @@ internal static class PeerReplyMapper
     private static string ClassifyLiveness(SwarmCore core, long absentMs)
     {
         var timings = core.Charter?.Policy.Timings;
-        if (absentMs == 0 || timings is null || absentMs <= timings.OnlineMs) return "online";
+        if (absentMs == 0 || timings is null) return "online";
         if (absentMs <= timings.GraceMs) return "away";
         return absentMs <= timings.LostMs ? "missing" : "lost";
     }

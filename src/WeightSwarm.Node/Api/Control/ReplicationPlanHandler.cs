@@ -5,7 +5,6 @@ using WeightSwarm.Core.Replication.Planning.Selection;
 using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.Platform.Runtime;
-using WeightSwarm.Node.State.Durability;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.V1;
 
@@ -18,7 +17,7 @@ internal sealed class ReplicationPlanHandler(
     public async Task<PlanReply> PlanAsync(CancellationToken cancellation)
     {
         var (plan, reach, releases) = await inbox.QueryNetworkAsync(
-            core => (core.Plan, PeerReachability.FromCore(core), core.Releases), cancellation);
+            core => (core.Plan, core.GetReachability(clock.Now), core.Releases), cancellation);
         var reply = new PlanReply { ViewVersion = (ulong)plan.ViewVersion };
         var unwanted = reach is null ? null : new UnplaceableSliceFinder(reach.View, clock.Now, reach.Connectivity);
         foreach (var range in ReplicationPlanSummariser.Collapse(plan))
@@ -37,7 +36,7 @@ internal sealed class ReplicationPlanHandler(
     {
         var id = ModelLookup.Find(await inbox.GetSnapshotAsync(cancellation), request.Model).Entry.ModelId;
         var (report, untracked) = await inbox.QueryNetworkAsync(
-            core => (ModelReportSnapshot.FromCore(core, id), core.ExplainUntracked(id)), cancellation);
+            core => (ModelReportSnapshot.FromCore(core, id, clock.Now), core.ExplainUntracked(id)), cancellation);
         // The second lookup fails with the usual error if the model has left the catalogue since the first.
         var model = report?.View.Find(id) ?? ModelLookup.Find(report?.Swarm, id.ToString());
         var reply = new WhyReply

@@ -4,7 +4,6 @@ using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.Platform.Runtime;
-using WeightSwarm.Node.State.Durability;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
@@ -33,15 +32,14 @@ internal sealed class StatusHandler(
         reply.Reads.AddRange(ScrubStatusMapper.MapAll(held, scrub));
         reply.Network = await network.GetInfoAsync(cancellation);
         await transfers.AddToAsync(reply, cancellation);
-        var swarm = await inbox.QueryAsync(core => AddCoreState(core, reply), cancellation);
+        var (swarm, reach) = await inbox.QueryAsync(
+            core => (AddCoreState(core, reply), core?.GetReachability(clock.Now)), cancellation);
         reply.Unlisted.AddRange(await ModelReplyMapper.DescribeUnlistedAsync(inbox, swarm, store, table, cancellation));
-        if (swarm?.View is { } view)
-        {
-            AddCounts(reply, view, swarm.Held);
-            reply.ModelsOnlyHere = (uint)view.FindLastCopies(swarm.Held).Count();
-            reply.ModelsLastCopies = (uint)view.FindLastCopies(swarm.Held, others: 1).Count();
-        }
-        if (reply.Reach is not null && await inbox.QueryAsync(PeerReachability.FromCore, cancellation) is { } reach)
+        if (swarm is null || reach is null) return reply;
+        AddCounts(reply, reach.View, swarm.Held);
+        reply.ModelsOnlyHere = (uint)reach.View.FindLastCopies(swarm.Held).Count();
+        reply.ModelsLastCopies = (uint)reach.View.FindLastCopies(swarm.Held, others: 1).Count();
+        if (reply.Reach is not null)
         {
             reply.Reach.UnreachableHolders.AddRange(reach.ListHoldersWithoutPath().Select(node => node.ToString()));
             reply.Reach.RelayAvailable = reach.IsRelayAvailable;

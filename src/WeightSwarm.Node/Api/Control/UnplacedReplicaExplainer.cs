@@ -1,7 +1,7 @@
 using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Replication.Planning.Selection;
 using WeightSwarm.Node.Monitoring.Diagnostics;
-using WeightSwarm.Node.State.Durability;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
@@ -24,7 +24,8 @@ internal static class UnplacedReplicaExplainer
         PeerReachability reach, ModelReplicationSnapshot model, WhyReply reply, Instant now, string portAdvice)
     {
         var unwanted = new UnplaceableSliceFinder(reach.View, now, reach.Connectivity);
-        var unreachable = reach.Check(model).Holders.ToDictionary(h => h.Node.ToString(), h => h.Reason);
+        var unreachable = reach.Check(model).Holders.Where(h => h.Reason != UnreachableReason.DiskMissing)
+            .ToDictionary(h => h.Node.ToString(), h => h.Reason);
         foreach (var slice in reply.Slices)
         {
             var failure = unwanted.Find(model, (int)slice.Slice);
@@ -32,6 +33,9 @@ internal static class UnplacedReplicaExplainer
                 slice.Next = slice.Next.StartsWith("here: ", StringComparison.Ordinal)
                     ? $"{slice.Next}; {Prefix}{failure.Text}" : Prefix + failure.Text;
             var copies = slice.Copies.Where(copy => !copy.Claim).ToList();
+            // The planner still counts a copy as online for some minutes after its node has gone.
+            slice.Online = (uint)model.Holders.Count(holder => reach.IsOnline(holder, (int)slice.Slice)
+                && copies.Exists(copy => copy.Counted && copy.NodeId == holder.Node.ToString()));
             var lacksPath = false;
             foreach (var copy in copies)
             {

@@ -1,6 +1,7 @@
+using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Node.Monitoring.Diagnostics;
-using WeightSwarm.Node.State.Durability;
 using WeightSwarm.V1;
+using ModelHealth = WeightSwarm.V1.ModelHealth;
 
 namespace WeightSwarm.Node.Api.Control;
 
@@ -9,15 +10,13 @@ namespace WeightSwarm.Node.Api.Control;
 /// </summary>
 public static class UnreachableNodeFormatter
 {
-    /// <summary>
-    /// The <c>Risk</c> value of a model that has enough copies, but a slice whose holders this node cannot reach.
-    /// </summary>
+    /// <summary>The <c>Risk</c> value for <see cref="ModelLossRisk.Unreachable"/>.</summary>
     public const string Risk = "unreachable";
 
     /// <summary>Reason code for a holder that is online but cannot be reached directly or through a relay.</summary>
     public const string NoPath = "no-path";
 
-    private const string Offline = "offline", CutOff = "cut-off";
+    private const string Offline = "offline", CutOff = "cut-off", DiskMissing = "disk-missing";
     private const int ShownIdLength = 12;
 
     /// <summary>Formats the ids of nodes that store a model: "the holders abc, def, ghi and 2 more".</summary>
@@ -43,6 +42,7 @@ public static class UnreachableNodeFormatter
         {
             NoPath => "no path",
             Offline => "offline",
+            DiskMissing => "disk missing",
             _ => "not connected",
         });
         return $"cannot be restored here now, because no holder can be reached{parts} " +
@@ -56,6 +56,7 @@ public static class UnreachableNodeFormatter
         {
             UnreachableReason.NoPath => NoPath,
             UnreachableReason.Offline => Offline,
+            UnreachableReason.DiskMissing => DiskMissing,
             _ => CutOff,
         },
     };

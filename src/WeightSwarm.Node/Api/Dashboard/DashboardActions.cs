@@ -20,7 +20,7 @@ internal sealed class DashboardActions(
     PauseHandler pausing, NetworkCommandHandler network, TestRestoreRunner testRestore,
     AddModelActions adding, AddModelPage addPage, DonationActions donations, DonatePage donatePage,
     BandwidthLimitActions limits, LimitsPage limitsPage, PinAndRemoveActions models,
-    SingleCopyAcknowledgement singleCopy)
+    CopyCountAcknowledgement copyCount)
     : IHttpRouteProvider
 {
     private delegate Task<T> FormHandler<T>(FormValues form, CancellationToken cancellation);
@@ -35,7 +35,8 @@ internal sealed class DashboardActions(
             network.JoinNetworkAsync(new JoinNetworkRequest { Invite = form["invite"] }, stop));
         MapChange(app, "create", (form, stop) =>
             network.CreateNetworkAsync(new CreateNetworkRequest { Name = form["name"] }, stop));
-        MapChange(app, "single-copy", (_, stop) => singleCopy.AcknowledgeAsync(stop));
+        MapChange(app, "single-copy", (_, stop) => copyCount.AcknowledgeSingleCopyAsync(stop));
+        MapChange(app, "few-copies", (_, stop) => copyCount.AcknowledgeFewCopiesAsync(stop));
         MapChange(app, "try-restore", (_, _) => testRestore.StartAsync());
         MapAction(app, "invite", async (_, stop) =>
             DashboardActionResult.Show(RenderInvitePage(await network.InviteAsync(stop))));

@@ -22,12 +22,17 @@ internal static class MetricDefinitions
         Diagnostics = new("weightswarm_troubles", "count",
             "number of current problems; omitted if there are none")
         { Label = "name, gravity" },
+        Deferred = new("weightswarm_troubles_deferred", "count", "how many of those warrant no alert yet")
+        { Label = "name, gravity" },
+        LastCopies = new("weightswarm_last_copy_models", "count", "models with one copy or none that warrant an alert"),
         Paused = new("weightswarm_paused", "0 or 1", "whether transfers and verification are paused");
 
     public static readonly MetricDefinition
         Models = new("weightswarm_models", "count", "models in the network, by risk level") { Label = "risk" },
         MinCopies = new("weightswarm_fewest_copies", "copies",
             "lowest copy count of any part of any model"),
+        MinOnlineCopies = new("weightswarm_fewest_online_copies", "copies",
+            "lowest count of online copies of any part of any model"),
         Nodes = new("weightswarm_nodes", "count", "other nodes in the network, online or absent") { Label = "state" },
         Peers = new("weightswarm_peers", "count", "nodes connected to this one");
 
@@ -64,8 +69,8 @@ internal static class MetricDefinitions
     /// <summary>All metrics, in output order.</summary>
     public static ImmutableArray<MetricDefinition> All { get; } =
     [
-        BuildInfo, NeedAttention, Diagnostics, Paused,
-        Models, MinCopies, Nodes, Peers,
+        BuildInfo, NeedAttention, Diagnostics, Deferred, LastCopies, Paused,
+        Models, MinCopies, MinOnlineCopies, Nodes, Peers,
         Donated, Used, Free, Held, Fetching, LastCheck, OldestCheck,
         Received, Sent, ProofRead,
         MonthTraffic, MonthCap, RelayOffered, RelayCircuits, RelayRate, RelayLimit, RelayMonth,

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using WeightSwarm.Core.Replication.Planning.Alerts;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
@@ -28,9 +29,32 @@ public sealed partial record Diagnostic(DiagnosticKind Kind, string About, strin
     /// <summary>The affected models or other items. Each item that is added triggers a notification.</summary>
     public IReadOnlyList<string> Items { get; init; } = [];
 
+    /// <summary>
+    /// The <see cref="Items"/>, or else the <c>About</c>, for which no notification is due yet, because the cause may
+    /// be an ordinary night.
+    /// </summary>
+    public IReadOnlyList<string> Deferred { get; init; } = [];
+
+    /// <summary>Whether this is only what remains to be done on a new node, rather than a fault.</summary>
+    public bool IsNextStep { get; init; }
+
     /// <summary>The first command in the remedy, ready to paste into a shell; empty if there is none.</summary>
     public string Command => QuotedRegex().Matches(Remedy).Select(quoted => quoted.Groups[1].Value)
         .FirstOrDefault(quoted => !SettingRegex().IsMatch(quoted), "");
+
+    internal Diagnostic WithState(AlertState state) =>
+        state == AlertState.Deferred ? this with { Deferred = [About] } : this;
+
+    /// <summary>Sets the items. One that is listed several times is deferred only if it is never due.</summary>
+    internal Diagnostic WithItems(IReadOnlyList<(string Item, AlertState State)> items) => this with
+    {
+        Items = [.. items.Select(each => each.Item)],
+        Deferred =
+        [
+            .. items.GroupBy(each => each.Item).Where(item => item.All(each => each.State == AlertState.Deferred))
+                .SelectMany(item => item.Select(each => each.Item)),
+        ],
+    };
 
     /// <summary>Returns the problem description and its remedy on one line.</summary>
     public override string ToString() => $"{Text}. {Remedy}";

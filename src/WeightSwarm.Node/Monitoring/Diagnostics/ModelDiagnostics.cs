@@ -1,12 +1,11 @@
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.Planning.Alerts;
 using WeightSwarm.Core.Replication.Planning.Counting;
-using WeightSwarm.Core.Replication.Planning.Forecasts;
-using WeightSwarm.Core.Replication.Planning.Selection;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
-using WeightSwarm.Node.State.Durability;
+using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Donations;
 
@@ -17,23 +16,30 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 /// </summary>
 internal sealed class ModelDiagnostics(
     SwarmCoreWorkQueue inbox, DonationLedger ledger, NetworkMembershipService network, PortForwardingAdvice ports,
-    SingleCopyAcknowledgement singleCopy, Clock clock) : IDiagnosticSource
+    CopyCountAcknowledgement acknowledgement, NodeStore store, Clock clock) : IDiagnosticSource
 {
     public async Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation)
     {
         // Counting a large catalogue is slow, so do it off the core's thread.
-        if (await inbox.QueryAsync(PeerReachability.FromCore, cancellation) is not { } reach) return [];
+        if (await inbox.QueryAsync(core => core?.GetReachability(clock.Now), cancellation) is not { } reach) return [];
+        reach = reach.WithView(NetworkDiagnostics.WithCurrentDonations(reach.View, ledger));
         return CheckModels(
-            NetworkDiagnostics.WithCurrentDonations(reach.View, ledger), clock.Now, reach, network.IsFounder,
-            ports.Text, singleCopy.AppliesTo(reach.View));
+            reach, network.IsFounder, ports.Text, acknowledgement.Find(reach),
+            isNew: !reach.Others.Any() && !store.Lifetimes.HasSeenPeers(reach.View.Self));
     }
 
+    /// <summary>Checks a snapshot. <paramref name="isNew"/> is whether this node has never had a peer.</summary>
     internal static IEnumerable<Diagnostic> CheckModels(
-        SwarmView view, Instant now, PeerReachability? reach = null, bool isFounder = false, string portAdvice = "",
-        bool acceptsSingleCopy = false)
+        PeerReachability reach, bool isFounder = false, string portAdvice = "", AcceptedCopies? accepted = null,
+        bool isNew = false)
     {
-        reach ??= new PeerReachability(view, new NodeConnectivity(view, [], []));
-        if (CheckAtRisk(view, now, reach, isFounder, portAdvice, acceptsSingleCopy) is { } risk) yield return risk;
+        var (view, alerts) = (reach.View, new AlertEvaluator(reach));
+        var atRisk = alerts.FindModelsAtRisk();
+        if (accepted?.Covers(atRisk) == true) atRisk = alerts.FindModelsAtRisk(acceptsSingleCopy: true);
+        if (atRisk.Count > 0)
+            yield return DescribeAtRisk(
+                [.. atRisk.OrderByDescending(m => m.Health.Risk == ModelLossRisk.Lost).ThenByDescending(m => m.State)],
+                reach, isFounder, portAdvice, isNew);
         if (CheckIncomplete(view) is { } incomplete) yield return incomplete;
         if (CheckOrigins(view, isFounder) is { } changed) yield return changed;
     }
@@ -59,40 +65,36 @@ internal sealed class ModelDiagnostics(
         };
     }
 
-    private static Diagnostic? CheckAtRisk(
-        SwarmView view, Instant now, PeerReachability reach, bool isFounder, string portAdvice,
-        bool acceptsSingleCopy)
+    private static Diagnostic DescribeAtRisk(
+        List<ModelAtRisk> models, PeerReachability reach, bool isFounder, string portAdvice, bool isNew)
     {
-        var endangered = ModelHealthReport.FromView(view, now).Models
-            .Where(m => m.Risk == ModelLossRisk.Lost || m.Risk == ModelLossRisk.Critical && !acceptsSingleCopy)
-            .Where(m => m.Entry.Slices > 0).ToList();
-        if (endangered.Count == 0) return null;
-        var next = new NextReplicaTimeEstimator(view, now);
-        var unwanted = new UnplaceableSliceFinder(view, now, reach.Connectivity);
-        var stuck = endangered
-            .Select(m => (m.Entry, m.Risk, m.Fetching, WhyNobody: unwanted.Find(view.Find(m.Entry.ModelId)!)))
-            .Where(m => m.Fetching == 0 || m.WhyNobody is { LacksPath: true })
-            // If another copy is about to be made, no action is needed.
-            .Where(m => m.WhyNobody is not null
-                || next.Estimate(view.Find(m.Entry.ModelId)!) is not { IsExpected: true })
-            .OrderByDescending(m => m.Risk).ToList();
-        if (stuck.Count == 0) return null;
-        var (first, risk, _, why) = stuck[0];
-        var text = stuck.Count > 1
-            ? $"{stuck.Count} models have at most one copy, and no node is making another: " +
-                SentenceFormatter.JoinFirst([.. stuck.Select(m => m.Entry.Model)])
-            : risk == ModelLossRisk.Lost ? $"Part of {first.Model} is lost: no node has a copy that can be relied on"
-            : $"{first.Model} is down to its last copy, and no node is making another";
-        var remedy = why is { LacksPath: true } ? UnreachableHolderDiagnostics.GetRemedy(reach, portAdvice)
-            : why is { SharesDomain: true } && SharedSubnetCheck.Check(view, now, isFounder) is { } subnet
-                ? subnet.Remedy
-            : risk == ModelLossRisk.Lost || why is null || NetworkDiagnostics.HasSpareNode(view, now)
-                ? $"Find out why: `weightswarm why {ShellQuoting.Quote(first.Model)}`"
-            : NetworkDiagnostics.GetInviteRemedy(view);
-        return new Diagnostic(DiagnosticKinds.ModelAtRisk, "", text, remedy)
-        {
-            Items = [.. stuck.Select(m => m.Entry.Model)],
-        };
+        var (view, alerts, (first, _, why)) = (reach.View, new AlertEvaluator(reach), models[0]);
+        var (name, isLost) = (first.Entry.Model, first.Risk == ModelLossRisk.Lost);
+        var names = SentenceFormatter.JoinFirst([.. models.Select(m => m.Health.Entry.Model)]);
+        var isNextStep = isNew && !isLost && models.TrueForAll(m => m.Health.Online == 1);
+        var text = isNextStep ? $"The only copy of {names} is on this machine so far"
+            : models.Count > 1
+                ? $"{models.Count} models have at most one copy{(models.Exists(IsPartlyOffline) ? " online" : "")}, " +
+                    $"and no node is making another: {names}"
+            : isLost ? $"Part of {name} is lost: no node has a copy that can be relied on"
+            : IsPartlyOffline(models[0])
+                ? $"{name} has {first.Online} of its {Plural.Format(first.Counted, "copy", "copies")} online, and no " +
+                    "node is making another"
+            : $"{name} is down to its last copy, and no node is making another";
+        var findOutWhy = $"Find out why: `weightswarm why {ShellQuoting.Quote(name)}`";
+        var remedy = isLost ? findOutWhy
+            : alerts.CheckIsolation() != AlertState.None ? NetworkDiagnostics.CreateIsolated(reach, portAdvice).Remedy
+            : why is { LacksPath: true } ? UnreachableHolderDiagnostics.GetRemedy(reach, portAdvice)
+            : why is null || IsPartlyOffline(models[0]) ? findOutWhy
+            : why.SharesDomain && SharedSubnetCheck.Check(view, reach.Now, isFounder) is { } subnet ? subnet.Remedy
+            : NetworkDiagnostics.HasSpareNode(view, reach.Now) ? findOutWhy : NetworkDiagnostics.GetInviteRemedy(reach);
+        var kind = isNextStep
+            ? DiagnosticKinds.ModelAtRisk with { Severity = Severity.Attention, Brief = "get a second copy" }
+            : DiagnosticKinds.ModelAtRisk;
+        return new Diagnostic(kind, "", text, remedy) { IsNextStep = isNextStep }
+            .WithItems([.. models.Select(m => (m.Health.Entry.Model, m.State))]);
+
+        static bool IsPartlyOffline(ModelAtRisk model) => model.Health.Online < model.Health.Counted;
     }
 
     /// <summary>

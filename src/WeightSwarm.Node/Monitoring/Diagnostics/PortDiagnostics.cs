@@ -1,6 +1,5 @@
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Platform.Linux;
-using WeightSwarm.Node.State.Durability;
 using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
@@ -12,7 +11,7 @@ internal sealed class PortDiagnostics(SwarmCoreWorkQueue inbox, AdvertisedEndpoi
     {
         var (isBehindNat, isRelayed) = await inbox.QueryAsync(
             core => core?.IsBehindNat == true
-                ? (true, PeerReachability.FromCore(core)?.IsRelayAvailable == true) : (false, false),
+                ? (true, core.GetReachability(core.Now)?.IsRelayAvailable == true) : (false, false),
             cancellation);
         if (!isBehindNat) return [];
         var (outside, local) = (endpoints.OutsidePorts, endpoints.LocalPorts);

@@ -1,7 +1,7 @@
-using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Replication.Planning.Alerts;
+using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Replication.Planning.Selection;
 using WeightSwarm.Node.Platform.Runtime;
-using WeightSwarm.Node.State.Durability;
 using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
@@ -14,48 +14,62 @@ internal sealed class UnreachableHolderDiagnostics(SwarmCoreWorkQueue inbox, Por
     : IDiagnosticSource
 {
     public async Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation) =>
-        await inbox.QueryAsync(PeerReachability.FromCore, cancellation) is { } reach
-        && Check(reach, reach.View.Watched, clock.Now, ports.Text) is { } diagnostic ? [diagnostic] : [];
+        await inbox.QueryAsync(core => core?.GetReachability(clock.Now), cancellation) is { } reach
+        && Check(reach, ports.Text) is { } diagnostic ? [diagnostic] : [];
 
     /// <summary>
     /// Reports models that cannot be restored or copied because the nodes that store them are unreachable. Returns null
-    /// if there are no such models, or if this node has no peers.
+    /// if there are no such models, if this node has no peers, or if it only lacks a relay that is away as usual.
     /// </summary>
-    internal static Diagnostic? Check(
-        PeerReachability reach, IEnumerable<ModelReplicationSnapshot> models, Instant now, string portAdvice)
+    internal static Diagnostic? Check(PeerReachability reach, string portAdvice)
     {
         if (!reach.Connectivity.HasPeers || reach.View.Nodes.Values.All(node => node.IsDialable)) return null;
-        var placement = new UnplaceableSliceFinder(reach.View, now, reach.Connectivity);
-        var (unrestorable, stalled, holders) = (new List<string>(), new List<string>(), new SortedSet<NodeId>());
-        foreach (var model in models)
-        {
-            var found = reach.Check(model);
-            if (found.Slices > 0 && found.Holders.Where(h => h.Reason == UnreachableReason.NoPath).ToList() is
-                { Count: > 0 } withoutPath)
-            {
-                unrestorable.Add(model.Entry.Model);
-                holders.UnionWith(withoutPath.Select(holder => holder.Node));
-            }
-            if (placement.Find(model) is { LacksPath: true }) stalled.Add(model.Entry.Model);
-        }
+        var items = new AlertEvaluator(reach).Classify(each => Find(each).Select(model => model.Name).Distinct());
+        if (items.Count == 0) return null;
+        var found = Find(reach).IntersectBy(items.Select(each => each.Item), model => model.Name).ToList();
         List<string> sentences = [];
-        if (unrestorable.Count > 0)
-            sentences.Add(
-                $"{SentenceFormatter.JoinFirst(unrestorable)} cannot be restored here, because this node cannot " +
-                $"reach {(holders.Count == 1 ? "the holder" : "the holders")} " +
-                SentenceFormatter.JoinFirst([.. holders.Select(holder => holder.ToString()[..12])]));
-        if (stalled.Count > 0)
+        AddUnreadable(found.FindAll(model => model.IsUnrestorable), names => $"{names} cannot be restored here");
+        AddUnreadable(
+            found.FindAll(model => !model.IsUnrestorable && model.Holders.Count > 0),
+            names => $"Only one copy of {names} can be read here");
+        if (found.Where(model => model.IsStalled).Select(model => model.Name).ToList() is { Count: > 0 } stalled)
             sentences.Add(
                 $"No more copies of {SentenceFormatter.JoinFirst(stalled)} can be made, because the nodes that could " +
                 "take one cannot reach any holder");
-        if (sentences.Count == 0) return null;
         sentences.Add("These nodes accept no incoming connections, and " + (reach.Connectivity.HasRelay
             ? "some run a version that cannot use the network's relay" : "no online member relays for them"));
         return new Diagnostic(
             DiagnosticKinds.HoldersUnreachable, "", string.Join(". ", sentences), GetRemedy(reach, portAdvice))
+            .WithItems(items);
+
+        void AddUnreadable(List<AffectedModel> models, Func<string, string> describe)
         {
-            Items = [.. unrestorable.Union(stalled)],
-        };
+            List<string> holders =
+                [.. models.SelectMany(model => model.Holders).Distinct().Order().Select(id => id.ToString()[..12])];
+            if (holders.Count > 0)
+                sentences.Add(
+                    $"{describe(SentenceFormatter.JoinFirst([.. models.Select(model => model.Name)]))}, because this " +
+                    $"node cannot reach the holder{(holders.Count == 1 ? "" : "s")} " +
+                    SentenceFormatter.JoinFirst(holders));
+        }
+    }
+
+    /// <summary><c>Holders</c> are those without a path, if too few copies can be read without them.</summary>
+    private sealed record AffectedModel(string Name, List<NodeId> Holders, bool IsUnrestorable, bool IsStalled);
+
+    private static IEnumerable<AffectedModel> Find(PeerReachability reach)
+    {
+        var placement = new UnplaceableSliceFinder(reach.View, reach.Now, reach.Connectivity);
+        foreach (var health in ModelHealthReport.Compute(reach).Models)
+        {
+            var isUnrestorable = health.Unreachable.Slices > 0;
+            var holders = health.Unreachable.Holders
+                .Where(holder => holder.Reason == UnreachableReason.NoPath && (isUnrestorable || health.LacksPath))
+                .Select(holder => holder.Node).ToList();
+            var isStalled = placement.Find(reach.View.Find(health.Entry.ModelId)!) is { LacksPath: true };
+            if (holders.Count > 0 || isStalled)
+                yield return new AffectedModel(health.Entry.Model, holders, isUnrestorable, isStalled);
+        }
     }
 
     internal static string GetRemedy(PeerReachability reach, string portAdvice) =>

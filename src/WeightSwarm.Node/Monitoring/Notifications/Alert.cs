@@ -12,6 +12,9 @@ internal sealed record Alert(Diagnostic Diagnostic, string About)
     /// <summary>Identifies the alert from one run of the diagnostics to the next.</summary>
     public (string Name, string About) Key => (Diagnostic.Kind.Name, About);
 
+    /// <summary>Whether it is too early to send the alert. One that was already sent is not resolved either.</summary>
+    public bool IsDeferred { get; init; }
+
     /// <summary>
     /// The alert's description. If the problem lists affected folders, models or nodes, the text names only the one
     /// that this alert is about.
@@ -25,9 +28,12 @@ internal sealed record Alert(Diagnostic Diagnostic, string About)
     public static IReadOnlyList<Alert> FromDiagnostics(IEnumerable<Diagnostic> diagnostics) =>
     [
         .. diagnostics.Where(diagnostic => diagnostic.Kind.Severity > Severity.Note || diagnostic.Items.Count > 0)
-            .SelectMany(diagnostic => diagnostic.Items.Count == 0
-                ? [new Alert(diagnostic, diagnostic.About)]
-                : diagnostic.Items.Select(item => new Alert(diagnostic, item)))
+            .SelectMany(diagnostic =>
+            {
+                var deferred = diagnostic.Deferred.ToHashSet();
+                return diagnostic.Items.DefaultIfEmpty(diagnostic.About)
+                    .Select(item => new Alert(diagnostic, item) { IsDeferred = deferred.Contains(item) });
+            })
             .DistinctBy(alert => alert.Key),
     ];
 }

@@ -10,13 +10,13 @@ internal sealed class AlertTracker
     private long? _firstCheckMs;
 
     /// <summary>
-    /// Records all current alerts at the given monotonic time. An alert that recurs after <paramref name="quietMs"/>
-    /// counts as new.
+    /// Records the current alerts that are not deferred, at the given monotonic time. An alert that recurs after
+    /// <paramref name="quietMs"/> counts as new.
     /// </summary>
     public void Record(IEnumerable<Alert> present, long nowMs, long quietMs)
     {
         _firstCheckMs ??= nowMs;
-        foreach (var alert in present)
+        foreach (var alert in present.Where(alert => !alert.IsDeferred))
             _seen[alert.Key] = _seen.TryGetValue(alert.Key, out var seen) && nowMs - seen.LastMs < quietMs
                 ? (seen.FirstMs, nowMs) : (nowMs, nowMs);
     }

@@ -20,7 +20,8 @@ internal static class NotificationScheduler
         long monotonicMs, long nowMs)
     {
         var before = history.Diagnostics.ToDictionary(diagnostic => (diagnostic.Name, diagnostic.About));
-        var raised = present.Where(alert => seen.GetDurationMs(alert.Key, monotonicMs) >= times.SettleMs
+        var due = present.Where(alert => !alert.IsDeferred).ToList();
+        var raised = due.Where(alert => seen.GetDurationMs(alert.Key, monotonicMs) >= times.SettleMs
             && ShouldRaise(alert, before.GetValueOrDefault(alert.Key), times, nowMs)).ToList();
         var presentKeys = present.Select(alert => alert.Key).ToHashSet();
         var resolved = history.Diagnostics.Where(
@@ -32,7 +33,7 @@ internal static class NotificationScheduler
             ? Math.Min(history.GapMs, times.TimeoutMs) : history.GapMs;
         // A clock that was set back must not suppress notifications.
         if (nowMs >= history.SentMs && nowMs - history.SentMs < gap) return null;
-        return new AlertChanges([.. raised], [.. resolved], present.Count(alert => !raised.Contains(alert)));
+        return new AlertChanges([.. raised], [.. resolved], due.Count - raised.Count);
     }
 
     public static NotificationHistory RecordDelivery(

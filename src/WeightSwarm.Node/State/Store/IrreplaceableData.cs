@@ -17,6 +17,7 @@ internal static class IrreplaceableData
     [
         PinnedModelStore.Prefix, UnsharedModelStore.Prefix, MonthlyTrafficStore.CapKey, NodePauseRequestStore.Key,
         NodePauseRequestStore.DurationKey, SingleCopyAcknowledgementStore.Key,
+        SingleCopyAcknowledgementStore.FewCopiesKey,
     ];
 
     // The additional tables are not salvaged, because a damaged row could delete, advertise or publish the wrong data.

@@ -94,14 +94,13 @@ public class HealthTests
     }
 
     [Fact]
-    public async Task Health_HighLossEstimate_IsNotShownAsSafe()
+    public async Task Health_HighLossEstimate_GetsARemark_ButTextAndJsonAgree()
     {
         var health = Samples.Health("org/model", "safe", 3);
         health.LossWithinAYear = 0.75;
         var result = await FakeDaemon.Run(new HealthReply { Models = { health } }, "health");
         Assert.Equal((0, ""), (result.Code, result.Error));
-        Assert.StartsWith("The model is not safe.\n", result.Out);
-        Assert.DoesNotContain(" safe ", result.Out.Replace("not safe", "", StringComparison.Ordinal));
+        Assert.StartsWith("The model is safe.\n", result.Out);
         Assert.Contains(
             "\norg/model: 3 of 3 copies, no spare node: invite one with `weightswarm invite`\n", result.Out,
             StringComparison.Ordinal);
@@ -155,7 +154,7 @@ public class HealthTests
         new ModelHealthTextReport(reply, TimeProvider.System).Write(new TextOutput(terminal, colour: false, 100));
         var piped = (await FakeDaemon.Run(reply, "health")).Out;
 
-        Assert.Matches(@"COPIES +WHOLE +RISK.*\norg/model +3 of 3 +1 +safe", terminal.ToString());
+        Assert.Matches(@"COPIES +WHOLE +RISK +ONLINE.*\norg/model +3 of 3 +1 +safe +2 ", terminal.ToString());
         Assert.Matches("COPIES +RISK", piped);
         Assert.Contains("org/model: 1 of 3 copies is whole", piped, StringComparison.Ordinal);
         Assert.Contains(

@@ -141,6 +141,7 @@ public class TextOutputTests
             b/b     3 of 3   safe   3 GB
 
             a/a: 2 of 3 copies, no spare node: invite one with `weightswarm invite`
+            b/b: 2 of its 3 copies online, and another copy is in progress
 
             """, result.Out);
         var wide = await FakeDaemon.Run(reply, "health", "--wide");

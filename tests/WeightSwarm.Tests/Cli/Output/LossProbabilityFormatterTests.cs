@@ -32,17 +32,15 @@ public class LossProbabilityFormatterTests
             Lifetime = new LifetimeInfo { Days = 180, Words = "a node stays 180 days" },
         };
         var text = await FakeDaemon.Run(reply, "health");
-        Assert.Matches(@"RISK   LOST IN A YEAR .*\n.*safe   1 in 40,000 .*\n.*lost   lost now .*\n", text.Out);
-        Assert.DoesNotContain("180 days", text.Out, StringComparison.Ordinal);
-        var wide = await FakeDaemon.Run(reply, "health", "--wide");
+        Assert.Matches(@"RISK   LOST IN A YEAR .*\n.*safe   unlikely .*\n.*lost   lost now .*\n", text.Out);
         Assert.Contains(
-            "\nChance of loss: a node stays 180 days; nodes are assumed to leave independently of each other; see " +
-            "docs/internals/durability.md\n",
-            wide.Out, StringComparison.Ordinal);
+            "\nThe chance of loss assumes that a node stays 180 days, ", text.Out, StringComparison.Ordinal);
         var json = await FakeDaemon.Run(reply, "health", "--json");
         Assert.Contains("\"loss_within_a_year\": 2.5E-05,\n", json.Out, StringComparison.Ordinal);
         Assert.Contains("\"lifetime\": {\n    \"days\": 180,\n    \"measured\": false,", json.Out,
             StringComparison.Ordinal);
+        reply.Lifetime.Measured = true;
+        Assert.Contains("safe   1 in 40,000 ", (await FakeDaemon.Run(reply, "health")).Out, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -1,5 +1,4 @@
 using WeightSwarm.Core.Cluster.Views;
-using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
 
@@ -14,7 +13,12 @@ public enum ModelLossRisk
     Thin,
     /// <summary>At least one model slice has half of its target number of replicas, or fewer.</summary>
     Endangered,
-    /// <summary>At least one model slice has only one replica.</summary>
+    /// <summary>
+    /// There are enough replicas to be safe or thin, but this node can read none of some slice, or for lack of a path
+    /// only one.
+    /// </summary>
+    Unreachable,
+    /// <summary>At least one model slice has only one replica that is online or away as usual.</summary>
     Critical,
     /// <summary>At least one model slice has no replica.</summary>
     Lost,
@@ -25,7 +29,7 @@ public enum ModelLossRisk
 /// <param name="Target">Target number of replicas per slice.</param>
 /// <param name="Counted">The fewest replicas that count towards the target, over all slices.</param>
 /// <param name="Fetching">The fewest replicas in progress, over all slices.</param>
-/// <param name="Online">The fewest online replicas, over all slices.</param>
+/// <param name="Online">The fewest counted replicas whose node and disk are online, over all slices.</param>
 /// <param name="WorstSlice">The first slice that has only <c>Counted</c> replicas.</param>
 /// <param name="SlicesBelowTarget">Number of slices with fewer replicas than the target.</param>
 /// <param name="Risk">The risk level.</param>
@@ -38,9 +42,24 @@ public sealed record ModelHealth(
     /// <see cref="Counted"/>.
     /// </summary>
     public int Whole { get; init; }
+
+    /// <summary>The fewest counted replicas that are online or whose node is away as usual, over all slices.</summary>
+    public int Expected { get; init; }
+
+    /// <summary>The number of <see cref="Expected"/> replicas below which the model cannot be safe.</summary>
+    public int Needed => Math.Min(2, Target);
+
+    /// <summary>Whether too few <see cref="Expected"/> replicas remain without those that have no path.</summary>
+    public bool LacksPath { get; init; }
+
+    /// <summary>The holders that this node cannot read from.</summary>
+    public UnreachableModelReplicas Unreachable { get; init; } = new([], 0);
 }
 
-/// <summary>The replication health of every model in a network snapshot, in the snapshot's order.</summary>
+/// <summary>
+/// The verdict on every model in a network snapshot, in the snapshot's order. Every report takes its risk level from
+/// here.
+/// </summary>
 public sealed record ModelHealthReport(ImmutableArray<ModelHealth> Models)
 {
     /// <summary>Returns the name of a risk level, as read by users and programs.</summary>
@@ -49,6 +68,7 @@ public sealed record ModelHealthReport(ImmutableArray<ModelHealth> Models)
         ModelLossRisk.Safe => "safe",
         ModelLossRisk.Thin => "thin",
         ModelLossRisk.Endangered => "endangered",
+        ModelLossRisk.Unreachable => "unreachable",
         ModelLossRisk.Critical => "critical",
         _ => "lost",
     };
@@ -56,12 +76,15 @@ public sealed record ModelHealthReport(ImmutableArray<ModelHealth> Models)
     /// <summary>Counts the models at a risk level.</summary>
     public int Count(ModelLossRisk risk) => Models.Count(model => model.Risk == risk);
 
+    /// <summary>Builds the report for a node that can connect to every node that is online.</summary>
+    public static ModelHealthReport FromView(SwarmView view, Instant now) =>
+        Compute(PeerReachability.FromView(view, now));
+
     /// <summary>Builds the report by counting every model slice's replicas, without formatting explanations.</summary>
-    public static ModelHealthReport FromView(SwarmView view, Instant now)
+    public static ModelHealthReport Compute(PeerReachability reach)
     {
-        var counter = new SliceReplicaCounter(view, now);
-        return new ModelHealthReport(
-            [.. view.Watched.Select(model => ComputeModelHealth(counter, model, view.Policy))]);
+        var nodes = new PlannerNodeTable(reach.View, reach.Now);
+        return new ModelHealthReport([.. reach.View.Watched.Select(model => ComputeModelHealth(reach, nodes, model))]);
     }
 
     /// <summary>
@@ -76,22 +99,33 @@ public sealed record ModelHealthReport(ImmutableArray<ModelHealth> Models)
         : ModelLossRisk.Thin;
 
     private static ModelHealth ComputeModelHealth(
-        SliceReplicaCounter counter, ModelReplicationSnapshot model, ReplicationPolicy policy)
+        PeerReachability reach, PlannerNodeTable nodes, ModelReplicationSnapshot model)
     {
-        int counted = int.MaxValue, fetching = int.MaxValue, online = int.MaxValue, worst = 0, below = 0;
-        var target = model.GetTarget(policy);
-        foreach (var (slice, slices) in ColocatedSliceRange.Split(model, counter.Nodes.View))
+        var most = model.Entry.Slices == 0 ? 0 : int.MaxValue;
+        int counted = most, fetching = most, online = most, expected = most, usable = most, worst = 0, below = 0;
+        var (target, tally) = (model.GetTarget(reach.View.Policy), new ModelReplicaCounter(nodes, model));
+        foreach (var (slice, slices) in ColocatedSliceRange.Split(model, reach.View))
         {
-            var counts = counter.TallySlice(model, slice).Counts;
+            var counts = tally.Count(slice, withOwnClaim: true).Counts;
             if (counts.Durable < counted) (counted, worst) = (counts.Durable, slice);
             if (counts.Durable < target) below += slices;
             fetching = Math.Min(fetching, counts.Claims);
-            online = Math.Min(online, counts.Online);
+            var copies = reach.CountCopies(tally, slice);
+            online = Math.Min(online, copies.Online);
+            expected = Math.Min(expected, copies.Expected);
+            usable = Math.Min(usable, copies.Expected - copies.NoPath);
         }
-        if (model.Entry.Slices == 0) counted = fetching = online = 0;
-        return new ModelHealth(model.Entry, target, counted, fetching, online, worst, below, GetRisk(counted, target))
+        var (risk, needed, unreachable) = (GetRisk(counted, target), Math.Min(2, target), reach.Check(model));
+        var lacksPath = usable < needed && expected >= needed;
+        // The worse levels already call for action, and say how few copies are left.
+        if (risk <= ModelLossRisk.Thin && (unreachable.Slices > 0 || lacksPath)) risk = ModelLossRisk.Unreachable;
+        else if (risk != ModelLossRisk.Lost && expected < needed) risk = ModelLossRisk.Critical;
+        return new ModelHealth(model.Entry, target, counted, fetching, online, worst, below, risk)
         {
-            Whole = Math.Min(counted, CountWhole(counter, model)),
+            Whole = Math.Min(counted, CountWhole(nodes, model)),
+            Expected = expected,
+            LacksPath = lacksPath,
+            Unreachable = unreachable,
         };
     }
 
@@ -99,13 +133,13 @@ public sealed record ModelHealthReport(ImmutableArray<ModelHealth> Models)
     /// Counts the complete copies of a model, at most one per failure domain. Partial copies are left out first, so
     /// that none takes the failure domain of a complete one.
     /// </summary>
-    private static int CountWhole(SliceReplicaCounter counter, ModelReplicationSnapshot model)
+    private static int CountWhole(PlannerNodeTable nodes, ModelReplicationSnapshot model)
     {
         var complete = model.Holders.RemoveAll(holder => holder.Verified.Count < model.Entry.Slices);
         if (complete.IsEmpty) return 0;
-        var tally = new ModelReplicaCounter(counter.Nodes, model with { Holders = complete, Claims = [] });
+        var tally = new ModelReplicaCounter(nodes, model with { Holders = complete, Claims = [] });
         var isExcluded = new bool[complete.Length];
-        foreach (var run in ColocatedSliceRange.Split(tally.Model, counter.Nodes.View))
+        foreach (var run in ColocatedSliceRange.Split(tally.Model, nodes.View))
         {
             tally.Count(run.First, withOwnClaim: true);
             for (var holder = 0; holder < complete.Length; holder++)

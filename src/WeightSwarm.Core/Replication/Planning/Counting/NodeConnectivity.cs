@@ -35,15 +35,19 @@ public enum ConnectivityFlags
 public sealed class NodeConnectivity(
     SwarmView view, IEnumerable<KeyValuePair<NodeId, V1.Node>> records, IEnumerable<NodeId> peers)
 {
-    private readonly SortedSet<NodeId> _ipv6 =
-        [.. records.Where(r => NodeRecordAddresses.GetIPv6Gossip(r.Value).Any()).Select(r => r.Key)];
     private readonly SortedSet<NodeId> _peers = [.. peers];
+
+    private SortedSet<NodeId> IPv6Nodes { get; init; } =
+        [.. records.Where(r => NodeRecordAddresses.GetIPv6Gossip(r.Value).Any()).Select(r => r.Key)];
 
     /// <summary>Whether any online member acts as a relay.</summary>
     public bool HasRelay { get; } = view.Nodes.Values.Any(node => node is { IsRelay: true, AbsentSinceMs: null });
 
     /// <summary>Whether this node has a stream to any other.</summary>
     public bool HasPeers => _peers.Count > 0;
+
+    internal NodeConnectivity WithPeers(SwarmView amended, IEnumerable<NodeId> more) =>
+        new(amended, [], _peers.Concat(more)) { IPv6Nodes = IPv6Nodes };
 
     /// <summary>Returns the ways to connect to a node; none if it is unknown.</summary>
     public ConnectivityFlags GetPaths(NodeId id)
@@ -52,7 +56,7 @@ public sealed class NodeConnectivity(
             : _peers.Contains(id) ? ConnectivityFlags.Peer : ConnectivityFlags.None;
         if (!view.Nodes.TryGetValue(id, out var node)) return paths;
         if (node.IsDialable) paths |= ConnectivityFlags.Dialable;
-        if (_ipv6.Contains(id)) paths |= ConnectivityFlags.IPv6;
+        if (IPv6Nodes.Contains(id)) paths |= ConnectivityFlags.IPv6;
         if (node.UsesRelays && HasRelay) paths |= ConnectivityFlags.Relayed;
         return paths | ConnectivityFlags.Outgoing;
     }

@@ -48,7 +48,7 @@ public sealed class NextReplicaTimeEstimator(SwarmView view, Instant now)
     }
 
     /// <summary>Whether a node that could take a model slice is working through other fetches.</summary>
-    private bool IsQueued(ModelReplicationSnapshot model, int slice) => (_busy ??= FindBusyNodes()).Exists(node =>
+    internal bool IsQueued(ModelReplicationSnapshot model, int slice) => (_busy ??= FindBusyNodes()).Exists(node =>
         node.FreeBytes >= model.Entry.GetSliceBytes(slice) && node.Declines.FindMatchingRule(model.Entry) is null
         && !model.IsStoredOn(node.Id, slice));
 

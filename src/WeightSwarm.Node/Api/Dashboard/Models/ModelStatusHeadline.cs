@@ -40,10 +40,14 @@ internal static class ModelStatusHeadline
         var state = health.Risk switch
         {
             "lost" => "Some parts of this model have no usable copy left.",
-            "critical" => "Only one copy is left.",
+            "critical" when counted == 1 => "Only one copy is left.",
             "safe" => wanted == 1 ? "One copy is required, and it exists." : $"All {wanted} required copies exist.",
             _ => $"{counted} of {wanted} required copies exist.",
         };
+        if (counted > 0)
+            state += health.Online == counted ? counted == 1 ? " It is online." : " All are online."
+                : health.Online == 0 ? " None is online."
+                : $" Only {health.Online} {(health.Online == 1 ? "is" : "are")} online.";
         var fetching = health.StalledBy == UnreachableNodeFormatter.NoPath ? 0 : health.Fetching;
         var next = fetching == 1 ? " Another copy is being made." : fetching > 1 ? " More copies are being made."
             : counted >= wanted || health.WantedByNobody.Length == 0 ? ""

@@ -28,7 +28,7 @@ internal static class ModelList
                     """))}</div>
                 """))}
             <ul class="rows">{Html.Each(rows, row => Html.Of($"""
-                <li class="model {row.Risk}" data-key="{row.Model.InfoHashV2}">
+                <li class="model {row.Risk}{(row.IsAccepted ? " accepted" : "")}" data-key="{row.Model.InfoHashV2}">
                 <div class="name">{RenderName(row.Model)}
                 <p class="small">{Describe(row, now)}</p>
                 {Html.Each(row.GetWarnings(), RenderWarning)}</div>
@@ -71,7 +71,7 @@ internal static class ModelList
             <p class="copies">{model.Counted} of {model.TargetCopies} copies<span>{(
                 model.Counted == 0 ? "no complete copy is left" : model.Counted == 1 ? "the last copy"
                 : model.Fetching > 0 ? $"{model.Whole} whole, {model.Fetching} downloading"
-                : $"{model.Whole} whole")}</span></p>
+                : $"{model.Whole} whole")}{(model.Counted == 0 ? "" : $", {model.Online} online")}</span></p>
             """)
         : IsCatalogued(row.Model) ? Html.Of($"""<p class="copies small">Copies not tracked by this node</p>""")
         : controls.IsOwner ? RenderRemoveButton(row.Model, controls) : Html.None;

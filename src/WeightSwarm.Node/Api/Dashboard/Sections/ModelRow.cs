@@ -10,21 +10,16 @@ namespace WeightSwarm.Node.Api.Dashboard.Sections;
 /// </summary>
 internal sealed record ModelRow(ModelInfo Model, ModelHealth? Health, ModelReadInfo? Read)
 {
-    // A model with a higher yearly chance of loss is not shown as safe, even if it meets its target.
-    private const double MaxSafeLossProbability = 0.05;
-    private static readonly string[] _risks = ["lost", "critical", "endangered", "thin", "safe", ""];
+    private static readonly string[] _risks = ["lost", "critical", "unreachable", "endangered", "thin", "safe", ""];
 
-    /// <summary>
-    /// The risk level for display; empty if unknown. "unreachable" is shown as "endangered", and "safe" as "thin" if
-    /// the chance of loss within a year exceeds 5 %.
-    /// </summary>
-    public string Risk => Health is null ? "" : Health.Risk == UnreachableNodeFormatter.Risk ? "endangered"
-        : Health.Risk == "safe" && IsShortLived ? "thin" : Health.Risk;
+    /// <summary>The risk level; empty if unknown.</summary>
+    public string Risk => Health?.Risk ?? "";
 
-    /// <summary>Whether the owner has run <c>acknowledge single-copy</c>, accepting a network of one node.</summary>
+    /// <summary>Whether the owner has accepted the copies that the network can hold, or has just begun.</summary>
     public bool IsSingleCopyAccepted { get; init; }
 
-    private bool IsShortLived => Health is { HasLossWithinAYear: true, LossWithinAYear: > MaxSafeLossProbability };
+    /// <summary>Whether the model is below its target, but not in a way that the owner wants to be warned of.</summary>
+    public bool IsAccepted => IsSingleCopyAccepted && Risk is ("critical" or "endangered");
 
     /// <summary>Returns rows, without licences, for the catalogued models stored here, most at risk first.</summary>
     public static List<ModelRow> ListHeld(HealthReply models, StatusReply node)
@@ -39,7 +34,9 @@ internal sealed record ModelRow(ModelInfo Model, ModelHealth? Health, ModelReadI
     }
 
     public static bool AcceptsSingleCopy(StatusReply node) =>
-        node.Troubles.Any(diagnostic => diagnostic.Name == DiagnosticKinds.SingleCopy.Name);
+        node.Troubles.FirstOrDefault(problem => problem.Name == DiagnosticKinds.ModelAtRisk.Name)?.NextStep
+        ?? node.Troubles.Any(
+            note => note.Name == DiagnosticKinds.SingleCopy.Name || note.Name == DiagnosticKinds.FewCopies.Name);
 
     public static IOrderedEnumerable<ModelRow> OrderByRisk(IEnumerable<ModelRow> rows) => rows
         .OrderBy(row => Array.IndexOf(_risks, row.Risk)).ThenByDescending(row => row.Health?.Origin?.ExtraCopies > 0)
@@ -58,9 +55,5 @@ internal sealed record ModelRow(ModelInfo Model, ModelHealth? Health, ModelReadI
             yield return $"Incomplete: it was added with {Plural.Format(missing.Count, "file")} missing";
         if (IsSingleCopyAccepted && model.Counted > 0) yield break;
         if (model.WantedByNobody.Length > 0) yield return $"No node is making another copy: {model.WantedByNobody}";
-        else if (IsShortLived)
-            yield return model.HasSpareNode
-                ? "The risk of loss within a year is high: request more copies with `weightswarm add --copies`"
-                : "If a node leaves, no spare node can replace its copy: invite one with `weightswarm invite`";
     }
 }

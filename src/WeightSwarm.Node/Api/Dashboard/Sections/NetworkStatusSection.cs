@@ -23,7 +23,7 @@ internal static class NetworkStatusSection
 
     private static string DescribeReachability(StatusReply node) =>
         node.Reach is null ? "This node is set up for testing, and reaches only nodes on this machine."
-        : node.Troubles.Any(diagnostic => diagnostic.Name == DiagnosticKinds.NobodyOnline.Name)
+        : node.NodesOnline == 0 && node.Troubles.Any(diagnostic => diagnostic.Name == DiagnosticKinds.NobodyOnline.Name)
             ? "No other node can be reached."
         : node.Troubles.Any(diagnostic => diagnostic.Name == DiagnosticKinds.PortsClosed.Name)
             ? node.Reach.RelayAvailable ? "Your ports are closed, so some nodes connect to you through a relay."

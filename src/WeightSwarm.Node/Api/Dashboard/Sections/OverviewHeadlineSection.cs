@@ -9,12 +9,14 @@ namespace WeightSwarm.Node.Api.Dashboard.Sections;
 internal static class OverviewHeadlineSection
 {
     private const string Note = "note", Danger = "danger", Acknowledge = "weightswarm acknowledge single-copy";
+    private const string FewCopies = CopyCountAcknowledgement.FewCopiesCommand;
 
     /// <summary>Returns the headline, which gives the number of problems that need attention.</summary>
     public static string GetTitle(StatusReply node) => (node.Network, GetActionItems(node).Count) switch
     {
         (null, _) => "Welcome",
         (_, 0) => "No problems",
+        (_, 1) when node.Troubles.Any(diagnostic => diagnostic.NextStep) => "Next step",
         (_, 1) => "1 problem needs attention",
         var (_, count) => $"{count} problems need attention",
     };
@@ -38,7 +40,8 @@ internal static class OverviewHeadlineSection
                 <ul class="troubles">{Html.Each(notes, note => Render([note], controls, now))}</ul></details>
                 """))}
             </div>
-            {(node.Network is null ? Html.None : StoredModelsDiagram.Render([.. held.Select(row => row.Risk)]))}
+            {(node.Network is null ? Html.None
+                : StoredModelsDiagram.Render([.. held.Select(row => row.IsAccepted ? "thin" : row.Risk)]))}
             </section>
             """);
     }
@@ -77,6 +80,8 @@ internal static class OverviewHeadlineSection
             {(controls.IsOwner ? RenderButton(first, controls) : Html.None)}
             {(controls.IsOwner && first.Remedy.Contains($"`{Acknowledge}`", StringComparison.Ordinal)
                 ? controls.Button("single-copy", "Use this machine on its own", Acknowledge) : Html.None)}
+            {(controls.IsOwner && first.Remedy.Contains($"`{FewCopies}`", StringComparison.Ordinal)
+                ? controls.Button("few-copies", "Accept these copies", FewCopies) : Html.None)}
             <p class="since">{since}</p>
             </li>
             """);

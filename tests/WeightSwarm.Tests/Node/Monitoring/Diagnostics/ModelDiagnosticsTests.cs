@@ -1,4 +1,6 @@
+using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Formats;
+using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Tests.Core.Replication.Planning;
 
@@ -6,13 +8,48 @@ namespace WeightSwarm.Tests.Node.Monitoring.Diagnostics;
 
 public sealed class ModelDiagnosticsTests
 {
+    private static IEnumerable<Diagnostic> Check(SwarmView view, AcceptedCopies? accepted = null, bool isNew = false) =>
+        ModelDiagnostics.CheckModels(
+            PeerReachability.FromView(view, SwarmFixture.Now), accepted: accepted, isNew: isNew);
+
+    [Fact]
+    public void FirstModel_OnANewNode_IsANextStep_ButALostPartIsNot()
+    {
+        var swarm = new SwarmFixture().With(SwarmFixture.Model(0, slices: 2)).Nodes(1, 1);
+        var lost = Assert.Single(Check(swarm.SeenBy(1), isNew: true));
+        Assert.Equal((Severity.Danger, false), (lost.Kind.Severity, lost.IsNextStep));
+        var first = Assert.Single(Check(swarm.Holds(1, 0, 1).SeenBy(1), isNew: true));
+        Assert.Equal((Severity.Attention, true), (first.Kind.Severity, first.IsNextStep));
+        Assert.Equal(Severity.Danger, Assert.Single(Check(swarm.SeenBy(1))).Kind.Severity);
+    }
+
+    [Fact]
+    public void OfflineHolders_AreAProblemAtOnce_ButItsAlertIsDeferred()
+    {
+        var view = new SwarmFixture().With(SwarmFixture.Model(0, slices: 1)).Nodes(1, 2).Node(3, absentMs: 2_000)
+            .Node(4, absentMs: 2_000).Holds(1, 0).Holds(3, 0).Holds(4, 0).SeenBy(1);
+        var problem = Assert.Single(Check(view));
+        Assert.StartsWith("org/model-0 has 1 of its 3 copies online", problem.Text, StringComparison.Ordinal);
+        Assert.Equal(["org/model-0"], problem.Deferred);
+    }
+
+    [Fact]
+    public void FewCopies_CoversOnlyAsManySingleCopiesAsThereWere()
+    {
+        var view = new SwarmFixture().With(SwarmFixture.Model(0, slices: 1)).Node(1).Node(2, free: 0).Holds(1, 0)
+            .SeenBy(1);
+        Assert.Empty(Check(view, new AcceptedCopies(Nodes: 2, SingleCopyModels: 1)));
+        Assert.Single(Check(view, new AcceptedCopies(Nodes: 2, SingleCopyModels: 0)));
+        Assert.Single(Check(view, new AcceptedCopies(Nodes: 2, SingleCopyModels: 1, Loss: "A copy is gone")));
+    }
+
     [Fact]
     public void LastCopy_IsReported_UntilSecondCopyExists()
     {
         var swarm = new SwarmFixture().WithCopies(3).With(SwarmFixture.Model(0, slices: 1)).Nodes(1, 3).Holds(1, 0);
-        var diagnostic = Assert.Single(ModelDiagnostics.CheckModels(swarm.SeenBy(1), SwarmFixture.Now));
+        var diagnostic = Assert.Single(Check(swarm.SeenBy(1)));
         Assert.Equal(("model-at-risk", "weightswarm why org/model-0"), (diagnostic.Kind.Name, diagnostic.Command));
-        Assert.Empty(ModelDiagnostics.CheckModels(swarm.Holds(2, 0).SeenBy(1), SwarmFixture.Now));
+        Assert.Empty(Check(swarm.Holds(2, 0).SeenBy(1)));
     }
 
     [Fact]
@@ -20,9 +57,11 @@ public sealed class ModelDiagnosticsTests
     {
         var view = new SwarmFixture().WithCopies(3).With(SwarmFixture.Model(0, slices: 1)).Nodes(1, 1).Holds(1, 0)
             .SeenBy(1);
-        var diagnostic = Assert.Single(ModelDiagnostics.CheckModels(view, SwarmFixture.Now));
+        var diagnostic = Assert.Single(Check(view));
         Assert.Contains("org/model-0 is down to its last copy", diagnostic.Text, StringComparison.Ordinal);
-        Assert.Equal(NetworkDiagnostics.CheckMembership(view, SwarmFixture.Now)!.Remedy, diagnostic.Remedy);
+        Assert.Equal(
+            NetworkDiagnostics.Check(PeerReachability.FromView(view, SwarmFixture.Now)).Single().Remedy,
+            diagnostic.Remedy);
     }
 
     [Fact]
@@ -30,10 +69,10 @@ public sealed class ModelDiagnosticsTests
     {
         var swarm = new SwarmFixture().WithCopies(3).With(SwarmFixture.Model(0, slices: 2)).Nodes(1, 1);
         var lost = Assert.Single(
-            ModelDiagnostics.CheckModels(swarm.Holds(1, 0).SeenBy(1), SwarmFixture.Now, acceptsSingleCopy: true));
+            Check(swarm.Holds(1, 0).SeenBy(1), new AcceptedCopies(Nodes: null)));
         Assert.Contains("is lost", lost.Text, StringComparison.Ordinal);
         Assert.Empty(
-            ModelDiagnostics.CheckModels(swarm.Holds(1, 0, 1).SeenBy(1), SwarmFixture.Now, acceptsSingleCopy: true));
+            Check(swarm.Holds(1, 0, 1).SeenBy(1), new AcceptedCopies(Nodes: null)));
     }
 
     [Fact]
@@ -42,7 +81,7 @@ public sealed class ModelDiagnosticsTests
         var view = new SwarmFixture().WithCopies(3).With(SwarmFixture.Model(0, slices: 1)).Nodes(1, 3).Holds(1, 0)
             .SeenBy(1);
         view = view with { Models = [view.Models[0] with { AddedMs = SwarmFixture.Now.UnixMs - 100 }] };
-        Assert.Empty(ModelDiagnostics.CheckModels(view, SwarmFixture.Now));
+        Assert.Empty(Check(view));
     }
 
     [Fact]
@@ -55,13 +94,13 @@ public sealed class ModelDiagnosticsTests
             WeightMetadata = new ModelWeightMetadata { ShardsPresent = 1, ShardsExpected = 2 },
         };
         var view = new SwarmFixture().With(incomplete).Nodes(1, 3).Holds(1, 0).SeenBy(1);
-        Assert.Empty(ModelDiagnostics.CheckModels(view, SwarmFixture.Now));
+        Assert.Empty(Check(view));
 
         var own = view.Models[0] with { Holders = [view.Models[0].Holders[0] with { InPlace = true }] };
-        var diagnostic = Assert.Single(ModelDiagnostics.CheckModels(view with { Models = [own] }, SwarmFixture.Now));
+        var diagnostic = Assert.Single(Check(view with { Models = [own] }));
         Assert.Equal(("model-incomplete", "weightswarm show org/model"), (diagnostic.Kind.Name, diagnostic.Command));
 
         var both = view with { Models = [own, own with { Entry = complete }] };
-        Assert.Empty(ModelDiagnostics.CheckModels(both, SwarmFixture.Now));
+        Assert.Empty(Check(both));
     }
 }

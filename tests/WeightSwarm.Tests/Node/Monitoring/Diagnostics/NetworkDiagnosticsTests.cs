@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Tests.Core.Replication.Planning;
 
@@ -8,8 +9,17 @@ namespace WeightSwarm.Tests.Node.Monitoring.Diagnostics;
 
 public sealed class NetworkDiagnosticsTests
 {
-    private static string? GetDiagnosticName(SwarmView? view) =>
-        NetworkDiagnostics.CheckMembership(view, SwarmFixture.Now)?.Kind.Name;
+    private static List<Diagnostic> Check(SwarmView view, AcceptedCopies? saved = null)
+    {
+        var reach = PeerReachability.FromView(view, SwarmFixture.Now);
+        var accepted = saved is null ? null : CopyCountAcknowledgement.Review(saved, reach);
+        return [.. NetworkDiagnostics.Check(reach, accepted)];
+    }
+
+    private static string? GetDiagnosticName(SwarmView view) => Check(view).SingleOrDefault()?.Kind.Name;
+
+    private static SwarmFixture CreateFriends() => new SwarmFixture().WithCopies(5).With(SwarmFixture.Model(0, 1))
+        .Nodes(1, 3).Holds(1, 0).Holds(2, 0);
 
     [Fact]
     public void SpareNode_RequiresMoreNodesThanTargetCopies()
@@ -41,21 +51,49 @@ public sealed class NetworkDiagnosticsTests
         Assert.Null(GetDiagnosticName(view with { Models = [view.Models[0] with { Holders = [holder] }] }));
     }
 
-    [Fact]
-    public void NobodyOnline_IsReported_WhenPeersAreAbsentOrUnknown()
+    [Theory]
+    [InlineData(5_000, 0, Severity.Attention, true)]
+    [InlineData(7_000, 0, Severity.Attention, false)]
+    [InlineData(7_000, 9_000, Severity.Note, false)]
+    public void NobodyOnline_IsGradedByTheAbsence_AndHidesNoLastingProblem(
+        long absentMs, long usualMs, Severity severity, bool isDeferred)
     {
-        Assert.Equal("nobody-online", GetDiagnosticName(null));
-        Assert.Equal(
-            "nobody-online", GetDiagnosticName(new SwarmFixture().Nodes(1, 1).Node(2, absentMs: 5_000).SeenBy(1)));
+        var view = new SwarmFixture().Node(1).Node(2, absentMs).SeenBy(1);
+        var other = view.Nodes[SwarmFixture.Id(2)] with { UsualAbsenceMs = usualMs };
+        var found = Check(view with { Nodes = view.Nodes.SetItem(other.Id, other) });
+        Assert.Equal(["nobody-online", "no-spare-node"], found.Select(problem => problem.Kind.Name));
+        Assert.Equal((severity, isDeferred), (found[0].Kind.Severity, found[0].Deferred.Count > 0));
     }
 
-    /// <summary>A node without links does not mark any peer as absent.</summary>
-    [Theory]
-    [InlineData(2_000, null)]
-    [InlineData(4_000, "nobody-online")]
-    public void NobodyOnline_IsReported_AfterAPeriodWithoutLinks(long silentMs, string? name)
+    [Fact]
+    public void FewCopies_IsOfferedAsARemedy_AndThenOnlyANote_AlsoAtNight()
     {
-        var view = new SwarmFixture().WithCopies(2).Nodes(1, 3).SeenBy(1);
-        Assert.Equal(name, NetworkDiagnostics.CheckMembership(view, SwarmFixture.Now, silentMs)?.Kind.Name);
+        var swarm = CreateFriends().Holds(3, 0);
+        Assert.EndsWith(
+            "`weightswarm acknowledge few-copies`", Assert.Single(Check(swarm.SeenBy(1))).Remedy,
+            StringComparison.Ordinal);
+        Assert.Equal("few-copies", Assert.Single(Check(swarm.SeenBy(1), new(Nodes: 3))).Kind.Name);
+        swarm.Node(3, absentMs: TimingProfile.Drill.NightMs);
+        Assert.Equal("few-copies", Assert.Single(Check(swarm.SeenBy(1), new(Nodes: 3))).Kind.Name);
+    }
+
+    [Fact]
+    public void FewCopies_LapsesAfterAnyLoss() => Assert.All(
+        [
+            CreateFriends().Holds(3, 0).Node(3, absentMs: TimingProfile.Drill.NightMs + 1),
+            CreateFriends().Holds(3, 0).Node(3, absentMs: TimingProfile.Drill.GraceMs + 1),
+            CreateFriends().Holds(3, 0).Node(3, draining: true),
+            CreateFriends().HoldsAway(3, awayMs: 1_000, 0),
+        ],
+        swarm => Assert.Equal("no-spare-node", Assert.Single(Check(swarm.SeenBy(1), new(Nodes: 3))).Kind.Name));
+
+    [Fact]
+    public void FewCopies_FollowsAGrowingNetwork_UntilItHasASpareNode()
+    {
+        static AcceptedCopies? Review(int nodes) => CopyCountAcknowledgement.Review(
+            new AcceptedCopies(Nodes: 2, SingleCopyModels: 1),
+            PeerReachability.FromView(CreateFriends().Nodes(1, nodes).SeenBy(1), SwarmFixture.Now));
+        Assert.Equal(new AcceptedCopies(Nodes: 5, SingleCopyModels: 0), Review(5));
+        Assert.Null(Review(6));
     }
 }

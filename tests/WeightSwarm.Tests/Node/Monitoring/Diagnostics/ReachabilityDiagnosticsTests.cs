@@ -1,7 +1,6 @@
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Node.Monitoring.Diagnostics;
-using WeightSwarm.Node.State.Durability;
 using WeightSwarm.Tests.Core.Replication.Planning;
 using static WeightSwarm.Tests.Core.Replication.Planning.SwarmFixture;
 
@@ -20,14 +19,14 @@ public sealed class ReachabilityDiagnosticsTests
     private static PeerReachability GetReach(SwarmFixture swarm, bool hasPeers = true)
     {
         var view = swarm.SeenBy(1);
-        return new PeerReachability(view, new NodeConnectivity(view, [], hasPeers ? [Id(Server)] : []));
+        return new PeerReachability(view, new NodeConnectivity(view, [], hasPeers ? [Id(Server)] : []), Now);
     }
 
     private static UnreachableModelReplicas CheckModel(SwarmFixture swarm, bool hasPeers = true) =>
         GetReach(swarm, hasPeers).Check(swarm.SeenBy(1).Models[0]);
 
     private static Diagnostic? Diagnose(SwarmFixture swarm) =>
-        UnreachableHolderDiagnostics.Check(GetReach(swarm), swarm.SeenBy(1).Models, Now, _advice);
+        UnreachableHolderDiagnostics.Check(GetReach(swarm), _advice);
 
     private static SwarmFixture CreateSubnets(params string[] subnets)
     {
@@ -83,16 +82,29 @@ public sealed class ReachabilityDiagnosticsTests
     {
         var swarm = CreateHomes().WithCopies(2).Holds(1, 0, 1).Claims(2, 0).Claims(2, 1);
         var atRisk = Assert.Single(
-            ModelDiagnostics.CheckModels(swarm.SeenBy(1), Now, GetReach(swarm), portAdvice: _advice));
+            ModelDiagnostics.CheckModels(GetReach(swarm), portAdvice: _advice));
         Assert.Equal(Diagnose(swarm)!.Remedy, atRisk.Remedy);
     }
 
     [Fact]
     public void NodeWithoutPeers_NamesPorts() => Assert.All(
-        [null, new SwarmFixture().Nodes(1, 1).SeenBy(1), new SwarmFixture().Nodes(1, 2).SeenBy(1)],
-        view => Assert.Contains(
-            Ports, NetworkDiagnostics.CheckMembership(view, Now, long.MaxValue, _advice)!.ToString(),
-            StringComparison.Ordinal));
+        [
+            NetworkDiagnostics.CreateNotJoined(_advice),
+            NetworkDiagnostics.CreateNoSpareNode(GetReach(new SwarmFixture().Nodes(1, 1), hasPeers: false), _advice),
+            NetworkDiagnostics.CreateIsolated(GetReach(new SwarmFixture().Nodes(1, 2), hasPeers: false), _advice),
+        ],
+        problem => Assert.Contains(Ports, problem.ToString(), StringComparison.Ordinal));
+
+    [Fact]
+    public void SecondCopy_WithoutAPath_IsReported() => Assert.StartsWith(
+        "Only one copy of org/model-0 can be read here",
+        Diagnose(CreateHomes().WithCopies(2).Holds(2, 0, 1).Holds(Server, 0, 1))!.Text, StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData(5_000, true)]
+    [InlineData(7_000, false)]
+    public void OfflineRelay_DefersTheAlertForANight(long absentMs, bool isDeferred) => Assert.Equal(
+        isDeferred, Diagnose(CreateHomes().Server(8, relays: true, absentMs).Holds(2, 0, 1))!.Deferred.Count > 0);
 
     [Fact]
     public void ClosedPorts_WithRelay_NeedNoAction()
@@ -111,7 +123,8 @@ public sealed class ReachabilityDiagnosticsTests
         Assert.Contains("100.64.0.0/24", founder.Text, StringComparison.Ordinal);
         Assert.Equal((Command, ""), (founder.Command, member.Command));
         Assert.Contains(Command, member.Remedy, StringComparison.Ordinal);
-        Assert.Equal(Command, Assert.Single(ModelDiagnostics.CheckModels(view, Now, isFounder: true)).Command);
+        var atRisk = ModelDiagnostics.CheckModels(PeerReachability.FromView(view, Now), isFounder: true);
+        Assert.Equal(Command, Assert.Single(atRisk).Command);
     }
 
     [Theory]

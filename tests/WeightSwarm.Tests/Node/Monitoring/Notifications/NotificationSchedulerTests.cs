@@ -27,6 +27,18 @@ public sealed class NotificationSchedulerTests
     }
 
     [Fact]
+    public void DeferredItem_IsNeitherRaisedNorResolved()
+    {
+        var (due, deferred) = (AtRisk("a"), AtRisk("a") with { Deferred = ["a"] });
+        Assert.Empty(Run(16 * Hour, _ => [deferred]));
+        // A laptop that has just woken needs a few minutes to start its repair.
+        Assert.Empty(Run(Hour, minute => [minute < 3 ? due : deferred]));
+        Assert.Equal(["+model-at-risk"], Run(Hour, _ => [due]));
+        Assert.Empty(Run(8 * Hour, _ => [deferred]));
+        Assert.Equal(["-model-at-risk"], Run(Hour, _ => []));
+    }
+
+    [Fact]
     public void TransientDiagnostic_DoesNotNotify() =>
         Assert.Empty(Run(Hour, minute => minute < 3 ? [Unavailable("/a")] : []));
 

@@ -1,0 +1,114 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Core.Replication.Planning.Selection;
+
+namespace WeightSwarm.Core.Replication.Planning.Alerts;
+
+/// <summary>Whether a condition is shown as a problem, and whether the owner is notified of it.</summary>
+public enum AlertState
+{
+    /// <summary>No problem: the condition does not hold, or ends when nodes that are away as usual return.</summary>
+    None,
+    /// <summary>A problem, but without a notification yet, because it may be an ordinary night.</summary>
+    Deferred,
+    /// <summary>A problem that is worth a notification.</summary>
+    Due,
+}
+
+/// <summary>A model with at most one copy to rely on, of which no node is making another.</summary>
+/// <param name="Health">The model's verdict.</param>
+/// <param name="State">Deferred or due.</param>
+/// <param name="Obstacle">Why no node can take a copy; null if some node could, or there is nothing to copy.</param>
+public sealed record ModelAtRisk(ModelHealth Health, AlertState State, PlacementFailure? Obstacle);
+
+/// <summary>
+/// Decides which risks are problems, and which problems are worth a notification now. One rule covers sleeping nodes:
+/// a risk is no problem if the return of the nodes that are away as usual would end it, and its notification is
+/// deferred if the return of the nodes that are not yet overdue would. Valid for one snapshot. Not thread-safe.
+/// </summary>
+public sealed class AlertEvaluator(PeerReachability reach)
+{
+    private PeerReachability? _usual, _awaited;
+
+    private PeerReachability Usual => _usual ??= reach.WithReturned(node => node.IsAwayAsUsual(reach.Now));
+
+    private PeerReachability Awaited => _awaited ??= reach.WithReturned(node => !IsOverdue(node));
+
+    // What the node knew before it slept may be out of date until it has heard from its peers.
+    private bool IsWaking => reach.AwakeMs < reach.View.Policy.Timings.OnlineMs;
+
+    /// <summary>The state of a problem that no peer's return would end: due, unless this node has just woken.</summary>
+    public AlertState Lasting => IsWaking && !reach.Connectivity.HasPeers ? AlertState.Deferred : AlertState.Due;
+
+    /// <summary>
+    /// Whether a member has been offline for longer than both a night and its usual absence. A node without peers
+    /// counts only the time that it has been awake, because the other may have been online while it slept.
+    /// </summary>
+    public bool IsOverdue(NetworkMemberSnapshot node) => !IsWaking
+        && Math.Min(node.GetAbsentMs(reach.Now), reach.Connectivity.HasPeers ? long.MaxValue : reach.AwakeMs)
+            > Math.Max(reach.View.Policy.Timings.NightMs, node.UsualAbsenceMs);
+
+    /// <summary>
+    /// Checks whether this node has lost its way into the network. If its own ports are closed, that depends on the
+    /// members that accept connections, and a peer on its LAN is no substitute for them.
+    /// </summary>
+    public AlertState CheckIsolation()
+    {
+        var members = reach.Others.ToList();
+        if (reach.View.Nodes.GetValueOrDefault(reach.View.Self) is { IsDialable: false }
+            && members.Exists(node => node.IsDialable))
+            members.RemoveAll(node => !node.IsDialable);
+        return members.Exists(node => node.AbsentSinceMs is null)
+            || members.TrueForAll(node => node.IsAwayAsUsual(reach.Now)) ? AlertState.None
+            : members.TrueForAll(IsOverdue) ? AlertState.Due : AlertState.Deferred;
+    }
+
+    /// <summary>Returns the items that a check finds and that are problems, each with its state.</summary>
+    public IReadOnlyList<(T Item, AlertState State)> Classify<T>(Func<PeerReachability, IEnumerable<T>> find)
+        where T : IComparable<T>
+    {
+        var found = find(reach).ToList();
+        if (found.Count == 0) return [];
+        SortedSet<T> usual = [.. Usual == reach ? found : find(Usual)];
+        SortedSet<T> awaited = [.. Awaited == reach ? found : find(Awaited)];
+        return
+        [
+            .. found.Where(usual.Contains)
+                .Select(item => (item, awaited.Contains(item) ? Lasting : AlertState.Deferred)),
+        ];
+    }
+
+    /// <summary>
+    /// Lists the models that are lost, or have too few copies that are online or away as usual and are not being
+    /// repaired. With <paramref name="acceptsSingleCopy"/>, a model that has only one copy needs no second.
+    /// </summary>
+    public IReadOnlyList<ModelAtRisk> FindModelsAtRisk(bool acceptsSingleCopy = false)
+    {
+        var scarce = ModelHealthReport.Compute(reach).Models
+            .Where(health => health.Entry.Slices > 0 && health.Expected < health.Needed).ToList();
+        if (scarce.Count == 0) return [];
+        RepairProgressChecker actual = new(reach, acceptsSingleCopy), usual = new(Usual, acceptsSingleCopy),
+            awaited = new(Awaited, acceptsSingleCopy);
+        List<ModelAtRisk> found = [];
+        foreach (var health in scarce)
+        {
+            var model = reach.View.Find(health.Entry.ModelId)!;
+            var (progress, obstacle) = actual.Check(model);
+            if (progress <= RepairProgress.Running || usual.Check(model).Progress < progress) continue;
+            var state = awaited.Check(model).Progress < progress ? AlertState.Deferred : Lasting;
+            found.Add(new ModelAtRisk(health, state, obstacle));
+        }
+        return found;
+    }
+
+    /// <summary>
+    /// Whether a copy has failed: its holder is overdue but still counted, reports its disk as unavailable, or failed
+    /// an audit.
+    /// </summary>
+    public bool HasFailedCopy(ModelReplicationSnapshot model) => model.Holders.Any(holder =>
+        !holder.Verified.IsEmpty && (!holder.Unavailable.IsEmpty
+            || reach.View.Nodes.TryGetValue(holder.Node, out var node) && IsOverdue(node)
+                && node.GetAbsentMs(reach.Now) <= reach.View.Policy.Timings.GraceMs
+            || !reach.View.FailedAudits.IsEmpty && holder.Verified.Slices.Any(
+                slice => reach.View.FailedAudits.ContainsKey(new(holder.Node, model.Entry.ModelId, slice)))));
+}

@@ -1,0 +1,44 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Core.Replication.Planning.Forecasts;
+using WeightSwarm.Core.Replication.Planning.Selection;
+
+namespace WeightSwarm.Core.Replication.Planning.Alerts;
+
+/// <summary>The state of a model's repair, best first. An idle one could start, but has not.</summary>
+internal enum RepairProgress { NotNeeded, Running, Idle, Blocked, Lost }
+
+/// <summary>
+/// Determines whether the slices that have too few copies to rely on are really being copied. Not thread-safe.
+/// </summary>
+internal sealed class RepairProgressChecker(PeerReachability reach, bool acceptsSingleCopy)
+{
+    private readonly PlannerNodeTable _nodes = new(reach.View, reach.Now);
+    private readonly UnplaceableSliceFinder _placement = new(reach.View, reach.Now, reach.Connectivity);
+    private readonly NextReplicaTimeEstimator _next = new(reach.View, reach.Now);
+
+    public (RepairProgress Progress, PlacementFailure? Obstacle) Check(ModelReplicationSnapshot model)
+    {
+        var (tally, needed) = (new ModelReplicaCounter(_nodes, model), Math.Min(2, model.GetTarget(reach.View.Policy)));
+        (RepairProgress Progress, PlacementFailure? Obstacle) result = (RepairProgress.NotNeeded, null);
+        foreach (var (slice, _) in ColocatedSliceRange.Split(model, reach.View))
+        {
+            var count = tally.Count(slice, withOwnClaim: true);
+            if (count.Counts.Durable == 0) return (RepairProgress.Lost, null);
+            var copies = reach.CountCopies(tally, slice);
+            if (result.Progress == RepairProgress.Blocked
+                || copies.Expected >= (acceptsSingleCopy ? Math.Min(needed, count.Counts.Durable) : needed)) continue;
+            var (obstacle, isFetching) = (_placement.Find(model, slice), count.Counts.Claims > 0);
+            if (copies.Online + count.Sources == 0 || obstacle is { LacksPath: true }
+                || !isFetching && !_placement.HasCandidate(model, slice))
+                result = (RepairProgress.Blocked, obstacle);
+            // A node fetches a few slices at a time, so the others wait their turn.
+            else if (isFetching || _next.IsQueued(model, slice)) result.Progress = RepairProgress.Running;
+            else if (result.Progress == RepairProgress.NotNeeded) result.Progress = RepairProgress.Idle;
+        }
+        // The first fetch of a new model starts after a delay. The remaining claims have stalled, so they are ignored.
+        return result.Progress == RepairProgress.Idle
+            && _next.Estimate(model with { Claims = [] }) is { IsExpected: true }
+            ? (RepairProgress.Running, null) : result;
+    }
+}

@@ -1,0 +1,124 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Proofs;
+
+namespace WeightSwarm.Core.Replication.Planning.Counting;
+
+/// <summary>The reason why this node cannot download from another.</summary>
+public enum UnreachableReason
+{
+    /// <summary>The other node is online, but the two nodes cannot connect, directly or through a relay.</summary>
+    NoPath,
+    /// <summary>The other node is offline.</summary>
+    Offline,
+    /// <summary>This node is not connected to any peer, so the problem may be local.</summary>
+    CutOff,
+    /// <summary>The node reports that the disk with its copy is unavailable.</summary>
+    DiskMissing,
+}
+
+/// <summary>The unreachable nodes that store a model, and the number of slices that only they have.</summary>
+public sealed record UnreachableModelReplicas(
+    IReadOnlyList<(NodeId Node, UnreachableReason Reason)> Holders, int Slices);
+
+/// <summary>
+/// Determines which peers are online and which of them this node can download from, at one time. Every report to the
+/// user starts from it, so that they all agree. Immutable.
+/// </summary>
+public sealed class PeerReachability(SwarmView view, NodeConnectivity connectivity, Instant now)
+{
+    /// <summary>The network, in which exactly the nodes that are shown as offline are absent.</summary>
+    public SwarmView View => view;
+
+    /// <summary>Which nodes can connect to each other.</summary>
+    public NodeConnectivity Connectivity => connectivity;
+
+    /// <summary>The time of the snapshot.</summary>
+    public Instant Now => now;
+
+    /// <summary>How long this node has been running since it last started or woke up, in milliseconds.</summary>
+    public long AwakeMs { get; init; } = long.MaxValue;
+
+    /// <summary>Whether this node can use a relay that is online.</summary>
+    public bool IsRelayAvailable => connectivity.GetPaths(view.Self).HasFlag(ConnectivityFlags.Relayed);
+
+    /// <summary>The members other than this node.</summary>
+    public IEnumerable<NetworkMemberSnapshot> Others => view.Nodes.Values.Where(node => node.Id != view.Self);
+
+    /// <summary>Assumes that this node can connect to every node that is online.</summary>
+    public static PeerReachability FromView(SwarmView view, Instant now) =>
+        new(view, new NodeConnectivity(view, [], view.Nodes.Keys), now);
+
+    /// <summary>Returns the same snapshot with an amended view, such as one with fewer models.</summary>
+    public PeerReachability WithView(SwarmView amended) => new(amended, connectivity, now) { AwakeMs = AwakeMs };
+
+    /// <summary>Returns the snapshot as it would be if some of the offline nodes were back.</summary>
+    public PeerReachability WithReturned(Func<NetworkMemberSnapshot, bool> isBack)
+    {
+        var back = Others.Where(node => node.AbsentSinceMs is not null && isBack(node))
+            .ToImmutableSortedDictionary(node => node.Id, node => node with { AbsentSinceMs = null });
+        if (back.IsEmpty) return this;
+        var amended = view with { Nodes = view.Nodes.SetItems(back) };
+        return new PeerReachability(amended, connectivity.WithPeers(amended, back.Keys), now) { AwakeMs = AwakeMs };
+    }
+
+    /// <summary>Whether a node is this one, or a member that is not offline.</summary>
+    public bool IsOnline(NodeId node) =>
+        node == view.Self || view.Nodes.GetValueOrDefault(node) is { AbsentSinceMs: null };
+
+    /// <summary>Whether a holder is online and does not report the disk with a slice as unavailable.</summary>
+    public bool IsOnline(ModelSlicesOnNode holder, int slice) =>
+        IsOnline(holder.Node) && !holder.Unavailable.Contains(slice);
+
+    /// <summary>Returns why this node cannot download from the given node; null if it can, and for itself.</summary>
+    public UnreachableReason? Check(NodeId node) => node == view.Self ? null
+        : !connectivity.HasPeers ? UnreachableReason.CutOff
+        : !IsOnline(node) ? UnreachableReason.Offline
+        : connectivity.CanConnect(view.Self, node) ? null : UnreachableReason.NoPath;
+
+    /// <summary>Finds a model's holders that this node cannot read from, and the slices that only they have.</summary>
+    public UnreachableModelReplicas Check(ModelReplicationSnapshot model)
+    {
+        List<(NodeId Node, UnreachableReason Reason)> holders = [];
+        foreach (var holder in model.Holders.Where(holder => !holder.Verified.IsEmpty))
+            if (Check(holder.Node) is { } reason) holders.Add((holder.Node, reason));
+            else if (!holder.Unavailable.IsEmpty) holders.Add((holder.Node, UnreachableReason.DiskMissing));
+        if (holders.Count == 0) return new UnreachableModelReplicas([], 0);
+        var reachable = model.Holders.Where(holder => Check(holder.Node) is null).ToList();
+        return new UnreachableModelReplicas(holders, ColocatedSliceRange.Split(model, view)
+            .Where(run => model.Holders.Any(holder => IsIntact(holder, run.First)) && !reachable.Exists(holder =>
+                IsIntact(holder, run.First) && IsOnline(holder, run.First) || holder.Trash.Contains(run.First)))
+            .Sum(run => run.Count));
+
+        bool IsIntact(ModelSlicesOnNode holder, int slice) => holder.Verified.Contains(slice)
+            && !view.FailedAudits.ContainsKey(new ReplicaKey(holder.Node, model.Entry.ModelId, slice));
+    }
+
+    /// <summary>
+    /// Lists the online nodes that store model data but cannot be reached from this node, directly or through a relay.
+    /// </summary>
+    public IReadOnlyList<NodeId> ListHoldersWithoutPath() =>
+    [
+        .. view.Watched.SelectMany(model => model.Holders).Where(holder => !holder.Verified.IsEmpty)
+            .Select(holder => holder.Node).Distinct().Where(node => Check(node) == UnreachableReason.NoPath).Order(),
+    ];
+
+    /// <summary>
+    /// Classifies the counted replicas of the slice that <paramref name="tally"/> counted last. <c>Expected</c> ones
+    /// are online or on a node that is away as usual; <c>NoPath</c> ones are online, but cannot be read from here.
+    /// </summary>
+    internal (int Online, int Expected, int NoPath) CountCopies(ModelReplicaCounter tally, int slice)
+    {
+        int online = 0, away = 0, noPath = 0;
+        for (var at = 0; at < tally.Statuses.Length; at++)
+        {
+            if (tally.Statuses[at] != ReplicaCountingDecision.Counted || tally.IsAway(at, slice)) continue;
+            var node = tally.Model.Holders[at].Node;
+            if (IsOnline(node)) online++;
+            else if (view.Nodes[node].IsAwayAsUsual(now)) away++;
+            if (Check(node) == UnreachableReason.NoPath) noPath++;
+        }
+        return (online, online + away, noPath);
+    }
+}

@@ -1,0 +1,40 @@
+using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Node.Monitoring.Diagnostics;
+
+namespace WeightSwarm.Node.Api.Http;
+
+/// <summary>Writes the metrics that repeat what <c>doctor</c> and <c>health</c> report.</summary>
+internal static class RiskMetrics
+{
+    /// <summary>Adds the current problems; <paramref name="all"/> is null until the first check has run.</summary>
+    public static void AddDiagnostics(PrometheusTextBuilder page, IReadOnlyList<Diagnostic>? all)
+    {
+        if (all is not null)
+        {
+            page.Add(MetricDefinitions.NeedAttention, all.Count(problem => problem.Kind.Severity > Severity.Note));
+            page.Add(MetricDefinitions.Diagnostics, SumByKind(all, problem => Math.Max(1, problem.Items.Count)));
+            page.Add(MetricDefinitions.Deferred, SumByKind(all, problem => problem.Deferred.Count));
+        }
+        page.Add(MetricDefinitions.LastCopies, (all ?? []).Where(problem => problem.Kind == DiagnosticKinds.ModelAtRisk)
+            .Sum(problem => problem.Items.Count - problem.Deferred.Count));
+    }
+
+    public static void AddNetwork(PrometheusTextBuilder page, PeerReachability reach)
+    {
+        var report = ModelHealthReport.Compute(reach);
+        page.Add(MetricDefinitions.Models, Enum.GetValues<ModelLossRisk>()
+            .Select(risk => (new[] { ModelHealthReport.FormatRisk(risk) }, (long)report.Count(risk))));
+        var models = report.Models.Where(model => model.Entry.Slices > 0).ToList();
+        if (models.Count > 0)
+        {
+            page.Add(MetricDefinitions.MinCopies, models.Min(model => model.Counted));
+            page.Add(MetricDefinitions.MinOnlineCopies, models.Min(model => model.Online));
+        }
+        var online = reach.Others.Count(node => reach.IsOnline(node.Id));
+        page.Add(MetricDefinitions.Nodes, [(["online"], online), (["absent"], reach.Others.Count() - online)]);
+    }
+
+    private static IEnumerable<(string[], long)> SumByKind(IEnumerable<Diagnostic> all, Func<Diagnostic, int> count) =>
+        all.GroupBy(problem => (problem.Kind.Name, problem.Kind.Severity))
+            .Select(kind => (new[] { kind.Key.Name, SeverityText.Format(kind.Key.Severity) }, (long)kind.Sum(count)));
+}

@@ -1,0 +1,169 @@
+using WeightSwarm.Core.Replication.Planning.Alerts;
+using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Donations;
+
+namespace WeightSwarm.Node.Monitoring.Diagnostics;
+
+/// <summary>What the owner of a node in a small network has accepted.</summary>
+/// <param name="Nodes">Number of independent nodes that can hold a copy; null for <c>single-copy</c>.</param>
+/// <param name="SingleCopyModels">How many models may have only one copy, because no other node can take one.</param>
+/// <param name="Loss">A sentence on what has been lost since; empty if nothing has.</param>
+internal sealed record AcceptedCopies(int? Nodes, int SingleCopyModels = 0, string Loss = "")
+{
+    public bool IsLapsed => Loss.Length > 0;
+
+    /// <summary>Whether the models that have only one copy are within what the owner has accepted.</summary>
+    public bool Covers(IEnumerable<ModelAtRisk> models) => !IsLapsed && (Nodes is null or <= 1
+        || models.Count(model => model.Health.Counted == 1) <= SingleCopyModels);
+
+    /// <summary>
+    /// Creates the note that is shown instead of the warnings. For a node that is alone it advises on port forwarding,
+    /// because the node cannot tell whether an invited one is trying and failing to connect.
+    /// </summary>
+    public Diagnostic CreateNote(string portAdvice) => Nodes is { } nodes
+        ? new(
+            DiagnosticKinds.FewCopies, "",
+            $"The members can hold only {Plural.Format(nodes, "copy", "copies")} of each model, and no node can take " +
+            "over if one leaves. You have acknowledged that; the loss of a copy is still reported",
+            $"To report it as a problem again: `{CopyCountAcknowledgement.FewCopiesCommand} --undo`")
+        : new(
+            DiagnosticKinds.SingleCopy, "",
+            "This node is alone in its network, so a model is lost if its disk fails. You have acknowledged that; " +
+            "damage and loss are still reported" + (portAdvice.Length == 0 ? ""
+                : $". If someone has tried to join with an invite, their node cannot reach this one. {portAdvice}"),
+            "To report single copies as a problem again: `weightswarm acknowledge single-copy --undo`");
+}
+
+/// <summary>
+/// Records that the owner accepts the few copies that a small network can hold, or the single copy of a node that is
+/// alone. This only turns the warnings about it into a note; replication and risk levels are unaffected. Thread-safe.
+/// </summary>
+internal sealed class CopyCountAcknowledgement(
+    NodeStore store, NetworkMembershipService network, SwarmCoreWorkQueue inbox, DonationLedger ledger, Clock clock)
+{
+    public const string FewCopiesCommand = "weightswarm acknowledge few-copies";
+
+    // Keeps a check from writing back an acknowledgement that the owner has just replaced or withdrawn.
+    private readonly Lock _lock = new();
+
+    /// <exception cref="CommandException">The node has no network, or is not alone in it.</exception>
+    public async Task AcknowledgeSingleCopyAsync(CancellationToken cancellation)
+    {
+        var (id, reach) = await ReadAsync(cancellation);
+        if (reach?.Others.Any() != false)
+            throw Refuse(
+                "not-alone",
+                "this network has other nodes, which could hold more copies: `weightswarm doctor` shows why they do " +
+                $"not, and `{FewCopiesCommand}` accepts the copies that they can hold");
+        if (store.SingleCopy.IsSetFor(id)) return;
+        store.SingleCopy.Save(id);
+        ForgetNotifications();
+    }
+
+    /// <exception cref="CommandException">The node has no network, or that has a spare node or a failed copy.
+    /// </exception>
+    public async Task AcknowledgeFewCopiesAsync(CancellationToken cancellation)
+    {
+        var (id, reach) = await ReadAsync(cancellation);
+        if (reach is null)
+            throw Refuse("not-joined", "this node has not reached its network yet: `weightswarm doctor` shows why");
+        if (NetworkDiagnostics.HasSpareNode(reach.View, reach.Now))
+            throw Refuse(
+                "has-spare-node",
+                "this network has more nodes than copies, so there is nothing to acknowledge: `weightswarm health` " +
+                "shows what a model lacks");
+        if (DescribeFailedCopy(reach) is { } failure)
+            throw Refuse("copy-failed", char.ToLowerInvariant(failure[0]) + failure[1..]);
+        lock (_lock)
+        {
+            if (Find(reach) is not { IsLapsed: false }) ForgetNotifications();
+            store.SingleCopy.SaveFewCopies(
+                id, (NetworkDiagnostics.CountStoring(reach.View, reach.Now), CountSingleCopyModels(reach)));
+        }
+    }
+
+    public void WithdrawSingleCopy() => store.SingleCopy.Save(null);
+
+    public void WithdrawFewCopies()
+    {
+        lock (_lock) store.SingleCopy.SaveFewCopies(default, null);
+    }
+
+    /// <summary>
+    /// Returns what the owner has accepted, or null. An acknowledgement follows the network as it improves, and ends
+    /// when it is no longer needed, so that a later loss is always reported.
+    /// </summary>
+    public AcceptedCopies? Find(PeerReachability reach)
+    {
+        if (network.Network is not { } id) return null;
+        if (store.SingleCopy.IsSetFor(id))
+        {
+            if (!reach.Others.Any()) return new AcceptedCopies(Nodes: null);
+            TryWrite(WithdrawSingleCopy);
+        }
+        lock (_lock)
+        {
+            if (store.SingleCopy.FindFewCopies(id) is not { } saved) return null;
+            var accepted = Review(new AcceptedCopies(saved.Nodes, saved.SingleCopyModels), reach);
+            (int, int)? current = accepted is null ? null : (accepted.Nodes ?? 0, accepted.SingleCopyModels);
+            if (current != saved) TryWrite(() => store.SingleCopy.SaveFewCopies(id, current));
+            return accepted;
+        }
+    }
+
+    /// <summary>Compares <c>few-copies</c> with the network as it is now; null if that has a spare node.</summary>
+    internal static AcceptedCopies? Review(AcceptedCopies saved, PeerReachability reach)
+    {
+        var nodes = NetworkDiagnostics.CountStoring(reach.View, reach.Now);
+        if (nodes > reach.View.Policy.Copies) return null;
+        if (nodes < saved.Nodes)
+            return saved with { Loss = $"They could hold {saved.Nodes} when you acknowledged that, so a copy is gone" };
+        if (DescribeFailedCopy(reach) is { } failure) return saved with { Loss = failure };
+        // Just after startup, the view may still lack models.
+        var isCurrent = saved.SingleCopyModels == 0 || reach.AwakeMs < reach.View.Policy.Timings.OnlineMs;
+        return new AcceptedCopies(
+            nodes, isCurrent ? saved.SingleCopyModels : Math.Min(saved.SingleCopyModels, CountSingleCopyModels(reach)));
+    }
+
+    private static string? DescribeFailedCopy(PeerReachability reach) =>
+        reach.View.Watched.FirstOrDefault(new AlertEvaluator(reach).HasFailedCopy)?.Entry.Model is { } model
+            ? $"A copy of {model} can no longer be read: `weightswarm why {ShellQuoting.Quote(model)}` shows which"
+            : null;
+
+    private static int CountSingleCopyModels(PeerReachability reach) =>
+        ModelHealthReport.Compute(reach).Models.Count(model => model.Counted < model.Needed);
+
+    private static CommandException Refuse(string code, string message) => new(CommandExitCode.Refused, code, message);
+
+    private static void TryWrite(Action write)
+    {
+        try
+        {
+            write();
+        }
+        catch (NodeStoreException e) when (e is not DatabaseCorruptException)
+        {
+            // A full disk must not stop the check that reports it. The next check tries again.
+        }
+    }
+
+    private async Task<(NetworkId, PeerReachability?)> ReadAsync(CancellationToken cancellation)
+    {
+        var (id, reach) =
+            await inbox.QueryNetworkAsync(core => (core.Network, core.GetReachability(clock.Now)), cancellation);
+        return (id, reach?.WithView(NetworkDiagnostics.WithCurrentDonations(reach.View, ledger)));
+    }
+
+    // Otherwise recipients would be told that these are resolved, and a loss soon after would count as reported.
+    private void ForgetNotifications()
+    {
+        store.Notifications.ForgetProblem(DiagnosticKinds.ModelAtRisk.Name);
+        store.Notifications.ForgetProblem(DiagnosticKinds.NoSpareNode.Name);
+        store.Notifications.ForgetProblem(DiagnosticKinds.SharedSubnet.Name);
+    }
+}

@@ -1,0 +1,53 @@
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Cli.Commands;
+
+/// <summary>
+/// <c>acknowledge single-copy</c> and <c>few-copies</c>: stop a node that is alone, or in a small network, from warning
+/// that no more copies can be made.
+/// </summary>
+internal static class AcknowledgeCommand
+{
+    public static Command Create(CommandLine commandLine)
+    {
+        return new Command("acknowledge", "Stop warning that the network has too few nodes")
+        {
+            CreateSubcommand(
+                "single-copy", isFew: false,
+                "Turn off the single-copy warning until another node joins; damage and loss are still reported"),
+            CreateSubcommand(
+                "few-copies", isFew: true,
+                "Accept that every member that can hold a copy has one; the loss of a copy is still reported"),
+        };
+
+        Command CreateSubcommand(string name, bool isFew, string description)
+        {
+            var undo = new Option<bool>("--undo") { Description = $"Turn the {name} warning back on" };
+            var command = new Command(name, description) { undo };
+            commandLine.Bind(
+                command, parsed => new SingleCopyRequest { Acknowledged = !parsed.GetValue(undo), FewCopies = isFew },
+                RunAsync);
+            return command;
+        }
+    }
+
+    private static async Task<ExitCode> RunAsync(SingleCopyRequest request, CliSession session)
+    {
+        using var daemon = await session.ConnectAsync();
+        session.BeginChange("weightswarm doctor");
+        var reply = await daemon.Client.AcknowledgeSingleCopyAsync(request, daemon.Unary());
+        session.Print(
+            "acknowledge",
+            json => json.WriteBoolean(reply.FewCopies ? "few_copies" : "single_copy", reply.Acknowledged),
+            text => text.Hanging("", (reply.FewCopies, reply.Acknowledged) switch
+            {
+                (true, true) => "Having no spare node is no longer reported as a problem. The loss of a copy is " +
+                    "still reported, and `weightswarm health` still shows the risk.",
+                (true, false) => "From now on, having no spare node is reported as a problem again.",
+                (false, true) => "Until another node joins, having a single copy is no longer reported as a " +
+                    "problem. Damage and loss are still reported, and `weightswarm health` still shows the risk.",
+                _ => "From now on, having a single copy is reported as a problem again.",
+            }));
+        return ExitCode.Ok;
+    }
+}
