@@ -1,6 +1,4 @@
-using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.Networking.Pausing;
 using WeightSwarm.Node.Networking.Torrents;
@@ -24,12 +22,13 @@ internal sealed class MetricsCollector(
     {
         var page = new PrometheusTextBuilder();
         page.Add(MetricDefinitions.BuildInfo, [([DaemonVersion.Text], 1)]);
-        if (diagnostics.All is { } all) AddDiagnostics(page, all);
+        RiskMetrics.AddDiagnostics(page, diagnostics.All);
         page.Add(MetricDefinitions.Paused, gate.IsPaused ? 1 : 0);
-        var (peers, held, fetching, view) = await inbox.QueryAsync(
-            core => (core?.Peers.Count() ?? 0, core?.Held, core?.Fetching, core?.View), cancellation);
+        var (peers, held, fetching, reach) = await inbox.QueryAsync(
+            core => (core?.Peers.Count() ?? 0, core?.Held, core?.Fetching, core?.GetReachability(clock.Now)),
+            cancellation);
         // Counting a large catalogue is slow, so do it off the core's thread.
-        if (view is not null) AddNetwork(page, view, clock.Now);
+        if (reach is not null) RiskMetrics.AddNetwork(page, reach);
         page.Add(MetricDefinitions.Peers, peers);
         page.Add(MetricDefinitions.Donated, ledger.DonatedBytes);
         var donations = ledger.GetStatus();
@@ -61,26 +60,6 @@ internal sealed class MetricsCollector(
     }
 
     private static int CountSlices(IEnumerable<SliceSet>? sets) => sets?.Sum(set => set.Count) ?? 0;
-
-    private static void AddDiagnostics(PrometheusTextBuilder page, IReadOnlyList<Diagnostic> all)
-    {
-        page.Add(MetricDefinitions.NeedAttention, all.Count(diagnostic => diagnostic.Kind.Severity > Severity.Note));
-        page.Add(MetricDefinitions.Diagnostics, all.GroupBy(diagnostic => diagnostic.Kind)
-            .Select(kind => (new[] { kind.Key.Name, SeverityText.Format(kind.Key.Severity) },
-                (long)kind.Sum(diagnostic => Math.Max(1, diagnostic.Items.Count)))));
-    }
-
-    private static void AddNetwork(PrometheusTextBuilder page, SwarmView view, Instant now)
-    {
-        var report = ModelHealthReport.FromView(view, now);
-        page.Add(MetricDefinitions.Models, Enum.GetValues<ModelLossRisk>()
-            .Select(risk => (new[] { ModelHealthReport.FormatRisk(risk) }, (long)report.Count(risk))));
-        var models = report.Models.Where(model => model.Entry.Slices > 0).ToList();
-        if (models.Count > 0) page.Add(MetricDefinitions.MinCopies, models.Min(model => model.Counted));
-        var others = view.Nodes.Values.Where(node => node.Id != view.Self).ToList();
-        var online = others.Count(node => node.AbsentSinceMs is null);
-        page.Add(MetricDefinitions.Nodes, [(["online"], online), (["absent"], others.Count - online)]);
-    }
 
     private void AddChecks(PrometheusTextBuilder page)
     {
