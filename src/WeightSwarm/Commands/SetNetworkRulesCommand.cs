@@ -6,7 +6,7 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>network set</c>: changes the network rules, or one model's target number of copies.</summary>
 internal static class SetNetworkRulesCommand
 {
-    private sealed record Options(string? Model, string? Copies, string? Domains, string? MakeRoom);
+    private sealed record Options(string? Model, string? Copies, string? Domains, string? MakeRoom, string? Rescue);
 
     public static Command Create(CommandLine commandLine)
     {
@@ -23,7 +23,12 @@ internal static class SetNetworkRulesCommand
         var makeRoom = new Option<string>("--make-room")
         {
             Description = "Let nodes with full disks delete copies of well-replicated models to make room for models " +
-                "with fewer copies. Each model keeps at least 3 copies and at least half its target",
+                "with fewer copies. Each model keeps at least 3 copies and at least half its target, except " +
+                "with --rescue",
+        }.AcceptOnlyFromAmong("on", "off");
+        var rescue = new Option<string>("--rescue")
+        {
+            Description = "Let --make-room leave a model with 2 copies, to make a second copy of a model that has 1",
         }.AcceptOnlyFromAmong("on", "off");
         var model = new Option<string>("--model")
         {
@@ -34,41 +39,43 @@ internal static class SetNetworkRulesCommand
         var command = new Command(
             "set", "Change the network rules or a model's number of copies (requires the founder's key)")
         {
-            copies, domains, makeRoom, model,
+            copies, domains, makeRoom, rescue, model,
         };
         return commandLine.Bind(
             command,
             parsed => new Options(
-                parsed.GetValue(model), parsed.GetValue(copies), parsed.GetValue(domains), parsed.GetValue(makeRoom)),
+                parsed.GetValue(model), parsed.GetValue(copies), parsed.GetValue(domains), parsed.GetValue(makeRoom),
+                parsed.GetValue(rescue)),
             (options, session) =>
                 options.Model is null ? SetRulesAsync(options, session) : SetModelAsync(options, session));
     }
 
     private static async Task<ExitCode> SetRulesAsync(Options options, CliSession session)
     {
-        if (options is { Copies: null, Domains: null, MakeRoom: null })
+        if (options is { Copies: null, Domains: null, MakeRoom: null, Rescue: null })
             throw CliException.Usage("specify what to change: --copies N, --domains subnet|node, --make-room on|off, " +
-                "or --model MODEL --copies N");
+                "--rescue on|off, or --model MODEL --copies N");
         var request = new SetNetworkRequest
         {
             Copies = options.Copies is null ? 0 : ParseCopies(options.Copies),
             Domains = options.Domains ?? "",
         };
         if (options.MakeRoom is not null) request.MakeRoom = options.MakeRoom == "on";
+        if (options.Rescue is not null) request.Rescue = options.Rescue == "on";
         using var daemon = await session.ConnectAsync();
         var reply = await daemon.Client.SetNetworkAsync(request, daemon.Unary());
-        return request.MakeRoom && !reply.Network.MakeRoom
-            ? throw new CliException(ExitCode.Failure, "old-daemon",
-                "the running daemon is too old for --make-room. Restart it with this version, then repeat the command")
-            : NetworkCommand.Print(session, reply);
+        var ignored = request.MakeRoom && !reply.Network.MakeRoom ? "--make-room"
+            : request.Rescue && !reply.Network.Rescue ? "--rescue" : null;
+        return ignored is null ? NetworkCommand.Print(session, reply)
+            : throw new CliException(ExitCode.Failure, "old-daemon",
+                $"the running daemon is too old for {ignored}. Restart it with this version, then repeat the command");
     }
 
     private static async Task<ExitCode> SetModelAsync(Options options, CliSession session)
     {
-        if (options.Domains is not null)
-            throw CliException.Usage("--domains applies to the whole network: leave out --model");
-        if (options.MakeRoom is not null)
-            throw CliException.Usage("--make-room applies to the whole network: leave out --model");
+        var option = options.Domains is not null ? "--domains" : options.MakeRoom is not null ? "--make-room"
+            : options.Rescue is not null ? "--rescue" : null;
+        if (option is not null) throw CliException.Usage($"{option} applies to the whole network: leave out --model");
         if (options.Copies is null) throw CliException.Usage("--model requires --copies N or --copies default");
         var request = new SetModelCopiesRequest
         {

@@ -22,6 +22,7 @@ internal static class NetworkReport
         writer.WriteBoolean("charter_known", network.CharterKnown);
         writer.WriteBoolean("private", network.Private);
         if (network.MakeRoom) writer.WriteBoolean("make_room", true);
+        if (network.Rescue) writer.WriteBoolean("rescue", true);
     }
 
     /// <summary>Writes whether <c>network join</c> reached a member, and the addresses that it tried.</summary>
@@ -61,6 +62,7 @@ internal static class NetworkReport
             + (network.Domains == "subnet" ? "at most one per subnet, operator or site" : "at most one per node")
             + $"; parts of {ByteSize.FormatCompact(network.SliceBytes)}"
             + (network.MakeRoom ? "; nodes with full disks make room for new models" : "")
+            + (network.MakeRoom && network.Rescue ? ", down to 2 copies for a model that has 1" : "")
             + (network.Pace == "drill" ? "; short timers for testing" : ""));
         text.Field("Models", network.Private
             ? "private: kept off the public DHT, peer exchange and local discovery"

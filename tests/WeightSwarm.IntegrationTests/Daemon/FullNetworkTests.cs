@@ -13,7 +13,9 @@ public sealed partial class FullNetworkTests
     {
         await using var swarm = await Swarm.StartAsync(nodes: 4, copies: 4, slice: "8MiB");
         Assert.True((await swarm[0].AskAsync("network")).GetProperty("network").GetProperty("make_room").GetBoolean());
-        await swarm[0].AskAsync("network", "set", "--make-room", "off");
+        Assert.True((await swarm[0].AskAsync("network")).GetProperty("network").GetProperty("rescue").GetBoolean());
+        var rules = await swarm[0].AskAsync("network", "set", "--make-room", "off", "--rescue", "off");
+        Assert.False(rules.GetProperty("network").TryGetProperty("rescue", out _));
         for (var node = 1; node < 4; node++) await swarm.DonateAsync(node, "7MiB");
         await swarm.AddAsync(0, ModelFolder.Create(swarm.At("old"), seed: 1, shards: 1, 4 * ModelFolder.MiB), Old);
         await swarm.WaitForCopiesAsync(swarm[0], Old, 4);

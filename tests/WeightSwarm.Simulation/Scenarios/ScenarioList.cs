@@ -9,7 +9,7 @@ internal static class ScenarioList
         new Draining(), new Trimming(), new TrimmingWhileFlapping(), new StolenKey(),
         new Pinning(), new FullNetwork("full", makesRoom: true, pins: false),
         new FullNetwork("full-pinned", makesRoom: true, pins: true),
-        new FullNetwork("full-off", makesRoom: false, pins: false), new Overcommitted(),
+        new FullNetwork("full-off", makesRoom: false, pins: false), new FullNetworkOfThree(), new Overcommitted(),
         new SplitDay(), new FlappingFour(), new OneWay(), new SwizzleClog(), new ClockFaults(), new DiskFaults(),
         new Replay("replay", 90), new Replay("replay-10", 10), new LeaseRenewals(), new GarbageFlood(),
         new Sybil("sybil-16", 16), new Sybil("sybil-2k", 2_000), new Eclipse(), new ClonedNode(),

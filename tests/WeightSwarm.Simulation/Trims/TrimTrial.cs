@@ -34,8 +34,8 @@ internal sealed class TrimTrial
     {
         _setting = setting;
         _random = new SplitMix64(SplitMix64.Mix(seed));
-        var count = setting.Copies + ReplicaDeletionProcedure.TrimMargin + 1 +
-            (int)_random.NextBelow(setting.MaxSurplus);
+        var count = (setting.Rescues ? SpaceRebalancePlan.RescueFloor
+            : setting.Copies + ReplicaDeletionProcedure.TrimMargin) + 1 + (int)_random.NextBelow(setting.MaxSurplus);
         _holders = new TrimHolder[count];
         for (var n = 0; n < count; n++) _holders[n] = CreateHolder(n);
         _delays = new long[count, count];
@@ -56,8 +56,8 @@ internal sealed class TrimTrial
 
     public TrimOutcome Run()
     {
-        // The floor is N if any holder drains, and N + h if all trim.
-        var required = _setting.Copies +
+        // The floor is N if any holder drains, N + h if all trim, and two in a rescue.
+        var required = _setting.Rescues ? 2 : _setting.Copies +
             (_holders.All(h => h.Reason == SliceDeletionReason.Trim) ? ReplicaDeletionProcedure.TrimMargin : 0);
         var floor = Math.Min(Intact, required);
         foreach (var holder in _holders.Where(h => h.Alive))
@@ -78,8 +78,8 @@ internal sealed class TrimTrial
             Number = number,
             Public = _public[number],
             Rule = new ReplicaDeletionProcedure(id, _setting.Timings, _random.Split()),
-            Reason = _random.NextBelow(100) < _setting.DrainPercent
-                ? SliceDeletionReason.Drain : SliceDeletionReason.Trim,
+            Reason = _random.NextBelow(100) < _setting.DrainPercent ? SliceDeletionReason.Drain
+                : _setting.Rescues ? SliceDeletionReason.MakeRoom : SliceDeletionReason.Trim,
             Alive = _random.NextBelow(100) >= _setting.DeadPercent,
             Side = (int)_random.NextBelow(2),
             ClockMs = _random.NextBelow(_setting.SkewMs + 1),
@@ -201,6 +201,7 @@ internal sealed class TrimTrial
         var facts = new ReplicaDeletionInput
         {
             Target = _setting.Copies,
+            CopiesToLeave = _setting.Rescues ? SpaceRebalancePlan.RescueFloor : null,
             Holders = ImmutableCollectionsMarshal.AsImmutableArray(holders.ToArray()),
             Intents = ImmutableCollectionsMarshal.AsImmutableArray(intents.ToArray()),
             MonitorsUnreachable = 2 * reached < _holders.Length - 1,

@@ -99,6 +99,7 @@ public sealed class SimulatorTests
     [InlineData("full", 9)]
     [InlineData("full-pinned", 9)]
     [InlineData("full-off", 9)]
+    [InlineData("full-three", 3)]
     [InlineData("drain", 9)]
     [InlineData("drain-30", 20)]
     [InlineData("one-as", 20)]

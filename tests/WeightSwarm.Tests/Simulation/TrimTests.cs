@@ -60,9 +60,15 @@ public sealed class TrimTests
         }
     }
 
-    private static void AssertFloorHolds(int drainPercent, int maxSurplus, int trials)
+    [Fact]
+    public void ConcurrentRescues_LeaveTwoCopies() =>
+        AssertFloorHolds(new TrimSetting { Rescues = true, MaxSurplus = 3 }, trials: 2_000);
+
+    private static void AssertFloorHolds(int drainPercent, int maxSurplus, int trials) =>
+        AssertFloorHolds(new TrimSetting { DrainPercent = drainPercent, MaxSurplus = maxSurplus }, trials);
+
+    private static void AssertFloorHolds(TrimSetting setting, int trials)
     {
-        var setting = new TrimSetting { DrainPercent = drainPercent, MaxSurplus = maxSurplus };
         var tally = TrimTally.Run(setting, trials, FirstSeed);
         Assert.True(tally.BelowFloor == 0,
             $"{tally.BelowFloor} of {tally.Trials} trials went below the floor, first with seed " +

@@ -21,6 +21,11 @@ public sealed record ReplicationPolicy(int Copies, TimingProfile Timings, Failur
     /// <summary>Whether a full node may delete well-replicated slices to store under-replicated ones.</summary>
     public bool RebalancesWhenFull { get; init; }
 
+    /// <summary>
+    /// Whether <see cref="RebalancesWhenFull"/> may leave only two replicas, to give a slice with one a second.
+    /// </summary>
+    public bool RescuesSingleCopies { get; init; }
+
     /// <summary>The default: five replicas, production timings, one replica per subnet, 1 GiB slices.</summary>
     public static ReplicationPolicy Default { get; } = new(5, TimingProfile.Real, FailureDomainRule.Subnet, 1L << 30);
 }

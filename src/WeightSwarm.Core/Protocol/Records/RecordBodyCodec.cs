@@ -76,6 +76,7 @@ public static class RecordBodyCodec
                 SliceBytes = (ulong)charter.Policy.SliceBytes,
                 Private = charter.Policy.IsPrivate,
                 MakeRoom = charter.Policy.RebalancesWhenFull,
+                Rescue = charter.Policy.RescuesSingleCopies,
             },
         };
         body.Curators.AddRange(charter.Curators.Select(c => new V1.Curator
@@ -210,6 +211,7 @@ public static class RecordBodyCodec
     {
         IsPrivate = body.Private,
         RebalancesWhenFull = body.MakeRoom,
+        RescuesSingleCopies = body.Rescue,
     };
 
     private static bool IsValid(V1.Charter body) =>

@@ -34,6 +34,10 @@ internal sealed record ReplicaDeletionInput
     /// null to require the model's target number.
     /// </summary>
     public int? CopiesToLeave { get; init; }
+    /// <summary>
+    /// The number of which a third may be on nodes on probation. That is none of the two replicas that a rescue leaves.
+    /// </summary>
+    public int ProbationBasis => CopiesToLeave is SpaceRebalancePlan.RescueFloor ? CopiesToLeave.Value : Target;
     /// <summary>The reason why this node may not delete any model slice now, or null if it may.</summary>
     public string? BlockedReason { get; init; }
     /// <summary>Whether fewer than half of the nodes that monitor this node are reachable.</summary>

@@ -108,21 +108,21 @@ internal sealed class ReplicaDeletionProcedure(NodeId self, TimingProfile timing
 
     /// <summary>Counts other nodes' replicas in distinct failure domains, as known from gossip.</summary>
     public static int CountSeen(ReplicaDeletionInput input) =>
-        CountIndependent(input.Holders.Where(h => h.Counts), input.Target);
+        CountIndependent(input.Holders.Where(h => h.Counts), input.ProbationBasis);
 
     /// <summary>
     /// Counts the replicas that this node could rely on if it deleted its own: those on online nodes that do not plan
     /// to delete theirs. Replicas that share a failure domain count once.
     /// </summary>
     public static int CountAvailable(ReplicaDeletionInput input) =>
-        CountIndependent(input.Holders.Where(h => h.Counts && !HasIntent(input, h.Node)), input.Target);
+        CountIndependent(input.Holders.Where(h => h.Counts && !HasIntent(input, h.Node)), input.ProbationBasis);
 
     /// <summary>Counts the replicas proved during this attempt, at most one per failure domain.</summary>
     public static int CountProven(ReplicaDeletionAttempt attempt, ReplicaDeletionInput input) =>
         CountIndependent(input.Holders.Where(holder =>
         holder.Counts && !attempt.Excluded.Contains(holder.Node) &&
         attempt.Proofs.TryGetValue(holder.Node, out var outcome) && outcome == StorageChallengeOutcome.Proven),
-        input.Target);
+        input.ProbationBasis);
 
     private ReplicaDeletionStep Wait(ReplicaDeletionAttempt attempt, ReplicaDeletionInput input, Instant now)
     {

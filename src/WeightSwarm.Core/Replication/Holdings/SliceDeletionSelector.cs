@@ -77,7 +77,7 @@ internal sealed class SliceDeletionSelector(
         _candidates = [];
         foreach (var demand in demands) ChooseForDemand(demand, before, reader, view.Policy.Timings);
         rebalancer.Update(view, isAllowed: demands.IsEmpty && conditions.BlockedReason is null, now);
-        foreach (var (slice, copiesToLeave) in rebalancer.GetReleases())
+        foreach (var (slice, copiesToLeave) in rebalancer.GetReleases(view))
             _candidates.TryAdd(
                 (slice.Model, slice.Slice),
                 new SliceDeletionCandidate(SliceDeletionReason.MakeRoom, 0, DeadlineUnixMs: null, BlockedReason: null)

@@ -7,9 +7,17 @@ namespace WeightSwarm.Core.Replication.Holdings;
 
 /// <summary>
 /// A local replica that could be deleted to free space for another model. <c>Others</c> counts the independent replicas
-/// that other nodes intend to keep, and <c>Floor</c> is the minimum that must remain.
+/// that other nodes intend to keep, and <c>Floor</c> is the minimum that must remain, except in a rescue.
 /// </summary>
-internal sealed record DeletableReplica(Hash256 Model, int Slice, long Bytes, int Others, int Floor);
+internal sealed record DeletableReplica(Hash256 Model, int Slice, long Bytes, int Others, int Floor)
+{
+    /// <summary>
+    /// Returns how many replicas must remain elsewhere, in favour of a slice that has <paramref name="copies"/>. A
+    /// replica is listed despite its floor only for a rescue, which ends as soon as the other slice has a second copy.
+    /// </summary>
+    public int GetCopiesToLeave(int copies) =>
+        copies <= 1 && Others < Floor ? SpaceRebalancePlan.RescueFloor : Math.Max(Floor, copies + 1);
+}
 
 /// <summary>The slices of one model to fetch, and the local replicas to delete to free space for them.</summary>
 internal sealed record SpaceRebalancePlan(
@@ -17,6 +25,9 @@ internal sealed record SpaceRebalancePlan(
 {
     /// <summary>Maximum length of <see cref="Fetches"/>, and of <see cref="Releases"/>.</summary>
     public const int MaxSlices = ReplicaDeletionManager.MaxPending - ReplicaDeletionManager.MaxTrims;
+
+    /// <summary>The replicas that remain under <see cref="ReplicationPolicy.RescuesSingleCopies"/>.</summary>
+    public const int RescueFloor = 2;
 
     /// <summary>
     /// Returns how many replicas of a slice must remain when one is deleted to make space for another model: half the
@@ -27,8 +38,9 @@ internal sealed record SpaceRebalancePlan(
         Math.Max(3, (Math.Max(model.GetCataloguedTarget(policy), policy.Copies) + 1) / 2);
 
     /// <summary>
-    /// Lists the local slices that have at least <see cref="GetFloor"/> replicas elsewhere, most replicated first. Ties
-    /// go to the model of which this node stores least, last slice first, so that complete copies stay intact.
+    /// Lists the local slices that have at least <see cref="GetFloor"/> replicas elsewhere, or enough for a rescue.
+    /// The latter come last, and otherwise the most replicated first. Ties go to the model of which this node stores
+    /// least, last slice first, so that complete copies stay intact.
     /// </summary>
     public static List<DeletableReplica> ListSpare(
         SwarmView view, ReplicationState replication, PeerReplicaFinder reader)
@@ -41,16 +53,21 @@ internal sealed record SpaceRebalancePlan(
             var held = replication.GetReleasable(entry.ModelId).Slices.Where(slice => slice < entry.Slices).ToList();
             var heldBytes = held.Sum(entry.GetSliceBytes);
             foreach (var slice in held)
-                if (reader.Read(entry.ModelId, slice) is { } facts
-                    && ReplicaDeletionProcedure.CountAvailable(facts) is var others && others >= floor)
+            {
+                var facts = reader.Read(entry.ModelId, slice)!;
+                var others = ReplicaDeletionProcedure.CountAvailable(facts);
+                if (others >= floor || view.Policy.RescuesSingleCopies && RescueFloor
+                    <= ReplicaDeletionProcedure.CountAvailable(facts with { CopiesToLeave = RescueFloor }))
                     spare.Add(
                         (new DeletableReplica(entry.ModelId, slice, entry.GetSliceBytes(slice), others, floor),
                             heldBytes));
+            }
         }
         return
         [
-            .. spare.OrderByDescending(s => s.Slice.Others).ThenBy(s => s.HeldBytes).ThenBy(s => s.Slice.Model)
-                .ThenByDescending(s => s.Slice.Slice).Select(s => s.Slice),
+            .. spare.OrderBy(s => s.Slice.Others < s.Slice.Floor).ThenByDescending(s => s.Slice.Others)
+                .ThenBy(s => s.HeldBytes).ThenBy(s => s.Slice.Model).ThenByDescending(s => s.Slice.Slice)
+                .Select(s => s.Slice),
         ];
     }
 
@@ -65,7 +82,8 @@ internal sealed record SpaceRebalancePlan(
     public static SpaceRebalancePlan? Create(
         IReadOnlyList<SliceAwaitingSpace> wanted, int copies, IEnumerable<DeletableReplica> spare, long freeBytes)
     {
-        var available = spare.Where(s => s.Others > copies && s.Model != wanted[0].Model).Take(MaxSlices).ToList();
+        var available = spare.Where(s => s.Others >= s.GetCopiesToLeave(copies) && s.Model != wanted[0].Model)
+            .Take(MaxSlices).ToList();
         var (capacity, fetchBytes) = (freeBytes + available.Sum(s => s.Bytes), 0L);
         ImmutableArray<SliceAwaitingSpace> fetches =
             [.. wanted.Take(MaxSlices).TakeWhile(slice => (fetchBytes += slice.Bytes) <= capacity)];

@@ -23,10 +23,12 @@ internal sealed class SpaceRebalancer(
     private long? _startMs;
     private RebalanceRound? _round;
 
-    private sealed class RebalanceRound(SpaceRebalancePlan exchange, int copies, Instant started)
+    private sealed class RebalanceRound(
+        SpaceRebalancePlan exchange, int copies, ReplicationPolicy policy, Instant started)
     {
         public SpaceRebalancePlan Exchange { get; } = exchange;
         public Hash256 Model => Exchange.Fetches[0].Model;
+        public ReplicationPolicy Policy { get; } = policy;
         public Instant Started { get; } = started;
         /// <summary>Replica count of the needed slices, including replicas that other nodes are about to add.</summary>
         public int Copies { get; set; } = copies;
@@ -46,11 +48,13 @@ internal sealed class SpaceRebalancer(
 
     /// <summary>
     /// Returns the local slices to delete now to make room for an under-replicated model. Each comes with the number of
-    /// replicas that must remain on other nodes.
+    /// replicas that must remain on other nodes. A change of the rules, or at a model's origin, applies at once.
     /// </summary>
-    public IEnumerable<(DeletableReplica Slice, int CopiesToLeave)> GetReleases() =>
-        _round is { Unproven.Count: 0 } round
-            ? round.Exchange.Releases.Select(slice => (slice, Math.Max(slice.Floor, round.Copies + 1))) : [];
+    public IEnumerable<(DeletableReplica Slice, int CopiesToLeave)> GetReleases(SwarmView view) =>
+        _round is { Unproven.Count: 0 } round && round.Policy == view.Policy
+            ? round.Exchange.Releases.Where(slice => view.Find(slice.Model) is { Origin.HasChanged: false })
+                .Select(slice => (slice, slice.GetCopiesToLeave(round.Copies)))
+            : [];
 
     /// <summary>
     /// Starts, re-evaluates or ends a round of freeing space. Call it after every planner pass.
@@ -96,7 +100,7 @@ internal sealed class SpaceRebalancer(
             _retryMs.Remove(model);
         var reader = new PeerReplicaFinder(view, self, now);
         var spare = SpaceRebalancePlan.ListSpare(view, replication, reader);
-        var mostCopies = spare.Count == 0 ? 0 : spare[0].Others;
+        var mostCopies = spare.Count == 0 ? 0 : spare.Max(slice => slice.Others);
         foreach (var group in shortages.Where(s => s.Copies < mostCopies && !_retryMs.ContainsKey(s.Model))
             .GroupBy(s => (s.Copies, s.Model)).OrderBy(group => group.Key))
         {
@@ -106,7 +110,7 @@ internal sealed class SpaceRebalancer(
             if (sources.Count == 0 || CountCopies(view, group.Key.Model, group.Key.Copies, now.UnixMs) is not { } copies
                 || SpaceRebalancePlan.Create([.. sources.Select(s => s.Slice)], copies, spare, replication.FreeBytes)
                     is not { } exchange) continue;
-            _round = new RebalanceRound(exchange, copies, now);
+            _round = new RebalanceRound(exchange, copies, view.Policy, now);
             foreach (var (slice, holders) in sources.Take(exchange.Fetches.Length))
                 Challenge(_round, slice, holders[(int)random.NextBelow(holders.Length)].Node, view.Policy.Timings);
             return;
@@ -128,7 +132,7 @@ internal sealed class SpaceRebalancer(
     {
         var slices = SliceSet.Create(round.Exchange.Fetches.Select(slice => slice.Slice));
         var left = shortages.Where(s => s.Model == round.Model && slices.Contains(s.Slice)).ToList();
-        if (HasExpired(round, view.Policy.Timings, now) || left.Count < slices.Count
+        if (HasExpired(round, view.Policy.Timings, now) || left.Count < slices.Count || round.Policy != view.Policy
             || CountCopies(view, round.Model, left.Max(s => s.Copies), round.Started.UnixMs) is not { } copies)
             End(round, retryInMs: 0, now);
         else round.Copies = copies;

@@ -41,10 +41,13 @@ internal sealed class NetworkCommandHandler(
             policy => Apply(request.Copies, request.Domains, policy) with
             {
                 RebalancesWhenFull = request.HasMakeRoom ? request.MakeRoom : policy.RebalancesWhenFull,
+                RescuesSingleCopies = request.HasRescue ? request.Rescue : policy.RescuesSingleCopies,
             },
             cancellation);
         var reply = await ShowNetworkAsync(cancellation);
         if (reply.Network.Copies < before.Copies) reply.Notes.Add(DescribeSurplusDeletion(before.Timings.SurplusMs));
+        if (request.Rescue && !reply.Network.MakeRoom)
+            reply.Notes.Add("--rescue has no effect until you run `weightswarm network set --make-room on`");
         var exceptions = await inbox.QueryNetworkAsync(
             core => (core.Snapshot.View?.Models ?? []).Where(m => m.Entry.Copies > 0).Select(m => m.Entry.Model)
                 .ToList(),
@@ -114,6 +117,7 @@ internal sealed class NetworkCommandHandler(
             SliceBytes = slice,
             IsPrivate = defaults.IsPrivate || request.Private,
             RebalancesWhenFull = !request.FromCurrent || defaults.RebalancesWhenFull,
+            RescuesSingleCopies = !request.FromCurrent || defaults.RescuesSingleCopies,
         };
     }
 
@@ -169,6 +173,7 @@ internal sealed class NetworkCommandHandler(
         info.SliceBytes = (ulong)charter.Policy.SliceBytes;
         info.Private = charter.Policy.IsPrivate;
         info.MakeRoom = charter.Policy.RebalancesWhenFull;
+        info.Rescue = charter.Policy.RescuesSingleCopies;
         return info;
     }
 

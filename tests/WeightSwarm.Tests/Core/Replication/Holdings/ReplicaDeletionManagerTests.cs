@@ -322,12 +322,12 @@ public sealed class ReplicaDeletionManagerTests
         return other;
     }
 
-    /// <summary>This node is full of a model with four copies. Peer 2 alone holds a new one.</summary>
-    private CatalogueEntry StartFullNetwork()
+    /// <summary>This node is full of a model that all peers hold. Peer 2 alone holds a new one.</summary>
+    private CatalogueEntry StartFullNetwork(int peers = 3, bool rescues = false)
     {
-        var policy = _bench.Core.Charter!.Policy with { RebalancesWhenFull = true };
+        var policy = _bench.Core.Charter!.Policy with { RebalancesWhenFull = true, RescuesSingleCopies = rescues };
         _bench.Handle(new CoreInput.RecordPublishRequested(TestRecords.Charter(TestRecords.Founder, seq: 2, policy)));
-        Start(2, 3, 4);
+        Start([.. Enumerable.Range(2, peers)]);
         var added = PublishOtherModel();
         PushRecord(2, RecordKind.Holding, added.ModelId.ToArray(), new V1.Holding
         {
@@ -390,5 +390,45 @@ public sealed class ReplicaDeletionManagerTests
 
         Assert.Contains(outputs.OfType<CoreOutput.PossessionChallengeRequest>(), request => request.Model == Model);
         Assert.Empty(outputs.OfType<CoreOutput.TrashSliceRequest>());
+    }
+
+    [Theory]
+    [InlineData(false, true, 0)]
+    [InlineData(true, false, 0)]
+    [InlineData(true, true, 4)]
+    public void Rescue_LeavesTwoCopies_IfTheRulesAllowIt_AndBothAreProven(bool rescues, bool bothProve, int released)
+    {
+        StartFullNetwork(peers: 2, rescues);
+
+        var outputs = AdvanceAnswering(request => bothProve || request.Holder != new SimKey(7, 3).Id);
+
+        Assert.Equal(
+            Enumerable.Repeat(2, released), outputs.OfType<CoreOutput.TrashSliceRequest>().Select(t => t.CopiesLeft));
+    }
+
+    [Theory]
+    [InlineData("origin")]
+    [InlineData("rules")]
+    [InlineData("second copy")]
+    public void Rescue_IsWithdrawn_IfItsConditionsEndAfterTheAnnouncement(string change)
+    {
+        var added = StartFullNetwork(peers: 2, rescues: true);
+        for (var i = 0; i < 100 && _bench.Core.GetReleaseTicketMs(Model, 0) == 0; i++)
+            Answer(Advance(100), StorageChallengeOutcome.Proven);
+        Assert.NotEqual(0, _bench.Core.GetReleaseTicketMs(Model, 0));
+
+        if (change == "origin")
+            _bench.Handle(new CoreInput.DownloadOriginChecked(
+                Model, new UpstreamCheckResult(DownloadOriginState.Gone, "", 1, 1)));
+        else if (change == "rules")
+            _bench.Handle(new CoreInput.RecordPublishRequested(TestRecords.Charter(
+                TestRecords.Founder, seq: 3, _bench.Core.Charter!.Policy with { RescuesSingleCopies = false })));
+        else
+            PushRecord(3, RecordKind.Holding, added.ModelId.ToArray(), new V1.Holding
+            {
+                Verified = Google.Protobuf.ByteString.CopyFrom(SliceSet.All(4).ToBitmap()),
+            });
+
+        Assert.Empty(AdvanceAnswering(_ => true).OfType<CoreOutput.TrashSliceRequest>());
     }
 }

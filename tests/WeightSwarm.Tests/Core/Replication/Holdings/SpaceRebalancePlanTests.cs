@@ -52,6 +52,34 @@ public sealed class SpaceRebalancePlanTests
     public void NothingIsReleased_IfNoSliceWouldFit() =>
         Assert.Null(SpaceRebalancePlan.Create(Want(100), copies: 1, Spare(4, 60, 30), freeBytes: 9));
 
+    /// <summary>The spare slice has three replicas, which is its floor.</summary>
+    [Theory]
+    [InlineData(1, true)]
+    [InlineData(2, false)]
+    public void Create_GoesBelowTheFloor_OnlyForASingleCopy(int copies, bool isExchanged) => Assert.Equal(
+        isExchanged, SpaceRebalancePlan.Create(Want(100), copies, Spare(2, 100), freeBytes: 0) is not null);
+
+    [Theory]
+    [InlineData(2, 3, 1, 2)]
+    [InlineData(2, 3, 2, 3)]
+    [InlineData(3, 3, 1, 3)]
+    [InlineData(4, 5, 1, 2)]
+    [InlineData(4, 5, 2, 5)]
+    public void CopiesToLeave_AreTwo_OnlyIfTheFloorWouldKeepASingleCopyAlone(
+        int others, int floor, int copies, int left) =>
+        Assert.Equal(left, new DeletableReplica(_old, 0, 100, others, floor).GetCopiesToLeave(copies));
+
+    [Theory]
+    [InlineData(2, 2)]
+    [InlineData(3, 4)]
+    public void Rescue_CountsNoHolderOnProbation(int copiesToLeave, int counted) => Assert.Equal(
+        counted, ReplicaDeletionProcedure.CountAvailable(new ReplicaDeletionInput
+        {
+            Target = 9,
+            CopiesToLeave = copiesToLeave,
+            Holders = [.. Enumerable.Range(0, 4).Select(n => new PeerReplica(SwarmFixture.Id(n), [], true, n < 2))],
+        }));
+
     /// <summary>The spare slice has four replicas: this one and three others.</summary>
     [Theory]
     [InlineData(2, true)]
