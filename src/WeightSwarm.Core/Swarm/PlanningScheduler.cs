@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Cluster.Membership;
 using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Protocol.Messages;
@@ -74,7 +75,9 @@ internal sealed class PlanningScheduler(SwarmComponents parts)
     public ReplicaDeletionConditions GetReleaseConditions(Instant now)
     {
         var clock = parts.Health.ExplainClockSuspect(now);
-        var monitors = parts.Detector.GetMonitors(parts.Self);
+        // A monitor that is down, or behind NAT like this node, says nothing about this node's connection.
+        var monitors = parts.Detector.GetMonitors(parts.Self).Where(node => parts.Gossip.HasSessionWith(node)
+            || parts.View.GetAbsentSinceMs(node) is null && (IsDialable(node) || IsDialable(parts.Self))).ToList();
         var reached = monitors.Count(parts.Gossip.HasSessionWith);
         var health = parts.Replication.Health;
         return new ReplicaDeletionConditions(
@@ -89,6 +92,9 @@ internal sealed class PlanningScheduler(SwarmComponents parts)
             MonitorsUnreachable: 2 * reached < monitors.Count,
             Neighbours: parts.Gossip.Peers.Count(p => p.Active));
     }
+
+    private bool IsDialable(NodeId node) =>
+        parts.Views.Members.Nodes.TryGetValue(node, out var record) && NodeRecordAddresses.GetGossip(record).Any();
 
     private static bool LacksHolder(ModelReplicationSnapshot model) =>
         !model.Holders.Any(holder => holder.Verified.Count == model.Entry.Slices)

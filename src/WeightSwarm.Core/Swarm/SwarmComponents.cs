@@ -49,7 +49,8 @@ internal sealed class SwarmComponents
 
         Replication = new ReplicationState(Self, Outbox, Publisher);
         Releases = new ReplicaDeletionManager(
-            Self, Outbox, Replication, dependencies.Secret, random.Split(), Publisher);
+            Self, Outbox, Replication, dependencies.Secret, random.Split(), Publisher,
+            new SurplusTimers(Outbox, dependencies.SurplusTimers));
         Cache = new CacheEvictionManager(Outbox, Replication, dependencies.Secret);
         Audits = new AuditRunner(Self, Outbox, dependencies.Secret, Records);
         Timed = new TimedAuditScheduler(Self, Outbox, dependencies.Secret);

@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Swarm;
@@ -20,6 +21,9 @@ public sealed record SwarmCoreDependencies(
     /// their ids, which is fast but forgeable. Must be the same on all peers.
     /// </summary>
     public bool TrustsPeers { get; init; }
+
+    /// <summary>By model and slice, the Unix times since which earlier runs found local replicas surplus.</summary>
+    public IEnumerable<KeyValuePair<Hash256, ImmutableSortedDictionary<int, long>>> SurplusTimers { get; init; } = [];
 
     /// <summary>Network size at which the catalogue is split into shards. Must be the same on all nodes.</summary>
     public CatalogueShardingRules Buckets { get; init; } = CatalogueShardingRules.Default;

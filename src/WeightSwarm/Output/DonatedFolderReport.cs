@@ -13,13 +13,14 @@ internal static class DonatedFolderReport
             WriteFields(json, reply.Donations);
             NodeDrainReport.WriteFields(json, reply.Releases, reply.Trash);
             json.WriteStrings("warnings", reply.Warnings);
+            if (reply.Advice.Count > 0) json.WriteStrings("advice", reply.Advice);
         },
         text =>
         {
             WriteText(text, reply.Donations);
             NodeDrainReport.WriteText(text, reply.Releases, reply.Trash, session.Terminal.Clock.GetUtcNow());
             foreach (var warning in reply.Warnings) text.Field("Warning", warning);
-            text.Notes(reply.Notes);
+            text.Notes(reply.Advice.Concat(reply.Notes));
         });
 
     public static void WriteFields(Utf8JsonWriter writer, IEnumerable<DonationInfo> donations) =>

@@ -38,8 +38,7 @@ internal sealed class DaemonReleases(ChurnWorld world, ChurnViews views) : Churn
                 foreach (var slice in slices)
                     if ((isFragment || _aboveSinceMs[slice].Margin <= settledMs)
                         && World.Slices[slice].Holders.Contains(node.Number)
-                        && reader.Read(model.Entry.ModelId, slice - model.FirstSlice) is { } facts
-                        && reader.IsSurplus(view.Models[0], facts))
+                        && reader.IsSurplus(model.Entry.ModelId, slice - model.FirstSlice))
                         StartRelease(slice, node.Number, slot: 0, isFragment);
             }
         }

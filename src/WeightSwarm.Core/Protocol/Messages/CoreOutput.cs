@@ -95,6 +95,10 @@ public abstract record CoreOutput
     /// <summary>Save the list of a model's slices that are cached for HTTP clients, in order of last use.</summary>
     public sealed record SaveCacheLruOrderRequest(CachedSliceLruOrder Marks) : CoreOutput;
 
+    /// <summary>Replace the saved Unix times since which this node's slices of a model have been surplus.</summary>
+    public sealed record SaveSurplusTimersRequest(Hash256 Model, ImmutableSortedDictionary<int, long> SinceMs)
+        : CoreOutput;
+
     /// <summary>
     /// Delete a cached slice that another node has just proved it stores. Always reply with
     /// <see cref="CoreInput.EvictionEnded"/>. If the deletion fails, report the slice as still stored before that.

@@ -1,53 +1,91 @@
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Core.Replication.Planning.Selection;
+using WeightSwarm.Core.Replication.Planning.Counting;
 
 namespace WeightSwarm.Core.Replication.Holdings;
 
-/// <summary>A model that this node cannot hand over, because too few other nodes can hold it.</summary>
+/// <summary>A model that this node cannot hand over, even once every node that can copy it has done so.</summary>
 /// <param name="Entry">The model.</param>
 /// <param name="Target">The number of replicas that must remain elsewhere.</param>
-/// <param name="ReachableTarget">The highest target with which the drain could finish now; may be 0.</param>
-public sealed record ModelBlockingDrain(CatalogueEntry Entry, int Target, int ReachableTarget)
+/// <param name="ReachableTarget">The highest target with which the handover could finish; may be 0.</param>
+/// <param name="ProbationEndMs">The monotonic time at which enough new members are trusted; null if there are too few
+/// nodes even then.</param>
+public sealed record ModelBlockingDrain(CatalogueEntry Entry, int Target, int ReachableTarget, long? ProbationEndMs)
 {
+    // Bounds the work for each slice in a large network.
+    private const int MaxDonors = 128;
+
+    /// <summary>Lists the slices in this node's donated folders, which a drain hands over.</summary>
+    public static IEnumerable<(Hash256 Model, int Slice)> ListDonated(SwarmView view) => view.Watched.SelectMany(
+        model => model.Holders.Where(own => own.Node == view.Self && !own.InPlace)
+            .SelectMany(own => own.Verified.Slices).Select(slice => (model.Entry.ModelId, slice)));
+
     /// <summary>
-    /// Lists the models that prevent this node from emptying its donated folders. Each has a slice with too few
-    /// replicas elsewhere and no other node that can accept it.
+    /// Lists the models that prevent this node from handing over the given slices. It assumes that sleeping nodes
+    /// return, and that each missing replica goes to the eligible node with the most free space.
     /// </summary>
-    public static IReadOnlyList<ModelBlockingDrain> Find(SwarmView view, Instant now)
+    public static IReadOnlyList<ModelBlockingDrain> Find(
+        SwarmView view, IEnumerable<(Hash256 Model, int Slice)> slices, Instant now)
     {
-        var reader = new PeerReplicaFinder(view, view.Self, now);
-        var placement = new UnplaceableSliceFinder(view, now);
+        view = PeerReplicaFinder.AssumeSleepersOnline(view, now);
+        var (reader, paths) = (new PeerReplicaFinder(view, view.Self, now), new NodeConnectivity(view, [], []));
+        var donors = view.Nodes.Values
+            .Where(node => node is { AbsentSinceMs: null, Draining: false, AcceptsNothingNew: false })
+            .Where(node => node.Id != view.Self).Select(node => new Donor(node, reader.Describe(node.Id, counts: true)))
+            .OrderByDescending(donor => donor.FreeBytes).Take(MaxDonors).ToList();
         List<ModelBlockingDrain> obstacles = [];
-        foreach (var model in view.Watched)
+        foreach (var group in slices.GroupBy(key => key.Model, key => key.Slice))
         {
-            if (model.Holders.FirstOrDefault(h => h.Node == view.Self) is not { InPlace: false } own) continue;
-            var claimed = SliceSet.Create(
-                model.Claims.Where(claim => !model.IsStoredOn(claim.Node, claim.Slice)).Select(claim => claim.Slice));
-            var blocked = own.Verified.Slices.Where(slice => !claimed.Contains(slice))
-                .Select(slice => (Slice: slice, Facts: reader.Read(model.Entry.ModelId, slice)!))
-                .Where(s => ReplicaDeletionProcedure.CountSeen(s.Facts) < s.Facts.Target
-                    && !placement.HasCandidate(model, s.Slice))
-                .Select(s => s.Facts).ToList();
-            if (blocked.Count > 0)
-                obstacles.Add(new ModelBlockingDrain(model.Entry, blocked[0].Target, blocked.Min(GetReachableTarget)));
+            if (view.Find(group.Key) is not { IsWatched: true } model) continue;
+            var sources = model.Holders.Aggregate(ConnectivityFlags.None, (all, h) => all | paths.GetPaths(h.Node));
+            var eligible = donors.FindAll(donor =>
+                donor.Node.Declines.FindMatchingRule(model.Entry) is null && paths.CanConnect(donor.Node.Id, sources));
+            var target = model.GetCataloguedTarget(view.Policy);
+            var blocked = group.Where(slice => slice < model.Entry.Slices)
+                .Select(slice => FindHomes(model, slice, reader.Read(group.Key, slice)!, eligible))
+                .Where(homes => ReplicaDeletionProcedure.CountIndependent(homes, target) < target).ToList();
+            if (blocked.Count == 0) continue;
+            var ends = blocked.ConvertAll(homes => ReplicaDeletionProcedure.GetProbationEndMs(homes, target, target));
+            // How many new nodes count depends on the target, so each one has to be tried.
+            var reachable = Enumerable.Range(0, target).Last(lower =>
+                blocked.TrueForAll(homes => ReplicaDeletionProcedure.CountIndependent(homes, lower) >= lower));
+            obstacles.Add(new(model.Entry, target, reachable, ends.Contains(null) ? null : ends.Max()));
         }
         return obstacles;
     }
 
-    /// <summary>
-    /// Returns the fewest online replicas that other nodes now have of any slice in this node's donated folders.
-    /// </summary>
-    public static int CountFewestOtherCopies(SwarmView view, Instant now)
+    /// <summary>Returns the fewest replicas that other online nodes keep of any of the slices.</summary>
+    public static int CountFewestOtherCopies(SwarmView view, IEnumerable<(Hash256 Model, int Slice)> slices) => slices
+        .Select(key => view.Find(key.Model) is { } model
+            ? view.GetOtherHolders(model, [key.Slice], ReplicaAvailability.Staying).Count() : 0)
+        .DefaultIfEmpty().Min();
+
+    /// <summary>Returns a slice's present and future replicas elsewhere. Charges the donors for the latter.</summary>
+    private static List<PeerReplica> FindHomes(
+        ModelReplicationSnapshot model, int slice, ReplicaDeletionInput facts, List<Donor> donors)
     {
-        var reader = new PeerReplicaFinder(view, view.Self, now);
-        return view.Watched.SelectMany(model => model.Holders.Where(own => own.Node == view.Self && !own.InPlace)
-                .SelectMany(own => own.Verified.Slices).Select(slice => reader.Read(model.Entry.ModelId, slice)!))
-            .Select(facts => facts.Holders.Count(holder => holder.Counts)).DefaultIfEmpty().Min();
+        var homes = facts.Holders.Where(holder => holder.Counts).ToList();
+        if (ReplicaDeletionProcedure.CountSeen(facts) >= facts.Target) return homes;
+        var fetching = model.Claims.Where(claim => claim.Slice == slice).Select(claim => claim.Node).ToList();
+        foreach (var donor in donors.OrderBy(d => (d.Replica.OnProbation, !fetching.Contains(d.Node.Id), -d.FreeBytes)))
+        {
+            // Like the planner, use a node on probation only while the target is not met at all.
+            var basis = donor.Replica.OnProbation ? int.MaxValue : facts.Target;
+            var count = ReplicaDeletionProcedure.CountIndependent(homes, basis);
+            if (count >= facts.Target) break;
+            var bytes = fetching.Contains(donor.Node.Id) ? 0 : model.Entry.GetSliceBytes(slice);
+            if (donor.FreeBytes < bytes || model.IsStoredOn(donor.Node.Id, slice)
+                || ReplicaDeletionProcedure.CountIndependent([.. homes, donor.Replica], basis) <= count) continue;
+            donor.FreeBytes -= bytes;
+            homes.Add(donor.Replica);
+        }
+        return homes;
     }
 
-    // How many new nodes count depends on the target, so each one has to be tried.
-    private static int GetReachableTarget(ReplicaDeletionInput facts) => Enumerable.Range(0, facts.Target)
-        .Last(target => ReplicaDeletionProcedure.CountSeen(facts with { Target = target }) >= target);
+    private sealed record Donor(NetworkMemberSnapshot Node, PeerReplica Replica)
+    {
+        // The published figure is rounded down, which must not cause a false alarm.
+        public long FreeBytes { get; set; } = AdvertisedDiskSizeRounder.GetUpperBound(Node.FreeBytes);
+    }
 }

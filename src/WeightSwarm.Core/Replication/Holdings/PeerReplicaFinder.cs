@@ -15,6 +15,18 @@ internal sealed class PeerReplicaFinder(SwarmView view, NodeId self, Instant now
     private readonly SortedDictionary<Hash256, ReplicaRetentionRanking> _orders = [];
     private readonly ImmutableSortedSet<NodeId> _discredited = RepeatedAuditFailureFinder.Find(view.FailedAudits);
 
+    /// <summary>
+    /// Returns the view with those nodes online that are away only briefly or as usual. It tells what is likely to be
+    /// possible later, and must never be used to delete anything.
+    /// </summary>
+    public static SwarmView AssumeSleepersOnline(SwarmView view, Instant now) => view with
+    {
+        Nodes = view.Nodes.SetItems(view.Nodes.Values
+            .Where(node => node.AbsentSinceMs is not null
+                && (node.IsAwayAsUsual(now) || node.GetAbsentMs(now) <= view.Policy.Timings.OnlineMs))
+            .Select(node => KeyValuePair.Create(node.Id, node with { AbsentSinceMs = null }))),
+    };
+
     /// <summary>Returns a slice's target, other holders and their intents; null for an untracked model.</summary>
     public ReplicaDeletionInput? Read(Hash256 model, int slice)
     {
@@ -25,7 +37,7 @@ internal sealed class PeerReplicaFinder(SwarmView view, NodeId self, Instant now
             // space.
             Target = seen.GetCataloguedTarget(view.Policy),
             Holders = [.. seen.Holders.Where(h => h.Node != self && h.Verified.Contains(slice))
-                .Select(h => ToReleaseHolder(h, model, slice))],
+                .Select(h => Describe(h.Node, view.GetAvailability(model, h, slice) == ReplicaAvailability.Staying))],
             Intents = [.. seen.Intents.Where(i => i.Slice == slice && i.Ticket.Node != self)],
             IsFragment = IsFragment(seen),
         };
@@ -34,13 +46,14 @@ internal sealed class PeerReplicaFinder(SwarmView view, NodeId self, Instant now
     /// <summary>
     /// Whether this node's replica of a slice is surplus, because enough other holders outrank it in the
     /// <see cref="ReplicaRetentionRanking"/>. All nodes use that ranking, or each would delete different slices and
-    /// none would keep the complete model.
+    /// none would keep the complete model. Intents are ignored, because the tickets decide between concurrent releases.
     /// </summary>
-    public bool IsSurplus(ModelReplicationSnapshot model, ReplicaDeletionInput input)
+    public bool IsSurplus(Hash256 model, int slice)
     {
+        if (Read(model, slice) is not { } input) return false;
         var required = input.GetRequiredReplicas(SliceDeletionReason.Trim);
         if (input.Holders.Length < required) return false;
-        var order = GetOrder(model);
+        var order = GetOrder(view.Find(model)!);
         var ahead = input.Holders.Where(h => h.Counts && order.GetRank(h.Node) < order.GetRank(self));
         return ReplicaDeletionProcedure.CountIndependent(ahead, input.Target) >= required;
     }
@@ -56,12 +69,16 @@ internal sealed class PeerReplicaFinder(SwarmView view, NodeId self, Instant now
 
     public ModelReplicationSnapshot? FindModel(Hash256 model) => view.Find(model);
 
-    private PeerReplica ToReleaseHolder(ModelSlicesOnNode holder, Hash256 model, int slice)
+    /// <summary>Describes a replica on a node, which need not have one yet.</summary>
+    public PeerReplica Describe(NodeId id, bool counts)
     {
-        var known = view.Nodes.TryGetValue(holder.Node, out var node);
-        var counts = view.GetAvailability(model, holder, slice) == ReplicaAvailability.Staying;
-        var onProbation = known && (node!.IsOnProbation(now) || _discredited.Contains(holder.Node));
-        return new PeerReplica(holder.Node, known ? GetDomains(node!) : [], counts, onProbation);
+        if (!view.Nodes.TryGetValue(id, out var node)) return new PeerReplica(id, [], counts);
+        var (isNew, isDiscredited) = (node.IsOnProbation(now), _discredited.Contains(id));
+        return new PeerReplica(id, GetDomains(node), counts, isNew || isDiscredited)
+        {
+            ProbationEndMs = !isNew || isDiscredited || node.ProbationEndMs == long.MaxValue ? null
+                : node.ProbationEndMs,
+        };
     }
 
     private ImmutableArray<string> GetDomains(NetworkMemberSnapshot node)

@@ -10,7 +10,11 @@ namespace WeightSwarm.Core.Replication.Holdings;
 /// <param name="Counts">Whether the replica is online, has not failed an audit and is not being given up.</param>
 /// <param name="OnProbation">Whether the holder is new or has failed too many audits.</param>
 internal sealed record PeerReplica(
-    NodeId Node, ImmutableArray<string> Domains, bool Counts, bool OnProbation = false);
+    NodeId Node, ImmutableArray<string> Domains, bool Counts, bool OnProbation = false)
+{
+    /// <summary>The monotonic time at which <see cref="OnProbation"/> ends by itself; null if it does not.</summary>
+    public long? ProbationEndMs { get; init; }
+}
 
 /// <summary>The inputs from which this node decides whether it may delete its replica of a model slice.</summary>
 internal sealed record ReplicaDeletionInput

@@ -32,7 +32,7 @@ public sealed record ReplicaDeletionStatus(
 /// </summary>
 internal sealed class ReplicaDeletionManager(
     NodeId self, CoreOutputCollector outbox, ReplicationState replication, ReadOnlyMemory<byte> secret,
-    SplitMix64 random, OwnRecordPublisher publisher)
+    SplitMix64 random, OwnRecordPublisher publisher, SurplusTimers surplus)
 {
     /// <summary>Maximum number of replica deletions announced at a time, to limit the damage of a mistake.</summary>
     public const int MaxPending = 32;
@@ -43,7 +43,7 @@ internal sealed class ReplicaDeletionManager(
     private readonly SortedDictionary<(Hash256 Model, int Slice), ReplicaDeletionAttempt> _releases = [];
     private readonly SortedSet<(Hash256 Model, int Slice)> _staleIntents = [];
     private readonly SliceDeletionSelector _selector =
-        new(self, replication, new SpaceRebalancer(self, outbox, replication, secret, random), random);
+        new(self, replication, new SpaceRebalancer(self, outbox, replication, secret, random), surplus, random);
     private ImmutableArray<FreeUpSpaceRequest> _demands = [];
     private int _pending, _pendingTrims;
 
@@ -62,19 +62,43 @@ internal sealed class ReplicaDeletionManager(
     public long GetTicketMs(Hash256 model, int slice) =>
         _releases.TryGetValue((model, slice), out var attempt) && attempt.IsPending ? attempt.Ticket.IssuedMs : 0;
 
-    /// <summary>Returns the status of every pending deletion, ordered by model and slice.</summary>
+    /// <summary>
+    /// Returns the status of every pending deletion, ordered by model and slice. It includes those that the owner has
+    /// requested since the last planner pass, so that the reply to the request can show them.
+    /// </summary>
     public ImmutableArray<ReplicaDeletionStatus> GetStatuses(SwarmView? view, Instant now)
     {
         if (view is null) return [];
         var reader = new PeerReplicaFinder(view, self, now);
-        return [.. _releases.Values.Select(attempt =>
-        {
-            var input = ReadFacts(reader, attempt);
-            return new ReplicaDeletionStatus(attempt.Model, attempt.Slice, attempt.Reason, attempt.Phase,
-                Math.Max(0, attempt.DueMs - now.MonotonicMs), input is null
-                    ? 0 : ReplicaDeletionProcedure.CountAvailable(input),
-                input?.GetRequiredReplicas(attempt.Reason) ?? 0, attempt.StatusText);
-        })];
+        var requested = _demands.SelectMany(demand => _selector.Preview(demand, reader).Select(key =>
+            new ReplicaDeletionAttempt
+            {
+                Model = key.Model,
+                Slice = key.Slice,
+                Reason = demand.Reason,
+                DueMs = 0,
+                StatusText = "just requested",
+            }));
+        return
+        [
+            .. _releases.Values.UnionBy(requested, attempt => (attempt.Model, attempt.Slice))
+                .OrderBy(attempt => (attempt.Model, attempt.Slice))
+                .Select(attempt => GetStatus(attempt, ReadFacts(reader, attempt), now)),
+        ];
+    }
+
+    private static ReplicaDeletionStatus GetStatus(
+        ReplicaDeletionAttempt attempt, ReplicaDeletionInput? input, Instant now)
+    {
+        var (copies, needed) = input is null ? (0, 0)
+            : (ReplicaDeletionProcedure.CountAvailable(input), input.GetRequiredReplicas(attempt.Reason));
+        var probationEndMs = input is null || attempt.IsPending ? null
+            : ReplicaDeletionProcedure.GetProbationEndMs(
+                input.Holders.RemoveAll(holder => !holder.Counts), input.ProbationBasis, needed);
+        return new ReplicaDeletionStatus(
+            attempt.Model, attempt.Slice, attempt.Reason, attempt.Phase,
+            Math.Max(0, Math.Max(attempt.DueMs, probationEndMs ?? 0) - now.MonotonicMs), copies, needed,
+            probationEndMs is null ? attempt.StatusText : "waiting for the probation of new members to end");
     }
 
     /// <summary>Re-evaluates which model slices to delete. Runs about as often as the planner.</summary>

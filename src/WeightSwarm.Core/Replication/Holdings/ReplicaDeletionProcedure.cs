@@ -106,6 +106,15 @@ internal sealed class ReplicaDeletionProcedure(NodeId self, TimingProfile timing
         return count;
     }
 
+    /// <summary>
+    /// If the holders are too few only because some are new, returns the monotonic time from which
+    /// <see cref="CountIndependent"/> reaches <paramref name="needed"/>. Otherwise null.
+    /// </summary>
+    public static long? GetProbationEndMs(IReadOnlyList<PeerReplica> holders, int target, int needed) =>
+        CountIndependent(holders, target) >= needed ? null
+            : holders.Select(h => h.ProbationEndMs).Order().FirstOrDefault(endMs => needed <= CountIndependent(
+                holders.Select(h => h.ProbationEndMs <= endMs ? h with { OnProbation = false } : h), target));
+
     /// <summary>Counts other nodes' replicas in distinct failure domains, as known from gossip.</summary>
     public static int CountSeen(ReplicaDeletionInput input) =>
         CountIndependent(input.Holders.Where(h => h.Counts), input.ProbationBasis);

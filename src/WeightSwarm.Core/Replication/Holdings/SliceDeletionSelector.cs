@@ -31,17 +31,16 @@ internal sealed record SliceDeletionCandidate(
 /// the same files.
 /// </summary>
 internal sealed class SliceDeletionSelector(
-    NodeId self, ReplicationState replication, SpaceRebalancer rebalancer, SplitMix64 random)
+    NodeId self, ReplicationState replication, SpaceRebalancer rebalancer, SurplusTimers surplus, SplitMix64 random)
 {
     private SortedDictionary<(Hash256 Model, int Slice), SliceDeletionCandidate> _candidates = [];
-    private SortedDictionary<(Hash256 Model, int Slice), long> _surplusSince = [];
     private ReplicationPolicy? _policy;
 
     /// <summary>
     /// Whether deletions are pending: a model slice is selected for deletion, a surplus slice is in its waiting period,
     /// or space is being freed for another model.
     /// </summary>
-    public bool IsWaiting => _candidates.Count > 0 || _surplusSince.Count > 0 || rebalancer.IsActive;
+    public bool IsWaiting => _candidates.Count > 0 || !surplus.IsEmpty || rebalancer.IsActive;
 
     public SpaceRebalancer Rebalancer => rebalancer;
 
@@ -75,7 +74,12 @@ internal sealed class SliceDeletionSelector(
         var reader = new PeerReplicaFinder(view, self, now);
         var before = _candidates;
         _candidates = [];
-        foreach (var demand in demands) ChooseForDemand(demand, before, reader, view.Policy.Timings);
+        foreach (var demand in demands)
+            foreach (var key in Select(demand, before, reader))
+                _candidates[key] = new SliceDeletionCandidate(
+                    demand.Reason,
+                    before.GetValueOrDefault(key)?.DelayMs ?? random.NextBelow(view.Policy.Timings.ReleaseStepMs),
+                    demand.DeadlineUnixMs, BlockedReason: null);
         rebalancer.Update(view, isAllowed: demands.IsEmpty && conditions.BlockedReason is null, now);
         foreach (var (slice, copiesToLeave) in rebalancer.GetReleases(view))
             _candidates.TryAdd(
@@ -87,9 +91,13 @@ internal sealed class SliceDeletionSelector(
         ChooseTrims(view, before, reader, conditions, now);
     }
 
-    private void ChooseForDemand(
+    /// <summary>Returns the slices that the next <see cref="Choose"/> would select for a request.</summary>
+    public IEnumerable<(Hash256 Model, int Slice)> Preview(FreeUpSpaceRequest demand, PeerReplicaFinder reader) =>
+        Select(demand, _candidates, reader);
+
+    private IEnumerable<(Hash256 Model, int Slice)> Select(
         FreeUpSpaceRequest demand, SortedDictionary<(Hash256 Model, int Slice), SliceDeletionCandidate> before,
-        PeerReplicaFinder reader, TimingProfile timings)
+        PeerReplicaFinder reader)
     {
         var candidates = demand.From
             .SelectMany(held => held.Value.Slices.Select(slice => (Model: held.Key, Slice: slice)))
@@ -97,24 +105,23 @@ internal sealed class SliceDeletionSelector(
             // The owner did not set this deadline, so it must not delete a model withdrawn from the catalogue.
             .Where(key => demand.Reason != SliceDeletionReason.LowSpace || reader.FindModel(key.Model) is not null)
             .Select(key => (Key: key, Facts: reader.Read(key.Model, key.Slice)))
+            .Select(c => (c.Key, c.Facts,
+                Spare: c.Facts is { } facts ? ReplicaDeletionProcedure.CountSeen(facts) - facts.Target : int.MinValue))
             // A deadline needs no proofs, so even a pinned slice goes before the only copy of another.
             .OrderBy(c => demand.DeadlineUnixMs is not null && c.Facts is not { Holders.IsEmpty: false })
             .ThenBy(c => replication.Pinned.Contains(c.Key.Model))
+            // An earlier choice may never find a home, so it must not hold up a slice that can go now.
+            .ThenByDescending(c => c.Spare >= 0)
             .ThenByDescending(c => before.TryGetValue(c.Key, out var candidate) && candidate.Reason == demand.Reason)
-            .ThenByDescending(c => c.Facts is { } facts
-                ? ReplicaDeletionProcedure.CountSeen(facts) - facts.Target : int.MinValue)
-            .ThenBy(c => c.Key.Model).ThenBy(c => c.Key.Slice);
+            .ThenByDescending(c => c.Spare).ThenBy(c => c.Key.Model).ThenBy(c => c.Key.Slice);
         var wanted = demand.Bytes - GetCachedBytes(demand, reader);
-        foreach (var (key, _) in candidates)
+        foreach (var (key, _, _) in candidates)
         {
-            if (wanted <= 0) return;
+            if (wanted <= 0) yield break;
             var bytes = reader.FindModel(key.Model)?.Entry is { } entry && key.Slice < entry.Slices
                 ? entry.GetSliceBytes(key.Slice) : 1;
             wanted -= Math.Min(bytes, wanted);
-            var delay = before.TryGetValue(key, out var known)
-                ? known.DelayMs : random.NextBelow(timings.ReleaseStepMs);
-            _candidates[key] =
-                new SliceDeletionCandidate(demand.Reason, delay, demand.DeadlineUnixMs, BlockedReason: null);
+            yield return key;
         }
     }
 
@@ -135,25 +142,25 @@ internal sealed class SliceDeletionSelector(
         PeerReplicaFinder reader, ReplicaDeletionConditions conditions, Instant now)
     {
         // A change of policy restarts the wait, so that a mistake can be undone before anything is trimmed.
-        var since = _policy == view.Policy ? _surplusSince : [];
+        if ((_policy ??= view.Policy) != view.Policy) surplus.Update([], now.UnixMs);
         _policy = view.Policy;
-        _surplusSince = [];
-        foreach (var model in view.Models.Where(model => MayBeSurplus(model, view.Policy)))
-            foreach (var slice in replication.GetReleasable(model.Entry.ModelId).Slices)
-            {
-                var key = (model.Entry.ModelId, slice);
-                if (_candidates.ContainsKey(key) || reader.Read(key.ModelId, slice) is not { } facts) continue;
-                // Ignore other nodes' intents here: the tickets decide between concurrent releases.
-                if (!reader.IsSurplus(model, facts)) continue;
-                _surplusSince[key] = since.TryGetValue(key, out var at) && conditions.BlockedReason is null
-                    ? at : now.MonotonicMs;
-                if (now.MonotonicMs - _surplusSince[key] < view.Policy.Timings.SurplusMs) continue;
-                var delay = before.TryGetValue(key, out var known)
-                    ? known.DelayMs : random.NextBelow(view.Policy.Timings.ReleaseJitterMs);
+        // The view is incomplete after every start and every sleep, which must not restart the wait.
+        if (conditions.BlockedReason is not null) return;
+        // Nor must a holder's night: the planner does not replace its replica, so it would not refetch this one.
+        var expected = new PeerReplicaFinder(PeerReplicaFinder.AssumeSleepersOnline(view, now), self, now);
+        var slices = view.Models.Where(model => MayBeSurplus(model, view.Policy))
+            .SelectMany(model => replication.GetReleasable(model.Entry.ModelId).Slices
+                .Select(slice => (Model: model.Entry.ModelId, Slice: slice)))
+            .Where(key => !_candidates.ContainsKey(key) && expected.IsSurplus(key.Model, key.Slice)).ToList();
+        surplus.Update(slices, now.UnixMs);
+        var timings = view.Policy.Timings;
+        foreach (var key in slices)
+            if (now.UnixMs - surplus.GetSinceMs(key.Model, key.Slice) >= timings.SurplusMs
+                && reader.IsSurplus(key.Model, key.Slice))
                 _candidates[key] = new SliceDeletionCandidate(
-                    SliceDeletionReason.Trim, delay, DeadlineUnixMs: null,
-                    CheckEntrySettled(model, view.Policy.Timings, now));
-            }
+                    SliceDeletionReason.Trim,
+                    before.GetValueOrDefault(key)?.DelayMs ?? random.NextBelow(timings.ReleaseJitterMs),
+                    DeadlineUnixMs: null, CheckEntrySettled(view.Find(key.Model)!, timings, now));
     }
 
     /// <summary>

@@ -1,32 +1,70 @@
 using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Replication.Holdings;
 using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>Explains why a drain (moving all replicas to other nodes) is stuck, and how to unblock it.</summary>
+/// <summary>Explains why replicas cannot be handed over to other nodes, until when, and how to end the wait.</summary>
 internal static class BlockedDrainExplainer
 {
-    /// <summary>Returns advice for the node's owner; empty if other nodes can take over all replicas.</summary>
-    public static IReadOnlyList<string> Build(SwarmView? view, bool isFounder, Instant now)
+    private const string DrainCommand = "`weightswarm drain --deadline 1h`";
+
+    /// <summary>Returns advice on a drain, started or not; empty if other nodes can take over all replicas.</summary>
+    public static IReadOnlyList<string> Build(SwarmView? view, bool isFounder, Instant now) =>
+        view is null ? [] : Build(view, [.. ModelBlockingDrain.ListDonated(view)], [DrainCommand], isFounder, now);
+
+    /// <summary>Returns advice on the handovers that the owner has requested; empty if all can finish.</summary>
+    public static IReadOnlyList<string> Build(
+        SwarmView? view, IEnumerable<ReplicaDeletionStatus> releases, IEnumerable<DonationInfo> donations,
+        bool isFounder, Instant now) => view is null ? [] : Build(
+            view,
+            [.. releases.Where(release => release.Reason is SliceDeletionReason.Drain or SliceDeletionReason.Shrink
+                or SliceDeletionReason.DiskFault).Select(release => (release.Model, release.Slice))],
+            view.Nodes.GetValueOrDefault(view.Self) is { Draining: true } ? [DrainCommand]
+                : [.. donations.Select(FormatSetDeadline).OfType<string>()],
+            isFounder, now);
+
+    private static List<string> Build(
+        SwarmView view, List<(Hash256, int)> slices, List<string> deadlineCommands, bool isFounder, Instant now)
     {
-        if (view is null || ModelBlockingDrain.Find(view, now) is not [var first, ..] obstacles) return [];
-        var copies = ModelBlockingDrain.CountFewestOtherCopies(view, now);
+        if (slices.Count == 0 || ModelBlockingDrain.Find(view, slices, now) is not [_, ..] obstacles) return [];
+        List<string> advice = [];
+        if (obstacles.Where(o => o.ProbationEndMs is null).ToList() is [var first, ..] homeless)
+            advice.Add($"This node cannot finish handing over {FormatNames(homeless)}: " +
+                $"{Plural.Format(first.Target, "copy", "copies")} must remain on other nodes, and too few nodes can " +
+                "store one. It continues when another node joins, comes back online or donates more space");
+        if (obstacles.Where(o => o.ProbationEndMs is not null).ToList() is [_, ..] waiting)
+        {
+            var end = DateTimeOffset.FromUnixTimeMilliseconds(
+                now.UnixMs + waiting.Max(o => o.ProbationEndMs!.Value) - now.MonotonicMs);
+            advice.Add($"This node cannot finish handing over {FormatNames(waiting)} until " +
+                $"{end.ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture)}, when the probation of the " +
+                "new members ends and their copies count. It then continues by itself");
+        }
         var reachable = obstacles.Min(o => o.ReachableTarget);
-        var names = SentenceFormatter.JoinFirst([.. obstacles.Select(o => o.Entry.Model).Distinct()]);
-        List<string> advice =
-        [
-            $"This node cannot finish handing over {names}: {Plural.Format(first.Target, "copy", "copies")} must " +
-                "remain on other nodes, and too few nodes can store one. The drain continues when another node " +
-                "joins, comes back online or donates more space",
-        ];
         if (reachable > 0)
             advice.Add($"To finish with fewer copies, {(isFounder ? "run" : "ask the founder to run")} " +
                 string.Join(" and ", obstacles.Select(o => FormatSetCopies(o, reachable)).Distinct().Take(3)));
-        advice.Add("To leave without waiting, run `weightswarm drain --deadline 1h`. " + (copies == 0
-            ? "That can delete the only available copy of some parts"
-            : $"That can leave some parts with {Plural.Format(copies, "copy", "copies")}"));
+        var copies = ModelBlockingDrain.CountFewestOtherCopies(view, slices);
+        if (deadlineCommands.Count > 0)
+            advice.Add($"To finish without waiting, run {string.Join(" and ", deadlineCommands)}. " + (copies == 0
+                ? "That can delete the only available copy of some parts"
+                : $"That can leave some parts with {Plural.Format(copies, "copy", "copies")}"));
         return advice;
+    }
+
+    private static string FormatNames(IEnumerable<ModelBlockingDrain> obstacles) =>
+        SentenceFormatter.JoinFirst([.. obstacles.Select(o => o.Entry.Model).Distinct()]);
+
+    private static string? FormatSetDeadline(DonationInfo donation)
+    {
+        var size = donation.State is "returning" or "draining" ? "0"
+            : donation.UsedBytes > donation.QuotaBytes + donation.TrashBytes ? $"{donation.QuotaBytes}B" : null;
+        return size is null || donation.DeadlineMs > 0 ? null
+            : $"`weightswarm donate {size} {ShellQuoting.Quote(donation.Path)} --deadline 1h`";
     }
 
     private static string FormatSetCopies(ModelBlockingDrain obstacle, int networkCopies) => obstacle.Entry.Copies == 0

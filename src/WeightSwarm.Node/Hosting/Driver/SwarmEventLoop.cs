@@ -166,6 +166,8 @@ internal sealed class SwarmEventLoop(
     {
         // Before the holdings, so that a crash cannot leave an advertised slice marked as cached.
         store.Cache.Save([.. outputs.OfType<CoreOutput.SaveCacheLruOrderRequest>().Select(save => save.Marks)]);
+        store.SurplusTimers.Save(
+            [.. outputs.OfType<CoreOutput.SaveSurplusTimersRequest>().Select(save => (save.Model, save.SinceMs))]);
         // Claims are short-lived and are made again after a restart, so they are not stored.
         var accepted = outputs.OfType<CoreOutput.SaveRecordRequest>().Select(p => p.Record)
             .Where(r => r.Kind != RecordKind.Claim).ToList();

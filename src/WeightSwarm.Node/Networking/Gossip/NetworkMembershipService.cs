@@ -106,7 +106,10 @@ internal sealed class NetworkMembershipService(
         var core = new SwarmCore(
             new SwarmCoreDependencies(
                 network, key, new EcdsaVerifier(), store.Sequence,
-                BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)), RandomNumberGenerator.GetBytes(32)),
+                BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)), RandomNumberGenerator.GetBytes(32))
+            {
+                SurplusTimers = store.SurplusTimers.List(),
+            },
             clock.Now);
         var known = store.Peers.Load(64).Where(p => p.Node != key.Id).Select(p => p.EndPoint);
         return inbox.StartCoreAsync(core,

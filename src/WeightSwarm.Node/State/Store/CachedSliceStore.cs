@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Messages;
 
@@ -11,14 +10,10 @@ namespace WeightSwarm.Node.State.Store;
 internal sealed class CachedSliceStore(
     Database database, LocalModelFolderStore models, LocalCatalogueEntryStore entries)
 {
-    // The key prefix in the meta table. The value lists the index and last read time of each cached slice.
-    private const string Prefix = "cached:";
-    private const int MarkBytes = sizeof(int) + sizeof(long);
+    private readonly SliceValueStore _lastReads = new(database, "cached:");
 
-    public IReadOnlyList<CachedSliceLruOrder> List() => database.Read(session => session.Query(
-        $"SELECT substr(key, {Prefix.Length + 1}), value FROM meta WHERE key GLOB '{Prefix}*'",
-        row => new CachedSliceLruOrder(
-            Hash256.TryParseHex(row.GetString(0), out var model) ? model : default, Decode(row.ReadBytes(1)))));
+    public IReadOnlyList<CachedSliceLruOrder> List() =>
+        [.. _lastReads.List().Select(model => new CachedSliceLruOrder(model.Key, model.Value))];
 
     /// <summary>Returns the verified, cached slices in a donated folder, by model id.</summary>
     public ImmutableSortedDictionary<Hash256, SliceSet> ListStored(Guid donation) => List()
@@ -32,31 +27,6 @@ internal sealed class CachedSliceStore(
         .Sum(model => entries.Get(model.Key) is { } entry ? model.Value.Slices.Sum(entry.GetSliceBytes) : 0);
 
     /// <summary>Durably replaces each given model's list of cached slices. The last entry for a model wins.</summary>
-    public void Save(IReadOnlyList<CachedSliceLruOrder> changes)
-    {
-        if (changes.Count == 0) return;
-        database.Write(session => changes.GroupBy(marks => marks.Model)
-            .Sum(model => session.SetMeta(Prefix + model.Key, Encode(model.Last().LastReads))));
-    }
-
-    private static byte[]? Encode(ImmutableSortedDictionary<int, long> lastReads)
-    {
-        var (bytes, at) = (new byte[lastReads.Count * MarkBytes], 0);
-        foreach (var (slice, lastRead) in lastReads)
-        {
-            BinaryPrimitives.WriteInt32LittleEndian(bytes.AsSpan(at), slice);
-            BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(at + sizeof(int)), lastRead);
-            at += MarkBytes;
-        }
-        return bytes.Length == 0 ? null : bytes;
-    }
-
-    private static ImmutableSortedDictionary<int, long> Decode(byte[] bytes)
-    {
-        var lastReads = ImmutableSortedDictionary.CreateBuilder<int, long>();
-        for (var at = 0; at + MarkBytes <= bytes.Length; at += MarkBytes)
-            if (BinaryPrimitives.ReadInt32LittleEndian(bytes.AsSpan(at)) is >= 0 and var slice)
-                lastReads[slice] = BinaryPrimitives.ReadInt64LittleEndian(bytes.AsSpan(at + sizeof(int)));
-        return lastReads.ToImmutable();
-    }
+    public void Save(IReadOnlyList<CachedSliceLruOrder> changes) =>
+        _lastReads.Save([.. changes.Select(marks => (marks.Model, marks.LastReads))]);
 }

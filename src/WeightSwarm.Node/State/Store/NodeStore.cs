@@ -24,6 +24,7 @@ internal sealed class NodeStore : IDisposable
         Models = new LocalModelFolderStore(database, time);
         Entries = new LocalCatalogueEntryStore(database);
         Cache = new CachedSliceStore(database, Models, Entries);
+        SurplusTimers = new SliceValueStore(database, "surplus:");
         Donations = new DonatedFolderStore(database, Models, time) { Cache = Cache };
         Offers = new CatalogueSubmissionStore(database);
         ImportHashes = new ImportHashCache(database, time);
@@ -135,6 +136,7 @@ internal sealed class NodeStore : IDisposable
 
     public PinnedModelStore Pins { get; }
     public CachedSliceStore Cache { get; }
+    public SliceValueStore SurplusTimers { get; }
     /// <summary>Manifests and .torrent files by hash.</summary>
     public ContentAddressedStore Content { get; }
 

@@ -16,7 +16,8 @@ internal sealed class CoreRig
     private long _lastSession;
 
     public CoreRig(
-        bool drill = true, CatalogueShardingRules? buckets = null, SimDisk? disk = null, long clockOffsetMs = 0)
+        bool drill = true, CatalogueShardingRules? buckets = null, SimDisk? disk = null, long clockOffsetMs = 0,
+        IEnumerable<CoreOutput>? earlierRun = null)
     {
         Now = TestRecords.Now with { UnixMs = TestRecords.Now.UnixMs + clockOffsetMs };
         Core = new SwarmCore(new SwarmCoreDependencies(
@@ -24,6 +25,8 @@ internal sealed class CoreRig
             new byte[32])
         {
             Buckets = buckets ?? CatalogueShardingRules.Default,
+            SurplusTimers = (earlierRun ?? []).OfType<CoreOutput.SaveSurplusTimersRequest>()
+                .GroupBy(save => save.Model).ToDictionary(saves => saves.Key, saves => saves.Last().SinceMs),
         }, Now);
         if (drill)
             Publish(

@@ -46,7 +46,7 @@ public sealed class ConsolidationTests(ITestOutputHelper output)
     {
         var reader = new PeerReplicaFinder(view, view.Self, SwarmFixture.Now);
         return [.. GetSituation(view).Held.Values.SelectMany(held => held.Slices)
-            .Where(slice => reader.IsSurplus(view.Models[0], reader.Read(_model.ModelId, slice)!))];
+            .Where(slice => reader.IsSurplus(_model.ModelId, slice))];
     }
 
     [Theory]

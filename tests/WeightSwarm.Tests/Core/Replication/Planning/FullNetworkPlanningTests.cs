@@ -69,8 +69,9 @@ public sealed class FullNetworkPlanningTests
         // Slice 0 has a second copy and no node to fetch a third. Node 2 is still fetching slice 1.
         var view = new SwarmFixture().WithCopies(2, timings: TimingProfile.Real).With(SwarmFixture.Model(0, slices: 2))
             .Node(1, draining: true).Node(2).Holds(1, 0, 1).Holds(2, 0).Claims(2, slice: 1).SeenBy(1);
+        var slices = ModelBlockingDrain.ListDonated(view).ToList();
 
-        Assert.Equal(1, Assert.Single(ModelBlockingDrain.Find(view, SwarmFixture.Now)).ReachableTarget);
-        Assert.Equal(0, ModelBlockingDrain.CountFewestOtherCopies(view, SwarmFixture.Now));
+        Assert.Equal(1, Assert.Single(ModelBlockingDrain.Find(view, slices, SwarmFixture.Now)).ReachableTarget);
+        Assert.Equal(0, ModelBlockingDrain.CountFewestOtherCopies(view, slices));
     }
 }

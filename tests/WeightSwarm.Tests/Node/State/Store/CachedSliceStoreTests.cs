@@ -17,6 +17,7 @@ public sealed class CachedSliceStoreTests
             Assert.Empty(store.Cache.List());
             store.Cache.Save([new(kept, marks.Remove(0)), new(promoted, marks), new(kept, marks)]);
             store.Cache.Save([new CachedSliceLruOrder(promoted, marks.Clear())]);
+            store.SurplusTimers.Save([(promoted, marks)]);
         }
 
         using var reopened = StoreFiles.Open(folder);
@@ -24,5 +25,6 @@ public sealed class CachedSliceStoreTests
         var found = Assert.Single(reopened.Cache.List());
         Assert.Equal(kept, found.Model);
         Assert.Equal(marks, found.LastReads);
+        Assert.Equal(promoted, Assert.Single(reopened.SurplusTimers.List()).Key);
     }
 }

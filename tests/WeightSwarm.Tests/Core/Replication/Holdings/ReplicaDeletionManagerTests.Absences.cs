@@ -1,0 +1,100 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Proofs;
+using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Simulation.World;
+using WeightSwarm.Tests.Core.Gossip;
+using WeightSwarm.Tests.Core.Protocol.Records;
+
+namespace WeightSwarm.Tests.Core.Replication.Holdings;
+
+public sealed partial class ReplicaDeletionManagerTests
+{
+    [Theory]
+    [InlineData(20_000, 4)]
+    [InlineData(2_000, 0)]
+    public void Trim_WaitContinuesAfterARestart_ForTheTimeThatIsLeft(long laterMs, int trims)
+    {
+        // The pin delays the start of the wait until the outputs are collected.
+        _bench.Handle(new CoreInput.PinsChanged([Model]));
+        Start(2, 3, 4, 5);
+        _bench.Handle(new CoreInput.PinsChanged([]));
+        var outputs = Advance(2 * _timings.PlanMs);
+        Assert.Empty(_bench.Core.Releases);
+
+        _bench = new CoreRig(clockOffsetMs: laterMs, earlierRun: outputs);
+        Start(2, 3, 4, 5);
+        Advance(2 * _timings.PlanMs);
+
+        Assert.Equal(trims, _bench.Core.Releases.Length);
+    }
+
+    [Theory]
+    [InlineData(0, true)]
+    [InlineData(3_600, false)]
+    public void Trim_WaitRestarts_OnlyIfAHolderIsAwayForLongerThanUsual(uint usualAbsenceS, bool restarts)
+    {
+        _usualAbsenceS = usualAbsenceS;
+        Start(2, 3, 4, 5);
+
+        var outputs = TakeOffline(5);
+
+        Assert.Equal(restarts, outputs.OfType<CoreOutput.SaveSurplusTimersRequest>().Any(save => save.SinceMs.IsEmpty));
+        Assert.Empty(_bench.Core.Releases);
+    }
+
+    [Fact]
+    public void Drain_IsListedBeforeTheNextPlannerPass()
+    {
+        Start(2);
+        Demand();
+        Assert.Equal(Enumerable.Repeat((1, 2), 4), _bench.Core.Releases.Select(r => (r.Copies, r.Needed)));
+    }
+
+    [Fact]
+    public void Shrink_PrefersASliceThatCanGo_ToItsEarlierChoice()
+    {
+        Start(2, 3);
+        PushRecord(3, RecordKind.Holding, Model.ToArray(), new V1.Holding());
+        Demand(bytes: 1);
+        Advance(2 * _timings.PlanMs);
+        Assert.Equal(0, Assert.Single(_bench.Core.Releases).Slice);
+
+        PushRecord(3, RecordKind.Holding, Model.ToArray(), new V1.Holding
+        {
+            Verified = Google.Protobuf.ByteString.CopyFrom(SliceSet.Create([2]).ToBitmap()),
+        });
+
+        Assert.Equal(2, AdvanceAnswering(_ => true).OfType<CoreOutput.TrashSliceRequest>().First().Slice);
+    }
+
+    [Fact]
+    public void Drain_Finishes_WhileMostMonitorsAreKnownToBeDown()
+    {
+        _bench.Handle(new CoreInput.RecordPublishRequested(TestRecords.Charter(
+            TestRecords.Founder, seq: 2, _bench.Core.Charter!.Policy with { Copies = 1 })));
+        Start(2, 3, 4);
+        TakeOffline(3, 4);
+        Demand();
+
+        var outputs = Advance(_timings.ReleaseStepMs + _timings.PlanMs + _timings.ReleaseWaitMs + 500);
+
+        Assert.Equal(4, Answer(outputs, StorageChallengeOutcome.Proven).OfType<CoreOutput.TrashSliceRequest>().Count());
+    }
+
+    /// <summary>Disconnects peers, has the others report them down, and lets twelve seconds pass.</summary>
+    private List<CoreOutput> TakeOffline(params int[] peers)
+    {
+        var sinceMs = (ulong)_bench.Now.UnixMs;
+        foreach (var peer in peers) _bench.Handle(new CoreInput.SessionClosed(_peers[peer]));
+        var outputs = Advance(_timings.ClockSkewMs + 1_000);
+        foreach (var witness in _peers.Keys.Except(peers))
+            foreach (var peer in peers)
+                PushRecord(
+                    witness, RecordKind.Observation, new SimKey(7, peer).Id.Hash.ToArray(),
+                    new V1.Observation { Down = true, SinceMs = sinceMs });
+        outputs.AddRange(Advance(6_000));
+        Assert.All(peers, peer => Assert.NotNull(_bench.Core.GetAbsentSinceMs(new SimKey(7, peer).Id)));
+        return outputs;
+    }
+}
