@@ -3,18 +3,18 @@ using WeightSwarm.IntegrationTests.Hubs;
 
 namespace WeightSwarm.IntegrationTests.Years;
 
-/// <summary>Runs daemons built from d34b1fd in the same network as current ones.</summary>
+/// <summary>Runs daemons built from d34b1fd (0.1) and 7ae0314e (0.2) in the same network as current ones.</summary>
 [Trait("takes", "long")]
 public sealed class MixedVersionTests
 {
-    private const string Release = "d34b1fd", Model = "org/model";
+    private const string Version01 = "d34b1fd", Version02 = "7ae0314e", Model = "org/model";
 
     [Fact]
     public async Task CurrentFounder_KeepsAnOldDaemonWorking_PastTheLease()
     {
         using var calendar = new ShiftedWallClock();
         await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 3, start: calendar.Start);
-        await swarm.AddNodesAsync(1, calendar.Start with { Program = ReleasedProgram.Find(Release) });
+        await swarm.AddNodesAsync(1, calendar.Start with { Program = ReleasedProgram.Find(Version01) });
         var (founder, current, old) = (swarm[0], swarm[1], swarm[2]);
         await founder.InviteAsync(old);
         var original = await ReplicateAsync(swarm);
@@ -34,16 +34,21 @@ public sealed class MixedVersionTests
         await calendar.RestartOnAsync(500, current, old);
         await swarm.WaitForCopyCountAsync(current, Model, 2);
         await old.AssertRestoresAsync(Model, original);
-        (await ReleasedProgram.RunAsync(Release, current, "restore", Model, swarm.At("by-old-cli"))).Succeeded();
+        (await ReleasedProgram.RunAsync(Version01, current, "restore", Model, swarm.At("by-old-cli"))).Succeeded();
         ModelFolder.AssertSame(original, swarm.At("by-old-cli"));
     }
 
     [NamespaceFact]
-    public async Task OldDaemons_KeepWorking_InANetworkThatRelays()
+    public Task OldDaemons_KeepWorking_InANetworkThatRelays() => AssertWorksWithRelaysAsync(Version01);
+
+    [NamespaceFact]
+    public Task Version02_KeepsWorking_InANetworkThatRelays() => AssertWorksWithRelaysAsync(Version02);
+
+    private static async Task AssertWorksWithRelaysAsync(string release)
     {
         const int server = 0, owner = 1, donor = 2, oldHome = 3, oldServer = 4;
         await using var friends = new FriendsNetwork();
-        var (internet, old) = (friends.Internet, ReleasedProgram.Find(Release));
+        var (internet, old) = (friends.Internet, ReleasedProgram.Find(release));
         await friends.StartAsync(
             await internet.AddServerAsync(server), await internet.AddHomeAsync(owner, symmetric: true),
             await internet.AddHomeAsync(donor, symmetric: true),
@@ -71,7 +76,7 @@ public sealed class MixedVersionTests
     {
         using var calendar = new ShiftedWallClock();
         await using var swarm = await Swarm.StartAsync(
-            nodes: 2, copies: 3, start: calendar.Start with { Program = ReleasedProgram.Find(Release) });
+            nodes: 2, copies: 3, start: calendar.Start with { Program = ReleasedProgram.Find(Version01) });
         await swarm.AddNodesAsync(1, calendar.Start);
         var (founder, old, current) = (swarm[0], swarm[1], swarm[2]);
         await founder.InviteAsync(current);
@@ -98,13 +103,15 @@ public sealed class MixedVersionTests
     }
 
     [Theory]
-    [InlineData(0)]
-    [InlineData(1)]
-    public async Task PrivateNetwork_AdmitsBothVersions_WhicheverCreatedIt(int oldNode)
+    [InlineData(Version01, 0)]
+    [InlineData(Version01, 1)]
+    [InlineData(Version02, 0)]
+    [InlineData(Version02, 1)]
+    public async Task PrivateNetwork_AdmitsBothVersions_WhicheverCreatedIt(string release, int oldNode)
     {
         await using var swarm = new Swarm();
         foreach (var node in new[] { 0, 1, 2 })
-            await swarm.AddNodesAsync(1, node == oldNode ? new() { Program = ReleasedProgram.Find(Release) } : null);
+            await swarm.AddNodesAsync(1, node == oldNode ? new() { Program = ReleasedProgram.Find(release) } : null);
         await swarm[0].AskAsync(
             "network", "create", "test", "--private", "--copies", "3", "--pace", "drill", "--domains", "node");
         await swarm.JoinAsync(swarm.Nodes.Skip(1));
@@ -116,12 +123,14 @@ public sealed class MixedVersionTests
             Assert.Empty((await node.AskAsync("peers")).GetProperty("bans").EnumerateArray());
     }
 
-    [Fact]
-    public async Task FullNetwork_WithAnOldDaemon_FreesSpaceForANewModel()
+    [Theory]
+    [InlineData(Version01)]
+    [InlineData(Version02)]
+    public async Task FullNetwork_WithAnOldDaemon_FreesSpaceForANewModel(string release)
     {
         const string Added = "org/added";
         await using var swarm = await Swarm.StartAsync(nodes: 3, copies: 4, slice: "8MiB");
-        await swarm.AddNodesAsync(1, new() { Program = ReleasedProgram.Find(Release) });
+        await swarm.AddNodesAsync(1, new() { Program = ReleasedProgram.Find(release) });
         var old = swarm[3];
         await swarm.JoinAsync([old]);
         for (var node = 1; node < 4; node++) await swarm.DonateAsync(node, "7MiB");
@@ -139,12 +148,14 @@ public sealed class MixedVersionTests
         await old.AssertRestoresAsync(Added, original);
     }
 
-    [Fact]
-    public async Task OldDaemon_CopiesAModelWithAliases_AndForwardsThem()
+    [Theory]
+    [InlineData(Version01)]
+    [InlineData(Version02)]
+    public async Task OldDaemon_CopiesAModelWithAliases_AndForwardsThem(string release)
     {
         const string FormerName = "was/model";
         await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 2);
-        await swarm.AddNodesAsync(1, new() { Program = ReleasedProgram.Find(Release) });
+        await swarm.AddNodesAsync(1, new() { Program = ReleasedProgram.Find(release) });
         var old = swarm[1];
         await swarm.JoinAsync([old]);
         var original = ModelFolder.Create(swarm.At("model"), seed: 1, shards: 1, ModelFolder.MiB);
@@ -162,6 +173,30 @@ public sealed class MixedVersionTests
         await swarm.UntilAsync(
             async () => (await swarm[2].RunAsync("show", $"{FormerName}@main")).ExitCode == 0, "the aliases to arrive");
         await swarm[2].AssertRestoresAsync(FormerName, original);
+    }
+
+    [Fact]
+    public async Task Version02_FollowsRulesThatItDoesNotKnow_AndProvesItsCopyForARescue()
+    {
+        const string Added = "org/added";
+        await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 3, slice: "8MiB");
+        await swarm.AddNodesAsync(1, new() { Program = ReleasedProgram.Find(Version02) });
+        var (current, old) = (swarm[1], swarm[2]);
+        await swarm.JoinAsync([old]);
+        for (var node = 1; node < 3; node++) await swarm.DonateAsync(node, "7MiB");
+        var first = ModelFolder.Create(swarm.At("model"), seed: 1, shards: 1, 4 * ModelFolder.MiB);
+        await swarm.AddAsync(0, first, Model);
+        await swarm.WaitForCopyCountAsync(old, Model, 3);
+
+        var second = ModelFolder.Create(swarm.At("added"), seed: 2, shards: 1, 4 * ModelFolder.MiB);
+        await swarm.AddAsync(0, second, Added);
+
+        await swarm.WaitUntilHeldAsync(current, Added);
+        await swarm.WaitForCopyCountAsync(old, Added, 2);
+        await swarm[0].KillAsync();
+        await old.AssertRestoresAsync(Added, second);
+        (await ReleasedProgram.RunAsync(Version02, current, "restore", Model, swarm.At("by-old-cli"))).Succeeded();
+        ModelFolder.AssertSame(first, swarm.At("by-old-cli"));
     }
 
     private static async Task<string> ReplicateAsync(Swarm swarm)

@@ -4,7 +4,7 @@ using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Years;
 
-/// <summary>Opens state written by d34b1fd, before and after its leases expire.</summary>
+/// <summary>Opens state written by released versions, before and after its leases expire.</summary>
 public sealed class UpgradeTests
 {
     private static readonly DateTimeOffset _writtenAt = new(2026, 12, 25, 14, 0, 0, TimeSpan.Zero);
@@ -33,6 +33,40 @@ public sealed class UpgradeTests
             async () => (await node.RunAsync(fromDisk)).ExitCode == 0, TimeSpan.FromSeconds(60),
             () => $"the donation has no recovery metadata\n{node.LogTail}");
         ModelFolder.AssertSame(work.At("theirs"), work.At("back"));
+    }
+
+    [Theory]
+    [InlineData(5)]
+    [InlineData(1000)]
+    public async Task StateOfVersion02_IsComplete_AndKeepsItsRules(int ageInDays)
+    {
+        using var work = new WorkFolder();
+        using var calendar = CreateCalendar(ageInDays);
+        var state = ReleasedState.UnpackInto(work.Path, ReleasedState.Version02);
+        // The current daemon must not get the chance to rewrite the recovery metadata first.
+        string[] fromDisk = ["restore", "org/theirs", work.At("back"), "--from", Path.Combine(state, "donation")];
+        (await RunResult.RunAsync(ProgramUnderTest.Path, ["--state", work.At("none"), .. fromDisk])).Succeeded();
+        ModelFolder.AssertSame(work.At("theirs"), work.At("back"));
+        await using var node = await DaemonProcess.StartAsync(state, calendar.Start);
+
+        Assert.Equal(["org/gone withdrawn", "org/own active", "org/theirs active"], await node.ListAsync("state"));
+        Assert.Contains("org/theirs 2026-12-29T01:25:36.114Z", await node.ListAsync("added_at"));
+        await WaitUntilAllHeldAsync(node, models: 3);
+        foreach (var name in new[] { "gone", "own", "theirs" })
+            await node.AssertRestoresAsync($"org/{name}", work.At(name));
+        Assert.Contains(
+            (await node.AskAsync("ls")).GetProperty("models").EnumerateArray(),
+            model => model.TryGetProperty("pinned", out var pinned) && pinned.GetBoolean());
+
+        async Task AssertKeepsTheFloorAsync(params string[] command)
+        {
+            var network = (await node.AskAsync(command)).GetProperty("network");
+            Assert.True(network.GetProperty("founder").GetBoolean() && network.GetProperty("make_room").GetBoolean());
+            Assert.False(network.TryGetProperty("rescue", out _));
+        }
+
+        await AssertKeepsTheFloorAsync("network", "set", "--copies", "3");
+        await AssertKeepsTheFloorAsync("network", "create", "next", "--from-current");
     }
 
     [Theory]
@@ -65,8 +99,8 @@ public sealed class UpgradeTests
     private static ShiftedWallClock CreateCalendar(int ageInDays) =>
         new((_writtenAt - TimeProvider.System.GetUtcNow()).Days + ageInDays);
 
-    private static Task WaitUntilAllHeldAsync(DaemonProcess node) => Eventually.True(
+    private static Task WaitUntilAllHeldAsync(DaemonProcess node, int models = 4) => Eventually.True(
         async () => await node.RunAsync("ls") is { ExitCode: 0 } listed
-            && listed.Json.GetProperty("models").EnumerateArray().Count(NodeActions.IsComplete) == 4,
-        TimeSpan.FromSeconds(60), () => $"not all four models are held\n{node.LogTail}");
+            && listed.Json.GetProperty("models").EnumerateArray().Count(NodeActions.IsComplete) == models,
+        TimeSpan.FromSeconds(60), () => $"not all {models} models are held\n{node.LogTail}");
 }

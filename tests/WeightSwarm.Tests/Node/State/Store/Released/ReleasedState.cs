@@ -26,6 +26,12 @@ internal static class ReleasedState
     /// <summary>The same node after d34b1fd ran through day 400 and deleted its entries.</summary>
     internal const string Schema16Lapsed = "d34b1fd-lapsed";
 
+    /// <summary>
+    /// Written by 7ae0314e (0.2.0): org/own in place, and a curator's org/theirs (pinned, four slices) and org/gone
+    /// (withdrawn) in the donation, with their recovery metadata. The original files are in folders of those names.
+    /// </summary>
+    internal const string Version02 = "7ae0314e";
+
     /// <summary>The fixture's original location, which appears in the database's absolute paths.</summary>
     private const string OriginalFolder = "/tmp/weightswarm-released";
 
