@@ -52,6 +52,23 @@ public sealed partial class FullNetworkTests
         await swarm.UntilAsync(async () => await Swarm.CountSlicesAsync(swarm[1]) == 0, "the drain to finish", Old);
     }
 
+    [Fact]
+    public async Task Shrink_WithoutAnotherHome_SaysSoAtOnce_AndItsCommandWorks()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2, slice: "8MiB");
+        await swarm.DonateAsync(1, "100MB");
+        await swarm.AddAsync(0, ModelFolder.Create(swarm.At("old"), seed: 1, shards: 1, 4 * ModelFolder.MiB), Old);
+        await swarm.WaitForCopiesAsync(swarm[1], Old, 2);
+        var path = (await swarm[1].AskAsync("donations")).GetProperty("donations")[0].GetProperty("path").GetString()!;
+
+        var advice = (await swarm[1].AskAsync("donate", "2MB", path)).GetProperty("advice").EnumerateArray().Last();
+
+        Assert.Contains(
+            $"`weightswarm donate 2000000B {path} --deadline 1h`", advice.GetString()!, StringComparison.Ordinal);
+        await swarm[1].AskAsync("donate", "2000000B", path, "--deadline", "1s");
+        await swarm.UntilAsync(async () => await Swarm.CountSlicesAsync(swarm[1]) == 0, "the shrink to finish", Old);
+    }
+
     [GeneratedRegex(@"network set --copies (\d+)")]
     private static partial Regex SetCopies();
 }

@@ -6,7 +6,7 @@ internal static class ScenarioList
     [
         new FiveDrill(), new SmallDisks("small-disks", 80, 0), new SmallDisks("small-disks-slow", 1_000, 5_000),
         new CrashThirty(), new Partition(), new Restart(), new ClockSkew(),
-        new Draining(), new Trimming(), new TrimmingWhileFlapping(), new StolenKey(),
+        new Draining(), new Trimming(), new TrimmingWhileFlapping(), new TrimmingWithRestarts(), new StolenKey(),
         new Pinning(), new FullNetwork("full", makesRoom: true, pins: false),
         new FullNetwork("full-pinned", makesRoom: true, pins: true),
         new FullNetwork("full-off", makesRoom: false, pins: false), new FullNetworkOfThree(), new Overcommitted(),

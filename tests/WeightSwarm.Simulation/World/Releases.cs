@@ -51,7 +51,7 @@ internal sealed class Releases(SimWorld world)
         var target = world.GetEntry(release.Model).Copies > 0
             ? world.GetEntry(release.Model).Copies : world.Policy.Copies;
         var makesRoom = release.Reason == SliceDeletionReason.MakeRoom;
-        if (makesRoom) target = Math.Max(3, (target + 1) / 2);
+        if (makesRoom) target = world.Policy.RescuesSingleCopies ? 2 : Math.Max(3, (target + 1) / 2);
         if (!release.Unproven && left < target - FakeDomains)
             throw new ScenarioFailedException(
                 $"I2: node {node.Number} releases slice {release.Slice} and leaves {left} of {target} copies");

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Protocol.Messages;
@@ -50,6 +51,8 @@ internal sealed class SimDisk(Registers registers, long quotaBytes) : ISequenceN
     }
 
     public void AddKnown(NodeId node, long unixMs) => _firstSeenMs.TryAdd(node, unixMs);
+
+    public SortedDictionary<Hash256, ImmutableSortedDictionary<int, long>> SurplusTimers { get; } = [];
 
     /// <summary>Audit results.</summary>
     public SortedDictionary<ReplicaKey, ReplicaAuditHistory> Audits { get; } = [];
@@ -214,6 +217,7 @@ internal sealed class SimDisk(Registers registers, long quotaBytes) : ISequenceN
     public void LoseStore()
     {
         Array.Clear(_records);
+        SurplusTimers.Clear();
         (LastSeq, _savedPeers, HasNewStore) = (0, new SavedPeerState(), true);
         _reached.Clear();
         Audits.Clear();

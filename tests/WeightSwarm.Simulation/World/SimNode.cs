@@ -96,6 +96,7 @@ internal sealed class SimNode
             Known = _world.RecordCache,
             TrustsPeers = !_world.SerialiseFrames,
             Buckets = _world.Buckets,
+            SurplusTimers = Disk.SurplusTimers,
         };
         _core = new SwarmCore(dependencies, Now);
         _firstTickMs = _world.NowMs + _world.Random.NextBelow(_world.TickMs);
@@ -349,6 +350,7 @@ internal sealed class SimNode
             case CoreOutput.TimedAuditRequest request: _world.Audits.ChallengeTimed(this, request); break;
             case CoreOutput.DownloadProofChallengeRequest request: _world.Progress.Challenge(this, request); break;
             case CoreOutput.SaveAuditHistoryRequest kept: Disk.Save(kept); break;
+            case CoreOutput.SaveSurplusTimersRequest save: Disk.SurplusTimers[save.Model] = save.SinceMs; break;
             case CoreOutput.TrashSliceRequest release: _world.Releases.Release(this, release); break;
             case CoreOutput.AnchorPeersChanged anchors: Disk.Save(anchors.Anchors); break;
             case CoreOutput.SavePeerAddressRequest reached: Disk.AddReached(reached.Peer); break;

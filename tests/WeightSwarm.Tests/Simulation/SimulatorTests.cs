@@ -95,6 +95,7 @@ public sealed class SimulatorTests
     [InlineData("shrink", 10)]
     [InlineData("mounts", 8)]
     [InlineData("trim", 10)]
+    [InlineData("trim-restarts", 5)]
     [InlineData("pin", 8)]
     [InlineData("full", 9)]
     [InlineData("full-pinned", 9)]

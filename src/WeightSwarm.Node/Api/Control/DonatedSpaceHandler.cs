@@ -87,6 +87,8 @@ internal sealed class DonatedSpaceHandler(
             var change = Task.Run(() => ledger.Donate(bytes, path, deadlineMs), CancellationToken.None);
             await Task.WhenAny(change);
             await poller.ReconcileAsync(stopping);
+            // The reply lists what has to be handed over.
+            poller.PublishDemands();
             return change;
         }).Unwrap();
 
@@ -124,7 +126,10 @@ internal sealed class DonatedSpaceHandler(
     {
         var reply = new DonationsReply();
         reply.Donations.AddRange(ListDonations());
-        reply.Releases.AddRange(await inbox.QueryAsync(ReplicaDeletionReplyMapper.Map, cancellation));
+        var (releases, view) = await inbox.QueryAsync(core => (core?.Releases ?? [], core?.View), cancellation);
+        reply.Releases.AddRange(ReplicaDeletionReplyMapper.Map(releases, view));
+        reply.Advice.AddRange(
+            BlockedDrainExplainer.Build(view, releases, reply.Donations, network.IsFounder, clock.Now));
         reply.Releases.AddRange(ReplicaDeletionReplyMapper.ListUnlisted(table));
         reply.Trash.AddRange(await ListTrashAsync(cancellation));
         return reply;

@@ -2,7 +2,6 @@ using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Replication.Holdings;
-using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.V1;
@@ -13,9 +12,6 @@ namespace WeightSwarm.Node.Api.Control;
 internal static class ReplicaDeletionReplyMapper
 {
     /// <summary>Lists pending replica deletions, merging consecutive slices that are in the same state.</summary>
-    public static IReadOnlyList<ReleaseInfo> Map(SwarmCore? core) => Map(core?.Releases ?? [], core?.View);
-
-    /// <inheritdoc cref="Map(SwarmCore)"/>
     public static IReadOnlyList<ReleaseInfo> Map(IEnumerable<ReplicaDeletionStatus> releases, SwarmView? view) => Merge(
         from report in releases
         let entry = view?.Find(report.Model)?.Entry
