@@ -28,7 +28,7 @@ public sealed class SwarmCore
     private readonly PlanningScheduler _plan;
     private readonly AuditCoordinator _audits;
     private readonly TickScheduler _wake;
-    private long _awakeSinceMs;
+    private long _awakeSinceMs, _listeningSinceMs;
 
     /// <summary>Creates the protocol state machine, with no records yet.</summary>
     public SwarmCore(SwarmCoreDependencies parts, Instant now)
@@ -39,13 +39,19 @@ public sealed class SwarmCore
         _plan = new PlanningScheduler(_parts);
         _audits = new AuditCoordinator(_parts);
         _wake = new TickScheduler(_parts, _plan, _audits);
-        _awakeSinceMs = now.MonotonicMs;
+        _awakeSinceMs = _listeningSinceMs = now.MonotonicMs;
     }
 
     /// <summary>Handles one input and returns the outputs to perform, in order.</summary>
     public IReadOnlyList<CoreOutput> Handle(CoreInput input, Instant now)
     {
-        if (HasSlept(now)) _awakeSinceMs = now.MonotonicMs;
+        if (HasSlept(now))
+        {
+            _awakeSinceMs = now.MonotonicMs;
+            // A silence that began before an ordinary night goes on counting, or a laptop would never report it.
+            if (Peers.Any() || now.MonotonicMs - Now.MonotonicMs > _parts.Records.Timings.NightMs)
+                _listeningSinceMs = now.MonotonicMs;
+        }
         _parts.Time.Now = now;
         var wasSet = _clock.Update(now);
         _plan.OnInput(input);
@@ -249,6 +255,7 @@ public sealed class SwarmCore
         return new PeerReachability(view, new NodeConnectivity(view, Nodes, Peers.Select(peer => peer.Peer)), now)
         {
             AwakeMs = awakeMs,
+            ListeningMs = now.MonotonicMs - _listeningSinceMs,
         };
     }
 

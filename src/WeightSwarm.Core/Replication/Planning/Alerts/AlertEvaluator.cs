@@ -42,10 +42,10 @@ public sealed class AlertEvaluator(PeerReachability reach)
 
     /// <summary>
     /// Whether a member has been offline for longer than both a night and its usual absence. A node without peers
-    /// counts only the time that it has been awake, because the other may have been online while it slept.
+    /// counts only the time that it has been listening, because the other may have been online while it slept.
     /// </summary>
     public bool IsOverdue(NetworkMemberSnapshot node) => !IsWaking
-        && Math.Min(node.GetAbsentMs(reach.Now), reach.Connectivity.HasPeers ? long.MaxValue : reach.AwakeMs)
+        && Math.Min(node.GetAbsentMs(reach.Now), reach.Connectivity.HasPeers ? long.MaxValue : reach.ListeningMs)
             > Math.Max(reach.View.Policy.Timings.NightMs, node.UsualAbsenceMs);
 
     /// <summary>

@@ -85,7 +85,11 @@ public sealed class AlertEvaluatorTests
     {
         var view = Create(copies: 2).Node(1).Node(2, 60 * Hour).Server(3, relays: false).Holds(1, 0, 1).Holds(2, 0, 1)
             .SeenBy(1);
-        var reach = new PeerReachability(view, new(view, [], hasPeers ? [Id(3)] : []), Now) { AwakeMs = awakeMs };
+        var reach = new PeerReachability(view, new(view, [], hasPeers ? [Id(3)] : []), Now)
+        {
+            AwakeMs = awakeMs,
+            ListeningMs = awakeMs,
+        };
         Assert.Equal((Critical, 1, state), Judge(reach));
     }
 
