@@ -53,7 +53,7 @@ internal sealed class ModelHealthHandler(
     }
 
     /// <summary>Checks for network problems that explain poor model health. A check that passes yields null.</summary>
-    private IEnumerable<Diagnostic?> FindCauses(
+    private static IEnumerable<Diagnostic?> FindCauses(
         HealthReply reply, PeerReachability? reach, Hash256? only, bool isFounder, string portAdvice)
     {
         if (reach is null)
