@@ -66,7 +66,7 @@ public sealed class UpgradeTests
         }
 
         await AssertKeepsTheFloorAsync("network", "set", "--copies", "3");
-        await AssertKeepsTheFloorAsync("network", "create", "next", "--from-current");
+        await AssertKeepsTheFloorAsync("network", "create", "next", "--from-current", "--yes");
     }
 
     [Theory]
