@@ -68,6 +68,7 @@ internal static class StartupOrder
             .AddHosted<RecoveryMetadataImportLoop>()
             .AddHosted<RecoveryMetadataUpdateLoop>()
             .AddHosted<CatalogueRecordRenewer>();
+        if (!options.IsLoopbackOnly) services.AddHosted<UploadPacingLoop>();
         // A loopback-only daemon contacts no server on its own, unless the owner has enabled local origins.
         if (!options.IsLoopbackOnly || options.LocalOrigins) services.AddHosted<DownloadOriginMonitor>();
         services

@@ -137,6 +137,11 @@ internal static class LibtorrentSettingsBuilder
         // uTP stalls with loopback's large packets.
         Add(text, "enable_outgoing_utp", OutgoingUtpToggle.IsOnAtStart(options));
         Add(text, "enable_incoming_utp", internet);
+        // The queueing delay at which uTP yields. The default of 100 ms takes a distant round trip close to 200 ms.
+        Add(text, "utp_target_delay", 50);
+        // The percentage of its window that uTP keeps after a loss. With the default of 50, random loss on a long path
+        // leaves most of the line idle.
+        Add(text, "utp_loss_multiplier", 80);
         Add(text, "mixed_mode_algorithm", 0);
         if (options.AnnounceOnDemand) Add(text, "dht_announce_interval", NeverSeconds);
         // If a large node's announces exhaust this limit, it stops responding to other nodes' queries.
