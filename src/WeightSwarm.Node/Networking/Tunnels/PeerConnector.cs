@@ -95,7 +95,7 @@ internal sealed class PeerConnector(
         var generation = sessions.Generation;
         using var slot = transport.Quota.TryTake(peer);
         using var tunnel = slot is null ? null
-            : await tunnels.OpenAsync(peer, model: null, lifetime.ApplicationStopping);
+            : await tunnels.OpenAsync(peer, model: null, TunnelRouting.RelayFirst, lifetime.ApplicationStopping);
         // The handshake would give a new network's id to a member of the old one.
         if (tunnel is null || generation != sessions.Generation) return;
         var frames = new TunnelFrameStream(tunnel.Stream);

@@ -1,9 +1,12 @@
 using Microsoft.Extensions.Hosting;
 using WeightSwarm.Core.Cluster.Membership;
 using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Replication.Transfers;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Networking.Torrents;
+using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Torrent;
@@ -13,13 +16,15 @@ namespace WeightSwarm.Node.Networking.Tunnels;
 /// <summary>
 /// Connects a download to the nodes that store the model, trying the cheapest method first: a direct connection; asking
 /// nodes behind NAT to connect back (which also hole-punches uTP if both NATs preserve ports); then tunnels, if no data
-/// arrives. A tunnel is closed once its node is connected directly. Thread-safe, with one caller per download.
+/// arrives. A tunnel is closed once its node is connected directly. A slow download opens further tunnels for as long
+/// as a <see cref="SlowPathProbe"/> wants them. Thread-safe, with one caller per download.
 /// </summary>
 internal sealed class ReplicaPeerConnector(
     DaemonOptions options, SwarmCoreWorkQueue inbox, NatConnectBackRequester connectBack, PeerConnector peers,
-    TunnelTransport transport, TunnelDialer dialer, Clock clock, IHostApplicationLifetime lifetime)
+    TunnelTransport transport, TunnelDialer dialer, BandwidthLimiter bandwidth, Clock clock,
+    IHostApplicationLifetime lifetime)
 {
-    private const int MaxCalled = 8, TunnelsPerAttempt = 2, MaxTunnels = 4;
+    private const int MaxCalled = 8, TunnelsPerAttempt = 2, MaxTunnels = 4, ParallelPerHolder = 4, MaxParallel = 9;
     private const long ForgetAfterMs = 5 * 60_000;
 
     // How long to wait for direct data before tunnelling, capped at 1/5 and 1/2 of a restore's timeout respectively.
@@ -28,6 +33,9 @@ internal sealed class ReplicaPeerConnector(
 
     // This node's router must be open before the holder dials back, and the engine dials only every half second.
     private const long PunchLeadMs = 700, PunchPeriodMs = 30_000;
+
+    // On a shorter path, TCP recovers from packet loss quickly enough.
+    private const uint LongPathRttUs = 10_000;
 
     private readonly Lock _lock = new();
     private readonly Dictionary<(int EnginePort, Hash256 Model), Download> _downloads = [];
@@ -70,25 +78,45 @@ internal sealed class ReplicaPeerConnector(
             foreach (var address in contested.Take(MaxCalled))
                 await engine.AddDhtNodeAsync(address, cancellation);
         if (download.Schedule.ActiveMs >= PunchLeadMs) await connectBack.RequestAsync(model, engine, cancellation);
-        if (due.Count == 0 && download.Tunnels.Count == 0) return;
+        await UpdateTunnelsAsync(engine, status, download, holders, due, cancellation);
+    }
 
-        var direct = FindConnected(holders, await engine.GetPeersAsync(key, cancellation) ?? []);
-        download.Close(tunnel => tunnel.HasEnded || direct.Contains(tunnel.Holder));
-        foreach (var tunnel in Open(download, model, due.Select(holder => holder.Id).Except(direct)))
-            await engine.ConnectPeerAsync(key, tunnel.Address, cancellation);
+    private async Task UpdateTunnelsAsync(
+        ITorrentEngine engine, TorrentStatus status, Download download, List<ReplicaHolder> holders,
+        List<ReplicaHolder> due, CancellationToken cancellation)
+    {
+        var wantsParallel = UpdateProbe(download, download.Parallel, download.OtherPaths, status);
+        var wantsOtherPaths = !wantsParallel && UpdateProbe(download, download.OtherPaths, download.Parallel, status);
+        if (due.Count == 0 && download.Tunnels.Count == 0 && !wantsParallel && !wantsOtherPaths) return;
+
+        var direct = FindConnected(holders, await engine.GetPeersAsync(status.Key, cancellation) ?? []);
+        Close(download.Tunnels, tunnel => tunnel.HasEnded || direct.Contains(tunnel.Holder));
+        var connected = direct.Union(download.Tunnels.Select(tunnel => tunnel.Holder)).ToHashSet();
+        var opened = wantsParallel ? OpenParallel(download, [.. holders.Where(holder => direct.Contains(holder.Id))])
+            : wantsOtherPaths ? OpenOtherPaths(download, holders.Select(holder => holder.Id), connected)
+            : OpenForStall(download, due.Select(holder => holder.Id).Except(connected));
+        foreach (var tunnel in opened) await engine.ConnectPeerAsync(status.Key, tunnel.Address, cancellation);
+    }
+
+    /// <summary>Closes the tunnels that a probe no longer wants, and returns whether it wants new ones.</summary>
+    private bool UpdateProbe(Download download, ProbedTunnels own, ProbedTunnels other, TorrentStatus status)
+    {
+        if (status is not { State: TorrentState.Downloading, Peers: > 0 } || download.Schedule.ActiveMs == 0
+            || other is { Probe.IsTrying: true, Tunnels.Count: > 0 })
+            own.Probe.RestartMeasurement();
+        var isDue = own.Probe.Update(
+            status.TotalDownloadedBytes, bandwidth.GetCurrentDecision().Limits.Down, download.Schedule.UpdatedMs);
+        Close(own.Tunnels, tunnel => tunnel.HasEnded || !own.Probe.WantsConnections);
+        return isDue;
     }
 
     /// <summary>Returns the other online nodes that have a wanted slice and can use tunnels.</summary>
     private static List<ReplicaHolder> FindHolders(SwarmCore? core, Hash256 model, IReadOnlyList<int> wanted) =>
     [
-        .. (core?.View?.Find(model)?.Holders ?? [])
-            .Where(holding => holding.Node != core!.Self &&
-                wanted.Any(slice => holding.Verified.Contains(slice) || holding.Trash.Contains(slice)))
-            .Select(holding => core!.View!.Nodes.GetValueOrDefault(holding.Node))
-            .Where(node => node is { UsesRelays: true, AbsentSinceMs: null })
-            .Select(
-                node =>
-                    new ReplicaHolder(node!.Id, node.IsDialable, PeerAddressReader.GetTorrentAddresses(core, node.Id))),
+        .. ModelSourceFinder.GetSources(core, model, wanted).Select(id => core!.View!.Nodes[id])
+            .Where(node => node.UsesRelays)
+            .Select(node =>
+                new ReplicaHolder(node.Id, node.IsDialable, PeerAddressReader.GetTorrentAddresses(core, node.Id))),
     ];
 
     /// <summary>
@@ -106,25 +134,62 @@ internal sealed class ReplicaPeerConnector(
             .Select(holder => holder.Id))];
     }
 
-    private List<TorrentTunnel> Open(Download download, Hash256 model, IEnumerable<NodeId> candidates)
+    private static void Close(List<TorrentTunnel> tunnels, Func<TorrentTunnel, bool> shouldClose)
     {
-        List<TorrentTunnel> opened =
-        [
-            .. candidates.Except(download.Tunnels.Select(tunnel => tunnel.Holder))
-                .OrderBy(holder => download.TriedMs.GetValueOrDefault(holder, long.MinValue))
-                .ThenBy(_ => Random.Shared.Next()).Take(TunnelsPerAttempt)
-                .Select(holder =>
-                    TorrentTunnel.TryStart(holder, model, dialer, transport.Quota, lifetime.ApplicationStopping))
-                .OfType<TorrentTunnel>(),
-        ];
+        foreach (var tunnel in tunnels.Where(shouldClose).ToList())
+        {
+            tunnel.Dispose();
+            tunnels.Remove(tunnel);
+        }
+    }
+
+    private List<TorrentTunnel> OpenForStall(Download download, IEnumerable<NodeId> candidates)
+    {
+        var opened = Open(download, download.Choose(candidates, TunnelsPerAttempt), TunnelRouting.DirectFirst);
         if (opened.Count == 0) return opened;
         download.Schedule.OnOpened();
-        foreach (var tunnel in opened) download.TriedMs[tunnel.Holder] = download.Schedule.UpdatedMs;
+        download.Parallel.Probe.RestartMeasurement();
+        download.OtherPaths.Probe.RestartMeasurement();
         download.Tunnels.AddRange(opened);
         // None of the older tunnels is delivering anything.
-        download.Close(download.Tunnels.SkipLast(MaxTunnels).ToList().Contains);
+        Close(download.Tunnels, download.Tunnels.SkipLast(MaxTunnels).ToList().Contains);
         return opened;
     }
+
+    /// <summary>
+    /// Opens more connections to the holders in use whose paths are long and lose packets. Uses a relay only if all
+    /// data already takes one; this node cannot see the losses beyond it.
+    /// </summary>
+    private List<TorrentTunnel> OpenParallel(Download download, List<ReplicaHolder> direct)
+    {
+        var lossy = TcpSocket.ReadAll()
+            .Where(socket => socket.Info is { MinRtt: >= LongPathRttUs, OutOfOrderPackets: > 0 })
+            .Select(socket => socket.Peer).ToHashSet();
+        var holders = direct.Count == 0 ? download.Tunnels.Select(tunnel => tunnel.Holder)
+            : direct.Where(holder => holder.Addresses.Any(at => lossy.Contains(at.Address)))
+                .Select(holder => holder.Id);
+        var routing = direct.Count == 0 ? TunnelRouting.DirectFirst : TunnelRouting.DirectOnly;
+        var inTurn = Enumerable.Repeat(holders, ParallelPerHolder).SelectMany(round => round).Take(MaxParallel);
+        download.Parallel.Tunnels.AddRange(Open(download, inTurn.Where(transport.Quota.HasSpareSlot), routing));
+        return download.Parallel.Tunnels;
+    }
+
+    /// <summary>Opens tunnels to holders that are not in use, and one through a relay to a holder that is.</summary>
+    private List<TorrentTunnel> OpenOtherPaths(
+        Download download, IEnumerable<NodeId> holders, HashSet<NodeId> connected)
+    {
+        download.OtherPaths.Tunnels.AddRange([
+            .. Open(download, download.Choose(holders.Except(connected), TunnelsPerAttempt), TunnelRouting.DirectFirst),
+            .. Open(download, download.Choose(connected, 1), TunnelRouting.RelayFirst)]);
+        return download.OtherPaths.Tunnels;
+    }
+
+    private List<TorrentTunnel> Open(Download download, IEnumerable<NodeId> holders, TunnelRouting routing) =>
+    [
+        .. holders.Select(holder => TorrentTunnel.TryStart(
+            holder, token => dialer.OpenAsync(holder, download.Model, routing, token), transport.Quota,
+            lifetime.ApplicationStopping)).OfType<TorrentTunnel>(),
+    ];
 
     private Download GetDownload(int enginePort, Hash256 model)
     {
@@ -133,11 +198,11 @@ internal sealed class ReplicaPeerConnector(
             var now = clock.Now.MonotonicMs;
             foreach (var (id, old) in _downloads.Where(pair => now - pair.Value.UsedMs > ForgetAfterMs).ToList())
             {
-                old.Close(_ => true);
+                Close([.. old.Tunnels, .. old.Parallel.Tunnels, .. old.OtherPaths.Tunnels], _ => true);
                 _downloads.Remove(id);
             }
             if (!_downloads.TryGetValue((enginePort, model), out var download))
-                _downloads.Add((enginePort, model), download = new Download());
+                _downloads.Add((enginePort, model), download = new Download(model));
             download.UsedMs = now;
             return download;
         }
@@ -145,23 +210,29 @@ internal sealed class ReplicaPeerConnector(
 
     private sealed record ReplicaHolder(NodeId Id, bool IsDialable, IReadOnlyList<IPEndPoint> Addresses);
 
-    private sealed class Download
+    private sealed record ProbedTunnels(SlowPathProbe Probe, List<TorrentTunnel> Tunnels);
+
+    private sealed class Download(Hash256 model)
     {
+        private readonly Dictionary<NodeId, long> _triedMs = [];
+
+        public Hash256 Model => model;
         public TunnelRetrySchedule Schedule { get; } = new();
 
-        /// <summary>The open tunnels, oldest first.</summary>
+        /// <summary>The tunnels that were opened because no data arrived, oldest first.</summary>
         public List<TorrentTunnel> Tunnels { get; } = [];
 
-        public Dictionary<NodeId, long> TriedMs { get; } = [];
+        public ProbedTunnels Parallel { get; } = new(SlowPathProbe.ForParallelConnections(), []);
+        public ProbedTunnels OtherPaths { get; } = new(SlowPathProbe.ForOtherPaths(), []);
         public long UsedMs { get; set; }
 
-        public void Close(Func<TorrentTunnel, bool> shouldClose)
+        /// <summary>Picks the holders that were tried least recently, and records the attempt.</summary>
+        public List<NodeId> Choose(IEnumerable<NodeId> holders, int count)
         {
-            foreach (var tunnel in Tunnels.Where(shouldClose).ToList())
-            {
-                tunnel.Dispose();
-                Tunnels.Remove(tunnel);
-            }
+            var chosen = holders.OrderBy(holder => _triedMs.GetValueOrDefault(holder, long.MinValue))
+                .ThenBy(_ => Random.Shared.Next()).Take(count).ToList();
+            foreach (var holder in chosen) _triedMs[holder] = Schedule.UpdatedMs;
+            return chosen;
         }
     }
 }

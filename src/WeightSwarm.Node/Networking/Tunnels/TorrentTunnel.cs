@@ -13,15 +13,17 @@ internal sealed class TorrentTunnel : IDisposable
     private readonly CancellationTokenSource _closed;
     private readonly Task _running;
 
-    private TorrentTunnel(
-        NodeId holder, Hash256 model, TunnelDialer dialer, IDisposable slot, CancellationToken stopping)
+    private TorrentTunnel(NodeId holder, Opener open, IDisposable slot, CancellationToken stopping)
     {
         var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
         (Holder, Address) = (holder, (IPEndPoint)listener.LocalEndpoint);
         _closed = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-        _running = RunAsync(listener, model, dialer, slot, _closed.Token);
+        _running = RunAsync(listener, open, slot, _closed.Token);
     }
+
+    /// <summary>Opens the tunnel to the holder; null if no route works.</summary>
+    public delegate Task<TunnelConnection?> Opener(CancellationToken cancellation);
 
     public NodeId Holder { get; }
 
@@ -31,13 +33,12 @@ internal sealed class TorrentTunnel : IDisposable
     public bool HasEnded => _running.IsCompleted;
 
     /// <summary>Starts listening; null if too many tunnels or files are open.</summary>
-    public static TorrentTunnel? TryStart(
-        NodeId holder, Hash256 model, TunnelDialer dialer, TunnelQuota quota, CancellationToken stopping)
+    public static TorrentTunnel? TryStart(NodeId holder, Opener open, TunnelQuota quota, CancellationToken stopping)
     {
         if (quota.TryTake(holder) is not { } slot) return null;
         try
         {
-            return new TorrentTunnel(holder, model, dialer, slot, stopping);
+            return new TorrentTunnel(holder, open, slot, stopping);
         }
         catch (SocketException)
         {
@@ -69,14 +70,13 @@ internal sealed class TorrentTunnel : IDisposable
         }
     }
 
-    private async Task RunAsync(
-        TcpListener listener, Hash256 model, TunnelDialer dialer, IDisposable slot, CancellationToken closed)
+    private static async Task RunAsync(TcpListener listener, Opener open, IDisposable slot, CancellationToken closed)
     {
         try
         {
             await using var engine = new NetworkStream(await AcceptOneAsync(listener, closed), ownsSocket: true);
             engine.Socket.NoDelay = true;
-            using var tunnel = await dialer.OpenAsync(Holder, model, closed);
+            using var tunnel = await open(closed);
             if (tunnel is not null) await StreamSplice.RunAsync(engine, tunnel.Stream, beforeWrite: null, closed);
         }
         catch (Exception e) when (StreamSplice.IsDisconnect(e))

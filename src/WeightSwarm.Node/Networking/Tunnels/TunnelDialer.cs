@@ -5,9 +5,12 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Networking.Tunnels;
 
+/// <summary>How a tunnel chooses between a direct route and a relay.</summary>
+internal enum TunnelRouting { DirectFirst, DirectOnly, RelayFirst }
+
 /// <summary>
-/// Opens tunnels (end-to-end TLS connections) to other nodes. Relays through a third node only if neither end accepts
-/// incoming connections.
+/// Opens tunnels (end-to-end TLS connections) to other nodes. By default, relays through a third node only if neither
+/// end accepts incoming connections.
 /// </summary>
 internal sealed partial class TunnelDialer(
     TunnelTransport transport, TunnelRendezvous rendezvous, SwarmCoreWorkQueue inbox, ILogger<TunnelDialer> log)
@@ -36,11 +39,14 @@ internal sealed partial class TunnelDialer(
     /// Opens a tunnel for BitTorrent, or for gossip if <paramref name="model"/> is null. Returns null if all of
     /// <see cref="GetRoutes"/> fail. The caller must first take a slot from <see cref="TunnelTransport.Quota"/>.
     /// </summary>
-    public async Task<TunnelConnection?> OpenAsync(NodeId target, Hash256? model, CancellationToken cancellation)
+    public async Task<TunnelConnection?> OpenAsync(
+        NodeId target, Hash256? model, TunnelRouting routing, CancellationToken cancellation)
     {
         var (self, routes) = await inbox.QueryAsync(
             core => (core?.Self, GetRoutes(core, target, model is not null)), cancellation);
-        foreach (var via in routes)
+        bool IsDirect(NodeId via) => via == self || via == target;
+        foreach (var via in routes.Where(via => routing != TunnelRouting.DirectOnly || IsDirect(via))
+            .OrderBy(via => routing == TunnelRouting.RelayFirst && IsDirect(via)))
         {
             using var timeout = TunnelTransport.CreateSetupTimeout(cancellation);
             TunnelConnection? tunnel = null;

@@ -23,4 +23,15 @@ public sealed class TunnelQuotaTests
         Assert.NotNull(quota.TryTake(other));
         Assert.Null(quota.TryTake(greedy));
     }
+
+    [Fact]
+    public void ParallelTunnels_LeaveRoomForOtherNodes()
+    {
+        var (greedy, other) = (NodeId.FromPublicKey("greedy"u8), NodeId.FromPublicKey("other"u8));
+        var quota = new TunnelQuota(total: 8, perNode: 8);
+
+        Assert.Equal(4, Enumerable.Range(0, 8).Count(_ => quota.HasSpareSlot(greedy) && quota.TryTake(greedy) != null));
+        Assert.Equal(2, Enumerable.Range(0, 8).Count(_ => quota.TryTake(greedy) is not null));
+        Assert.Equal(2, Enumerable.Range(0, 8).Count(_ => quota.TryTake(other) is not null));
+    }
 }
