@@ -3,6 +3,7 @@ using WeightSwarm.Benchmarks.Bandwidth;
 using WeightSwarm.Benchmarks.Copies;
 using WeightSwarm.Benchmarks.Flood;
 using WeightSwarm.Benchmarks.Ingest;
+using WeightSwarm.Benchmarks.Lines;
 using WeightSwarm.Benchmarks.Loading;
 using WeightSwarm.Benchmarks.Models;
 using WeightSwarm.Benchmarks.Relay;
@@ -61,6 +62,17 @@ internal static class BenchList
             {Folder}
             {Json}
             """, IngestBench.Run),
+        ["lines"] = new("a restore over home lines with delay and loss, compared with libtorrent; needs root", $"""
+              --only LIST       layouts to run: one, three, relay (all)
+              --bytes SIZE      model size per holder (32M)
+              --mbit N          speed of every uplink, in Mbit/s (20)
+              --rtt MS          round trip between any two sites (80)
+              --loss PERCENT    packets lost at random, in each direction (0.5)
+              --tcp NAME        TCP congestion control (cubic)
+              --rounds N        rounds per program (1)
+            {Folder}
+            {Json}
+            """, LinesBench.Run),
         ["loading"] = new("loading a file through the local endpoint, compared with openssl hashing it", $"""
               --bytes SIZE      file size (1G)
               --rounds N        rounds per server (5)

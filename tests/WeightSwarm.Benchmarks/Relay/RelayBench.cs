@@ -78,7 +78,7 @@ internal static class RelayBench
     }
 
     /// <summary>Repeats a command that fails until a record has spread through the network.</summary>
-    private static async Task RetryAsync(Func<string> command)
+    internal static async Task RetryAsync(Func<string> command)
     {
         for (var started = Stopwatch.GetTimestamp(); ; await Pause.WhileMeasuringAsync(TimeSpan.FromSeconds(1)))
         {
@@ -94,7 +94,7 @@ internal static class RelayBench
         }
     }
 
-    private static string ReadText(string json, string name) =>
+    internal static string ReadText(string json, string name) =>
         JsonSerializer.Deserialize<JsonElement>(json).GetProperty(name).GetString()!;
 
     private static double GetMedian(List<double> values) => values.Order().ElementAt(values.Count / 2);

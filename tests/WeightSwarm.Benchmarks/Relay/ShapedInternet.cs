@@ -4,11 +4,17 @@ namespace WeightSwarm.Benchmarks.Relay;
 /// A closed internet of network namespaces whose links have a fixed speed in both directions, or no limit if it is 0.
 /// Homes are behind symmetric NAT, which rules out hole punching.
 /// </summary>
-internal sealed class ShapedInternet(int mbit) : IDisposable
+/// <param name="mbit">The speed of each link.</param>
+/// <param name="queueMs">If set, only the uplinks are limited, each with a queue of this length.</param>
+/// <param name="tcp">The machines' TCP congestion control; null for this machine's default.</param>
+internal sealed class ShapedInternet(int mbit, int? queueMs = null, string? tcp = null) : IDisposable
 {
     private const string Backbone = "backbone";
 
     private readonly List<string> _machines = [];
+
+    /// <summary>The namespace that forwards all traffic between sites. It exists once a site has been added.</summary>
+    public static string BackboneNamespace => GetNamespace(Backbone);
 
     public static string GetServerAddress(int site) => $"45.{10 + site}.1.2";
 
@@ -55,9 +61,15 @@ internal sealed class ShapedInternet(int mbit) : IDisposable
             ip link add name {machine} type veth peer name wan netns {GetNamespace(machine)}
             ip addr add {subnet}.1/24 dev {machine}; ip link set {machine} up
             """);
-        Run(machine, $"ip addr add {subnet}.2/24 dev wan; ip link set wan up; ip route add default via {subnet}.1");
+        Run(machine, $"""
+            ip addr add {subnet}.2/24 dev wan; ip link set wan up
+            ip route add default via {subnet}.1 {(tcp is null ? "" : $"congctl {tcp}")}
+            """);
         if (!isShaped || mbit == 0) return;
-        foreach (var (name, device) in new[] { (upstream, machine), (machine, "wan") })
-            Run(name, $"tc qdisc add dev {device} root tbf rate {mbit}mbit burst 128kb latency 20ms");
+        if (queueMs is not null)
+            Run(machine, $"tc qdisc add dev wan root tbf rate {mbit}mbit burst 16kb latency {queueMs}ms");
+        else
+            foreach (var (name, device) in new[] { (upstream, machine), (machine, "wan") })
+                Run(name, $"tc qdisc add dev {device} root tbf rate {mbit}mbit burst 128kb latency 20ms");
     }
 }

@@ -45,6 +45,8 @@ internal sealed class PeerProcess : IAsyncDisposable
     public string? Find(string prefix, int skip = 0) =>
         _lines.Skip(skip).FirstOrDefault(line => line.StartsWith(prefix, StringComparison.Ordinal));
 
+    public IEnumerable<string> Lines => _lines;
+
     public int LineCount => _lines.Count;
 
     /// <summary>Waits for a line with the given prefix. Throws if the process exits or reports an error.</summary>

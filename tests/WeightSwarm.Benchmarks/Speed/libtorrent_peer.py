@@ -3,8 +3,9 @@
 With NAME, it first creates TORRENT from FOLDER/NAME, and seeds that without hashing it again.
 
 Its settings are libtorrent's defaults, but that nothing leaves the machine and that uTP, which stalls over loopback,
-is off. Says "port N", "ready" (its folder is checked), "progress 0.5" every half second, and "finished" when every
-byte is in the files. Reads "connect ADDRESS PORT", "rest" (closes its files) and "wake" from stdin; ends at its end."""
+is off unless UTP=1 is in the environment. Says "port N", "ready" (its folder is checked), "progress 0.5" every half
+second, and "finished" when every byte is in the files.
+Reads "connect ADDRESS PORT", "rest" (closes its files) and "wake" from stdin; ends at its end."""
 import os
 import sys
 import threading
@@ -13,6 +14,7 @@ import time
 import libtorrent as lt
 
 torrent_file, folder, address = sys.argv[1:4]
+utp = os.environ.get("UTP") == "1"
 creates = len(sys.argv) > 4
 if creates:
     files = lt.file_storage()
@@ -24,7 +26,7 @@ if creates:
 session = lt.session({
     "listen_interfaces": address + ":0",
     "enable_dht": False, "enable_lsd": False, "enable_upnp": False, "enable_natpmp": False,
-    "enable_outgoing_utp": False, "enable_incoming_utp": False,
+    "enable_outgoing_utp": utp, "enable_incoming_utp": utp,
     "alert_mask": lt.alert.category_t.status_notification | lt.alert.category_t.storage_notification
     | lt.alert.category_t.error_notification,
 })
