@@ -70,6 +70,12 @@ internal sealed class ChurnNode
     public long PublishedFreeBytes => AdvertisedDiskSizeRounder.Quantise(Math.Max(0, FreeBytes));
 
     public bool IsPresent => ObservedPresence == NodeOnlineStatus.Present;
+
+    /// <summary>A home computer is taken to report a usual absence of a day, and a server none.</summary>
+    public long UsualAbsenceMs => Uptime.IsAlwaysOn ? 0 : ChurnSettings.Day;
+
+    public bool IsSleeping =>
+        ObservedPresence == NodeOnlineStatus.Recent && UsualAbsenceMs > 0 && !IsInCorrelatedFailure;
 }
 
 /// <summary>A slice being fetched by a node.</summary>

@@ -93,6 +93,7 @@ internal sealed class ChurnViews(ChurnWorld world)
                 DonatedBytes = node.DonatedBytes,
                 FreeBytes = node.PublishedFreeBytes,
                 AbsentSinceMs = absentSinceMs,
+                UsualAbsenceMs = node.UsualAbsenceMs,
             });
         }
         return _nodes;

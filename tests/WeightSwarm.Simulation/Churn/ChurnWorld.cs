@@ -225,14 +225,12 @@ internal sealed class ChurnWorld
         var generation = ++node.Generation;
         foreach (var transfer in node.Fetching.ToList()) Transfers.Interrupt(transfer);
         foreach (var number in node.Held) AdjustReachable(Slices[number], -1);
-        var lastLeaseMs = Math.Min(
-            sinceMs, node.OnSinceMs + (sinceMs - node.OnSinceMs) / Timings.LeaseRenewMs * Timings.LeaseRenewMs);
         _queue.Schedule(
             Math.Max(NowMs, sinceMs + Setting.NoticeMs), ChurnEventKind.AbsenceNoticed, node.Number, generation);
         foreach (var threshold in (ReadOnlySpan<long>)[Timings.OnlineMs, Timings.RecentMs, Policy.GetGraceMs(node)])
             _queue.Schedule(
                 Math.Max(NowMs, sinceMs + threshold + 1), ChurnEventKind.PresenceThreshold, node.Number, generation);
-        _queue.Schedule(lastLeaseMs + Timings.LeaseTtlMs, ChurnEventKind.LeaseExpired, node.Number, generation);
+        _queue.Schedule(sinceMs + Timings.GraceMs + 1, ChurnEventKind.LeaseExpired, node.Number, generation);
     }
 
     private void Die(ChurnNode node, bool replaced)

@@ -79,7 +79,8 @@ internal sealed class DaemonPolicy : RepairPolicy
         _releases.OnSliceChanged(number);
         ref var state = ref _slices[number];
         // Most changes are a holder's nightly absence.
-        if (state.Need == 0 && slice.Durable >= Target && slice.Recent - slice.InCorrelatedFailure > Target / 2 + 1)
+        if (state.Need == 0 && slice.Durable >= Target && slice.Online >= 2
+            && slice.Recent - slice.InCorrelatedFailure > Target / 2 + 1)
             return;
         var tally = GetTally(number);
         var need = tally.Sources == 0 || slice.IsLost ? 0 : tally.Need;

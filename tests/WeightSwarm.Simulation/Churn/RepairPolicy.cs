@@ -13,8 +13,9 @@ internal abstract class RepairPolicy(ChurnWorld world) : ChurnPolicy(world)
             Target, slice.Durable, slice.Recent, slice.Online, 0, slice.Durable, slice.Recent)
         {
             Correlated = slice.InCorrelatedFailure,
+            Sleeping = slice.Recent == slice.Online ? 0 : slice.Holders.Count(holder => World.Nodes[holder].IsSleeping),
         };
-        var timeout = GetClaimTimeoutMs(number);
+        var timeout = World.Timings.GetFetchDelays(ReplicaDeficitCalculator.GetClass(copies)).ClaimTtlMs;
         var claims = 0;
         foreach (var claim in slice.Claims)
             if (claim.Fetcher != without && IsValid(claim, timeout))
@@ -25,14 +26,6 @@ internal abstract class RepairPolicy(ChurnWorld world) : ChurnPolicy(world)
         return new SliceReplicaTally(
             claimed, need, before, ReplicaDeficitCalculator.GetUrgency(claimed, need, slice.Durable),
             ReplicaDeficitCalculator.GetUrgency(copies, before, slice.Durable), slice.Holders.Count, slice.Present, 0);
-    }
-
-    private long GetClaimTimeoutMs(int number)
-    {
-        var slice = World.Slices[number];
-        return World.Timings.GetFetchDelays(
-            ReplicaDeficitCalculator.GetClass(Target, slice.Recent - slice.InCorrelatedFailure))
-            .ClaimTtlMs;
     }
 
     /// <summary>A claim makes progress as long as bytes flow, however slowly.</summary>

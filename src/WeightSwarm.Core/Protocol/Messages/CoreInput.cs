@@ -45,7 +45,11 @@ public abstract record CoreInput
         SessionId Session, NodeId Peer, IPAddress Remote, ProtocolViolation Violation, string Detail) : CoreInput;
 
     /// <summary>The protocol state machine's event loop ran late by this many milliseconds.</summary>
-    public sealed record EventLoopLagged(long Ms) : CoreInput;
+    public sealed record EventLoopLagged(long Ms) : CoreInput
+    {
+        /// <summary>Whether the lag is so long that the machine was asleep rather than busy.</summary>
+        public bool IsSleep => Ms >= 180_000;
+    }
 
     /// <summary>A <see cref="CoreOutput.DialPeerRequest"/> failed.</summary>
     public sealed record DialFailed(IPEndPoint Address) : CoreInput;
@@ -196,7 +200,14 @@ public abstract record CoreInput
 
     /// <summary>A fetch's progress: a percentage, and the parts of the model slice verified on disk.</summary>
     public sealed record SliceFetchProgressed(Hash256 Model, int Slice, int Percent, SliceProgressMap Parts)
-        : CoreInput;
+        : CoreInput
+    {
+        /// <summary>
+        /// A counter of the bytes received for the whole model. Any change shows that data is arriving, even if too
+        /// slowly to complete a piece.
+        /// </summary>
+        public long ReceivedBytes { get; init; }
+    }
 
     /// <summary>The download for a <see cref="CoreOutput.StartFetchRequest"/> failed.</summary>
     public sealed record FetchFailed(Hash256 Model, int Slice) : CoreInput;

@@ -21,6 +21,8 @@ internal sealed class ActiveFetchTracker(CoreOutputCollector outbox, OwnRecordPu
     private readonly FetchClaimRateLimiter _claimRate = new();
     // Models of which a fetch has finished since the last planner pass.
     private readonly SortedSet<Hash256> _advanced = [];
+    // For each model being fetched: when data last arrived or its first fetch began, and the driver's byte counter.
+    private readonly SortedDictionary<Hash256, (long AtMs, long Bytes)> _received = [];
 
     private sealed record ActiveFetch(
         ReplicationPlanStep Step, long ClaimedUnixMs, int Percent, int PublishedPercent, long PublishedMs)
@@ -46,6 +48,7 @@ internal sealed class ActiveFetchTracker(CoreOutputCollector outbox, OwnRecordPu
     public void Start(ReplicationPlanStep step, TimingProfile timings, Instant now)
     {
         if (Contains(step.Model, step.Slice)) return;
+        _received.TryAdd(step.Model, (now.MonotonicMs, 0));
         var fetch = new ActiveFetch(step, now.UnixMs, 0, 0, now.MonotonicMs);
         _fetching[(step.Model, step.Slice)] = PublishClaim(fetch, cancelled: false, timings, now);
         outbox.Add(new CoreOutput.StartFetchRequest(step.Model, step.Slice));
@@ -66,6 +69,8 @@ internal sealed class ActiveFetchTracker(CoreOutputCollector outbox, OwnRecordPu
         if (!_fetching.TryGetValue((progress.Model, progress.Slice), out var fetch)) return;
         var updated = fetch with { Percent = Math.Max(progress.Percent, fetch.Percent), Parts = progress.Parts };
         _fetching[(progress.Model, progress.Slice)] = updated;
+        if (updated.Percent > fetch.Percent || progress.ReceivedBytes != _received[progress.Model].Bytes)
+            _received[progress.Model] = (now.MonotonicMs, progress.ReceivedBytes);
         AdvanceMeter(timings, now);
         _throughput.Add(updated.DoneBytes - fetch.DoneBytes, isComplete: false);
     }
@@ -80,6 +85,7 @@ internal sealed class ActiveFetchTracker(CoreOutputCollector outbox, OwnRecordPu
         AdvanceMeter(timings, now);
         _throughput.Add(fetch.Step.Bytes - fetch.DoneBytes, isComplete: true);
         _advanced.Add(model);
+        _received[model] = _received[model] with { AtMs = now.MonotonicMs };
         return _claimRate.AllowsBatch(timings, now);
     }
 
@@ -87,6 +93,17 @@ internal sealed class ActiveFetchTracker(CoreOutputCollector outbox, OwnRecordPu
     {
         AdvanceMeter(timings, now);
         if (_fetching.Remove((model, slice), out var fetch)) PublishClaim(fetch, cancelled: true, timings, now);
+    }
+
+    /// <summary>
+    /// Returns the models that are being fetched and for which no data has arrived for <c>U0.ClaimTtlMs</c>. A model's
+    /// slices share its connections, so one may wait while another arrives. Call before starting new fetches.
+    /// </summary>
+    public ImmutableSortedSet<Hash256> FindStalled(TimingProfile timings, Instant now)
+    {
+        foreach (var model in _received.Keys.Except(_fetching.Keys.Select(key => key.Model)).ToList())
+            _received.Remove(model);
+        return [.. _received.Where(m => now.MonotonicMs - m.Value.AtMs > timings.U0.ClaimTtlMs).Select(m => m.Key)];
     }
 
     /// <summary>Returns the models whose last running fetch has finished since the previous call.</summary>

@@ -276,7 +276,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
     public void RunPlanner(SwarmView view, bool quiet, Instant now)
     {
         var timings = view.Policy.Timings;
-        Plan = _planner.Plan(view, CreatePlannerInput(quiet, _fetches.MeasureThroughput(timings, now)), now);
+        Plan = _planner.Plan(view, CreatePlannerInput(quiet, timings, now), now);
         _fetches.Epoch = Plan.Epoch;
         (PlanDueMs, HasNewCapacity) = (ReplicationPlanExpiry.GetNextPassMs(view, Plan, now), false);
         foreach (var step in Plan.Steps)
@@ -351,7 +351,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
     private static bool IsDue(StoredSlicesOfModel held, TimingProfile timings, Instant now) =>
         held.Dirty && (held.PublishedMs == long.MinValue || now.MonotonicMs - held.PublishedMs >= timings.HoldingGapMs);
 
-    private LocalPlannerInput CreatePlannerInput(bool quiet, FetchThroughput throughput)
+    private LocalPlannerInput CreatePlannerInput(bool quiet, TimingProfile timings, Instant now)
     {
         var unreserved = _fetches.GetUnreservedBytes(Space);
         return new LocalPlannerInput
@@ -360,6 +360,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
             FreeBytesByModel = unreserved == 0 ? Space.AvailableByModel : Space.AvailableByModel
                 .ToImmutableSortedDictionary(m => m.Key, m => Math.Max(0, m.Value - unreserved)),
             Fetching = FetchingSlices,
+            Stalled = _fetches.FindStalled(timings, now),
             Held = HeldSlices,
             Health = Health,
             InStartupQuiet = quiet,
@@ -371,7 +372,7 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
             Pinned = Pinned,
             SpaceFreedFor = SpaceFreedFor,
             Origins = Origins,
-            Throughput = throughput,
+            Throughput = _fetches.MeasureThroughput(timings, now),
         };
     }
 

@@ -22,6 +22,9 @@ internal sealed class PlannerPass
     private readonly ScarceSpaceAllocator _allocation;
     private readonly PartialCopyCompleter _consolidator;
     private readonly PriorityFetchScheduler _committed;
+    private readonly FetchStallMemory _stalls;
+    // The running fetches that receive nothing, by index in _fetches.
+    private readonly List<(int Index, FetchStall Stall)> _stalled = [];
     private readonly List<PartialCopy> _partialCopies = [];
     private readonly List<ReplicationPlanStep> _fetches = [], _keeps = [];
     private readonly List<ReplicaDeficit> _deficits = [];
@@ -30,8 +33,11 @@ internal sealed class PlannerPass
     // Why this node declines the current model, or null if it does not.
     private string? _declined;
 
-    public PlannerPass(SwarmView view, LocalPlannerInput own, PartialCopyCompleter consolidator, Instant now)
+    public PlannerPass(
+        SwarmView view, LocalPlannerInput own, PartialCopyCompleter consolidator, FetchStallMemory stalls, Instant now)
     {
+        stalls.Update(view, own, now);
+        _stalls = stalls;
         _view = view;
         _own = own;
         _consolidator = consolidator;
@@ -51,11 +57,13 @@ internal sealed class PlannerPass
     {
         foreach (var model in _view.Watched) ScanModel(model);
         CancelUnknown();
-        _fetches.AddRange(_committed.Decide());
+        _fetches.AddRange(_committed.Decide(likelyToStall: false));
         var rest = _own with { FreeBytes = Math.Max(0, _own.FreeBytes - _committed.ReservedBytes) };
         var loop = new SliceFetchScheduler(_nodes, rest, _budget, memory, _candidates.OthersUsableBytes, _allocation);
         var decided = loop.Decide(_deficits);
         memory = loop.StillWaiting;
+        _fetches.AddRange(_committed.Decide(likelyToStall: true));
+        GiveWay();
         var spareBytes = _budget.Open == 0 && _own.ClaimLimit > 0 ? loop.SpareBytes : 0;
         if (_consolidator.Decide(_view, _own, _partialCopies, spareBytes, _nodes.Now) is { } take) decided.Add(take);
         // OrderBy is stable, so the order within an urgency class is kept.
@@ -90,17 +98,33 @@ internal sealed class PlannerPass
                 SelectClaimsToCheck(tally, slice, count, fetching.Contains(slice) || held.Contains(slice));
             if (fetching.Contains(slice))
                 ReviewFetch(tally, slice, count, held.Contains(slice), committed.Contains(slice));
-            else if (committed.Contains(slice) && !held.Contains(slice)) AddCommitted(model.Entry, slice, count);
+            else if (committed.Contains(slice) && !held.Contains(slice)) AddCommitted(model, slice, count);
             else if (count.Need > 0) AddDeficit(tally, slice, count, held.Contains(slice));
             else if (held.Contains(slice)) _keeps.Add(CreateKeepStep(model.Entry, slice, count));
         }
         if (!needsRepair && nextMissing >= 0 && committed.IsEmpty) AddPartialCopy(model, held, nextMissing);
     }
 
-    private void AddCommitted(CatalogueEntry model, int slice, SliceReplicaTally count)
+    /// <summary>
+    /// Cancels the stalled fetches if a more promising one is waiting for their slots. Otherwise they stay open, and so
+    /// resume as soon as a holder sends again. Their data is kept either way.
+    /// </summary>
+    private void GiveWay()
     {
-        _candidates.SelectGroup(model, slice);
-        _committed.Add(model, slice, count.Urgency, _candidates.OwnScore, FindOwnObstacle(model, count));
+        foreach (var (index, _) in _stalled.Where(fetch => _budget.BestRefused?.CompareTo(fetch.Stall) < 0))
+            _fetches[index] = _fetches[index] with
+            {
+                Action = ReplicationPlanAction.Cancel,
+                Reason = "no data is arriving: other parts go first, and this one resumes later",
+            };
+    }
+
+    private void AddCommitted(ModelReplicationSnapshot model, int slice, SliceReplicaTally count)
+    {
+        _candidates.SelectGroup(model.Entry, slice);
+        _committed.Add(
+            model.Entry, slice, count.Urgency, _candidates.OwnScore, FindOwnObstacle(model.Entry, count),
+            _stalls.Get(_view, _own, model, slice));
     }
 
     private void AddPartialCopy(ModelReplicationSnapshot model, SliceSet held, int slice)
@@ -132,9 +156,12 @@ internal sealed class PlannerPass
             && _candidates.HasLostRace(tally, count, bytes))
             why = "other nodes started copying this model at the same time";
         var action = why is null ? ReplicationPlanAction.Fetch : ReplicationPlanAction.Cancel;
+        var isStalled = _own.TrustsView && _own.Stalled.Contains(model.ModelId);
+        if (isStalled && why is null && !held)
+            _stalled.Add((_fetches.Count, _stalls.Get(_view, _own, tally.Model, slice)));
         _fetches.Add(
             new ReplicationPlanStep(action, model.ModelId, slice, count.UrgencyBeforeClaims, bytes, claim.Score, 0,
-            why ?? $"fetching, {claim.ProgressPercent} % done"));
+            why ?? $"fetching, {claim.ProgressPercent} % done{(isStalled ? "; no data is arriving" : "")}"));
         _allocation.Add(tally, slice, tally.Count(slice, withOwnClaim: true), IsAddition(tally.Model));
     }
 
@@ -155,6 +182,7 @@ internal sealed class PlannerPass
             Candidates = obstacle is null ? _candidates.Count(bytes) : default,
             Workers = obstacle is null ? _candidates.FindWorkersAhead(tally, count, bytes) : default,
             IsStarted = _candidates.IsWorking,
+            Stall = obstacle is null ? _stalls.Get(_view, _own, tally.Model, slice) : default,
             JitterMs = _candidates.GetJitterMs(slice, _nodes.Timings.GetFetchDelays(count.Urgency).StepMs / 5),
             Obstacle = obstacle,
             IsAddition = IsAddition(tally.Model),

@@ -18,13 +18,18 @@ internal static class ReplicationPlanExpiry
     /// </summary>
     public static long GetValidUntilMs(SwarmView view, ReplicationPlan plan, Instant now)
     {
+        var until = plan.ConsolidationDueMs ?? long.MaxValue;
         foreach (var step in plan.Steps)
-            if (step.Action != ReplicationPlanAction.Keep)
-                return now.MonotonicMs;
+        {
+            if (step.Action == ReplicationPlanAction.Keep) continue;
+            if (step.Action != ReplicationPlanAction.Blocked || !plan.Shortages.IsEmpty) return now.MonotonicMs;
+            // A small network has blocked steps for ever. Only their reasons age, as in "last seen 2 h ago".
+            if (view.Find(step.Model)?.IsStoredOn(view.Self, step.Slice) != true)
+                until = Math.Min(until, now.MonotonicMs + view.Policy.Timings.OnlineMs);
+        }
         foreach (var model in view.Watched)
             if (IsTimeDependent(model))
                 return now.MonotonicMs;
-        var until = plan.ConsolidationDueMs ?? long.MaxValue;
         foreach (var node in view.Nodes.Values)
         {
             if (node.AbsentSinceMs is { } since)

@@ -11,9 +11,9 @@ namespace WeightSwarm.Core.Replication.Planning;
 /// slice's replicas once (<see cref="SliceReplicaCounter"/>). For each slice that has too few, it finds this node's
 /// place in the queue of nodes that could fetch it (<see cref="PlacementOrder"/>), and returns an action and a
 /// reason.</para>
-/// <para>Only two things are kept between passes: how long this node has waited for its turn at each slice
-/// (<see cref="SliceFetchWaitState"/>), and the rate limit of <see cref="PartialCopyCompleter"/>. The same view, local
-/// input, time and state produce the same plan.</para>
+/// <para>Only three things are kept between passes: how long this node has waited for its turn at each slice
+/// (<see cref="SliceFetchWaitState"/>), the <see cref="FetchStallMemory"/>, and the rate limit of
+/// <see cref="PartialCopyCompleter"/>. The same view, local input, time and state produce the same plan.</para>
 /// <para>When the plan says to fetch a slice (<c>Take</c>), the caller announces the fetch to other nodes and lists the
 /// slice in <see cref="LocalPlannerInput.Fetching"/>. Not thread-safe.</para>
 /// </summary>
@@ -21,6 +21,7 @@ internal sealed class ReplicationPlanner
 {
     private SortedDictionary<(Hash256 Model, int Slice), SliceFetchWaitState> _firstSeen = [];
     private readonly PartialCopyCompleter _consolidator = new();
+    private readonly FetchStallMemory _stalls = new();
 
     /// <summary>Number of model slices that this node was waiting its turn to fetch in the last pass.</summary>
     public int Waiting => _firstSeen.Count;
@@ -30,5 +31,5 @@ internal sealed class ReplicationPlanner
     /// the times in <paramref name="view"/> at which nodes went offline.
     /// </summary>
     public ReplicationPlan Plan(SwarmView view, LocalPlannerInput own, Instant now) =>
-        new PlannerPass(view, own, _consolidator, now).Run(ref _firstSeen);
+        new PlannerPass(view, own, _consolidator, _stalls, now).Run(ref _firstSeen);
 }

@@ -52,7 +52,7 @@ internal sealed class ReplicaStatePoller(
             if (replica.IsSettled || !table.IsCurrent(replica) || !replica.IsShared) continue;
             _throttle.OnActivity();
             await v1Torrents.UpdateAsync(replica, stopping);
-            holdings.PublishProgress(replica);
+            await torrents.PublishProgressAsync(replica, stopping);
             // A repair may be waiting for a suspect slice that is cleared without a fetch.
             if (!replica.Repairing.IsEmpty) await torrents.PrioritiseAsync(replica, stopping);
             if (replica.Wanted.Count > 0) await torrents.ConnectAsync(replica, stopping);

@@ -178,15 +178,15 @@ internal sealed class ModelReplicaCounter
             if (EvaluateCopy(holder, slice) != ReplicaCountingDecision.Counted) return;
             var presence = GetPresence(holder, slice);
             durable++;
-            if (stays > 0 && !_nodes.OnProbation[_nodeIndexes[holder]]) _probation.AddEstablished();
             stayingDurable += stays;
             if (presence <= NodeOnlineStatus.Recent) recent++;
             if (presence <= NodeOnlineStatus.Recent) stayingRecent += stays;
+            var (node, expected) = (_nodeIndexes[holder], online + sleeping);
             if (presence <= NodeOnlineStatus.Online) online++;
-            if (presence != NodeOnlineStatus.Recent) return;
-            var node = _nodeIndexes[holder];
-            if (_nodes.InCorrelatedFailure[node]) correlated++;
-            else if (_nodes.Nodes[node].IsAwayAsUsual(_nodes.Now) && !IsAway(holder, slice)) sleeping++;
+            else if (presence == NodeOnlineStatus.Recent && _nodes.InCorrelatedFailure[node]) correlated++;
+            else if (presence == NodeOnlineStatus.Recent && _nodes.Nodes[node].IsAwayAsUsual(_nodes.Now)
+                && !IsAway(holder, slice)) sleeping++;
+            if (stays > 0 && !_nodes.OnProbation[node]) _probation.AddEstablished(online + sleeping > expected);
         }
     }
 

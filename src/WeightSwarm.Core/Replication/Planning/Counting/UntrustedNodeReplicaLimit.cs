@@ -14,7 +14,7 @@ namespace WeightSwarm.Core.Replication.Planning.Counting;
 /// </summary>
 internal sealed class UntrustedNodeReplicaLimit(PlannerNodeTable nodes, ModelReplicationSnapshot model, int target)
 {
-    private int _slice, _counted, _established;
+    private int _slice, _counted, _established, _expected;
     private int? _max;
 
     /// <summary>
@@ -24,10 +24,14 @@ internal sealed class UntrustedNodeReplicaLimit(PlannerNodeTable nodes, ModelRep
 
     public int Remaining => GetMax() - _counted;
 
-    public void StartSlice(int slice) => (_slice, _counted, _established, _max) = (slice, 0, 0, null);
+    public void StartSlice(int slice) => (_slice, _counted, _established, _expected, _max) = (slice, 0, 0, 0, null);
 
-    /// <summary>Records a replica on a trusted node that is not about to delete it.</summary>
-    public void AddEstablished() => _established++;
+    /// <summary>
+    /// Records a replica on a trusted node that is not about to delete it. It <paramref name="isExpected"/> if the node
+    /// is online or away as usual.
+    /// </summary>
+    public void AddEstablished(bool isExpected) =>
+        (_established, _expected) = (_established + 1, _expected + (isExpected ? 1 : 0));
 
     /// <summary>
     /// Counts a replica or fetch claim of an untrusted node. <see cref="Remaining"/> may become negative.
@@ -37,7 +41,8 @@ internal sealed class UntrustedNodeReplicaLimit(PlannerNodeTable nodes, ModelRep
     /// <summary>Counts the trusted nodes that keep a replica or could store one, up to a maximum.</summary>
     private int CountEstablished(int max)
     {
-        var found = Math.Min(max, _established);
+        // A holder that may have died must not keep a new member's replica from being the second.
+        var found = Math.Min(max, _expected < Math.Min(2, target) ? _expected : _established);
         var bytes = model.Entry.GetSliceBytes(_slice);
         var bucket = nodes.GetBucket(model.Entry);
         for (var node = 0; node < nodes.Count && found < max; node++)

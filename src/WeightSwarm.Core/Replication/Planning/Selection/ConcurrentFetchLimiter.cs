@@ -43,6 +43,9 @@ internal sealed class ConcurrentFetchLimiter
 
     public int Open => _open.Claims;
 
+    /// <summary>The best prospect among the fetches that <see cref="TryOpen"/> has refused; null if none.</summary>
+    public FetchStall? BestRefused { get; private set; }
+
     public void Add(long bytes, RepairUrgency urgency)
     {
         _open = (_open.Claims + 1, _open.Bytes + bytes);
@@ -51,11 +54,12 @@ internal sealed class ConcurrentFetchLimiter
     }
 
     /// <summary>Counts one more fetch, or returns false if it would exceed the byte limit or the count limit.</summary>
-    public bool TryOpen(long bytes, RepairUrgency urgency)
+    public bool TryOpen(long bytes, RepairUrgency urgency, FetchStall stall = default)
     {
-        if (!Fits(bytes, urgency)) return false;
-        Add(bytes, urgency);
-        return true;
+        var fits = Fits(bytes, urgency);
+        if (fits) Add(bytes, urgency);
+        else if (BestRefused is not { } best || stall.CompareTo(best) < 0) BestRefused = stall;
+        return fits;
     }
 
     private bool Fits(long bytes, RepairUrgency urgency) => urgency == RepairUrgency.U0

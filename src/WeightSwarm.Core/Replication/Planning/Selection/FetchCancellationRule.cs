@@ -6,7 +6,7 @@ namespace WeightSwarm.Core.Replication.Planning.Selection;
 /// <summary>
 /// Decides whether a running fetch should be cancelled. Two nodes that could not see each other may have started to
 /// fetch the same model slice. All nodes rank competing fetches in the same way, so only the lower-ranked one is
-/// cancelled. A fetch that is at least 90 % done continues, since it is cheaper to finish.
+/// cancelled. A fetch that is at least 90 % done continues while it has a source, since it is cheaper to finish.
 /// </summary>
 internal static class FetchCancellationRule
 {
@@ -23,14 +23,14 @@ internal static class FetchCancellationRule
         PlannerNodeTable nodes, ModelReplicaCounter tally, SliceReplicaTally count, FetchClaim claim,
         LocalPlannerInput own, bool completesCopy)
     {
+        // Without a source it would occupy a fetch slot, and any room made for it, for as long as the holders are away.
+        if (own.TrustsView && count.Sources == 0 && !own.Origins.Contains(tally.Model.Entry.ModelId))
+            return "no holder is online";
         if (!MayCancel(claim)) return null;
         if (own.IsCloned) return "another node is using this node's key";
         if (own.Draining) return "draining: not accepting new parts";
         if (own.IsPaused) return "paused: not accepting new parts";
-        if (!own.TrustsView) return null;
-        // Without a source it would occupy a fetch slot, and any room made for it, for as long as the holders are away.
-        if (completesCopy)
-            return count.Sources > 0 || own.Origins.Contains(tally.Model.Entry.ModelId) ? null : "no holder is online";
+        if (!own.TrustsView || completesCopy) return null;
         if (count.NeedBeforeClaims == 0) return "no longer needed: there are enough copies";
         var better = tally.ValidClaims.Count(c => c.Claim.IsBetterThan(claim));
         if (better >= count.NeedBeforeClaims)

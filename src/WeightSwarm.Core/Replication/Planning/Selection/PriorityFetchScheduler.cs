@@ -11,7 +11,8 @@ namespace WeightSwarm.Core.Replication.Planning.Selection;
 internal sealed class PriorityFetchScheduler(
     LocalPlannerInput own, ConcurrentFetchLimiter budget, TimingProfile timings)
 {
-    private readonly List<(ReplicationPlanStep Step, bool IsPinned)> _missing = [];
+    private readonly List<(ReplicationPlanStep Step, FetchStall Stall)> _missing = [];
+    private long _freeBytes = own.FreeBytes;
 
     /// <summary>Bytes that other fetches must leave free for the slices passed to <see cref="Add"/>.</summary>
     public long ReservedBytes { get; private set; }
@@ -20,7 +21,8 @@ internal sealed class PriorityFetchScheduler(
     /// Adds a slice that this node must store, but neither has nor is fetching. <paramref name="score"/> is this node's
     /// rendezvous score for it. <paramref name="obstacle"/> is why it cannot be fetched, free space aside, or null.
     /// </summary>
-    public void Add(CatalogueEntry model, int slice, RepairUrgency urgency, ulong score, string? obstacle)
+    public void Add(
+        CatalogueEntry model, int slice, RepairUrgency urgency, ulong score, string? obstacle, FetchStall stall)
     {
         var bytes = model.GetSliceBytes(slice);
         if (obstacle is null && own.FreeBytesByModel.GetValueOrDefault(model.ModelId, long.MaxValue) < bytes)
@@ -29,36 +31,38 @@ internal sealed class PriorityFetchScheduler(
         var step = new ReplicationPlanStep(
             obstacle is null ? ReplicationPlanAction.Take : ReplicationPlanAction.Blocked, model.ModelId, slice,
             urgency < RepairUrgency.U2 ? urgency : RepairUrgency.U2, bytes, score, 0, obstacle ?? "");
-        _missing.Add((step, own.Pinned.Contains(model.ModelId)));
+        _missing.Add((step, stall));
     }
 
     /// <summary>
-    /// Decides for each slice passed to <see cref="Add"/> whether to fetch it now. The caller must first count all
-    /// running fetches against the fetch limits.
+    /// Decides for the slices passed to <see cref="Add"/> whether to fetch them now: either for those that are likely
+    /// to stall, which go after the repairs, or for the others. The caller must first count all running fetches against
+    /// the fetch limits.
     /// </summary>
-    public List<ReplicationPlanStep> Decide()
+    public List<ReplicationPlanStep> Decide(bool likelyToStall)
     {
-        var freeBytes = own.FreeBytes;
-        var steps = new List<ReplicationPlanStep>(_missing.Count);
-        foreach (var (wanted, isPinned) in _missing)
+        List<ReplicationPlanStep> steps = [];
+        foreach (var (wanted, stall) in _missing.Where(missing => missing.Stall != default == likelyToStall)
+            .OrderBy(missing => missing.Stall))
         {
-            var step = wanted.Action == ReplicationPlanAction.Take ? Decide(wanted, freeBytes) : wanted;
-            if (step.Action == ReplicationPlanAction.Take) freeBytes -= step.Bytes;
-            var purpose = isPinned ? "pinned on this node" : "this node freed space to store this part";
+            var step = wanted.Action == ReplicationPlanAction.Take ? Decide(wanted, stall) : wanted;
+            if (step.Action == ReplicationPlanAction.Take) _freeBytes -= step.Bytes;
+            var purpose = own.Pinned.Contains(step.Model) ? "pinned on this node"
+                : "this node freed space to store this part";
             steps.Add(step with { Reason = step.Reason.Length == 0 ? purpose : $"{purpose}; {step.Reason}" });
         }
         return steps;
     }
 
-    private ReplicationPlanStep Decide(ReplicationPlanStep take, long freeBytes)
+    private ReplicationPlanStep Decide(ReplicationPlanStep take, FetchStall stall)
     {
-        if (freeBytes < take.Bytes)
+        if (_freeBytes < take.Bytes)
             return take with
             {
                 Action = ReplicationPlanAction.Blocked,
-                Reason = $"no space: the part needs {ByteSize.Format(take.Bytes)}, {ByteSize.Format(freeBytes)} free",
+                Reason = $"no space: the part needs {ByteSize.Format(take.Bytes)}, {ByteSize.Format(_freeBytes)} free",
             };
-        var wait = own.HoldReason ?? (budget.TryOpen(take.Bytes, take.Urgency) ? null
+        var wait = own.HoldReason ?? (budget.TryOpen(take.Bytes, take.Urgency, stall) ? null
             : $"this node must first fetch {Plural.Format(budget.Open, "other part", "other parts")}");
         return wait is null ? take
             : take with { Action = ReplicationPlanAction.Wait, DueInMs = timings.PlanMs, Reason = wait };

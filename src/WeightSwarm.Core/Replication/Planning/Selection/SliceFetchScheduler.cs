@@ -123,6 +123,9 @@ internal sealed class SliceFetchScheduler(
         var now = nodes.Now.MonotonicMs;
         var waits = _timings.GetFetchDelays(deficit.Urgency);
         if (waits.ConfirmMs > 0 && IsFirstCopying(deficit)) waits = waits with { ConfirmMs = 0 };
+        // When a member that others connect through returns, the holders behind it need time to redial.
+        if (deficit is { Urgency: RepairUrgency.U1, Tally.Counts: { IsExposed: true } c } && c.Durable >= c.Target)
+            waits = waits with { ConfirmMs = _timings.StartupQuietMs };
         var turns = _spaceIsScarce ? 1 : deficit.Tally.Need;
         var candidates = _started.CanFinish(deficit, _freeBytes) ? deficit.Candidates
             : deficit.Candidates with { Rank = Math.Max(deficit.Candidates.Rank, deficit.Candidates.Fitting) };
@@ -182,7 +185,7 @@ internal sealed class SliceFetchScheduler(
         if (_freeBytes - _started.GetReservedBytes(deficit) < deficit.Bytes)
             return CreateStep(
                 ReplicationPlanAction.Wait, deficit, _timings.PlanMs, "space is reserved for partly fetched models");
-        if (!budget.TryOpen(deficit.Bytes, deficit.Urgency))
+        if (!budget.TryOpen(deficit.Bytes, deficit.Urgency, deficit.Stall))
             return CreateStep(ReplicationPlanAction.Wait, deficit, _timings.PlanMs,
                 $"this node must first fetch {Plural.Format(budget.Open, "other part", "other parts")}");
         _freeBytes -= deficit.Bytes;

@@ -197,11 +197,14 @@ internal sealed partial class StoredSliceTracker(
         SetAway(model, SliceSet.Create(GetUnavailable(model).Slices.Except(slices.Slices)));
     }
 
-    public void PublishProgress(LocalReplica replica)
+    public void PublishProgress(LocalReplica replica, long receivedBytes)
     {
         foreach (var slice in replica.Wanted)
             inbox.Post(new CoreInput.SliceFetchProgressed(
-                replica.Entry.ModelId, slice, replica.Pieces.GetPercent(slice), replica.Pieces.GetPartMap(slice)));
+                replica.Entry.ModelId, slice, replica.Pieces.GetPercent(slice), replica.Pieces.GetPartMap(slice))
+            {
+                ReceivedBytes = receivedBytes,
+            });
     }
 
     public void PublishCapacity()

@@ -102,6 +102,14 @@ internal sealed partial class ModelTorrentManager(
         await ReopenAsync(replica, replica.GetPresentPieces(), stopping);
     }
 
+    /// <summary>Reports the progress of a model's fetches to the planner.</summary>
+    public async Task PublishProgressAsync(LocalReplica replica, CancellationToken stopping)
+    {
+        if (replica.Wanted.Count == 0) return;
+        var status = await Engine.GetStatusAsync(replica.Key, stopping);
+        holdings.PublishProgress(replica, status?.TotalDownloadedBytes ?? 0);
+    }
+
     /// <summary>Unbans peers that were banned for a corrupt piece, if the download has since stalled.</summary>
     public async Task LiftBansAsync(LocalReplica replica, CancellationToken stopping)
     {

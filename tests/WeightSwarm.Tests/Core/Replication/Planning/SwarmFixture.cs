@@ -93,6 +93,13 @@ internal sealed class SwarmFixture
         return this;
     }
 
+    /// <summary>Sets how long existing nodes are usually away.</summary>
+    public SwarmFixture UsuallyAway(long forMs, params int[] numbers)
+    {
+        foreach (var id in numbers.Select(Id)) _nodes[id] = _nodes[id] with { UsualAbsenceMs = forMs };
+        return this;
+    }
+
     /// <summary>Makes existing nodes undialable.</summary>
     public SwarmFixture BehindNat(bool usesRelays, params int[] numbers)
     {

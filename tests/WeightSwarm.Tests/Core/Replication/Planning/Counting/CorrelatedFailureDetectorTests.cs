@@ -76,7 +76,7 @@ public sealed class CorrelatedFailureDetectorTests
         for (var node = 0; node < affected; node++) swarm.Node(present + 1 + node, absentMs: absentMs + node);
         swarm.Holds(1, 0);
         for (var node = 0; node < 4; node++) swarm.Holds(present + 1 + node, 0);
-        return swarm;
+        return swarm.UsuallyAway(6_000, [.. Enumerable.Range(present + 1, affected)]);
     }
 
     private static SliceReplicaCount Count(SwarmFixture swarm)

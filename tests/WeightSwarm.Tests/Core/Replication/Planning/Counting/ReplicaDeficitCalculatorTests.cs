@@ -13,10 +13,10 @@ public sealed class ReplicaDeficitCalculatorTests
     [InlineData(2, 2, 2, 1, 0, 1)] // two of two, one offline: too few are reachable
     [InlineData(2, 2, 2, 1, 1, 0)] // the same, with a fetch in progress
     [InlineData(3, 3, 3, 3, 0, 0)]
-    [InlineData(3, 3, 3, 1, 0, 0)] // three seen today, so they are expected back
+    [InlineData(3, 3, 3, 1, 0, 1)] // three seen today, but two may have died
     [InlineData(3, 3, 2, 2, 0, 0)]
     [InlineData(3, 3, 1, 1, 0, 1)] // only one of three seen today
-    [InlineData(5, 5, 5, 1, 0, 0)]
+    [InlineData(5, 5, 5, 1, 0, 1)]
     [InlineData(5, 5, 3, 3, 0, 0)]
     [InlineData(5, 5, 2, 2, 0, 1)]
     [InlineData(5, 5, 1, 1, 0, 2)]
@@ -26,6 +26,14 @@ public sealed class ReplicaDeficitCalculatorTests
     [InlineData(5, 0, 0, 0, 0, 5)]
     public void Need_MatchesTheExamples(int n, int d, int r, int o, int p, int need) =>
         Assert.Equal(need, ReplicaDeficitCalculator.ComputeNeed(new ReplicaCounts(n, d, r, o, p, d, r)));
+
+    [Theory]
+    [InlineData(2, 1, 1, 0)] // a server and a laptop at night
+    [InlineData(3, 1, 1, 0)]
+    [InlineData(3, 0, 1, 1)]
+    public void Need_HoldersAwayAsUsual_AreExpectedBack(int n, int online, int sleeping, int need) => Assert.Equal(
+        need,
+        ReplicaDeficitCalculator.ComputeNeed(new ReplicaCounts(n, n, n, online, 0, n, n) { Sleeping = sleeping }));
 
     [Fact]
     public void Need_DrainingHolder_RaisesItByOneUntilReplaced()
@@ -38,14 +46,18 @@ public sealed class ReplicaDeficitCalculatorTests
     [Theory]
     // Online, recent, correlated, claims, need, urgency class
     [InlineData(1, 5, 4, 0, 1, RepairUrgency.U0)] // one left online; the others failed together
-    [InlineData(1, 5, 3, 0, 1, RepairUrgency.U1)]
+    [InlineData(1, 5, 3, 0, 0, RepairUrgency.U1)] // another is only offline for the night
     [InlineData(1, 5, 2, 0, 0, RepairUrgency.U2)] // two others are only offline for the night
     [InlineData(2, 5, 3, 0, 0, RepairUrgency.U1)] // two are online
     [InlineData(1, 5, 4, 1, 0, RepairUrgency.U0)] // a fetch is in progress
     public void Need_AfterCorrelatedFailure_IsOneMoreIfOnlyOneIsOnline(
         int online, int recent, int correlated, int claims, int need, RepairUrgency urgency)
     {
-        var counts = new ReplicaCounts(5, 5, recent, online, claims, 5, recent) { Correlated = correlated };
+        var counts = new ReplicaCounts(5, 5, recent, online, claims, 5, recent)
+        {
+            Correlated = correlated,
+            Sleeping = recent - online - correlated,
+        };
         Assert.Equal(
             (need, urgency), (ReplicaDeficitCalculator.ComputeNeed(counts), ReplicaDeficitCalculator.GetClass(counts)));
     }
