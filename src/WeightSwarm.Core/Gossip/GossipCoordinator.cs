@@ -379,10 +379,11 @@ internal sealed class GossipCoordinator
         if (_antiEntropy.RandomPeerDueMs > now.MonotonicMs || !Addresses.HasPeers) return;
         _overlay.Rotate(now);
         var peer = Addresses.DrawPeer();
-        if (_sessions.FindByPeer(peer) is { } open) _antiEntropy.ReconcileInTurn(open, now);
+        var open = _sessions.FindByPeer(peer);
+        if (open is not null) _antiEntropy.ReconcileInTurn(open, now);
         // A new stream starts with a reconciliation.
-        else if (!_dialler.Dial(peer, now)) return;
-        _antiEntropy.OnRandomPeerReconciled(now);
+        if (open is not null || _dialler.Dial(peer, now)) _antiEntropy.OnRandomPeerReconciled(now);
+        else _antiEntropy.OnRandomPeerUnavailable(now);
     }
 
     private void Drop(GossipSession session, string reason)

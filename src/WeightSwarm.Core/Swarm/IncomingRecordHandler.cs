@@ -12,6 +12,7 @@ internal sealed class IncomingRecordHandler(SwarmComponents parts, WallClockErro
 {
     // Stored catalogue entries that cannot be authorised yet, because a 0.1 daemon deleted the expired network rules.
     private readonly List<Record> _awaitingCharter = [];
+    private readonly List<Record> _expired = [];
 
     /// <summary>
     /// Applies a new record from a peer. Returns true if this node must republish all its records, because the record
@@ -47,6 +48,14 @@ internal sealed class IncomingRecordHandler(SwarmComponents parts, WallClockErro
             .ThenBy(r => r.Kind != RecordKind.Renewal)
             .ThenBy(r => parts.Views.Members.Admission.GetFirstSeenMs(r.Author)))
             Restore(record, now);
+        foreach (var record in parts.Lapsed.Restore(_expired, now))
+            parts.Liveness.MarkAlive(record.Author, GetIssuedMs(record, now));
+        // A report made at the start of a working day expires at about the start of the next.
+        var timings = parts.Records.Timings;
+        foreach (var record in _expired.Where(r => r.Kind == RecordKind.Observation && r.Author == parts.Self))
+            if (now.UnixMs - record.IssuedMs <= timings.RecentMs + timings.NightMs && parts.Records.IsAuthentic(record))
+                RestoreOwnObservation(record, now);
+        _expired.Clear();
     }
 
     private void Restore(Record record, Instant now)
@@ -62,9 +71,10 @@ internal sealed class IncomingRecordHandler(SwarmComponents parts, WallClockErro
             case AddRecordResult.NotAuthorised when parts.Records.Charter is null:
                 _awaitingCharter.Add(record);
                 break;
-            // Nothing else deletes records that expired during downtime, and a future-dated one would take effect
-            // later.
             case AddRecordResult.Expired:
+                _expired.Add(record);
+                break;
+            // A future-dated record would take effect later.
             case AddRecordResult.Future when record.Author == parts.Self:
                 parts.Outbox.Add(new CoreOutput.DeleteRecordRequest(record));
                 break;
@@ -74,13 +84,17 @@ internal sealed class IncomingRecordHandler(SwarmComponents parts, WallClockErro
     private void Dispatch(Record record, IPAddress? source, Instant now)
     {
         parts.Updater.OnAccepted(record, now);
-        var issuedMs = now.MonotonicMs - Math.Max(0, now.UnixMs - parts.Records.AheadMs - record.IssuedMs);
+        var issuedMs = GetIssuedMs(record, now);
         if (!record.IsPermanent) parts.Liveness.MarkAlive(record.Author, issuedMs);
         if (record.Kind == RecordKind.Node) parts.Gossip.Addresses.Learn(record, source, now);
         if (record.Kind == RecordKind.Renewal) ApplyRenewal(record, source, now);
         if (record.Kind == RecordKind.Observation) ApplyObservation(record, issuedMs, now);
         if (record.Author == parts.Self) RestoreOwn(record);
     }
+
+    /// <summary>Returns when a record was signed, on the local monotonic clock.</summary>
+    private long GetIssuedMs(Record record, Instant now) =>
+        now.MonotonicMs - Math.Max(0, now.UnixMs - parts.Records.AheadMs - record.IssuedMs);
 
     /// <summary>Treats a renewed node record as if it had just been published again.</summary>
     private void ApplyRenewal(Record renewal, IPAddress? source, Instant now)
@@ -101,24 +115,31 @@ internal sealed class IncomingRecordHandler(SwarmComponents parts, WallClockErro
                 RecordBodyCodec.GetModel(record), (long)RecordBodyCodec.ReadHolding(record).AwaySinceMs);
         else if (record.Kind == RecordKind.ReleaseIntent && !RecordBodyCodec.ReadReleaseIntent(record).Cancelled)
             parts.Releases.WithdrawStaleIntent(RecordBodyCodec.GetModel(record), RecordBodyCodec.GetSlice(record));
-        else if (record.Kind == RecordKind.Observation)
-            parts.Detector.Restore(
-                new NodeId(RecordBodyCodec.GetModel(record)), RecordBodyCodec.ReadObservation(record).Down);
     }
 
     private void ApplyObservation(Record record, long issuedAtMs, Instant now)
     {
         var body = RecordBodyCodec.ReadObservation(record);
-        // Both times come from the observer's clock, so only their difference is used.
-        var agoMs = record.IssuedMs - (long)Math.Min(body.SinceMs, (ulong)record.IssuedMs);
         var subject = new NodeId(RecordBodyCodec.GetModel(record));
         if (subject == parts.Self && body.Down) parts.Node.Refute();
         // The observer's clock may be behind ours or the subject's. Its report holds until it retracts it.
         var assertedMs = Math.Min(now.MonotonicMs, issuedAtMs + parts.Records.ClockSkewMs);
         if (IsRefuted(record, subject))
             assertedMs = Math.Min(assertedMs, parts.Liveness.GetLastHeardMs(subject) ?? assertedMs);
-        parts.Liveness.AddObservation(record.Author, subject, body.Down, issuedAtMs - agoMs, assertedMs);
+        parts.Liveness.AddObservation(record.Author, subject, body.Down, GetSinceMs(record, now), assertedMs);
+        if (record.Author == parts.Self) RestoreOwnObservation(record, now);
     }
+
+    private void RestoreOwnObservation(Record record, Instant now) => parts.Detector.Restore(
+        new NodeId(RecordBodyCodec.GetModel(record)),
+        RecordBodyCodec.ReadObservation(record).Down ? GetSinceMs(record, now) : null, now);
+
+    /// <summary>
+    /// Returns the monotonic time since which an observation says that its subject is down. Both of its times come from
+    /// the observer's clock, so only their difference is used.
+    /// </summary>
+    private long GetSinceMs(Record observation, Instant now) => GetIssuedMs(observation, now) - observation.IssuedMs
+        + (long)Math.Min(RecordBodyCodec.ReadObservation(observation).SinceMs, (ulong)observation.IssuedMs);
 
     /// <summary>
     /// Whether a node that was reported down published a node record at most half a ping interval after the report.

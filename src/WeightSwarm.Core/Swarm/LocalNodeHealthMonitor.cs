@@ -2,6 +2,7 @@ using WeightSwarm.Core.Cluster.FailureDetection;
 using WeightSwarm.Core.Cluster.Membership;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Swarm;
@@ -11,9 +12,10 @@ namespace WeightSwarm.Core.Swarm;
 /// sleep, and while the node is too slow or hears from too few peers (see <see cref="LocalNodeHealthScore"/>).
 /// </summary>
 internal sealed class LocalNodeHealthMonitor(
-    GossipRecordSet records, ClockMonitor clocks, FailureDetector watch, Instant start)
+    GossipRecordSet records, ClockMonitor clocks, FailureDetector watch, LivenessState liveness)
 {
     private readonly LocalNodeHealthScore _health = new();
+    private readonly long _startedMs = liveness.AwakeSinceMs;
 
     /// <summary>
     /// Whether startup has finished checking the replicas stored before the restart, so that each is either found or
@@ -26,10 +28,15 @@ internal sealed class LocalNodeHealthMonitor(
 
     /// <summary>
     /// Monotonic end time of the quiet period, during which this node reports no peer as down. A quiet period follows
-    /// startup and each jump of the wall clock, as after system sleep.
+    /// startup, system sleep and each jump of the wall clock.
     /// </summary>
-    public long QuietUntilMs =>
-        Math.Max(start.MonotonicMs, clocks.JumpedMs ?? start.MonotonicMs) + Timings.StartupQuietMs;
+    public long QuietUntilMs => AwakeSinceMs + Timings.StartupQuietMs;
+
+    /// <summary>Whether the machine has slept, or its wall clock has jumped, since startup.</summary>
+    public bool WasInterrupted => AwakeSinceMs != _startedMs;
+
+    /// <summary>Monotonic time of the last start, wake-up or jump of the wall clock.</summary>
+    public long AwakeSinceMs => Math.Max(liveness.AwakeSinceMs, clocks.JumpedMs ?? long.MinValue);
 
     private TimingProfile Timings => records.Timings;
 
@@ -53,7 +60,11 @@ internal sealed class LocalNodeHealthMonitor(
     /// <summary>Explains why the wall clock may be wrong, or returns null if there is no sign of that.</summary>
     public string? ExplainClockSuspect(Instant now) => clocks.GetSuspectReason(now, Timings);
 
-    public void OnLagged(long byMs, Instant now) => _health.OnLag(byMs, now, Timings);
+    public void OnLagged(CoreInput.EventLoopLagged lag, Instant now)
+    {
+        if (lag.IsSleep) liveness.OnWokenUp(now.MonotonicMs, wasLong: lag.Ms > Timings.NightMs);
+        else _health.OnLag(lag.Ms, now, Timings);
+    }
 
     /// <summary>Updates the local health score from the share of monitored nodes that are responding.</summary>
     public void UpdateReach(Instant now)

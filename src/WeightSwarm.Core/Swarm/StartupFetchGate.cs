@@ -1,4 +1,3 @@
-using WeightSwarm.Core.Cluster.Membership;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Gossip;
 using WeightSwarm.Core.Protocol.Records;
@@ -11,7 +10,7 @@ namespace WeightSwarm.Core.Swarm;
 /// because an unnecessary fetch costs only traffic.
 /// </summary>
 internal sealed class StartupFetchGate(
-    GossipRecordSet records, GossipCoordinator gossip, ClockMonitor clocks, LocalNodeHealthMonitor trust, Instant start)
+    GossipRecordSet records, GossipCoordinator gossip, LocalNodeHealthMonitor trust, Instant start)
 {
     // The records that a reconciliation found missing arrive after it ends. The wait for them is a multiple of the
     // graft delay, because that is the one timer that follows the network's latency in every timing profile.
@@ -27,10 +26,10 @@ internal sealed class StartupFetchGate(
 
     /// <summary>
     /// Whether this node may start fetches. Synchronising with a peer normally ends the wait after startup early. After
-    /// a jump of the wall clock, as in system sleep, connections may be dead, so the node waits the full time.
+    /// system sleep or a jump of the wall clock, connections may be dead, so the node waits the full time.
     /// </summary>
     public bool IsOpen(Instant now) => trust.HasRecovered
-        && (!trust.IsQuiet(now) || IsReconciled && !IsSearchPending && clocks.JumpedMs is null);
+        && (!trust.IsQuiet(now) || IsReconciled && !IsSearchPending && !trust.WasInterrupted);
 
     /// <summary>
     /// Whether this node has just started and has peers, but has not yet synchronised with one. While true, call

@@ -31,7 +31,7 @@ internal sealed class SwarmComponents
         Liveness = new LivenessState(Self, now.MonotonicMs, salt);
         var timeout = new PeerSilenceTimeout();
         Detector = new FailureDetector(Self, Liveness, timeout, Views.Members);
-        Health = new LocalNodeHealthMonitor(Records, Clocks, Detector, now);
+        Health = new LocalNodeHealthMonitor(Records, Clocks, Detector, Liveness);
         Clones = new ClonedNodeDetector(Self, Records, Time);
         View = new SwarmViewProvider(Views, Liveness, Detector);
 
@@ -43,8 +43,9 @@ internal sealed class SwarmComponents
             TrustsPeers = dependencies.TrustsPeers,
             Buckets = new CatalogueShardSubscriberTracker(subscriptions, Views),
         });
-        FetchGate = new StartupFetchGate(Records, Gossip, Clocks, Health, now);
+        FetchGate = new StartupFetchGate(Records, Gossip, Health, now);
         Updater = new SwarmViewUpdater(Records, Views, Liveness, Outbox);
+        Lapsed = new LapsedRecordKeeper(this);
         Publisher = new OwnRecordPublisher(author, Records, Updater, Gossip, Clocks, Outbox, Time);
 
         Replication = new ReplicationState(Self, Outbox, Publisher);
@@ -86,6 +87,7 @@ internal sealed class SwarmComponents
     public SwarmViewBuilder Views { get; }
     public SwarmViewProvider View { get; }
     public SwarmViewUpdater Updater { get; }
+    public LapsedRecordKeeper Lapsed { get; }
 
     public LivenessState Liveness { get; }
     /// <summary>Tracks the nodes that this node monitors for failure, and those that monitor it.</summary>

@@ -28,7 +28,6 @@ public sealed class SwarmCore
     private readonly PlanningScheduler _plan;
     private readonly AuditCoordinator _audits;
     private readonly TickScheduler _wake;
-    private long _awakeSinceMs, _listeningSinceMs;
 
     /// <summary>Creates the protocol state machine, with no records yet.</summary>
     public SwarmCore(SwarmCoreDependencies parts, Instant now)
@@ -39,19 +38,11 @@ public sealed class SwarmCore
         _plan = new PlanningScheduler(_parts);
         _audits = new AuditCoordinator(_parts);
         _wake = new TickScheduler(_parts, _plan, _audits);
-        _awakeSinceMs = _listeningSinceMs = now.MonotonicMs;
     }
 
     /// <summary>Handles one input and returns the outputs to perform, in order.</summary>
     public IReadOnlyList<CoreOutput> Handle(CoreInput input, Instant now)
     {
-        if (HasSlept(now))
-        {
-            _awakeSinceMs = now.MonotonicMs;
-            // A silence that began before an ordinary night goes on counting, or a laptop would never report it.
-            if (Peers.Any() || now.MonotonicMs - Now.MonotonicMs > _parts.Records.Timings.NightMs)
-                _listeningSinceMs = now.MonotonicMs;
-        }
         _parts.Time.Now = now;
         var wasSet = _clock.Update(now);
         _plan.OnInput(input);
@@ -61,14 +52,6 @@ public sealed class SwarmCore
         if (_clock.Recover(now) || wasSet) _wake.RequestTick(now);
         return _parts.Outbox.Drain();
     }
-
-    /// <summary>
-    /// Whether the node was asleep since the last input. The monotonic clock stops while a machine is suspended, and
-    /// runs on while a process or virtual machine is paused.
-    /// </summary>
-    private bool HasSlept(Instant now) => Math.Max(
-        now.UnixMs - Now.UnixMs - (now.MonotonicMs - Now.MonotonicMs),
-        now.MonotonicMs - Math.Max(Now.MonotonicMs, NextWakeMs)) > _parts.Records.Timings.OnlineMs;
 
     private void Dispatch(CoreInput input, Instant now)
     {
@@ -99,7 +82,7 @@ public sealed class SwarmCore
 
             case CoreInput.RecordPublishRequested publish: _parts.Publisher.Publish(publish.Record); break;
             case CoreInput.NodeDescriptionChanged described: ApplyDescription(described.Self, now); break;
-            case CoreInput.EventLoopLagged lagged: _parts.Health.OnLagged(lagged.Ms, now); break;
+            case CoreInput.EventLoopLagged lagged: _parts.Health.OnLagged(lagged, now); break;
             case CoreInput.WantedModelsChanged wanted: _parts.Buckets.SetWantedModels(wanted.Models); break;
             case CoreInput.PinsChanged pins: replication.SetPinned(pins.Models); break;
             case CoreInput.UsableWebSeedsChanged origins: replication.Origins = origins.Models; break;
@@ -159,7 +142,7 @@ public sealed class SwarmCore
 
     private void Tick(Instant now)
     {
-        _parts.Updater.Expire(now);
+        _parts.Lapsed.Update(now);
         _parts.Gossip.Tick(now);
         _parts.Clones.Update(now);
         MonitorPeers(now);
@@ -242,20 +225,22 @@ public sealed class SwarmCore
     {
         if (View is not { } view) return null;
         var silenceMs = view.Policy.Timings.ProbeMs * view.Policy.Timings.ProbeMisses;
-        var awakeMs = HasSlept(now) ? 0 : now.MonotonicMs - _awakeSinceMs;
+        var awakeMs = now.MonotonicMs - _parts.Health.AwakeSinceMs;
         if (!Peers.Any() && awakeMs > silenceMs)
             view = view with
             {
                 Nodes = view.Nodes.SetItems(view.Nodes.Values
                     .Where(node => node.Id != Self && node.AbsentSinceMs is null)
-                    .Select(node => node with { AbsentSinceMs = GetUnheardSinceMs(node.Id) })
+                    .Select(node => node with
+                    {
+                        AbsentSinceMs = Math.Max(GetUnheardSinceMs(node.Id), _parts.Health.AwakeSinceMs),
+                    })
                     .Where(node => node.GetAbsentMs(now) > silenceMs)
                     .Select(node => KeyValuePair.Create(node.Id, node))),
             };
         return new PeerReachability(view, new NodeConnectivity(view, Nodes, Peers.Select(peer => peer.Peer)), now)
         {
             AwakeMs = awakeMs,
-            ListeningMs = now.MonotonicMs - _listeningSinceMs,
         };
     }
 

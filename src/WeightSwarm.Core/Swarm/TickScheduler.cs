@@ -97,7 +97,7 @@ internal sealed class TickScheduler(SwarmComponents parts, PlanningScheduler pla
     {
         if (parts.Clones.MayBeCloned) return now.MonotonicMs;
         var (timings, isQuiet) = (parts.Records.Timings, parts.Health.IsQuiet(now));
-        var due = Math.Min(parts.Records.NextExpiryMs, watchMs);
+        var due = Math.Min(Math.Min(parts.Records.NextExpiryMs, parts.Lapsed.NextDueMs), watchMs);
         if (isQuiet) due = Math.Min(due, parts.Health.QuietUntilMs);
         due = Math.Min(due, parts.Health.GetNextDueMs(now));
         if (parts.Records.Charter is null) return due;

@@ -48,7 +48,7 @@ internal static class DaemonServices
 {
     public static IServiceCollection AddPlatform(this IServiceCollection services, DaemonOptions options) => services
         .AddSingleton(options)
-        .AddSingleton(TimeProvider.System)
+        .AddSingleton<TimeProvider, SleepAwareTimeProvider>()
         .AddSingleton<Clock>()
         .AddSingleton<BackgroundFailureHandler>()
         .AddSingleton<StartupProgress>()

@@ -7,13 +7,21 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Cluster.FailureDetection;
 
 /// <summary>
-/// Monitors the nodes assigned to this node, and publishes a report whenever one stops responding or returns. It
-/// reports no node as down while this node has just started, is itself slow or hears from no peer, because the fault is
-/// then probably local. A newly assigned node gets a full timeout in which to connect.
+/// Monitors the nodes assigned to this node, and publishes a report whenever one stops responding or returns. A newly
+/// assigned node gets a full timeout in which to connect. No node is reported as down while this node has just started
+/// or is itself slow.
+/// <para>In a large network, silence from most peers means that the fault is local. In a small one it is an ordinary
+/// night, and a node's monitors may all be off. There, a node never blames itself for its peers' silence, and also
+/// watches its own monitors and every member that has no monitor left.</para>
 /// </summary>
 internal sealed class FailureDetector(
     NodeId self, LivenessState liveness, PeerSilenceTimeout timeout, MemberTable members)
 {
+    /// <summary>The most dialable members that a small network has.</summary>
+    public const int SmallNetwork = 2 * MonitoringNodeSelector.PerNode;
+
+    private const long MaxTtlMs = 86_400_000;
+
     // The last observation published about each node, and when.
     private readonly SortedDictionary<NodeId, (bool Down, long AtMs)> _last = [];
     private readonly SortedDictionary<NodeId, IReadOnlyList<NodeId>> _monitors = [];
@@ -23,16 +31,29 @@ internal sealed class FailureDetector(
     private readonly List<NodeId> _newSubjects = [];
     private readonly PeerMonitoringAssignments _assignments = new(self);
     private int _arrivalsSeen;
-    private long _membership = -1, _departures = -1, _idleUntilMs = long.MinValue, _dueMs = long.MinValue;
-    private const long MaxTtlMs = 86_400_000;
+    private long _membership = -1, _liveness = -1, _departures = -1;
+    private long _idleUntilMs = long.MinValue, _dueMs = long.MinValue;
+    private bool _hasPeers, _mayReportDown;
 
     /// <summary>An up or down observation of a monitored node, to be published with the given time to live.</summary>
     public sealed record LivenessChange(NodeId Subject, V1.Observation Body, long TtlMs);
 
-    private sealed record MonitoredNode(NodeLiveness State, long SinceMs)
+    private sealed class MonitoredNode(NodeLiveness state, long sinceMs)
     {
-        public long HeardMs => Math.Max(State.SeenMs, SinceMs);
+        public NodeLiveness State => state;
+
+        /// <summary>
+        /// Whether the node must keep a stream to this one. Otherwise its records count as a response.
+        /// </summary>
+        public bool IsAssigned { get; set; }
+
+        /// <summary>When the node was found silent; null if it has been heard since.</summary>
+        public long? MarkedMs { get; set; }
+
+        public long HeardMs => Math.Max(IsAssigned ? state.SeenMs : state.HeardMs, sinceMs);
     }
+
+    private bool IsSmall => members.Reachable.Count <= SmallNetwork;
 
     /// <summary>The monitored nodes, ordered by id. Cached until the set changes.</summary>
     private MonitoredNode[] All => _all ??= [.. _watched.Values];
@@ -40,7 +61,7 @@ internal sealed class FailureDetector(
     /// <summary>Returns the nodes assigned to monitor the given node. Cached until the membership changes.</summary>
     public IReadOnlyList<NodeId> GetMonitors(NodeId subject)
     {
-        SyncMembership();
+        SyncAssignments();
         if (subject == self) return _ownMonitors ??= _assignments.GetMonitors(self);
         if (!_monitors.TryGetValue(subject, out var monitors))
             _monitors[subject] = monitors = _assignments.GetMonitors(subject);
@@ -48,11 +69,24 @@ internal sealed class FailureDetector(
     }
 
     /// <summary>Whether this node monitors the other node or is monitored by it.</summary>
-    public bool HasMonitoringLink(NodeId other) => _watched.ContainsKey(other) || GetMonitors(self).Contains(other);
+    public bool HasMonitoringLink(NodeId other) =>
+        _watched.GetValueOrDefault(other) is { IsAssigned: true } || GetMonitors(self).Contains(other);
 
-    /// <summary>Restores an up or down report from before a restart, so that it can be renewed or withdrawn.</summary>
-    public void Restore(NodeId subject, bool down) =>
-        (_last[subject], _idleUntilMs) = ((down, long.MinValue), long.MinValue);
+    /// <summary>
+    /// Restores a report from before a restart. A node that was down, since the monotonic time
+    /// <paramref name="downSinceMs"/>, stays down until it is heard again. Otherwise daily restarts would hide a death.
+    /// </summary>
+    public void Restore(NodeId subject, long? downSinceMs, Instant now)
+    {
+        (_last[subject], _idleUntilMs) = ((downSinceMs is not null, long.MinValue), long.MinValue);
+        if (downSinceMs is null || _watched.ContainsKey(subject)) return;
+        _watched[subject] = new MonitoredNode(liveness.GetNode(subject), now.MonotonicMs)
+        {
+            MarkedMs = now.MonotonicMs,
+        };
+        (_all, _liveness) = (null, -1);
+        liveness.SetSilent(subject, true, downSinceMs);
+    }
 
     /// <summary>Schedules this node's reports of unresponsive nodes for republishing.</summary>
     public void ScheduleRepublish()
@@ -63,43 +97,63 @@ internal sealed class FailureDetector(
 
     /// <summary>
     /// Returns the reports to publish about monitored nodes that fell silent or returned. No node is reported as down
-    /// unless <paramref name="mayReportDown"/> is set and some peer has an open stream.
+    /// unless <paramref name="mayReportDown"/> is set and, in a large network, some peer has an open stream.
     /// </summary>
     public IReadOnlyList<LivenessChange> Update(TimingProfile timings, Instant now, bool mayReportDown, bool hasPeers)
     {
         SyncMembership();
+        _hasPeers = hasPeers;
+        _mayReportDown = mayReportDown && (hasPeers || IsSmall) && Health < LocalNodeHealthScore.DegradedScore;
         if (now.MonotonicMs < _idleUntilMs) return [];
         foreach (var subject in _newSubjects)
-            if (_watched.TryAdd(subject, new MonitoredNode(liveness.GetNode(subject), now.MonotonicMs)))
-                _all = null;
+        {
+            _watched.TryAdd(subject, new MonitoredNode(liveness.GetNode(subject), now.MonotonicMs)
+            {
+                IsAssigned = _assignments.Contains(subject),
+            });
+            _all = null;
+        }
         _newSubjects.Clear();
         List<LivenessChange> changes = [];
         foreach (var watched in All)
         {
             var subject = watched.State.Node;
-            var silent = IsSilent(watched, timings, now) || IsStillSilent(subject, watched);
-            if (silent && (!mayReportDown || !hasPeers || Health >= LocalNodeHealthScore.DegradedScore)) continue;
-            liveness.SetSilent(subject, silent);
+            // Once marked, the timeout no longer matters: a longer one must not make the node appear to be back.
+            var silent = IsSilent(watched, timings, now) || watched.HeardMs <= watched.MarkedMs;
+            if (silent && !_mayReportDown) continue;
+            // Other monitors may have seen the node go while this one was off.
+            if (silent && watched.MarkedMs is null)
+                liveness.SetSilent(subject, true, liveness.GetAbsentSinceMs(subject, GetMonitors(subject))
+                    ?? Math.Max(watched.HeardMs, liveness.AwakeSinceMs));
+            if (!silent) liveness.SetSilent(subject, false);
+            watched.MarkedMs = silent ? now.MonotonicMs : null;
             if (RecordObservation(subject, silent, timings, now) is { } change) changes.Add(change);
         }
         return changes;
     }
 
     /// <summary>
-    /// Counts the monitored nodes, and how many of them respond. New, untrusted nodes are excluded: otherwise many
-    /// unresponsive ones could make this node conclude that its own connection is down.
+    /// Counts the monitored nodes whose silence would suggest that this node is cut off, and how many of them respond.
+    /// That excludes all nodes of a small network, and nodes known to be down. It also excludes new, untrusted nodes,
+    /// or many unresponsive ones could stop this node.
     /// </summary>
     public (int Reached, int Watched) CountResponding(Instant now, TimingProfile timings)
     {
         var (reached, all) = (0, 0);
-        foreach (var watched in All)
+        foreach (var watched in IsSmall ? [] : All)
         {
-            if (members.Admission.GetProbationEndMs(watched.State.Node) > now.MonotonicMs) continue;
+            // If most of the network is really gone, all survivors would wait for one another to say so.
+            var isDown = watched.State.IsSuspect
+                || _hasPeers && now.MonotonicMs - watched.HeardMs > GetDoubtMs(timings);
+            if (isDown || members.Admission.GetProbationEndMs(watched.State.Node) > now.MonotonicMs) continue;
             all++;
             if (now.MonotonicMs < _idleUntilMs || !IsSilent(watched, timings, now)) reached++;
         }
         return (reached, all);
     }
+
+    /// <summary>How long a node with peers blames itself for the silence of others.</summary>
+    private static long GetDoubtMs(TimingProfile timings) => 5 * timings.ProbeMisses * timings.ProbeMs;
 
     public int Health
     {
@@ -137,10 +191,13 @@ internal sealed class FailureDetector(
         {
             var last = _last.GetValueOrDefault(watched.State.Node);
             isIdle &= !last.Down && !IsSilent(watched, timings, now);
-            if (last.Down) due = Math.Min(due, last.AtMs == long.MinValue ? now.MonotonicMs : last.AtMs + renewMs);
+            if (last.Down && _mayReportDown)
+                due = Math.Min(due, last.AtMs == long.MinValue ? now.MonotonicMs : last.AtMs + renewMs);
             // Silence that cannot be reported now is reported when the quiet period ends or a peer is heard. A subject
             // already reported counts against local health again when its timeout ends.
             if (!IsSilent(watched, timings, now)) due = Math.Min(due, watched.HeardMs + timeout.GetSilenceMs(timings));
+            if (Health > 0 && watched.HeardMs + GetDoubtMs(timings) + 1 is var doubtMs && doubtMs > now.MonotonicMs)
+                due = Math.Min(due, doubtMs);
         }
         // Frames from responsive subjects only postpone the deadline, but a silent one may return at any time.
         _idleUntilMs = isIdle ? due : long.MinValue;
@@ -150,13 +207,6 @@ internal sealed class FailureDetector(
     private bool IsSilent(MonitoredNode watched, TimingProfile timings, Instant now) =>
         now.MonotonicMs - watched.HeardMs >= timeout.GetSilenceMs(timings);
 
-    /// <summary>
-    /// Whether a node was reported as down and has sent nothing since. Ignores the silence timeout, so that a longer
-    /// timeout does not make the node appear to be back.
-    /// </summary>
-    private bool IsStillSilent(NodeId subject, MonitoredNode watched) =>
-        _last.GetValueOrDefault(subject) is { Down: true } last && watched.HeardMs <= last.AtMs;
-
     private LivenessChange? RecordObservation(NodeId subject, bool down, TimingProfile timings, Instant now)
     {
         var ttlMs = Math.Min(timings.LeaseTtlMs, MaxTtlMs);
@@ -165,28 +215,45 @@ internal sealed class FailureDetector(
         var fresh = last.AtMs != long.MinValue && now.MonotonicMs - last.AtMs < ttlMs / 2;
         if (last.Down == down && (!down || fresh)) return null;
         _last[subject] = (down, now.MonotonicMs);
-        var sinceMs = down && liveness.GetLastHeardMs(subject) is { } heard ? now.UnixMs - (now.MonotonicMs - heard)
-            : now.UnixMs;
+        var sinceMs = now.UnixMs - (now.MonotonicMs - (liveness.GetOwnVoteMs(subject) ?? now.MonotonicMs));
         var body = new V1.Observation { Down = down, SinceMs = (ulong)Math.Max(0, sinceMs) };
         return new LivenessChange(subject, body, ttlMs);
     }
 
+    /// <summary>Updates the set of monitored nodes after a change of membership or, if small, of liveness.</summary>
     public void SyncMembership()
     {
-        if (members.Version == _membership) return;
-        _membership = members.Version;
-        _idleUntilMs = long.MinValue;
-        _monitors.Clear();
-        _ownMonitors = null;
-        UpdateAssignments();
-        foreach (var subject in _watched.Keys.Where(s => !_assignments.Contains(s)).ToList())
+        SyncAssignments();
+        if (_liveness == liveness.Version || _liveness >= 0 && !IsSmall) return;
+        var subjects = !IsSmall ? _assignments.Subjects
+            : [.. members.Nodes.Keys.Where(node => _assignments.Contains(node) || NeedsStandIn(node))];
+        foreach (var subject in _watched.Keys.Except(subjects).ToList())
         {
             _watched.Remove(subject);
             _all = null;
             liveness.SetSilent(subject, false);
         }
+        foreach (var (subject, watched) in _watched) watched.IsAssigned = _assignments.Contains(subject);
         _newSubjects.Clear();
-        _newSubjects.AddRange(_assignments.Subjects);
+        _newSubjects.AddRange(subjects.Where(subject => !_watched.ContainsKey(subject)));
+        (_liveness, _idleUntilMs) = (liveness.Version, long.MinValue);
+    }
+
+    /// <summary>
+    /// Whether to watch a member that is not assigned to this node: one of its own monitors, which may have no other
+    /// witness, or a member whose monitors are all down. One that was found silent is watched until it is heard.
+    /// </summary>
+    private bool NeedsStandIn(NodeId node) => node != self && members.Admission.IsAdmitted(node)
+        && (_watched.GetValueOrDefault(node)?.MarkedMs is not null || GetMonitors(self).Contains(node)
+            || GetMonitors(node).All(liveness.Suspects.Contains));
+
+    private void SyncAssignments()
+    {
+        if (members.Version == _membership) return;
+        (_membership, _liveness) = (members.Version, -1);
+        _monitors.Clear();
+        _ownMonitors = null;
+        UpdateAssignments();
         foreach (var gone in _last.Keys.Where(s => !members.Nodes.ContainsKey(s)).ToList()) _last.Remove(gone);
     }
 

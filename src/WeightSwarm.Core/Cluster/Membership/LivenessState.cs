@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Common.Collections;
 using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Policies;
 
 namespace WeightSwarm.Core.Cluster.Membership;
 
@@ -11,17 +12,22 @@ namespace WeightSwarm.Core.Cluster.Membership;
 /// </summary>
 internal sealed class LivenessState(NodeId self, long startedMs, ulong salt = 0)
 {
-    /// <summary>Monitors needed to declare a node down. If fewer are online, all of those must agree.</summary>
+    /// <summary>Monitors needed to declare a node down. If fewer saw it go, all of those must agree.</summary>
     public const int Quorum = 3;
 
     private readonly FlatHashMap<NodeId, NodeLiveness?> _nodes = new(salt);
     private readonly SortedDictionary<NodeId, SortedDictionary<NodeId, NodeDownVote>> _votes = [];
-    private readonly SortedSet<NodeId> _silent = [], _suspects = [];
+    // The nodes that this node finds silent, and since when.
+    private readonly SortedDictionary<NodeId, long> _silent = [];
+    private readonly SortedSet<NodeId> _suspects = [];
 
     private readonly record struct NodeDownVote(long SinceMs, long CastMs);
 
     /// <summary>Increases whenever a node's liveness may have changed. Time passing alone never changes it.</summary>
     public long Version { get; private set; }
+
+    /// <summary>When this node started or last woke up. It knows nothing first-hand about earlier times.</summary>
+    public long AwakeSinceMs { get; private set; } = startedMs;
 
     /// <summary>Nodes that seem silent to this node or to one of their monitors. All others are online.</summary>
     public IReadOnlyCollection<NodeId> Suspects => _suspects;
@@ -39,7 +45,24 @@ internal sealed class LivenessState(NodeId self, long startedMs, ulong salt = 0)
     {
         if (state.HeardMs >= atMs) return;
         state.HeardMs = atMs;
-        if (state.IsSuspect) UpdateSuspicion(state.Node);
+        if (!state.IsSuspect) return;
+        // The node was back in between, perhaps until just before this one woke up.
+        if (_silent.GetValueOrDefault(state.Node, long.MaxValue) < atMs)
+            _silent[state.Node] = Math.Max(atMs, AwakeSinceMs);
+        UpdateSuspicion(state.Node);
+    }
+
+    /// <summary>
+    /// Records that this node has woken up. After more than a night (<paramref name="wasLong"/>), the nodes that were
+    /// silent before may have come and gone several times, so their absences are counted afresh.
+    /// </summary>
+    public void OnWokenUp(long atMs, bool wasLong)
+    {
+        AwakeSinceMs = atMs;
+        if (wasLong)
+            foreach (var node in _silent.Keys.ToList())
+                _silent[node] = atMs;
+        Version++;
     }
 
     internal NodeLiveness GetNode(NodeId node) => _nodes.GetOrAddRef(node) ??= new NodeLiveness(node);
@@ -48,14 +71,21 @@ internal sealed class LivenessState(NodeId self, long startedMs, ulong salt = 0)
     public long? GetLastHeardMs(NodeId node) =>
         _nodes.Find(node) is { HeardMs: > long.MinValue } state ? state.HeardMs : null;
 
-    /// <summary>Returns when a node was last known to be alive, or this node's start time if never.</summary>
-    public long GetSilentSinceMs(NodeId node) => GetLastHeardMs(node) ?? startedMs;
+    /// <summary>Returns when a node was last known to be alive, or <see cref="AwakeSinceMs"/> if never.</summary>
+    public long GetSilentSinceMs(NodeId node) => GetLastHeardMs(node) ?? AwakeSinceMs;
 
-    /// <summary>Sets whether a node that this node monitors has fallen silent.</summary>
-    public void SetSilent(NodeId node, bool silent)
+    /// <summary>
+    /// Sets whether a node that this node monitors has fallen silent. Unless <paramref name="sinceMs"/> says otherwise,
+    /// the node is assumed to have been online while this one was off or asleep.
+    /// </summary>
+    public void SetSilent(NodeId node, bool silent, long? sinceMs = null)
     {
-        if (silent ? _silent.Add(node) : _silent.Remove(node)) UpdateSuspicion(node);
+        var since = Math.Max(sinceMs ?? AwakeSinceMs, GetLastHeardMs(node) ?? long.MinValue);
+        if (silent ? _silent.TryAdd(node, since) : _silent.Remove(node)) UpdateSuspicion(node);
     }
+
+    /// <summary>Returns since when this node itself has found a node silent, or null if it does not.</summary>
+    public long? GetOwnVoteMs(NodeId node) => _silent.TryGetValue(node, out var since) ? since : null;
 
     /// <summary>Records a monitor's up or down report. Both times are on this node's monotonic clock.</summary>
     public void AddObservation(NodeId monitor, NodeId subject, bool down, long sinceMs, long castMs)
@@ -84,40 +114,48 @@ internal sealed class LivenessState(NodeId self, long startedMs, ulong salt = 0)
     /// </summary>
     public long? GetAbsentSinceMs(NodeId node, IEnumerable<NodeId> monitors)
     {
-        if (node == self || !IsSuspect(node)) return null;
+        if (!IsSuspect(node)) return null;
         var heard = GetLastHeardMs(node) ?? long.MinValue;
         List<long> since = [];
-        var alive = 0;
         foreach (var monitor in monitors)
-        {
-            // Two nodes that monitor each other and fail together must not wait for each other's votes. A wrongly
-            // suspected node refutes the suspicion immediately.
-            if (monitor == self || !IsSuspect(monitor)) alive++;
-            if (GetDownSinceMs(monitor, node, heard) is { } at) since.Add(at);
-        }
-        if (!monitors.Contains(self) && GetDownSinceMs(self, node, heard) is { } mine) since.Add(mine);
-        var quorum = Math.Clamp(alive, 1, Quorum);
-        if (since.Count < quorum) return null;
+            if (GetDownSinceMs(monitor, node, heard) is { } at)
+                since.Add(Math.Max(at, heard));
         since.Sort();
-        return Math.Max(since[quorum - 1], heard);
+        // A node that only stands in for absent monitors may have lost sight of the subject long before it left.
+        if (!monitors.Contains(self) && GetOwnVoteMs(node) is { } own)
+            since.Add(Math.Max(own, since.FirstOrDefault(long.MinValue)));
+        if (since.Count == 0) return null;
+        since.Sort();
+        // Two nodes that monitor each other and fail together must not wait for each other's votes, and a monitor that
+        // has come back since must not revive the node. A wrongly suspected node refutes the suspicion immediately.
+        var witnesses = monitors.Count(monitor => !IsSuspect(monitor) && GetUpSinceMs(monitor) <= since[0]);
+        var quorum = Math.Clamp(witnesses, 1, Quorum);
+        return since.Count < quorum ? null : since[quorum - 1];
     }
+
+    /// <summary>Returns when a node last came back online; <see cref="long.MinValue"/> if that is not known.</summary>
+    public long GetUpSinceMs(NodeId node) => node == self ? AwakeSinceMs : GetNode(node).ReturnedMs;
 
     private void UpdateSuspicion(NodeId node)
     {
         // Votes cast before the last evidence of liveness are invalid.
         var state = GetNode(node);
-        state.IsSuspect = _silent.Contains(node) ||
-            _votes.TryGetValue(node, out var votes) && votes.Values.Any(v => v.CastMs > state.HeardMs);
+        var sinceMs = GetOwnVoteMs(node)
+            ?? _votes.GetValueOrDefault(node)?.Values.Where(v => v.CastMs > state.HeardMs).Min(v => (long?)v.SinceMs);
+        // A false suspicion is refuted much sooner.
+        if (sinceMs is null && state.HeardMs > state.SuspectSinceMs + TimingProfile.Real.OnlineMs)
+            state.ReturnedMs = state.HeardMs;
+        state.SuspectSinceMs = sinceMs is null ? null : state.SuspectSinceMs ?? sinceMs;
         if (state.IsSuspect) _suspects.Add(node);
         else _suspects.Remove(node);
         Version++;
     }
 
-    private bool IsSuspect(NodeId node) => _suspects.Contains(node);
+    private bool IsSuspect(NodeId node) => node != self && _suspects.Contains(node);
 
     private long? GetDownSinceMs(NodeId monitor, NodeId node, long heardMs)
     {
-        if (monitor == self) return _silent.Contains(node) ? Math.Max(heardMs, startedMs) : null;
+        if (monitor == self) return GetOwnVoteMs(node);
         return _votes.TryGetValue(node, out var votes) && votes.TryGetValue(monitor, out var vote) &&
             vote.CastMs > heardMs
             ? vote.SinceMs
@@ -139,6 +177,12 @@ internal sealed class NodeLiveness(NodeId node)
     /// </summary>
     public long SeenMs { get; set; } = long.MinValue;
 
+    /// <summary>Monotonic time at which the node last came back from an absence.</summary>
+    public long ReturnedMs { get; set; } = long.MinValue;
+
     /// <summary>Whether the node seems down: it is silent, or was reported down since it was last heard.</summary>
-    public bool IsSuspect { get; set; }
+    public bool IsSuspect => SuspectSinceMs is not null;
+
+    /// <summary>Monotonic time since which the node seems down; null if it does not.</summary>
+    public long? SuspectSinceMs { get; set; }
 }

@@ -34,6 +34,10 @@ internal sealed class AntiEntropy(
 
     public void OnRandomPeerReconciled(Instant now) => _lastRandomMs = now.MonotonicMs;
 
+    /// <summary>Draws again after a probe period. At night every peer may be off for hours.</summary>
+    public void OnRandomPeerUnavailable(Instant now) =>
+        _lastRandomMs = now.MonotonicMs + Timings.ProbeMs - Timings.ReconcileFarMs;
+
     /// <summary>Starts the reconciliations that are due by <paramref name="soon"/>.</summary>
     public void Update(Instant now, Instant soon)
     {

@@ -19,8 +19,6 @@ internal sealed class SwarmViewUpdater(
         OnRemoved(records.DropOldProposals(record), now);
     }
 
-    public void Expire(Instant now) => OnRemoved(records.Expire(now), now);
-
     /// <summary>Removes the records outside the given catalogue shards.</summary>
     public void Restrict(SubscribedRecordFilter filter, Instant now) => OnRemoved(records.Restrict(filter), now);
 

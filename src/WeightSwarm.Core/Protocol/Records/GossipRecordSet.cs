@@ -152,6 +152,10 @@ public sealed class GossipRecordSet
         return verdict;
     }
 
+    /// <summary>Whether a record is well formed and signed by its author, whatever its date.</summary>
+    internal bool IsAuthentic(Record record) =>
+        RecordBodyCodec.IsWellFormed(record) && RecordEnvelopeCodec.IsSigned(record, Network, _verifier);
+
     /// <summary>Removes and returns the expired records.</summary>
     public IReadOnlyList<Record> Expire(Instant now) =>
         now.MonotonicMs < _table.NextExpiryMs ? [] : Remove(_table.FindExpired(now.MonotonicMs));

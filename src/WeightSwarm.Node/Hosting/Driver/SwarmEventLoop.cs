@@ -28,7 +28,7 @@ internal sealed class SwarmEventLoop(
     // Maximum age of the core's state, in ticks, before a query forces a new tick.
     private const int MaxAgeTicks = 10;
 
-    private long _scoresSavedMs, _tickedMs;
+    private long _scoresSavedMs, _tickedMs, _processedMs = clock.Now.MonotonicMs;
     private bool _hasRecovered, _hasUnpublishedHoldings;
     private CoreInput.CapacityChanged? _space;
 
@@ -62,6 +62,10 @@ internal sealed class SwarmEventLoop(
     {
         List<CoreOutput> outputs = [];
         List<Action> after = [];
+        // The lag monitor posts every second. After a sleep the core must hear of the gap before it judges any peer.
+        var gap = new CoreInput.EventLoopLagged(clock.Now.MonotonicMs - _processedMs);
+        _processedMs += gap.Ms;
+        if (gap.IsSleep && core is not null) outputs.AddRange(core.Handle(gap, clock.Now));
         for (var i = 0; i < MaxInputsPerBatch && inbox.Reader.TryRead(out var work); i++)
             core = Process(work, core, outputs, after);
         if (outputs.Count > 0) Persist(outputs);

@@ -146,6 +146,7 @@ internal sealed class NetworkMembershipService(
             Country = labels.Country,
             UsesRelays = relay.UsesRelays,
             OffersRelay = relay.OffersRelay,
+            UsualAbsenceMs = store.Absences.UsualMs,
         };
     }
 

@@ -39,6 +39,7 @@ internal sealed class NodeStore : IDisposable
         Trash = new SliceTrashStore(database, time, Deadlines);
         Drain = new NodeDrainRequestStore(database);
         Pause = new NodePauseRequestStore(database);
+        Absences = new AbsenceHistoryStore(database);
         UploadTotal = new UploadTotalStore(database);
         MonthlyTraffic = new MonthlyTrafficStore(database);
         Shortages = new SpaceShortageStore(database);
@@ -125,6 +126,7 @@ internal sealed class NodeStore : IDisposable
     public NodePauseRequestStore Pause { get; }
 
     public UploadTotalStore UploadTotal { get; }
+    public AbsenceHistoryStore Absences { get; }
 
     public MonthlyTrafficStore MonthlyTraffic { get; }
 

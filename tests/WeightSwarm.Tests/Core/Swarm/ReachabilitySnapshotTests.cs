@@ -34,22 +34,9 @@ public sealed class ReachabilitySnapshotTests
         Assert.Equal(20_000, rig.Core.GetReachability(rig.Now)!.AwakeMs);
         if (monotonicClockStops) rig.SetClock(rig.Now.UnixMs + Night);
         else rig.Wait(Night);
+        rig.Handle(monotonicClockStops ? new CoreInput.Tick() : new CoreInput.EventLoopLagged(Night));
         Assert.Equal(0, rig.Core.GetReachability(rig.Now)!.AwakeMs);
-        rig.Ticks(1_100);
+        rig.Ticks(1_000);
         Assert.Equal(1_000, rig.Core.GetReachability(rig.Now)!.AwakeMs);
-    }
-
-    [Theory]
-    [InlineData(false, 5_000, 7_000)]
-    [InlineData(true, 5_000, 0)]
-    [InlineData(false, 60_000, 0)]
-    public void Silence_CountsThroughANight_OnlyIfItBeganBefore(bool hadPeer, long asleepMs, long listeningMs)
-    {
-        var rig = new CoreRig();
-        if (hadPeer) rig.OpenLink(2);
-        rig.Ticks(2_000);
-        rig.Wait(asleepMs);
-        rig.Handle(new CoreInput.Tick());
-        Assert.Equal(listeningMs, rig.Core.GetReachability(rig.Now)!.ListeningMs);
     }
 }

@@ -40,13 +40,9 @@ public sealed class AlertEvaluator(PeerReachability reach)
     /// <summary>The state of a problem that no peer's return would end: due, unless this node has just woken.</summary>
     public AlertState Lasting => IsWaking && !reach.Connectivity.HasPeers ? AlertState.Deferred : AlertState.Due;
 
-    /// <summary>
-    /// Whether a member has been offline for longer than both a night and its usual absence. A node without peers
-    /// counts only the time that it has been listening, because the other may have been online while it slept.
-    /// </summary>
-    public bool IsOverdue(NetworkMemberSnapshot node) => !IsWaking
-        && Math.Min(node.GetAbsentMs(reach.Now), reach.Connectivity.HasPeers ? long.MaxValue : reach.ListeningMs)
-            > Math.Max(reach.View.Policy.Timings.NightMs, node.UsualAbsenceMs);
+    /// <summary>Whether a member has been offline for longer than both a night and its usual absence.</summary>
+    public bool IsOverdue(NetworkMemberSnapshot node) =>
+        !IsWaking && node.GetAbsentMs(reach.Now) > Math.Max(reach.View.Policy.Timings.NightMs, node.UsualAbsenceMs);
 
     /// <summary>
     /// Checks whether this node has lost its way into the network. If its own ports are closed, that depends on the

@@ -40,12 +40,6 @@ public sealed class PeerReachability(SwarmView view, NodeConnectivity connectivi
     /// <summary>How long this node has been running since it last started or woke up, in milliseconds.</summary>
     public long AwakeMs { get; init; } = long.MaxValue;
 
-    /// <summary>
-    /// For how many milliseconds this node would have heard from a peer. Time asleep is included only if it lasted no
-    /// longer than a night, and the node had no peers before it.
-    /// </summary>
-    public long ListeningMs { get; init; } = long.MaxValue;
-
     /// <summary>Whether this node can use a relay that is online.</summary>
     public bool IsRelayAvailable => connectivity.GetPaths(view.Self).HasFlag(ConnectivityFlags.Relayed);
 
@@ -57,7 +51,7 @@ public sealed class PeerReachability(SwarmView view, NodeConnectivity connectivi
         new(view, new NodeConnectivity(view, [], view.Nodes.Keys), now);
 
     /// <summary>Returns the same snapshot with an amended view, such as one with fewer models.</summary>
-    public PeerReachability WithView(SwarmView amended) => With(amended, connectivity);
+    public PeerReachability WithView(SwarmView amended) => new(amended, connectivity, now) { AwakeMs = AwakeMs };
 
     /// <summary>Returns the snapshot as it would be if some of the offline nodes were back.</summary>
     public PeerReachability WithReturned(Func<NetworkMemberSnapshot, bool> isBack)
@@ -66,11 +60,8 @@ public sealed class PeerReachability(SwarmView view, NodeConnectivity connectivi
             .ToImmutableSortedDictionary(node => node.Id, node => node with { AbsentSinceMs = null });
         if (back.IsEmpty) return this;
         var amended = view with { Nodes = view.Nodes.SetItems(back) };
-        return With(amended, connectivity.WithPeers(amended, back.Keys));
+        return new PeerReachability(amended, connectivity.WithPeers(amended, back.Keys), now) { AwakeMs = AwakeMs };
     }
-
-    private PeerReachability With(SwarmView amended, NodeConnectivity paths) =>
-        new(amended, paths, now) { AwakeMs = AwakeMs, ListeningMs = ListeningMs };
 
     /// <summary>Whether a node is this one, or a member that is not offline.</summary>
     public bool IsOnline(NodeId node) =>

@@ -79,17 +79,13 @@ public sealed class AlertEvaluatorTests
     [Theory]
     [InlineData(true, Minute, AlertState.Deferred)]
     [InlineData(true, Hour, AlertState.Due)]
-    [InlineData(false, 15 * Hour, AlertState.Deferred)]
-    [InlineData(false, 17 * Hour, AlertState.Due)]
+    [InlineData(false, Minute, AlertState.Deferred)]
+    [InlineData(false, Hour, AlertState.Due)]
     public void NodeThatSlept_DoesNotTrustWhatItLastKnew(bool hasPeers, long awakeMs, AlertState state)
     {
         var view = Create(copies: 2).Node(1).Node(2, 60 * Hour).Server(3, relays: false).Holds(1, 0, 1).Holds(2, 0, 1)
             .SeenBy(1);
-        var reach = new PeerReachability(view, new(view, [], hasPeers ? [Id(3)] : []), Now)
-        {
-            AwakeMs = awakeMs,
-            ListeningMs = awakeMs,
-        };
+        var reach = new PeerReachability(view, new(view, [], hasPeers ? [Id(3)] : []), Now) { AwakeMs = awakeMs };
         Assert.Equal((Critical, 1, state), Judge(reach));
     }
 

@@ -1,0 +1,42 @@
+using System.Runtime.InteropServices;
+using WeightSwarm.Core.Common.Policies;
+
+namespace WeightSwarm.Node.State.Store;
+
+/// <summary>Keeps this machine's <see cref="AbsenceHistory"/> across restarts. Thread-safe.</summary>
+internal sealed class AbsenceHistoryStore
+{
+    // Pairs of 64-bit integers: the end and the length of each absence.
+    private const string AliveKey = "alive_ms", AbsencesKey = "absences";
+    private const long SaveIntervalMs = 600_000;
+
+    private readonly Lock _lock = new();
+    private readonly Database _database;
+    private AbsenceHistory _history;
+    private long _savedMs;
+
+    public AbsenceHistoryStore(Database database)
+    {
+        _database = database;
+        _history = database.Read(session => new AbsenceHistory(session.GetMeta(AliveKey) ?? 0,
+            [.. MemoryMarshal.Cast<byte, (long, long)>(session.GetMetaBytes(AbsencesKey) ?? [])]));
+    }
+
+    /// <inheritdoc cref="AbsenceHistory.UsualMs"/>
+    public long UsualMs => Volatile.Read(ref _history).UsualMs;
+
+    /// <summary>Records that the daemon is running at this Unix time. Call about once a minute.</summary>
+    /// <exception cref="NodeStoreException">The history cannot be saved. It is still updated in memory.</exception>
+    public void Observe(long unixMs)
+    {
+        lock (_lock)
+        {
+            _history = _history.Observe(unixMs);
+            if (Math.Abs(unixMs - _savedMs) < SaveIntervalMs) return;
+            _savedMs = unixMs;
+            var absences = _history.Absences.IsEmpty ? null
+                : MemoryMarshal.AsBytes(_history.Absences.AsSpan()).ToArray();
+            _database.Write(session => session.SetMeta(AliveKey, unixMs) + session.SetMeta(AbsencesKey, absences));
+        }
+    }
+}
