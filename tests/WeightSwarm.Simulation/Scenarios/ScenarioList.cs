@@ -1,3 +1,5 @@
+using WeightSwarm.Simulation.Scenarios.Friends;
+
 namespace WeightSwarm.Simulation.Scenarios;
 
 internal static class ScenarioList
@@ -21,6 +23,8 @@ internal static class ScenarioList
         new BitRot("bit-rot", 250, 35), new BitRot("bit-rot-2", 40, 2), new LostDatabase(), new Shrinking(),
         new Mounts(), new DrainThirty(), new DominantAutonomousSystem(), new WholeCopies(), new Consolidating(),
         new Liars("liars", 30), new Liars("liars-3", 3), new Outsourcing(),
+        new FewFriends("friends-2", 2, 90), new FewFriends("friends-3", 3, 90), new FewFriends("friends-5", 5, 90),
+        new FewFriends("friends-10", 10, 90), new FewFriends("friends-short", 5, 16),
         new Steady("steady-100", 100, 30, 36), new Steady("steady-day", 100, 1, 36), new Steady("steady-4", 100, 4, 36),
         new Steady("steady-1k", 1_000, 1, 36), new Steady("steady-10k", 10_000, 1, 100),
     ];
@@ -41,12 +45,13 @@ internal static class ScenarioList
         "pin", "full", "full-pinned", "full-off", "overcommitted",
     ];
 
-    /// <summary>Returns the named scenario, or all scenarios of a group (gossip, planner, all).</summary>
+    /// <summary>Returns the named scenario, or all scenarios of a group (gossip, planner, friends, all).</summary>
     public static IReadOnlyList<Scenario> Find(string name) => name switch
     {
         "all" => All,
         "gossip" => [.. _gossip.SelectMany(Find)],
         "planner" => [.. _planner.SelectMany(Find)],
+        "friends" => [.. All.Where(s => s is FewFriends { Days: 90 })],
         _ => [.. All.Where(s => s.Name == name)],
     };
 }

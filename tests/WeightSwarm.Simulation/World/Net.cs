@@ -82,8 +82,13 @@ internal sealed class Net(SimWorld world, SplitMix64 random)
     /// <summary>Whether data can flow in both directions, as a transfer requires.</summary>
     public bool CanExchange(int a, int b) => Topology.Passes(a, b) && Topology.Passes(b, a);
 
-    /// <summary>Whether either node can dial the other.</summary>
-    public bool CanConnect(int a, int b) => Topology.CanDial(a, b) || Topology.CanDial(b, a);
+    /// <summary>Whether every dialable node relays transfers for the others.</summary>
+    public bool HasRelays { get; set; }
+
+    /// <summary>Whether either node can dial the other, or both can dial a relay.</summary>
+    public bool CanConnect(int a, int b) => Topology.CanDial(a, b) || Topology.CanDial(b, a)
+        || HasRelays && Array.Exists(world.Nodes, relay => relay is { Awake: true, IsPaused: false }
+            && Topology.CanDial(a, relay.Number) && Topology.CanDial(b, relay.Number));
 
     public void Dial(int from, IPEndPoint address, NodeId? peer)
     {

@@ -55,6 +55,10 @@ internal sealed class SimNode
     public uint Asn { get; set; }
     /// <summary>The declared country, or empty for none.</summary>
     public string Country { get; set; } = "";
+    /// <summary>How long the node tells others that it is usually away.</summary>
+    public long UsualAbsenceMs { get; set; }
+    /// <summary>Whether transfers are paused, as at the monthly cap. The node still gossips.</summary>
+    public bool IsPaused { get; set; }
     /// <summary>Attacker logic that replaces the core, or null for an honest node.</summary>
     public IHostile? Hostile { get; set; }
     /// <summary>Whether a core or an attacker accepts connections.</summary>
@@ -196,6 +200,9 @@ internal sealed class SimNode
         {
             Asn = Asn,
             Country = Country,
+            UsesRelays = _world.Net.HasRelays,
+            OffersRelay = _world.Net.HasRelays && port > 0 && !IsPaused,
+            UsualAbsenceMs = UsualAbsenceMs,
         }), EventKind.Start);
     }
 
@@ -235,6 +242,8 @@ internal sealed class SimNode
             Clock.WakeUp(_world.NowMs, countsSleep);
             Asleep = false;
             _world.Log.Trace(_world.NowMs, Number, "wakes up");
+            if (countsSleep && new CoreInput.EventLoopLagged(forMs) is { IsSleep: true } lag)
+                Handle(lag, EventKind.Start);
             _world.Net.DeliverWaiting();
             ScheduleTick();
         });

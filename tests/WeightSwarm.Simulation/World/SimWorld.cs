@@ -72,6 +72,10 @@ internal sealed class SimWorld : IDisposable
     public bool SerialiseFrames { get; set; }
     /// <summary>Called whenever a core starts a fetch.</summary>
     public Action<SimNode, Hash256, int>? FetchStarted { get; set; }
+    /// <summary>Called whenever a node receives bytes of a model's slice.</summary>
+    public Action<SimNode, Hash256, int, long>? Transferred { get; set; }
+    /// <summary>Whether a cancelled fetch leaves its data for the next, as in a daemon that has space.</summary>
+    public bool KeepsCancelledData { get; init; }
     public KnownRecords RecordCache { get; } = new();
     public Registers Registers { get; } = new();
     /// <summary>Time step of bulk transfers.</summary>

@@ -46,8 +46,9 @@ internal sealed class Transfers(SimWorld world, SimNode node)
     public long ReservedBytes => _fetchBytes;
 
     public void ReportCapacity() => node.Handle(
-        new CoreInput.CapacityChanged(FreeBytes, FreeBytes, node.Disk.QuotaBytes)
+        new CoreInput.CapacityChanged(FreeBytes, node.IsPaused ? 0 : FreeBytes, node.Disk.QuotaBytes)
         {
+            IsPaused = node.IsPaused,
             Reserved = world.OpenMs == 0 ? null : _fetches.Keys.GroupBy(f => f.Model)
                 .ToImmutableSortedDictionary(g => g.Key, g => SliceSet.Create(g.Select(f => f.Slice))),
         },
@@ -111,6 +112,7 @@ internal sealed class Transfers(SimWorld world, SimNode node)
         _opening.Remove((model, slice));
         if (!_fetches.TryGetValue((model, slice), out var fetch) || fetch.IsRepair || fetch.IsFlushing) return;
         End((model, slice));
+        if (world.KeepsCancelledData && fetch.Done > 0) node.Disk.PartialBytes[(model, slice)] = fetch.Done;
         world.Metrics.OnFetchStopped(fetch.Done - fetch.ExistingBytes);
         RunLater(0, ReportCapacity);
     }
@@ -145,6 +147,7 @@ internal sealed class Transfers(SimWorld world, SimNode node)
             var before = fetch.Done;
             fetch.Done = Math.Min(fetch.Bytes, fetch.Done + rate * world.FetchStepMs / 1000);
             world.Metrics.OnTransferred(fetch.Done - before);
+            world.Transferred?.Invoke(node, key.Model, key.Slice, fetch.Done - before);
             fetch.LastProgressMs = world.NowMs;
             fetch.Disk.RecordWrite(world.NowMs, fetch.Done);
         }
@@ -228,7 +231,7 @@ internal sealed class Transfers(SimWorld world, SimNode node)
 
     private bool CanServe(SimNode other, (Hash256 Model, int Slice) key) =>
         other != node && other.Awake && node.Awake && world.Net.CanConnect(node.Number, other.Number) &&
-        other.Disk.CanServe(key);
+        !other.IsPaused && !node.IsPaused && other.Disk.CanServe(key);
 
     private void End((Hash256 Model, int Slice) key)
     {
