@@ -90,7 +90,9 @@ internal sealed class ReplicaPeerConnector(
         if (due.Count == 0 && download.Tunnels.Count == 0 && !wantsParallel && !wantsOtherPaths) return;
 
         var direct = FindConnected(holders, await engine.GetPeersAsync(status.Key, cancellation) ?? []);
-        Close(download.Tunnels, tunnel => tunnel.HasEnded || direct.Contains(tunnel.Holder));
+        var nowDirect = direct.Intersect(download.Tunnels.Select(tunnel => tunnel.Holder)).ToList();
+        foreach (var tunnels in new[] { download.Tunnels, download.Parallel.Tunnels })
+            Close(tunnels, tunnel => tunnel.HasEnded || nowDirect.Contains(tunnel.Holder));
         var connected = direct.Union(download.Tunnels.Select(tunnel => tunnel.Holder)).ToHashSet();
         var opened = wantsParallel ? OpenParallel(download, [.. holders.Where(holder => direct.Contains(holder.Id))])
             : wantsOtherPaths ? OpenOtherPaths(download, holders.Select(holder => holder.Id), connected)
