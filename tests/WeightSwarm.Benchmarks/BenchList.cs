@@ -64,7 +64,7 @@ internal static class BenchList
             """, IngestBench.Run),
         ["lines"] = new("a restore over home lines with delay and loss, compared with libtorrent; needs root", $"""
               --only LIST       layouts to run: one, three, relay (all)
-              --bytes SIZE      model size per holder (32M)
+              --bytes SIZE      model size per holder (24M)
               --mbit N          speed of every uplink, in Mbit/s (20)
               --rtt MS          round trip between any two sites (80)
               --loss PERCENT    packets lost at random, in each direction (0.5)

@@ -59,7 +59,7 @@ internal sealed class LinesBench(BenchOptions options, int holders, bool isRelay
     private async Task<List<Round>> MeasureAsync(string layout)
     {
         var folder = options.GetText("folder", Path.GetTempPath());
-        using var files = new BenchFiles(folder, "model", 2, holders * options.GetBytes("bytes", 32 << 20), true);
+        using var files = new BenchFiles(folder, "model", 2, holders * options.GetBytes("bytes", 24 << 20), true);
         using var internet =
             new ShapedInternet(options.GetNumber("mbit", 20), QueueMs, options.GetText("tcp", "cubic"));
         foreach (var site in PublicHolders.Append(ServerSite)) _machines[site] = internet.AddServer(site);
