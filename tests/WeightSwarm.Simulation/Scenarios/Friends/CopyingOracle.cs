@@ -66,7 +66,8 @@ internal sealed class CopyingOracle
 
     /// <summary>Returns the shortest absence that a running machine can have observed.</summary>
     private long GetWitnessedMs(Machine holder) => holder.Node.Awake ? 0
-        : _machines.Where(m => m.Node.Awake).Select(m => m.GetWitnessedMs(holder)).DefaultIfEmpty().Min();
+        : _machines.Where(m => m.Node.Awake).Select(m => _machines.GetKnownAbsenceMs(m, holder))
+            .DefaultIfEmpty().Min();
 
     private bool CanTake(Machine taker, (Hash256 Model, int Slice) key) =>
         taker.Node is { Awake: true, IsPaused: false }

@@ -89,8 +89,7 @@ internal sealed class FewFriends(string name, int nodes, int days) : Scenario
         {
             var isLate = machine.Node.Number >= machines.Length - late;
             world.In((isLate ? (2 + random.NextBelow(days / 2)) * Day : 0) + random.NextBelow(Hour), () => machine.Join(
-                [.. machines.Where(m => m.HasJoined && !world.Net.Topology.BehindNat[m.Node.Number])
-                    .Select(m => m.Node.Number)]));
+                [.. machines.Where(m => m.HasJoined && m.IsDialable).Select(m => m.Node.Number)]));
             if (random.NextBelow(3) > 0) continue;
             var cappedMs = random.NextBelow(days * Day);
             world.In(cappedMs, () => machine.SetCapped(true));

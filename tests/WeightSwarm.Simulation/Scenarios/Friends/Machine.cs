@@ -52,6 +52,8 @@ internal sealed class Machine(SimWorld world, SimNode node, SplitMix64 random)
     /// <summary>The longest that everyone must: a night that has happened before, or anything that has twice.</summary>
     public long MinUsualMs { get; private set; }
 
+    public bool IsDialable => !world.Net.Topology.BehindNat[node.Number];
+
     public long AwayMs => node.Awake ? 0 : Math.Max(1, world.NowMs - ChangedMs);
 
     /// <summary>

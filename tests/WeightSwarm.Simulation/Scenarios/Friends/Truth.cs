@@ -22,6 +22,19 @@ internal static class Truth
     public static bool Had(this Machine machine, (Hash256 Model, int Slice) key) =>
         machine.IsDead ? machine.Destroyed.Contains(key) : machine.Node.Disk.Has(key.Model, key.Slice);
 
+    /// <summary>
+    /// Returns for how long an observer can know that another machine has been away. Two machines behind NAT see each
+    /// other only through the dialable ones.
+    /// </summary>
+    public static long GetKnownAbsenceMs(this Machine[] machines, Machine observer, Machine other)
+    {
+        var knownMs = observer.GetWitnessedMs(other);
+        if (knownMs > 0 && !observer.IsDialable && !other.IsDialable)
+            foreach (var hub in machines.Where(machine => machine is { IsDialable: true, HasJoined: true }))
+                knownMs = Math.Min(knownMs, hub.GetWitnessedMs(other));
+        return knownMs;
+    }
+
     /// <summary>Counts the homes in which a machine that meets the condition has or had the slice.</summary>
     public static int CountHomes(this Machine[] machines, (Hash256, int) key, Func<Machine, bool> counts)
     {

@@ -60,9 +60,7 @@ internal sealed class VerdictOracle(SimWorld world, Machine[] machines)
 
     private string? FindFalseAlert(Machine observer, AlertEvaluator alerts)
     {
-        bool IsDialable(Machine machine) => !world.Net.Topology.BehindNat[machine.Node.Number];
-
-        var others = machines.Where(m => m != observer && IsOrdinary(m) && (IsDialable(m) || IsDialable(observer)));
+        var others = machines.Where(m => m != observer && IsOrdinary(m) && (m.IsDialable || observer.IsDialable));
         if (!IsOrdinary(observer) || !others.Any()) return null;
         if (alerts.CheckIsolation() == AlertState.Due) return "nobody is online";
         return alerts.FindModelsAtRisk().Where(model => model.State == AlertState.Due)
@@ -86,10 +84,10 @@ internal sealed class VerdictOracle(SimWorld world, Machine[] machines)
         if (Math.Min(health.Online, health.Target) > Count(m => m.Node.Awake))
             return $"has {health.Online} copies online";
         if (Math.Min(health.Counted, health.Target) > Count(
-            m => m.AwayMs <= Truth.GraceMs + Day && observer.GetWitnessedMs(m) <= Truth.GraceMs))
+            m => m.AwayMs <= Truth.GraceMs + Day && machines.GetKnownAbsenceMs(observer, m) <= Truth.GraceMs))
             return $"has {health.Counted} copies that count";
         if (health.Risk is ModelLossRisk.Safe or ModelLossRisk.Thin
-            && Count(m => observer.GetWitnessedMs(m) <= m.MaxUsualMs) < Math.Min(2, health.Target))
+            && Count(m => machines.GetKnownAbsenceMs(observer, m) <= m.MaxUsualMs) < Math.Min(2, health.Target))
             return $"is {health.Risk}";
         return null;
     }
