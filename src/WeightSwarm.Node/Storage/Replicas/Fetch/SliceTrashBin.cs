@@ -85,12 +85,16 @@ internal sealed partial class SliceTrashBin(
         var shortage = donations.ToDictionary(s => s.Donation.Id, SpaceToFreeCalculator.GetExcessBytes);
         foreach (var (donation, _) in shortage.Where(s => s.Value > 0)) await EmptyDroppedAsync(donation, stopping);
         await EmptyLeftByOthersAsync(stopping);
-        foreach (var model in store.Trash.List().GroupBy(t => t.Key))
+        var trash = store.Trash.List();
+        // A holder that died while this node was off or asleep seems to be online for the first minutes.
+        var knowsPeers = trash.Any(item => now - item.TrashedMs >= timings.TrashMs) && await inbox.QueryAsync(
+            core => core?.GetReachability(core.Now)?.AwakeMs >= 2 * timings.StartupQuietMs, stopping);
+        foreach (var model in trash.GroupBy(t => t.Key))
         {
             if (table.Find(model.Key) is not var (replica, folder) || !eraser.CanErase(folder)) continue;
             if (folder.Donation is not { } donation || !shortage.TryGetValue(donation, out var wanted)) continue;
             var isExpired = model.Any(item => now - item.TrashedMs >= timings.TrashMs);
-            var onlyHere = isExpired ? await FindLastCopiesAsync(replica, stopping) : SliceSet.Empty;
+            var onlyHere = isExpired ? await FindLastCopiesAsync(replica, knowsPeers, stopping) : SliceSet.Empty;
             List<int> due = [];
             foreach (var item in model)
             {
@@ -139,8 +143,10 @@ internal sealed partial class SliceTrashBin(
     /// Returns a catalogued model's slices of which no other node keeps a good replica. Such a slice stays in
     /// the trash past its expiry: peers may have lost their replicas since this node gave up its own.
     /// </summary>
-    private async Task<SliceSet> FindLastCopiesAsync(LocalReplica replica, CancellationToken stopping) =>
+    private async Task<SliceSet> FindLastCopiesAsync(
+        LocalReplica replica, bool knowsPeers, CancellationToken stopping) =>
         replica.Listing != ModelCatalogueState.Catalogued ? SliceSet.Empty
+            : !knowsPeers ? SliceSet.All(replica.Entry.Slices)
             : await inbox.GetSlicesNotHeldByPeersAsync(replica.Entry, stopping);
 
     private async Task EmptyDroppedAsync(Guid donation, CancellationToken stopping)

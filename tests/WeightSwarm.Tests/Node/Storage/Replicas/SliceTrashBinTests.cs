@@ -9,23 +9,25 @@ public sealed class SliceTrashBinTests
 {
     [Theory]
     [InlineData(PeerCopy.Good, false)]
+    [InlineData(PeerCopy.Good, true, true)]
     [InlineData(PeerCopy.FailedAudit, true)]
     [InlineData(PeerCopy.Unplugged, true)]
     [InlineData(PeerCopy.Draining, true)]
     [InlineData(PeerCopy.Releasing, true)]
     [InlineData(PeerCopy.Trashed, true)]
-    public async Task ExpiredTrash_IsKept_UnlessAPeerKeepsAGoodCopy(PeerCopy copy, bool isKept)
+    public async Task ExpiredTrash_IsKept_UnlessAPeerKeepsAGoodCopy(
+        PeerCopy copy, bool isKept, bool hasJustStarted = false)
     {
         await using var rig = new ReplicaRig();
         await rig.HoldAsync(0, 1);
         rig.Release(1);
         await rig.WaitUntilAsync(() => rig.GetSliceState(1).Trash, "slice 1 in the trash");
         rig.Core = PeerHoldingsRig.CreateCore(rig.Content.Entry, copy);
+        var timings = TimingProfile.Drill with { TrashMs = 0, StartupQuietMs = hasJustStarted ? 1 : 0 };
 
         await rig.Queue.InvokeAsync(async stopping =>
         {
-            await rig.Get<SliceTrashBin>().UpdateAsync(
-                rig.Get<DonationLedger>().GetStatus(), TimingProfile.Drill with { TrashMs = 0 }, stopping);
+            await rig.Get<SliceTrashBin>().UpdateAsync(rig.Get<DonationLedger>().GetStatus(), timings, stopping);
             return true;
         });
 
