@@ -12,7 +12,6 @@ namespace WeightSwarm.Simulation.Churn;
 internal abstract class ChurnReleases(ChurnWorld world)
 {
     private const int Neighbours = 6;
-    private readonly HashSet<(int Slice, int Node)> _fragments = [];
     private readonly SortedDictionary<(int Slice, int Node), ReplicaDeletionAttempt> _releases = [];
 
     protected ChurnWorld World => world;
@@ -21,11 +20,9 @@ internal abstract class ChurnReleases(ChurnWorld world)
 
     public virtual void OnEvent(ScheduledEvent scheduled) => Advance((scheduled.Subject, scheduled.Generation));
 
-    protected void StartRelease(int number, int holder, int slot, bool isFragment)
+    protected void StartRelease(int number, int holder, int slot)
     {
         if (_releases.ContainsKey((number, holder))) return;
-        if (isFragment) _fragments.Add((number, holder));
-        else _fragments.Remove((number, holder));
         var delay = Math.Max(0, slot) * world.Timings.ReleaseStepMs +
             world.Random.NextBelow(world.Timings.ReleaseJitterMs);
         _releases[(number, holder)] = new ReplicaDeletionAttempt
@@ -71,8 +68,7 @@ internal abstract class ChurnReleases(ChurnWorld world)
         Holders = [.. world.Slices[key.Slice].Holders.Where(h => h != key.Node).Select(h => world.Nodes[h])
             .OrderBy(n => n.Id).Select(n => new PeerReplica(n.Id, [], n.IsPresent))],
         Intents = [.. GetIntents(key.Slice).Where(i => i.Ticket.Node != world.Nodes[key.Node].Id)],
-        IsFragment = _fragments.Contains(key),
-        Wanted = world.Slices[key.Slice].Present > (_fragments.Contains(key) ? world.Setting.Policy.Copies : TrimFloor),
+        Wanted = world.Slices[key.Slice].Present > TrimFloor,
         BlockedReason = world.IsCircuitBreakerOpen ? "circuit breaker is open" : null,
         Neighbours = Neighbours,
     };

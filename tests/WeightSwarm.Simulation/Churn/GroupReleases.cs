@@ -38,7 +38,7 @@ internal sealed class GroupReleases(ChurnWorld world) : ChurnReleases(world)
             var due = Math.Max(since, World.Nodes[holder].OnSinceMs) + World.Timings.SurplusMs;
             if (due > World.NowMs) retryMs = Math.Min(retryMs, due);
             else if (World.Nodes[holder].On)
-                StartRelease(number, holder, order.IndexOf(holder) - (order.Count - 1 - TrimFloor), false);
+                StartRelease(number, holder, order.IndexOf(holder) - (order.Count - 1 - TrimFloor));
         }
         if (retryMs < long.MaxValue) World.Schedule(retryMs, ChurnEventKind.Trim, number);
     }

@@ -5,8 +5,8 @@ using WeightSwarm.Simulation.World;
 namespace WeightSwarm.Simulation.Scenarios;
 
 /// <summary>
-/// Scattered copies become whole within the traffic budget, the fragments are released with proofs, and then nothing
-/// moves.
+/// Scattered copies become whole within the traffic budget, and then nothing moves. The fragments stay until another
+/// model needs their space, and are then released with proofs.
 /// </summary>
 internal sealed class Consolidating : Scenario
 {
@@ -34,13 +34,23 @@ internal sealed class Consolidating : Scenario
             }
         var missing = world.Nodes.Select(node => Parts - WholeCopies.CountHeld(node, entry)).Order().Take(Copies).Sum();
         figures["ms to whole copies"] = WholeCopies.WaitForWholeCopies(world, entry, Copies, 10 * Minute);
-        figures["ms more to release the fragments"] = world.RunUntil("the fragments are released", 10 * Minute, Second,
-            () => world.CountCopies() == Copies * Parts, world.DescribeCopies);
-        WholeCopies.WaitForWholeCopies(world, entry, Copies, 0);
         AssertNoFetchActivity(world, 2 * Minute);
         figures["slices moved"] = world.Metrics.FetchedBytes / PartBytes;
         if (figures["slices moved"] > missing || world.Releases.Released.Unproven > 0)
             throw new ScenarioFailedException(
                 $"{figures["slices moved"]} slices moved, {missing} were missing, {world.Releases.Released} released");
+        int CountCopies() => world.Nodes.Sum(node => WholeCopies.CountHeld(node, entry));
+        if (world.Releases.Released.Proven >= figures["slices moved"] / 2)
+            throw new ScenarioFailedException($"{world.Releases.Released} released, though no space is needed");
+
+        foreach (var node in world.Nodes)
+        {
+            node.Disk.QuotaBytes = node.Disk.UsedBytes;
+            node.Transfers.ReportCapacity();
+        }
+        world.AddModel(world.Nodes.MaxBy(node => WholeCopies.CountHeld(node, entry))!.Number, 2, 2 * Parts, PartBytes);
+        figures["ms to release the fragments"] = world.RunUntil("the fragments are released", 20 * Minute, Second,
+            () => CountCopies() == Copies * Parts, world.DescribeCopies);
+        WholeCopies.WaitForWholeCopies(world, entry, Copies, 0);
     }
 }

@@ -16,6 +16,11 @@ internal sealed class PeerReplicaFinder(SwarmView view, NodeId self, Instant now
     private readonly ImmutableSortedSet<NodeId> _discredited = RepeatedAuditFailureFinder.Find(view.FailedAudits);
 
     /// <summary>
+    /// Whether another model is waiting for this node's space. Only then is a fragment trimmed without the margin.
+    /// </summary>
+    public bool NeedsSpace { get; init; }
+
+    /// <summary>
     /// Returns the view with those nodes online that are away only briefly or as usual. It tells what is likely to be
     /// possible later, and must never be used to delete anything.
     /// </summary>
@@ -39,7 +44,7 @@ internal sealed class PeerReplicaFinder(SwarmView view, NodeId self, Instant now
             Holders = [.. seen.Holders.Where(h => h.Node != self && h.Verified.Contains(slice))
                 .Select(h => Describe(h.Node, view.GetAvailability(model, h, slice) == ReplicaAvailability.Staying))],
             Intents = [.. seen.Intents.Where(i => i.Slice == slice && i.Ticket.Node != self)],
-            IsFragment = IsFragment(seen),
+            IsFragment = NeedsSpace && IsFragment(seen),
         };
     }
 

@@ -24,7 +24,7 @@ internal sealed record ReplicaDeletionInput
     public required ImmutableArray<PeerReplica> Holders { get; init; }
     /// <summary>Other nodes' announced plans to delete their replicas of the model slice.</summary>
     public ImmutableArray<ReplicaDeletionIntent> Intents { get; init; } = [];
-    /// <summary>Whether this node stores only part of the model and is not going to fetch the rest.</summary>
+    /// <summary>Whether this node stores part of the model, will not fetch the rest, and needs the space.</summary>
     public bool IsFragment { get; init; }
     /// <summary>Whether this node still wants to delete its replica of the model slice.</summary>
     public bool Wanted { get; init; } = true;

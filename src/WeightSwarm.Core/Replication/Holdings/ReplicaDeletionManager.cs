@@ -69,7 +69,7 @@ internal sealed class ReplicaDeletionManager(
     public ImmutableArray<ReplicaDeletionStatus> GetStatuses(SwarmView? view, Instant now)
     {
         if (view is null) return [];
-        var reader = new PeerReplicaFinder(view, self, now);
+        var reader = _selector.CreateReader(view, now);
         var requested = _demands.SelectMany(demand => _selector.Preview(demand, reader).Select(key =>
             new ReplicaDeletionAttempt
             {
@@ -133,7 +133,7 @@ internal sealed class ReplicaDeletionManager(
     {
         PublishWithdrawals(view.Policy.Timings);
         if (_releases.Count == 0 || !planned && _pending == 0) return;
-        var reader = new PeerReplicaFinder(view, self, now);
+        var reader = _selector.CreateReader(view, now);
         var rule = CreateRule(view);
         var order = _releases.Values.Where(r => planned || r.IsPending)
             .Select(r => (Release: r, Facts: ReadFacts(reader, r)))
@@ -159,7 +159,7 @@ internal sealed class ReplicaDeletionManager(
             return;
         var received = ReplicaDeletionProcedure.RecordProof(attempt, proof.Holder, proof.Outcome, proof.TicketMs);
         _releases[key] = received;
-        var input = ReadFacts(new PeerReplicaFinder(view, self, now), received);
+        var input = ReadFacts(_selector.CreateReader(view, now), received);
         Advance(received, CompleteFacts(received, input, conditions, now), view.Policy.Timings, CreateRule(view), now);
     }
 

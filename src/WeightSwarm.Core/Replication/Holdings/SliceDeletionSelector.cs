@@ -35,16 +35,20 @@ internal sealed class SliceDeletionSelector(
 {
     private SortedDictionary<(Hash256 Model, int Slice), SliceDeletionCandidate> _candidates = [];
     private ReplicationPolicy? _policy;
+    private bool _awaitsSurplus;
 
     /// <summary>
     /// Whether deletions are pending: a model slice is selected for deletion, a surplus slice is in its waiting period,
     /// or space is being freed for another model.
     /// </summary>
-    public bool IsWaiting => _candidates.Count > 0 || !surplus.IsEmpty || rebalancer.IsActive;
+    public bool IsWaiting => _candidates.Count > 0 || _awaitsSurplus || rebalancer.IsActive;
 
     public SpaceRebalancer Rebalancer => rebalancer;
 
     public IReadOnlyDictionary<(Hash256 Model, int Slice), SliceDeletionCandidate> All => _candidates;
+
+    public PeerReplicaFinder CreateReader(SwarmView view, Instant now) =>
+        new(view, self, now) { NeedsSpace = !replication.Plan.Shortages.IsEmpty };
 
     public SliceDeletionCandidate? Find(Hash256 model, int slice) => _candidates.GetValueOrDefault((model, slice));
 
@@ -71,7 +75,7 @@ internal sealed class SliceDeletionSelector(
     public void Choose(
         SwarmView view, ImmutableArray<FreeUpSpaceRequest> demands, ReplicaDeletionConditions conditions, Instant now)
     {
-        var reader = new PeerReplicaFinder(view, self, now);
+        var reader = CreateReader(view, now);
         var before = _candidates;
         _candidates = [];
         foreach (var demand in demands)
@@ -144,19 +148,23 @@ internal sealed class SliceDeletionSelector(
         // A change of policy restarts the wait, so that a mistake can be undone before anything is trimmed.
         if ((_policy ??= view.Policy) != view.Policy) surplus.Update([], now.UnixMs);
         _policy = view.Policy;
+        _awaitsSurplus = !surplus.IsEmpty;
         // The view is incomplete after every start and every sleep, which must not restart the wait.
         if (conditions.BlockedReason is not null) return;
         // Nor must a holder's night: the planner does not replace its replica, so it would not refetch this one.
-        var expected = new PeerReplicaFinder(PeerReplicaFinder.AssumeSleepersOnline(view, now), self, now);
+        // A fragment waits in advance, so that it can go as soon as its space is needed.
+        var expected =
+            new PeerReplicaFinder(PeerReplicaFinder.AssumeSleepersOnline(view, now), self, now) { NeedsSpace = true };
         var slices = view.Models.Where(model => MayBeSurplus(model, view.Policy))
             .SelectMany(model => replication.GetReleasable(model.Entry.ModelId).Slices
                 .Select(slice => (Model: model.Entry.ModelId, Slice: slice)))
             .Where(key => !_candidates.ContainsKey(key) && expected.IsSurplus(key.Model, key.Slice)).ToList();
         surplus.Update(slices, now.UnixMs);
         var timings = view.Policy.Timings;
+        _awaitsSurplus = false;
         foreach (var key in slices)
-            if (now.UnixMs - surplus.GetSinceMs(key.Model, key.Slice) >= timings.SurplusMs
-                && reader.IsSurplus(key.Model, key.Slice))
+            if (now.UnixMs - surplus.GetSinceMs(key.Model, key.Slice) < timings.SurplusMs) _awaitsSurplus = true;
+            else if (reader.IsSurplus(key.Model, key.Slice))
                 _candidates[key] = new SliceDeletionCandidate(
                     SliceDeletionReason.Trim,
                     before.GetValueOrDefault(key)?.DelayMs ?? random.NextBelow(timings.ReleaseJitterMs),

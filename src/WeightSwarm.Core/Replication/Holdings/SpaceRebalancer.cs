@@ -62,7 +62,7 @@ internal sealed class SpaceRebalancer(
     /// </summary>
     public void Update(SwarmView view, bool isAllowed, Instant now)
     {
-        var shortages = isAllowed ? replication.Plan.Shortages : [];
+        var shortages = isAllowed && view.Policy.RebalancesWhenFull ? replication.Plan.Shortages : [];
         var timings = view.Policy.Timings;
         // A node that is about to donate, or to finish a fetch, must get the chance to make this unnecessary.
         _startMs = shortages.IsEmpty ? null

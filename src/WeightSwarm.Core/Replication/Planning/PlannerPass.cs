@@ -73,7 +73,7 @@ internal sealed class PlannerPass
             ClaimChecks = [.. _claimChecks.Found],
             ConsolidationDueMs = _consolidator.DueMs,
             // Space that was freed now would go to the committed slices.
-            Shortages = _committed.ReservedBytes > 0 || !_view.Policy.RebalancesWhenFull ? []
+            Shortages = _committed.ReservedBytes > 0 ? []
                 : [.. _deficits.Select(deficit => SliceAwaitingSpace.FromDeficit(deficit, _own))
                     .OfType<SliceAwaitingSpace>()],
         };

@@ -17,10 +17,7 @@ public sealed record ReplicationPlan(long ViewVersion, ulong Epoch, ImmutableArr
     /// </summary>
     public long? ConsolidationDueMs { get; init; }
 
-    /// <summary>
-    /// Under-replicated slices for which no node has free space. Filled only if the network rules enable the
-    /// <see cref="Holdings.SpaceRebalancer"/>.
-    /// </summary>
+    /// <summary>Under-replicated slices that this node could fetch, and for which no node has free space.</summary>
     internal ImmutableArray<SliceAwaitingSpace> Shortages { get; init; } = [];
 
     /// <summary>A plan with no steps.</summary>

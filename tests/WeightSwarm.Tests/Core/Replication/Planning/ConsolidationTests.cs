@@ -42,9 +42,9 @@ public sealed class ConsolidationTests(ITestOutputHelper output)
         return Take(planner, view, own, Hour);
     }
 
-    private static List<int> FindSurplus(SwarmView view)
+    private static List<int> FindSurplus(SwarmView view, bool needsSpace = true)
     {
-        var reader = new PeerReplicaFinder(view, view.Self, SwarmFixture.Now);
+        var reader = new PeerReplicaFinder(view, view.Self, SwarmFixture.Now) { NeedsSpace = needsSpace };
         return [.. GetSituation(view).Held.Values.SelectMany(held => held.Slices)
             .Where(slice => reader.IsSurplus(_model.ModelId, slice))];
     }
@@ -89,11 +89,12 @@ public sealed class ConsolidationTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void PartialCopy_IsSurplusOnceTheKeepersHaveItsSlices()
+    public void PartialCopy_IsSurplusOnceTheKeepersHaveItsSlices_IfItsSpaceIsNeeded()
     {
         var swarm = CreateSplit(heldByTwo: 8);
 
         Assert.Equal([6, 7], FindSurplus(swarm.SeenBy(3)));
+        Assert.Empty(FindSurplus(swarm.SeenBy(3), needsSpace: false));
         Assert.Empty(FindSurplus(swarm.SeenBy(1)).Concat(FindSurplus(swarm.SeenBy(2))));
     }
 

@@ -41,10 +41,7 @@ public sealed class FullNetworkPlanningTests
         var swarm = CreateSwarm(5).Node(2, free: 0).OnProbation(3);
         var view = (isCopying ? swarm.Claims(3, slice: 0, progress: 50) : swarm).SeenBy(2);
 
-        var plan = new ReplicationPlanner().Plan(
-            view with { Policy = view.Policy with { RebalancesWhenFull = true } },
-            SwarmFixture.CreateSituation(freeBytes: 0),
-            SwarmFixture.Now);
+        var plan = new ReplicationPlanner().Plan(view, SwarmFixture.CreateSituation(freeBytes: 0), SwarmFixture.Now);
 
         Assert.Equal(!isCopying, plan.Shortages.Any(shortage => shortage.Slice == 50));
     }
