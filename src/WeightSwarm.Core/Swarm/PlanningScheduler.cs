@@ -152,7 +152,7 @@ internal sealed class PlanningScheduler(SwarmComponents parts)
     {
         var conditions = GetReleaseConditions(now);
         if (planned) parts.Releases.Plan(view, conditions, now);
-        if (parts.Releases.IsBusy) parts.Releases.Update(view, conditions, planned, now);
+        parts.Releases.Update(view, conditions, planned, now);
         if (planned)
             _validUntilMs = parts.Replication.CircuitBreakerOpen || _wasQuiet || parts.Releases.NeedsPlanning
                 ? now.MonotonicMs : ReplicationPlanExpiry.GetValidUntilMs(view, parts.Replication.Plan, now);

@@ -48,10 +48,11 @@ internal sealed class ReplicaDeletionManager(
     private int _pending, _pendingTrims;
 
     /// <summary>Whether a deletion is under way, or one announced by the previous run must be withdrawn.</summary>
-    public bool IsBusy => _releases.Count > 0 || _staleIntents.Count > 0;
+    /// <summary>Whether there is work between planner passes. Deletions that are not announced yet have none.</summary>
+    public bool IsBusy => _pending > 0 || _staleIntents.Count > 0;
 
     /// <summary>Whether time alone can change the outcome of <see cref="Plan"/>.</summary>
-    public bool NeedsPlanning => IsBusy || _demands.Length > 0 || _selector.IsWaiting;
+    public bool NeedsPlanning => IsBusy || _releases.Count > 0 || _demands.Length > 0 || _selector.IsWaiting;
 
     public void SetDemands(ImmutableArray<FreeUpSpaceRequest> demands) => _demands = demands;
 
