@@ -21,7 +21,8 @@ public interface ITorrentEngine : IAsyncDisposable
     Task<string> AddAsync(TorrentSpec spec, CancellationToken cancellation);
 
     /// <summary>
-    /// Removes a torrent and waits for its files to close, leaving them intact. Ignores unknown keys.
+    /// Removes a torrent and waits for its files to close, leaving them intact. Ignores unknown keys. It may be
+    /// added again before the task completes.
     /// </summary>
     Task RemoveAsync(string key, CancellationToken cancellation);
 
@@ -71,6 +72,12 @@ public interface ITorrentEngine : IAsyncDisposable
     /// <exception cref="TorrentEngineException">The torrent is unknown, or a file error stopped it, in which case
     /// verified pieces may not be in the files.</exception>
     Task FlushAsync(string key, CancellationToken cancellation);
+
+    /// <summary>
+    /// Lists the <see cref="TorrentSpec.Volume"/> numbers that have reads or writes pending, and have completed none
+    /// for <paramref name="duration"/>. Never blocks.
+    /// </summary>
+    IReadOnlyList<ulong> GetStalledVolumes(TimeSpan duration);
 
     /// <summary>Reopens the sockets after an address change, and renews the port mappings if needed.</summary>
     Task ListenAgainAsync(CancellationToken cancellation);
@@ -170,7 +177,7 @@ public sealed record TorrentEngineOptions
     public bool AnnounceOnDemand { get; init; }
     /// <summary>The version used in the user agent and the peer id prefix.</summary>
     public string Version { get; init; } = typeof(TorrentEngineOptions).Assembly.GetName().Version!.ToString(3);
-    /// <summary>Number of disk I/O threads; 0 means four per processor.</summary>
+    /// <summary>Number of disk I/O threads for each volume; 0 means four per processor.</summary>
     public int DiskThreads { get; init; }
     /// <summary>Maximum number of open files, over all torrents; at least 2.</summary>
     public int MaxOpenFiles { get; init; } = DefaultOpenFiles;
@@ -202,6 +209,17 @@ public sealed record TorrentSpec
     public bool StartsIdle { get; init; }
     /// <summary>The absolute path of the folder that contains, or will contain, the torrent's own folder.</summary>
     public required string SaveFolder { get; init; }
+
+    /// <summary>
+    /// Whether the caller knows that <see cref="SaveFolder"/> exists. Adding the torrent then never waits for its disk.
+    /// </summary>
+    public bool HasSaveFolder { get; init; }
+
+    /// <summary>
+    /// A caller-chosen number for the disk of <see cref="SaveFolder"/>. Each number has its own I/O threads and write
+    /// queue, so a disk that hangs delays only the torrents that use its number.
+    /// </summary>
+    public ulong Volume { get; init; }
     /// <summary>
     /// The number of torrent pieces per model slice, for volumes without sparse files; otherwise 0. If set, a file that
     /// spans several slices is stored as a folder of the same name with one file per slice: PATH/slice-00012.
@@ -245,7 +263,8 @@ public sealed record TorrentSpec
 /// <param name="Path">As <see cref="TorrentSpec.SaveFolder"/>.</param>
 /// <param name="SlicePieces">As <see cref="TorrentSpec.SlicePieces"/>.</param>
 /// <param name="ReadOnly">Whether nothing may be created there. Give its missing pieces priority 0.</param>
-public sealed record TorrentSaveFolder(string Path, int SlicePieces, bool ReadOnly);
+/// <param name="Volume">As <see cref="TorrentSpec.Volume"/>.</param>
+public sealed record TorrentSaveFolder(string Path, int SlicePieces, bool ReadOnly, ulong Volume = 0);
 
 /// <summary>
 /// A snapshot of one torrent's state. "Finished" means that it has all wanted pieces, and <c>Error</c> is empty unless

@@ -97,7 +97,7 @@ public sealed class LibtorrentEngine : ITorrentEngine
         ThrowIfDisposed();
         if (_torrents.RemoveByKey(key) is not { } torrent)
             return;
-        await Task.Run(torrent.RemoveAsync, CancellationToken.None).WaitAsync(cancellation).ConfigureAwait(false);
+        await torrent.RemoveAsync().WaitAsync(cancellation).ConfigureAwait(false);
     }
 
     /// <inheritdoc />
@@ -176,6 +176,10 @@ public sealed class LibtorrentEngine : ITorrentEngine
         ThrowIfDisposed();
         await _torrents.GetRequired(key).FlushAsync(cancellation).ConfigureAwait(false);
     }
+
+    /// <inheritdoc />
+    public IReadOnlyList<ulong> GetStalledVolumes(TimeSpan duration) =>
+        _session.GetStalledVolumes((int)duration.TotalMilliseconds);
 
     /// <inheritdoc />
     public Task ListenAgainAsync(CancellationToken cancellation) => RunAsync(() =>

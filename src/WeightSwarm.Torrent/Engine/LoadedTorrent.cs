@@ -10,6 +10,7 @@ internal sealed class LoadedTorrent(
     private readonly Lock _lock = new();
     private readonly bool[] _reported = new bool[owner.Pieces];
     private int _removing;
+    private long _removedAt = long.MaxValue;
     private bool _isFrozen;
     private bool _checking = true;
     private bool _finishedWhileChecking;
@@ -29,6 +30,13 @@ internal sealed class LoadedTorrent(
 
     /// <summary>Whether the torrent is being removed, in which case failing calls are expected.</summary>
     public bool IsRemoving => Volatile.Read(ref _removing) != 0;
+
+    /// <summary>
+    /// Whether the removal has been waiting for a disk for over 10 s. Its memory then no longer counts against the
+    /// limits, or it would keep the torrents on every other disk from loading.
+    /// </summary>
+    public bool IsAbandoned => Volatile.Read(ref _removedAt) is var at and not long.MaxValue
+        && limits.Time.GetElapsedTime(at) > TimeSpan.FromSeconds(10);
 
     /// <summary>The error that stopped the torrent; empty if there is none.</summary>
     public string Error
@@ -87,6 +95,7 @@ internal sealed class LoadedTorrent(
     {
         if (Interlocked.Exchange(ref _removing, 1) == 0)
         {
+            Volatile.Write(ref _removedAt, limits.Time.GetTimestamp());
             Native.Remove();
             Fail(new TorrentEngineException($"Torrent {Key} was removed."));
         }

@@ -24,7 +24,9 @@ internal sealed class TorrentLoader(TorrentTable torrents, TorrentMemoryLimits l
     public bool KeepsAll => torrents.StoredBytes <= limits.KeepAllBytes;
 
     /// <summary>Whether loaded torrents exceed the soft memory limit, so that unloading should start now.</summary>
-    public bool IsOverSoftLimit => torrents.Loaded.Sum(torrent => torrent.Owner.Bytes) > limits.SoftBytes;
+    public bool IsOverSoftLimit => Counted.Sum(torrent => torrent.Owner.Bytes) > limits.SoftBytes;
+
+    private IEnumerable<LoadedTorrent> Counted => torrents.Loaded.Where(torrent => !torrent.IsAbandoned);
 
     /// <summary>Loads a torrent for a peer unless a limit has been reached. Returns whether it is loaded.</summary>
     public bool TryLoad(RegisteredTorrent torrent, IPAddress requester) =>
@@ -51,7 +53,7 @@ internal sealed class TorrentLoader(TorrentTable torrents, TorrentMemoryLimits l
     {
         foreach (var torrent in torrents.TakeRetries().Where(torrent => torrent.IsFetching && !torrent.TryLoad()))
             torrents.RetryLater(torrent);
-        var loaded = torrents.Loaded.Where(torrent => torrent.Owner.Stored is not null).ToList();
+        var loaded = Counted.Where(torrent => torrent.Owner.Stored is not null).ToList();
         if (_needsTrim && !loaded.Exists(torrent => torrent.Owner.Loaded != torrent))
         {
             // A large fetch also leaves buffers on the managed heap, which an idle process would never collect.
@@ -63,7 +65,7 @@ internal sealed class TorrentLoader(TorrentTable torrents, TorrentMemoryLimits l
             NativeMethods.ws_trim_memory();
             _needsTrim = false;
         }
-        foreach (var torrent in loaded.Where(IsStuck)) torrent.Reservations.Release();
+        foreach (var torrent in torrents.Loaded.Where(IsStuck)) torrent.Reservations.Release();
         foreach (var torrent in torrents.Trees.Waiting) torrent.RetryWaitingFiles();
         var (waiting, bytes) = (torrents.Trees.Waiting, loaded.Sum(torrent => torrent.Owner.Bytes));
         foreach (var torrent in loaded.OrderByDescending(torrent => torrent.Usage.IdleTime))
@@ -77,7 +79,7 @@ internal sealed class TorrentLoader(TorrentTable torrents, TorrentMemoryLimits l
     private bool HasMemoryFor(IPAddress requester)
     {
         var (all, own) = (0L, 0L);
-        foreach (var torrent in torrents.Loaded)
+        foreach (var torrent in Counted)
         {
             all += torrent.Owner.Bytes;
             if (requester.Equals(torrent.Usage.Requester)) own += torrent.Owner.Bytes;
@@ -90,7 +92,7 @@ internal sealed class TorrentLoader(TorrentTable torrents, TorrentMemoryLimits l
     /// reservation must then be released, or it would block downloads to every other disk.
     /// </summary>
     private bool IsStuck(LoadedTorrent torrent) => torrent.Reservations.UsesBudget && (torrent.Error.Length > 0
-        || torrent.Usage.UnloadDueAt is { } ended
+        || torrent.IsAbandoned || torrent.Usage.UnloadDueAt is { } ended
         && limits.Time.GetElapsedTime(ended) >= limits.IdleTimeout * TurnFactor);
 
     private bool TryUnload(LoadedTorrent torrent, RegisteredTorrent[] waiting, bool isOverSoftLimit)

@@ -171,7 +171,7 @@ internal sealed class TorrentTable(NativeTorrentSession session, TorrentMemoryLi
     {
         if (!Path.IsPathFullyQualified(spec.SaveFolder))
             throw new TorrentEngineException($"The save folder '{spec.SaveFolder}' is not an absolute path.");
-        if (Directory.Exists(spec.SaveFolder))
+        if (spec.HasSaveFolder || Directory.Exists(spec.SaveFolder))
             return;
         if (spec.ReadOnly)
             throw new TorrentEngineException($"The save folder '{spec.SaveFolder}' does not exist; create it first.");

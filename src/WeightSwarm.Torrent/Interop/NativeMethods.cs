@@ -5,7 +5,7 @@ namespace WeightSwarm.Torrent.Interop;
 /// <summary>Declarations of the functions in native/weightswarm_torrent.h.</summary>
 internal static unsafe partial class NativeMethods
 {
-    public const int AbiVersion = 5;
+    public const int AbiVersion = 6;
 
     private const string Library = "weightswarm_torrent";
 
@@ -63,6 +63,10 @@ internal static unsafe partial class NativeMethods
 
     [LibraryImport(Library)]
     public static partial int ws_wake(LibtorrentSessionHandle session, NativeError* error);
+
+    [LibraryImport(Library)]
+    public static partial int ws_stalled_volumes(
+        LibtorrentSessionHandle session, int ms, NativeBuffer* volumes, NativeError* error);
 
     [LibraryImport(Library)]
     public static partial int ws_counter_names(NativeBuffer* names, NativeError* error);

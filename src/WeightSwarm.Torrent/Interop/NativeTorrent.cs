@@ -17,6 +17,7 @@ internal sealed unsafe class NativeTorrent(LibtorrentSessionHandle session, ulon
             Path = pins.Pin(each.Path),
             SlicePieces = each.SlicePieces,
             ReadOnly = each.ReadOnly ? 1 : 0,
+            Volume = each.Volume,
         }).ToArray();
         fixed (NativeSaveFolder* allFolders = folders)
         fixed (byte* pieces = have)
@@ -36,6 +37,7 @@ internal sealed unsafe class NativeTorrent(LibtorrentSessionHandle session, ulon
                 FolderCount = folders.Length,
                 Folders = allFolders,
                 PieceFolders = pins.Pin(spec.PieceFolders),
+                Volume = spec.Volume,
             };
             Check(NativeMethods.ws_torrent_add(session, &add, &error), &error, $"add a torrent in {spec.SaveFolder}");
         }

@@ -135,6 +135,14 @@ internal sealed unsafe class NativeTorrentSession : IDisposable
         Check(NativeMethods.ws_wake(_handle, &error), &error, "interrupt the wait for libtorrent's alerts");
     }
 
+    public ulong[] GetStalledVolumes(int ms)
+    {
+        NativeError error;
+        NativeBuffer volumes;
+        Check(NativeMethods.ws_stalled_volumes(_handle, ms, &volumes, &error), &error, "list the stalled volumes");
+        return MemoryMarshal.Cast<byte, ulong>(CopyAndFree(&volumes)).ToArray();
+    }
+
     public static string[] GetCounterNames()
     {
         NativeError error;

@@ -117,6 +117,7 @@ internal struct NativeSaveFolder
     public NativeSpan Path;
     public int SlicePieces;
     public int ReadOnly;
+    public ulong Volume;
 }
 
 [StructLayout(LayoutKind.Sequential)]
@@ -138,6 +139,7 @@ internal unsafe struct NativeAddTorrentParams
     public int FolderCount;
     public NativeSaveFolder* Folders;
     public NativeSpan PieceFolders;
+    public ulong Volume;
 }
 
 [StructLayout(LayoutKind.Sequential)]

@@ -1,6 +1,7 @@
 // Alerts: waiting, popping, and turning libtorrent's objects into plain structs.
 #include "internal.hpp"
 
+#include <algorithm>
 #include <chrono>
 
 #include <libtorrent/add_torrent_params.hpp>
@@ -8,9 +9,6 @@
 #include <libtorrent/write_resume_data.hpp>
 
 namespace {
-
-// While a removed torrent is still held by libtorrent, this is how often we look whether it has gone.
-constexpr auto removal_poll = std::chrono::milliseconds(5);
 
 ws_span as_span(std::string_view text)
 {
@@ -191,10 +189,14 @@ void report_removed(ws_session& session)
     }
 }
 
-bool any_removing(ws_session& session)
+// Returns when to look again whether libtorrent has let go of the removed torrents; zero if there are none. The
+// interval grows, because a torrent on a hung volume may stay for days.
+std::chrono::milliseconds get_removal_poll(ws_session& session)
 {
+    using namespace std::chrono;
     std::lock_guard<std::mutex> lock(session.torrents_mutex);
-    return !session.removing.empty();
+    auto const waited = duration_cast<milliseconds>(steady_clock::now() - session.last_removal);
+    return session.removing.empty() ? 0ms : std::clamp<milliseconds>(waited / 10, 5ms, 1s);
 }
 
 } // namespace
@@ -204,7 +206,8 @@ extern "C" {
 int32_t ws_wait_alerts(ws_session* session, int32_t ms, ws_error* error) noexcept
 {
     return ws::guarded(error, [&] {
-        bool const removing = any_removing(*session);
+        auto const removal_poll = get_removal_poll(*session);
+        bool const removing = removal_poll.count() > 0;
         std::unique_lock<std::mutex> lock(session->alerts_mutex);
         auto const ready = [&] { return session->signalled; };
         if (removing)

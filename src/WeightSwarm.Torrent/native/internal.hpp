@@ -38,6 +38,7 @@ class binding;
 struct ws_session {
     std::shared_ptr<ws::cut_folders> cut_folders = std::make_shared<ws::cut_folders>();
     std::shared_ptr<ws::span_layouts> span_layouts = std::make_shared<ws::span_layouts>();
+    std::shared_ptr<ws::volume_monitor> volumes = std::make_shared<ws::volume_monitor>();
     std::unique_ptr<lt::session> session;
     // Null unless ws_session_bind was called.
     std::shared_ptr<ws::binding> binding;
@@ -50,6 +51,7 @@ struct ws_session {
     std::condition_variable added;
     // Removed, but libtorrent still holds them: their files may be open.
     std::vector<std::pair<std::uint64_t, lt::torrent_handle>> removing;
+    std::chrono::steady_clock::time_point last_removal;
 
     // Guards signalled; notified when libtorrent has alerts, and by ws_wake.
     std::mutex alerts_mutex;

@@ -23,6 +23,8 @@ constexpr std::int64_t part_bytes = 4 << 20;
 // The system takes no more in one call than it would read ahead by itself, which is this much on most disks.
 constexpr std::int64_t step = 128 << 10;
 constexpr std::size_t most_recent = 16, most_waiting = 256;
+// Each volume has its own thread, which ends after this long without work.
+constexpr auto idle_lifetime = std::chrono::seconds(60);
 
 // A file that cannot be opened is the reader's to report.
 void ask_system(file_range const& range)
@@ -43,29 +45,23 @@ struct read_ahead::queue {
     std::mutex mutex;
     std::condition_variable changed;
     std::deque<file_range> waiting;
-    bool over = false;
+    bool over = false, running = false;
 
     void run()
     {
         std::unique_lock<std::mutex> lock(mutex);
-        while (true) {
-            changed.wait(lock, [this] { return over || !waiting.empty(); });
-            if (over)
-                return;
+        while (changed.wait_for(lock, idle_lifetime, [this] { return over || !waiting.empty(); }) && !over) {
             auto const range = std::move(waiting.front());
             waiting.pop_front();
             lock.unlock();
             ask_system(range);
             lock.lock();
         }
+        running = false;
     }
 };
 
-// The thread is not waited for: it may hang with its disk.
-read_ahead::read_ahead() : queue_(std::make_shared<queue>())
-{
-    std::thread([queue = queue_] { queue->run(); }).detach();
-}
+read_ahead::read_ahead() : queue_(std::make_shared<queue>()) {}
 
 read_ahead::~read_ahead()
 {
@@ -108,6 +104,10 @@ void read_ahead::asked(lt::storage_index_t storage, lt::peer_request const& requ
         if (!files->pad_file_at(slice.file_index))
             queue_->waiting.push_back({files->file_path(slice.file_index, folder), slice.offset, slice.size});
     queue_->changed.notify_one();
+    // The thread is not waited for: it may hang with its disk.
+    if (!queue_->running)
+        std::thread([queue = queue_] { queue->run(); }).detach();
+    queue_->running = true;
 }
 
 } // namespace ws

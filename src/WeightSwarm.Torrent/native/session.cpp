@@ -66,7 +66,8 @@ int32_t ws_session_create(ws_span settings, ws_span state, int32_t plain_peers, 
     return ws::guarded(error, [&] {
         auto session = std::make_unique<ws_session>();
         auto params = make_params(settings, state);
-        params.disk_io_constructor = ws::with_spans(ws::with_cut_files(session->cut_folders), session->span_layouts);
+        params.disk_io_constructor =
+            ws::with_spans(ws::with_cut_files(session->cut_folders), session->span_layouts, session->volumes);
         session->session = std::make_unique<lt::session>(std::move(params));
         add_extensions(*session->session, plain_peers != 0);
         apply_limits_to_all_peers(*session->session);
@@ -95,6 +96,15 @@ int32_t ws_session_save_state(ws_session* session, ws_buffer* out, ws_error* err
         auto const state = session->session->session_state(lt::session_handle::save_dht_state);
         auto const bytes = lt::write_session_params_buf(state, lt::session_handle::save_dht_state);
         *out = ws::to_buffer(bytes.data(), bytes.size());
+        return 0;
+    });
+}
+
+int32_t ws_stalled_volumes(ws_session* session, int32_t ms, ws_buffer* out, ws_error* error) noexcept
+{
+    return ws::guarded(error, [&] {
+        auto const stalled = session->volumes->list_stalled(std::chrono::milliseconds(ms));
+        *out = ws::to_buffer(stalled.data(), stalled.size() * sizeof(std::uint64_t));
         return 0;
     });
 }

@@ -1,21 +1,103 @@
 // See spanning_disk.hpp.
 #include "spanning_disk.hpp"
 
+#include <algorithm>
+#include <future>
+
 #include <libtorrent/add_torrent_params.hpp>
 #include <libtorrent/disk_buffer_holder.hpp>
 #include <libtorrent/disk_interface.hpp>
 #include <libtorrent/file_storage.hpp>
 #include <libtorrent/peer_request.hpp>
+#include <libtorrent/performance_counters.hpp>
+#include <libtorrent/settings_pack.hpp>
 
 namespace {
 
 using priorities = lt::aux::vector<lt::download_priority_t, lt::file_index_t>;
 using check_handler = std::function<void(lt::status_t, lt::storage_error const&)>;
 
+// The session's settings as one volume sees them: the volumes share the limit on open files equally.
+class volume_settings final : public lt::settings_interface {
+public:
+    volume_settings(lt::settings_interface const& session, int count) : volumes(count), session_(session) {}
+
+    int get_int(int name) const override
+    {
+        auto const value = session_.get_int(name);
+        if (name == lt::settings_pack::file_pool_size)
+            return std::max(2, value / volumes);
+        // A thread keeps its file open even after the pool has evicted it.
+        if (name == lt::settings_pack::aio_threads)
+            return std::min(value, get_int(lt::settings_pack::file_pool_size) - 1);
+        return value;
+    }
+
+    std::string const& get_str(int name) const override { return session_.get_str(name); }
+    bool get_bool(int name) const override { return session_.get_bool(name); }
+    bool has_val(int name) const override { return session_.has_val(name); }
+
+    // A disk implementation only reads its settings.
+    void set_str(int, std::string) override {}
+    void set_int(int, int) override {}
+    void set_bool(int, bool) override {}
+
+    std::atomic<int> volumes;
+
+private:
+    lt::settings_interface const& session_;
+};
+
+struct volume {
+    volume(lt::settings_interface const& session, int count, ws::volume_progress& jobs)
+        : settings(session, count), progress(jobs)
+    {
+    }
+
+    bool is_resizing() const
+    {
+        return resizing.valid() && resizing.wait_for(std::chrono::seconds(0)) != std::future_status::ready;
+    }
+
+    // Closes the files beyond the new share on another thread, because closing a file may hang.
+    void share_with(int count)
+    {
+        if (is_resizing())
+            return;
+        settings.volumes = count;
+        resizing = std::async(std::launch::async, [this] { disk->settings_updated(); });
+    }
+
+    // Counts a job as pending until its handler, which may be empty, is called.
+    template <typename... Results>
+    std::function<void(Results...)> track(std::function<void(Results...)> handler)
+    {
+        if (progress.pending == 0)
+            progress.since = std::chrono::steady_clock::now();
+        ++progress.pending;
+        return [&jobs = progress, then = std::move(handler)](Results... results) {
+            jobs.since = std::chrono::steady_clock::now();
+            --jobs.pending;
+            if (then)
+                then(std::forward<Results>(results)...);
+        };
+    }
+
+    volume_settings settings;
+    ws::volume_progress& progress;
+    std::unique_ptr<lt::disk_interface> disk;
+    std::future<void> resizing;
+};
+
+struct folder_storage {
+    volume* on;
+    lt::storage_holder index;
+};
+
 struct spanning_storage {
     std::shared_ptr<ws::span_layout const> layout;
     // One per folder of the layout.
-    std::vector<lt::storage_holder> storages;
+    std::vector<folder_storage> folders;
 };
 
 // libtorrent creates a missing empty file when it checks a folder, unless the file is not wanted.
@@ -69,8 +151,11 @@ std::shared_ptr<lt::add_torrent_params> restrict_to_folder(
 // All calls and all handlers run on libtorrent's network thread.
 class spanning_disk final : public lt::disk_interface {
 public:
-    spanning_disk(std::unique_ptr<lt::disk_interface> inner, std::shared_ptr<ws::span_layouts const> layouts)
-        : inner_(std::move(inner)), layouts_(std::move(layouts))
+    using disk_factory = std::function<std::unique_ptr<lt::disk_interface>(lt::settings_interface const&)>;
+
+    spanning_disk(disk_factory create, lt::settings_interface const& settings,
+        std::shared_ptr<ws::span_layouts const> layouts, std::shared_ptr<ws::volume_monitor> monitor)
+        : create_(std::move(create)), settings_(settings), layouts_(std::move(layouts)), monitor_(std::move(monitor))
     {
     }
 
@@ -78,69 +163,76 @@ public:
     {
         spanning_storage span{layouts_->find(p.info_hash), {}};
         if (!span.layout)
-            return inner_->new_torrent(p, torrent);
+            span.layout = std::make_shared<ws::span_layout>(ws::span_layout{{{p.path, false, 0}}, {}});
         auto const read_only = without_empty_files(p.files);
-        for (auto const& folder : span.layout->folders)
-            span.storages.push_back(inner_->new_torrent(
-                lt::storage_params(p.files, p.mapped_files, folder.path, p.mode,
-                    folder.read_only ? read_only : p.priorities, p.info_hash),
-                torrent));
-        lt::storage_index_t const index = span.storages.front();
-        spans_[index] = std::move(span);
-        return lt::storage_holder(index, *this);
+        for (auto const& folder : span.layout->folders) {
+            auto& on = open_volume(folder.volume);
+            lt::storage_params const own(
+                p.files, p.mapped_files, folder.path, p.mode, folder.read_only ? read_only : p.priorities, p.info_hash);
+            span.folders.push_back({&on, on.disk->new_torrent(own, torrent)});
+        }
+        while (spans_.count(++last_index_) != 0) {
+        }
+        spans_[last_index_] = std::move(span);
+        return lt::storage_holder(last_index_, *this);
     }
 
-    // Called only for spanning torrents: the holders of the others refer to the inner disk.
     void remove_torrent(lt::storage_index_t storage) override { spans_.erase(storage); }
 
     void async_read(lt::storage_index_t storage, lt::peer_request const& r,
         std::function<void(lt::disk_buffer_holder, lt::storage_error const&)> handler,
         lt::disk_job_flags_t flags) override
     {
-        inner_->async_read(route(storage, r.piece), r, std::move(handler), flags);
+        auto const& [on, index] = route(storage, r.piece);
+        on->disk->async_read(index, r, on->track(std::move(handler)), flags);
     }
 
     bool async_write(lt::storage_index_t storage, lt::peer_request const& r, char const* buf,
         std::shared_ptr<lt::disk_observer> o, std::function<void(lt::storage_error const&)> handler,
         lt::disk_job_flags_t flags) override
     {
-        return inner_->async_write(route(storage, r.piece), r, buf, std::move(o), std::move(handler), flags);
+        auto const& [on, index] = route(storage, r.piece);
+        return on->disk->async_write(index, r, buf, std::move(o), on->track(std::move(handler)), flags);
     }
 
     void async_hash(lt::storage_index_t storage, lt::piece_index_t piece, lt::span<lt::sha256_hash> v2,
         lt::disk_job_flags_t flags,
         std::function<void(lt::piece_index_t, lt::sha1_hash const&, lt::storage_error const&)> handler) override
     {
-        inner_->async_hash(route(storage, piece), piece, v2, flags, std::move(handler));
+        auto const& [on, index] = route(storage, piece);
+        on->disk->async_hash(index, piece, v2, flags, on->track(std::move(handler)));
     }
 
     void async_hash2(lt::storage_index_t storage, lt::piece_index_t piece, int offset, lt::disk_job_flags_t flags,
         std::function<void(lt::piece_index_t, lt::sha256_hash const&, lt::storage_error const&)> handler) override
     {
-        inner_->async_hash2(route(storage, piece), piece, offset, flags, std::move(handler));
+        auto const& [on, index] = route(storage, piece);
+        on->disk->async_hash2(index, piece, offset, flags, on->track(std::move(handler)));
     }
 
     void async_clear_piece(lt::storage_index_t storage, lt::piece_index_t piece,
         std::function<void(lt::piece_index_t)> handler) override
     {
-        inner_->async_clear_piece(route(storage, piece), piece, std::move(handler));
+        auto const& [on, index] = route(storage, piece);
+        on->disk->async_clear_piece(index, piece, on->track(std::move(handler)));
     }
 
     void async_check_files(lt::storage_index_t storage, lt::add_torrent_params const* resume_data,
         lt::aux::vector<std::string, lt::file_index_t> links, check_handler handler) override
     {
-        auto const found = spans_.find(storage);
-        if (found == spans_.end()) {
-            inner_->async_check_files(storage, resume_data, std::move(links), std::move(handler));
+        auto const& [layout, folders] = spans_.at(storage);
+        if (folders.size() == 1) {
+            auto const& [on, index] = folders.front();
+            on->disk->async_check_files(index, resume_data, std::move(links), on->track(std::move(handler)));
             return;
         }
-        auto const& [layout, storages] = found->second;
-        auto const check = std::make_shared<combined_check>(combined_check{storages.size(), std::move(handler)});
-        for (std::size_t folder = 0; folder < storages.size(); ++folder) {
+        auto const check = std::make_shared<combined_check>(combined_check{folders.size(), std::move(handler)});
+        for (std::size_t folder = 0; folder < folders.size(); ++folder) {
+            auto const& [on, index] = folders[folder];
             // The handler keeps the resume data alive for the disk thread.
             auto const own = restrict_to_folder(resume_data, *layout, folder);
-            inner_->async_check_files(storages[folder], own.get(), {},
-                [check, own](lt::status_t status, lt::storage_error const& error) { check->add(status, error); });
+            on->disk->async_check_files(index, own.get(), {}, on->track(check_handler(
+                [check, own](lt::status_t status, lt::storage_error const& error) { check->add(status, error); })));
         }
     }
 
@@ -158,69 +250,113 @@ public:
     void async_set_file_priority(lt::storage_index_t storage, priorities prio,
         std::function<void(lt::storage_error const&, priorities)> handler) override
     {
-        inner_->async_set_file_priority(storage, std::move(prio), std::move(handler));
+        auto const& [on, index] = first_folder(storage);
+        on->disk->async_set_file_priority(index, std::move(prio), std::move(handler));
     }
 
     void async_move_storage(lt::storage_index_t storage, std::string p, lt::move_flags_t flags,
         std::function<void(lt::status_t, std::string const&, lt::storage_error const&)> handler) override
     {
-        inner_->async_move_storage(storage, std::move(p), flags, std::move(handler));
+        auto const& [on, index] = first_folder(storage);
+        on->disk->async_move_storage(index, std::move(p), flags, std::move(handler));
     }
 
-    void async_rename_file(lt::storage_index_t storage, lt::file_index_t index, std::string name,
+    void async_rename_file(lt::storage_index_t storage, lt::file_index_t file, std::string name,
         std::function<void(std::string const&, lt::file_index_t, lt::storage_error const&)> handler) override
     {
-        inner_->async_rename_file(storage, index, std::move(name), std::move(handler));
+        auto const& [on, index] = first_folder(storage);
+        on->disk->async_rename_file(index, file, std::move(name), std::move(handler));
     }
 
     void async_delete_files(lt::storage_index_t storage, lt::remove_flags_t options,
         std::function<void(lt::storage_error const&)> handler) override
     {
-        inner_->async_delete_files(storage, options, std::move(handler));
+        auto const& [on, index] = first_folder(storage);
+        on->disk->async_delete_files(index, options, std::move(handler));
     }
 
     std::vector<lt::open_file_state> get_status(lt::storage_index_t storage) const override
     {
-        return inner_->get_status(storage);
+        auto const& [on, index] = first_folder(storage);
+        return on->disk->get_status(index);
     }
 
-    void update_stats_counters(lt::counters& c) const override { inner_->update_stats_counters(c); }
-    void abort(bool wait) override { inner_->abort(wait); }
-    void submit_jobs() override { inner_->submit_jobs(); }
-    void settings_updated() override { inner_->settings_updated(); }
+    // Each volume overwrites these gauges with its own values.
+    void update_stats_counters(lt::counters& c) const override
+    {
+        std::pair<int, std::int64_t> sums[] = {{lt::counters::num_read_jobs, 0}, {lt::counters::num_write_jobs, 0},
+            {lt::counters::num_jobs, 0}, {lt::counters::queued_disk_jobs, 0}, {lt::counters::disk_blocks_in_use, 0}};
+        for (auto const& [id, each] : volumes_) {
+            each->disk->update_stats_counters(c);
+            for (auto& [gauge, sum] : sums)
+                c.set_value(gauge, sum += c[gauge]);
+        }
+    }
+
+    void abort(bool wait) override
+    {
+        for (auto const& [id, each] : volumes_)
+            each->disk->abort(wait);
+    }
+
+    void submit_jobs() override
+    {
+        for (auto const& [id, each] : volumes_)
+            each->disk->submit_jobs();
+    }
+
+    void settings_updated() override
+    {
+        for (auto const& [id, each] : volumes_)
+            if (!each->is_resizing())
+                each->disk->settings_updated();
+    }
 
 private:
     using storage_call = void (lt::disk_interface::*)(lt::storage_index_t, std::function<void()>);
 
-    lt::storage_index_t route(lt::storage_index_t storage, lt::piece_index_t piece) const
+    // A volume is kept for good. An idle one costs little, because libtorrent ends threads that have had no work.
+    volume& open_volume(std::uint64_t id)
     {
-        auto const found = spans_.find(storage);
-        if (found == spans_.end())
-            return storage;
-        auto const& [layout, storages] = found->second;
-        return storages[layout->piece_folders.at(static_cast<std::size_t>(static_cast<int>(piece)))];
+        if (auto const found = volumes_.find(id); found != volumes_.end())
+            return *found->second;
+        auto const count = static_cast<int>(volumes_.size()) + 1;
+        for (auto const& [other, each] : volumes_)
+            each->share_with(count);
+        auto added = std::make_unique<volume>(settings_, count, monitor_->get(id));
+        added->disk = create_(added->settings);
+        return *(volumes_[id] = std::move(added));
+    }
+
+    folder_storage const& first_folder(lt::storage_index_t storage) const { return spans_.at(storage).folders.front(); }
+
+    folder_storage const& route(lt::storage_index_t storage, lt::piece_index_t piece) const
+    {
+        auto const& [layout, folders] = spans_.at(storage);
+        auto const at = static_cast<std::size_t>(static_cast<int>(piece));
+        return folders[layout->piece_folders.empty() ? 0 : layout->piece_folders.at(at)];
     }
 
     // Runs the handler, which may be empty, once the call has completed for every folder.
     void for_all_folders(storage_call call, lt::storage_index_t storage, std::function<void()> handler)
     {
-        auto const found = spans_.find(storage);
-        if (found == spans_.end()) {
-            (*inner_.*call)(storage, std::move(handler));
-            return;
-        }
-        auto const pending = std::make_shared<std::size_t>(found->second.storages.size());
-        for (auto const& each : found->second.storages)
-            (*inner_.*call)(each, [pending, handler] {
+        auto const& folders = spans_.at(storage).folders;
+        auto const pending = std::make_shared<std::size_t>(folders.size());
+        for (auto const& [on, index] : folders)
+            (*on->disk.*call)(index, on->track(std::function<void()>([pending, handler] {
                 if (--*pending == 0 && handler)
                     handler();
-            });
+            })));
     }
 
-    std::unique_ptr<lt::disk_interface> inner_;
+    disk_factory create_;
+    lt::settings_interface const& settings_;
     std::shared_ptr<ws::span_layouts const> layouts_;
-    // Declared after the inner disk, which the holders use when they are destroyed.
+    std::shared_ptr<ws::volume_monitor> monitor_;
+    std::map<std::uint64_t, std::unique_ptr<volume>> volumes_;
+    // Declared after the volumes, which the holders use when they are destroyed.
     std::map<lt::storage_index_t, spanning_storage> spans_;
+    lt::storage_index_t last_index_{0};
 };
 
 } // namespace
@@ -243,11 +379,28 @@ std::shared_ptr<span_layout const> span_layouts::find(lt::sha1_hash const& torre
     return found == layouts_.end() ? nullptr : found->second;
 }
 
-lt::disk_io_constructor_type with_spans(
-    lt::disk_io_constructor_type inner, std::shared_ptr<span_layouts const> layouts)
+volume_progress& volume_monitor::get(std::uint64_t volume)
 {
-    return [inner, layouts](lt::io_context& context, lt::settings_interface const& settings, lt::counters& counters) {
-        return std::make_unique<spanning_disk>(inner(context, settings, counters), layouts);
+    std::lock_guard<std::mutex> lock(mutex_);
+    return volumes_[volume];
+}
+
+std::vector<std::uint64_t> volume_monitor::list_stalled(std::chrono::milliseconds at_least) const
+{
+    std::lock_guard<std::mutex> lock(mutex_);
+    std::vector<std::uint64_t> stalled;
+    for (auto const& [id, jobs] : volumes_)
+        if (jobs.pending > 0 && std::chrono::steady_clock::now() - jobs.since.load() >= at_least)
+            stalled.push_back(id);
+    return stalled;
+}
+
+lt::disk_io_constructor_type with_spans(lt::disk_io_constructor_type inner, std::shared_ptr<span_layouts const> layouts,
+    std::shared_ptr<volume_monitor> monitor)
+{
+    return [=](lt::io_context& context, lt::settings_interface const& settings, lt::counters& counters) {
+        auto create = [inner, &context, &counters](auto const& own) { return inner(context, own, counters); };
+        return std::make_unique<spanning_disk>(std::move(create), settings, layouts, monitor);
     };
 }
 

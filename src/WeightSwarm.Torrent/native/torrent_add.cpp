@@ -103,16 +103,17 @@ lt::add_torrent_params make_params(ws_add const& add)
 void register_folders(ws_session& session, ws_add const& add, lt::add_torrent_params const& params)
 {
     session.cut_folders->set(params.save_path, add.slice_pieces);
-    std::shared_ptr<ws::span_layout> layout;
-    if (add.folder_count > 0) {
-        layout = std::make_shared<ws::span_layout>();
+    auto layout = std::make_shared<ws::span_layout>();
+    if (add.folder_count == 0) {
+        layout->folders.push_back({params.save_path, false, add.volume});
+    } else {
         auto& pieces = layout->piece_folders;
         pieces.assign(add.piece_folders.data, add.piece_folders.data + add.piece_folders.length);
         if (add.piece_folders.length != params.ti->num_pieces()
             || *std::max_element(pieces.begin(), pieces.end()) >= add.folder_count)
             throw ws::failure("every piece must be assigned to one of the torrent's folders");
         for (auto const* folder = add.folders; folder != add.folders + add.folder_count; ++folder) {
-            layout->folders.push_back({std::string(ws::text_of(folder->path)), folder->read_only != 0});
+            layout->folders.push_back({std::string(ws::text_of(folder->path)), folder->read_only != 0, folder->volume});
             session.cut_folders->set(layout->folders.back().path, folder->slice_pieces);
         }
     }
@@ -181,6 +182,7 @@ int32_t ws_torrent_remove(ws_session* session, uint64_t tag, ws_error* error) no
             std::lock_guard<std::mutex> lock(session->torrents_mutex);
             session->torrents.erase(tag);
             session->removing.emplace_back(tag, handle);
+            session->last_removal = std::chrono::steady_clock::now();
         }
         return ws_wake(session, nullptr);
     });

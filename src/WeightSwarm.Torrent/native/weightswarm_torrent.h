@@ -15,7 +15,7 @@
 
 #include <stdint.h>
 
-#define WS_ABI_VERSION 5
+#define WS_ABI_VERSION 6
 #define WS_API __attribute__((visibility("default")))
 
 #ifdef __cplusplus
@@ -100,6 +100,7 @@ typedef struct ws_folder {
     ws_span path;
     int32_t slice_pieces; /* as in ws_add */
     int32_t read_only;
+    uint64_t volume;      /* as in ws_add */
 } ws_folder;
 
 typedef struct ws_add {
@@ -117,6 +118,7 @@ typedef struct ws_add {
     int32_t folder_count;     /* 0: every piece is in save_folder */
     ws_folder const* folders; /* the first is save_folder */
     ws_span piece_folders;    /* one byte per piece: an index into folders */
+    uint64_t volume;          /* of save_folder: folders with the same number share disk threads and a write queue */
 } ws_add;
 
 /* What a metainfo says of itself. */
@@ -204,6 +206,9 @@ WS_API void ws_trim_memory(void) WS_NOEXCEPT;
 WS_API int32_t ws_wait_alerts(ws_session* session, int32_t ms, ws_error* error) WS_NOEXCEPT;
 WS_API int32_t ws_pop_alerts(ws_session* session, const ws_alert** alerts, ws_error* error) WS_NOEXCEPT;
 WS_API int32_t ws_wake(ws_session* session, ws_error* error) WS_NOEXCEPT;
+
+/* Lists the volumes that have disk jobs and have completed none for ms milliseconds, as uint64_t. Never blocks. */
+WS_API int32_t ws_stalled_volumes(ws_session* session, int32_t ms, ws_buffer* out, ws_error* error) WS_NOEXCEPT;
 
 /* Counters: names separated by '\n', in the order of the values of WS_ALERT_COUNTERS. */
 WS_API int32_t ws_counter_names(ws_buffer* out, ws_error* error) WS_NOEXCEPT;

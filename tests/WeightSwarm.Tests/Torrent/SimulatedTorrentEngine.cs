@@ -131,6 +131,8 @@ internal sealed class SimulatedTorrentEngine : ITorrentEngine
 
     public Task PreferUtpAsync(CancellationToken cancellation) => Task.CompletedTask;
 
+    public IReadOnlyList<ulong> GetStalledVolumes(TimeSpan duration) => [];
+
     public Task ListenAgainAsync(CancellationToken cancellation) => Task.CompletedTask;
 
     public Task MapPortAsync(int localPort, CancellationToken cancellation) => Task.CompletedTask;

@@ -145,6 +145,8 @@ internal sealed class FaultyEngine(ITorrentEngine engine, Faults faults) : ITorr
 
     public Task PreferUtpAsync(CancellationToken cancellation) => engine.PreferUtpAsync(cancellation);
 
+    public IReadOnlyList<ulong> GetStalledVolumes(TimeSpan duration) => engine.GetStalledVolumes(duration);
+
     public Task ListenAgainAsync(CancellationToken cancellation) => engine.ListenAgainAsync(cancellation);
 
     public Task MapPortAsync(int localPort, CancellationToken cancellation) =>
