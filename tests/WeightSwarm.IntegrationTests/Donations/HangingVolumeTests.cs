@@ -27,6 +27,57 @@ public sealed class HangingVolumeTests
         ModelFolder.AssertSame(swarm.At("model"), swarm.At("restored"));
     }
 
+    [Fact]
+    [Trait("takes", "long")]
+    public async Task DiskThatHangsDuringADownload_DoesNotStopTheHealthyOne()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 3, copies: 2);
+        await swarm.DonateAsync(1, "20MB");
+        await swarm.AddAsync(0, ModelFolder.Create(swarm.At("model"), seed: 1, shards: 2, 2 * ModelFolder.MiB), Model);
+        await swarm.WaitForCopiesAsync(swarm[0], Model, 2);
+        await using var disk = await UsbDisk.CreateAsync(128 * ModelFolder.MiB);
+        await swarm[1].AskAsync("donate", "100MB", disk.At("donation"));
+        await swarm[0].AskAsync("limits", "set", "--up", "1MB");
+        await swarm.AddAsync(0, ModelFolder.Create(swarm.At("big"), seed: 2, shards: 1, 40 * ModelFolder.MiB), "org/b");
+        await swarm.UntilAsync(async () => await Swarm.CountSlicesAsync(swarm[1]) > Slices, "the download to start");
+
+        await disk.SetModeAsync("hang");
+        await swarm[0].AskAsync("limits", "set", "--up", "unlimited");
+        await swarm.UntilAsync(
+            async () => (await swarm.GetProblemsAsync(1)).Contains("donation-away"), "the hang to be reported");
+        await swarm[0].KillAsync();
+        await swarm[2].AskAsync("restore", Model, swarm.At("restored"));
+        ModelFolder.AssertSame(swarm.At("model"), swarm.At("restored"));
+
+        await disk.SetModeAsync("go");
+        await swarm[0].RestartAsync();
+        await swarm.WaitForCopiesAsync(swarm[1], "org/b", 2);
+    }
+
+    [Fact]
+    [Trait("takes", "long")]
+    public async Task UserFolderThatHangs_IsReported_AndServedAgain()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 1);
+        await using var disk = await UsbDisk.CreateAsync(64 * ModelFolder.MiB);
+        await swarm.AddAsync(0, ModelFolder.Create(disk.At("far"), seed: 2, shards: 1, ModelFolder.MiB), "org/far");
+        await swarm.AddAsync(0, ModelFolder.Create(swarm.At("model"), seed: 1, shards: 2, 2 * ModelFolder.MiB), Model);
+        await swarm.WaitForCopiesAsync(swarm[1], Model, 1);
+
+        await disk.SetModeAsync("hang");
+        await swarm.UntilAsync(
+            async () => (await swarm.GetProblemsAsync(0)).Contains("folder-changed"), "the hang to be reported",
+            timeout: TimeSpan.FromMinutes(3));
+        await swarm[1].AskAsync("restore", Model, swarm.At("restored"));
+        await swarm[0].AskAsync("verify", Model);
+
+        await disk.SetModeAsync("go");
+        await swarm.UntilAsync(
+            async () => !(await swarm.GetProblemsAsync(0)).Contains("folder-changed"), "the folder to return");
+        await swarm[1].AskAsync("restore", "org/far", swarm.At("far"));
+        ModelFolder.AssertSame(disk.At("far"), swarm.At("far"));
+    }
+
     /// <summary>
     /// The kernel may keep the exited process until the disk responds, because its open files must be closed.
     /// </summary>

@@ -69,7 +69,7 @@ internal sealed class DonatedSpaceHandler(
         return reply;
     }
 
-    public IEnumerable<DonationInfo> ListDonations() => ledger.GetStatus().Select(status =>
+    public IEnumerable<DonationInfo> ListDonations() => ledger.GetRecentStatus().Select(status =>
     {
         var donation = status.Donation with { DeadlineMs = store.Deadlines.ToUnixMs(status.Donation.DeadlineMs) };
         return DonatedFolderReplyMapper.Map(status with { Donation = donation }, table, store.Cache.List());

@@ -31,7 +31,7 @@ internal sealed class MetricsCollector(
         if (reach is not null) RiskMetrics.AddNetwork(page, reach);
         page.Add(MetricDefinitions.Peers, peers);
         page.Add(MetricDefinitions.Donated, ledger.DonatedBytes);
-        var donations = ledger.GetStatus();
+        var donations = ledger.GetRecentStatus();
         page.Add(MetricDefinitions.Used, donations.Sum(d => d.UsedBytes));
         page.Add(MetricDefinitions.Free, donations.Sum(d => d.AvailableBytes));
         page.Add(MetricDefinitions.Held, CountSlices(held?.Values));

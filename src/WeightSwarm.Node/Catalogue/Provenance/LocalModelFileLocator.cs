@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Scrub;
 
 namespace WeightSwarm.Node.Catalogue.Provenance;
@@ -12,6 +13,9 @@ internal static class LocalModelFileLocator
         var paths = new Dictionary<string, string>(StringComparer.Ordinal);
         foreach (var local in held.List().Where(one => one.Key.Model == model))
         {
+            // Callers open the files without a timeout, so first make sure that the disk responds.
+            HungFolderGuard.TryRun(local.Disk, () => new LinuxVolumeInspector().GetVolume(local.Disk));
+            if (HungFolderGuard.IsHung(local.Disk)) continue;
             bool IsHeld(int piece) => local.Held.Contains(local.Content.Entry.GetSliceIndex(piece));
             foreach (var file in local.Files.All)
                 if (Enumerable.Range(file.FirstPiece, file.Pieces).All(IsHeld))

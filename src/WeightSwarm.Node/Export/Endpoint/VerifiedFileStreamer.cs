@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Http;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Scrub;
 
@@ -28,7 +29,18 @@ internal sealed partial class VerifiedFileStreamer(
     /// <exception cref="ModelEndpointException">Data is missing or corrupt, and cannot be fetched now.</exception>
     internal async Task SendAsync(ServedModelFile file, ByteRange range, HttpContext context, PipeWriter? output = null)
     {
-        output ??= context.Response.BodyWriter;
+        try
+        {
+            await SendRangeAsync(file, range, context, output ?? context.Response.BodyWriter);
+        }
+        catch (VolumeNotRespondingException)
+        {
+            throw ModelEndpointException.Unavailable($"{file.File.Path} is on a disk that is not responding");
+        }
+    }
+
+    private async Task SendRangeAsync(ServedModelFile file, ByteRange range, HttpContext context, PipeWriter output)
+    {
         var cancellation = context.RequestAborted;
         using var read = await missing.RequestAsync(file, range, context);
         using var source = new VerifiedPieceReader(file, read.LastPiece);
@@ -121,14 +133,17 @@ internal sealed partial class VerifiedFileStreamer(
     {
         var model = replica.GetSnapshot(replica.GetFolder(replica.Entry.GetSliceIndex(piece)));
         var reading = new SliceVerifier(model, replica.Entry.GetSliceIndex(piece), piece, readers(), clock.Now.UnixMs);
-        if ((await Task.Run(reading.VerifyNextPiece, cancellation)).Bad is not null)
+        if ((await HungFolderGuard.RunAsync(model.Disk, reading.VerifyNextPiece)).Bad is not null)
         {
             await RepairAsync(model, reading.Finding).WaitAsync(cancellation);
             return;
         }
         // That read bypassed the page cache, so the bad bytes may be there.
-        using var cached = File.OpenHandle(Path.Combine(model.Root, model.Files.GetFile(piece).Path));
-        LinuxFileSyscalls.DropCached(cached, 0, 0);
+        await HungFolderGuard.RunAsync(model.Disk, () =>
+        {
+            using var cached = File.OpenHandle(Path.Combine(model.Root, model.Files.GetFile(piece).Path));
+            LinuxFileSyscalls.DropCached(cached, 0, 0);
+        });
     }
 
     /// <summary>
@@ -139,7 +154,7 @@ internal sealed partial class VerifiedFileStreamer(
     {
         await held.ReportFindingAsync(damage with { IsComplete = false });
         var slice = SliceVerifier.Resume(model, damage.Slice, cursor: null, readers(), clock.Now.UnixMs);
-        while (!slice.IsDone) await Task.Run(slice.VerifyNextPiece);
+        while (!slice.IsDone) await HungFolderGuard.RunAsync(model.Disk, slice.VerifyNextPiece);
         await held.ReportFindingAsync(slice.Finding);
     }
 

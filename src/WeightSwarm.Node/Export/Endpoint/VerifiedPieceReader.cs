@@ -1,5 +1,6 @@
 using System.Buffers;
 using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 
 namespace WeightSwarm.Node.Export.Endpoint;
@@ -20,6 +21,7 @@ internal sealed class VerifiedPieceReader(ServedModelFile file, int lastPiece) :
     public int? CurrentPiece => _current?.Piece;
 
     /// <summary>Returns a piece's bytes, valid until the next call; empty if it is corrupt or not on disk.</summary>
+    /// <exception cref="VolumeNotRespondingException">The piece's disk hangs.</exception>
     public async ValueTask<ReadOnlyMemory<byte>> GetAsync(LocalReplica replica, int piece)
     {
         if (_current?.Piece != piece)
@@ -51,7 +53,7 @@ internal sealed class VerifiedPieceReader(ServedModelFile file, int lastPiece) :
             if (next > piece && replica[replica.Entry.GetSliceIndex(next)] != SliceState.Held) return;
             var (wanted, folder) = (next, replica.GetFolder(replica.Entry.GetSliceIndex(next)));
             var source = new LocalPieceSource(replica.GetRoot(folder), folder.Files);
-            _ahead.Enqueue((wanted, Task.Run(() => Read(source, wanted))));
+            _ahead.Enqueue((wanted, HungFolderGuard.RunAsync(folder.Disk, () => Read(source, wanted))));
         }
     }
 

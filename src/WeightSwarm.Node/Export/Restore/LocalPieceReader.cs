@@ -2,6 +2,7 @@ using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Node.Storage.Replicas.InPlace;
 
 namespace WeightSwarm.Node.Export.Restore;
 
@@ -24,17 +25,20 @@ internal sealed class LocalPieceReader(
     {
         List<LocalPieceSource> found = [];
         foreach (var local in store.Models.ListFolders(content.Entry.ModelId).Where(local => local.InPlace))
-            found.Add(new LocalPieceSource(local.Key.Folder, ModelDiskLayout.CreateWhole(content.Metainfo)));
+            found.Add(new LocalPieceSource(local.Key.Folder, ModelDiskLayout.CreateWhole(content.Metainfo))
+            {
+                Disk = InPlaceModelFiles.GetDisk(local.Key.Folder, local.Files),
+            });
         foreach (var donation in ledger.GetStatus().Where(d => d.State != DonatedFolderState.Away)
             .Select(d => d.Donation))
         {
             var folder = DonatedFolderStructure.GetModelFolder(donation.Path, content.Entry.ModelId);
             try
             {
-                if (Directory.Exists(folder))
-                    found.Add(new LocalPieceSource(
-                        Path.Combine(folder, content.Metainfo.Name),
-                        ModelDiskLayout.Open(content, ledger.UsesSliceFiles(donation.Id), folder)));
+                var isCut = ledger.UsesSliceFiles(donation.Id);
+                if (HungFolderGuard.Run(donation.Path, () =>
+                        Directory.Exists(folder) ? ModelDiskLayout.Open(content, isCut, folder) : null) is { } layout)
+                    found.Add(new(Path.Combine(folder, content.Metainfo.Name), layout) { Disk = donation.Path });
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
@@ -56,11 +60,12 @@ internal sealed class LocalPieceReader(
             var bytes = _buffer.AsMemory(0, (int)content.Metainfo.GetPieceBytes(piece));
             try
             {
-                if (await Task.Run(() => folder.TryRead(content.Metainfo, piece, bytes.Span), cancellation)
+                if (await HungFolderGuard
+                    .RunAsync(folder.Disk, () => folder.TryRead(content.Metainfo, piece, bytes.Span))
                     .WaitAsync(timeout, cancellation))
                     return bytes;
             }
-            catch (TimeoutException)
+            catch (Exception e) when (e is TimeoutException or VolumeNotRespondingException)
             {
                 folders.Remove(folder);
                 // The abandoned read may still write to the buffer.

@@ -44,8 +44,11 @@ internal sealed partial class RecoveryMetadataImportLoop(
     {
         try
         {
-            importer.Import(donation.Path, stopping);
-            if (ledger.GetStatus(donation.Id) is { IsWritable: true }) BackfillSpareFolders(donation);
+            HungFolderGuard.Run(donation.Path, () =>
+            {
+                importer.Import(donation.Path, stopping);
+                if (ledger.GetStatus(donation.Id) is { IsWritable: true }) BackfillSpareFolders(donation);
+            }, HungFolderGuard.NoLimit);
             return true;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

@@ -62,7 +62,7 @@ internal sealed class RecoveryMetadataUpdateLoop(
     private static Diagnostic Describe(LocalReplica replica, string folder, string error) => new(
         DiagnosticKinds.FilesRefused, DonatedFolderStructure.GetMetadataFolder(folder, ""),
         $"The recovery metadata of {replica.Entry.Model} cannot be written: {error}",
-        FileAccessCheck.FindUnwritable(folder) is { } path
+        HungFolderGuard.RunOr(null, folder, () => FileAccessCheck.FindUnwritable(folder)) is { } path
             ? $"To fix this, {DonatedFolderStructure.SuggestAccess(folder, path)}"
             : $"Check `sudo dmesg`{ContainerEnvironment.OnHost} for disk errors");
 
@@ -137,7 +137,9 @@ internal sealed class RecoveryMetadataUpdateLoop(
         await gate.WaitAsync(cancellation);
         try
         {
-            return new MetadataWriteResult(await Task.Run(write, cancellation), null);
+            var path = store.Donations.List().FirstOrDefault(each => each.Id == donation)?.Path ?? "";
+            return new MetadataWriteResult(
+                await HungFolderGuard.RunAsync(path, write, HungFolderGuard.SlowSeconds), null);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

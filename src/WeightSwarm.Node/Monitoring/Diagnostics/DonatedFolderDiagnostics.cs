@@ -12,7 +12,7 @@ internal sealed class DonatedFolderDiagnostics(DonationLedger ledger, NodeStore 
 {
     public Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation) =>
         Task.FromResult<IEnumerable<Diagnostic>>(
-            [.. ledger.GetStatus().Select(CheckDonation).OfType<Diagnostic>(), .. CheckDrain()]);
+            [.. ledger.GetRecentStatus().Select(CheckDonation).OfType<Diagnostic>(), .. CheckDrain()]);
 
     private IEnumerable<Diagnostic> CheckDrain()
     {

@@ -9,7 +9,7 @@ internal sealed class ReplicaDiagnostics(ReplicaWarnings warnings, DonationLedge
     public Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation)
     {
         if (warnings.All.Count == 0) return Task.FromResult<IEnumerable<Diagnostic>>([]);
-        var donations = ledger.GetStatus().ToDictionary(d => d.Donation.Id, d => d.Donation.Path);
+        var donations = ledger.GetRecentStatus().ToDictionary(d => d.Donation.Id, d => d.Donation.Path);
         return Task.FromResult<IEnumerable<Diagnostic>>(
             [.. warnings.All.Select(warning => FromWarning(warning, donations))]);
     }

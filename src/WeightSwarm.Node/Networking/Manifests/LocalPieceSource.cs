@@ -6,6 +6,9 @@ namespace WeightSwarm.Node.Networking.Manifests;
 /// <summary>A local folder that may contain torrent pieces of a model, with the layout of its files.</summary>
 internal sealed record LocalPieceSource(string Root, ModelDiskLayout Files)
 {
+    /// <summary>The donated folder or the user's folder whose disk has the files.</summary>
+    public string Disk { get; init; } = Root;
+
     /// <summary>Reads a piece into a buffer of exactly its size; false if absent, damaged or unreadable.</summary>
     public bool TryRead(Metainfo metainfo, int piece, Span<byte> bytes)
     {

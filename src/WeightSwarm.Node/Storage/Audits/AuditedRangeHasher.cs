@@ -28,9 +28,9 @@ internal static class AuditedRangeHasher
             while (offset < end)
             {
                 cancellation.ThrowIfCancellationRequested();
-                var part = buffer.AsSpan(0, (int)Math.Min(BufferBytes, end - offset));
+                var part = buffer.AsMemory(0, (int)Math.Min(BufferBytes, end - offset));
                 replica.Read(challenge.Model, run.File, offset, part);
-                hash.AppendData(part);
+                hash.AppendData(part.Span);
                 offset += part.Length;
             }
         }

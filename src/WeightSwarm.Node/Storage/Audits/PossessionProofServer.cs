@@ -5,6 +5,7 @@ using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.V1;
 
@@ -71,7 +72,8 @@ internal sealed partial class PossessionProofServer(
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             LogNotReadable(content.Entry.Model, challenge.Slice, e.Message);
-            if (e is not PieceHashesUnavailableException && !DiskErrorClassifier.IsOutOfDescriptors(e)
+            if (e is not (PieceHashesUnavailableException or VolumeNotRespondingException)
+                && !DiskErrorClassifier.IsOutOfDescriptors(e)
                 && !(e is IOException io && DiskErrorClassifier.IsLocked(io)))
                 replicas.ReportFailedAudit(local, challenge.Slice);
             return null;

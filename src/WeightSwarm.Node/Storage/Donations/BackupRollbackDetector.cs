@@ -20,7 +20,6 @@ internal enum FolderVersionComparison
 /// </summary>
 internal sealed class BackupRollbackDetector(DonatedFolderStore store, DonationLedger ledger)
 {
-    private readonly HungFolderGuard _runner = new();
     // Folders whose counter has been incremented since they became available or last changed.
     private readonly HashSet<Guid> _upToDate = [];
 
@@ -86,8 +85,7 @@ internal sealed class BackupRollbackDetector(DonatedFolderStore store, DonationL
         store.SaveGenerations(donation.Id, status.Generation, next);
         try
         {
-            if (_runner.Run(donation.Path, () => WriteMarker(status, next)) is null)
-                return new IOException($"the volume of {donation.Path} is not responding");
+            HungFolderGuard.Run(donation.Path, () => WriteMarker(status, next), HungFolderGuard.SlowSeconds);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or InvalidDataException)
         {
@@ -98,13 +96,12 @@ internal sealed class BackupRollbackDetector(DonatedFolderStore store, DonationL
         return null;
     }
 
-    private static DonatedFolderMarkerFile WriteMarker(DonatedFolderStatus status, long next)
+    private static void WriteMarker(DonatedFolderStatus status, long next)
     {
         var donation = status.Donation;
         var marker = DonatedFolderMarkerFile.Read(donation.Path);
         if (marker is null || (marker.Donation, marker.Generation) != (donation.Id, status.Generation))
             throw new IOException($"the disk at {donation.Path} has just been replaced");
         (marker with { Generation = next, QuotaBytes = donation.QuotaBytes }).Write(donation.Path);
-        return marker;
     }
 }

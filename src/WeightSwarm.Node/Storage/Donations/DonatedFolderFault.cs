@@ -105,6 +105,7 @@ internal sealed record DonatedFolderFault(DonatedFolderFaultCause Cause, string 
 
     public static DonatedFolderFault FromReadError(string path, Exception error)
     {
+        if (error is VolumeNotRespondingException) return NotResponding(path);
         var description = $"{path} cannot be read ({error.Message})";
         if (DiskErrorClassifier.IsOutOfDescriptors(error))
             return new(DonatedFolderFaultCause.TooManyOpenFiles, description, FileAccessCheck.OpenFileLimitRemedy);

@@ -14,22 +14,23 @@ internal sealed record DonatedFolderProbeResult(
 /// <summary>Checks whether a donated folder can be used right now and, if not, why. Thread-safe.</summary>
 internal sealed class DonatedFolderProbe(NodeId self, IVolumeInspector volumes)
 {
-    private readonly HungFolderGuard _runner = new();
     private readonly ConcurrentDictionary<Guid, DonatedFolderProbeResult> _last = [];
 
     /// <summary>Returns a folder's volume; null if the folder is missing or the volume does not respond.</summary>
-    public VolumeInfo? GetVolume(string folder) => _runner.Run(folder, () => volumes.GetVolume(folder));
+    public VolumeInfo? GetVolume(string folder) => Query(folder, () => volumes.GetVolume(folder));
 
     public DonatedFolderProbeResult Examine(Donation donation) => _last[donation.Id] =
-        _runner.Run(donation.Path, () => Probe(donation))
-        ?? Away(DonatedFolderFault.NotResponding(donation.Path));
+        Query(donation.Path, () => Probe(donation)) ?? Away(DonatedFolderFault.NotResponding(donation.Path));
 
     /// <summary>Returns the id in a folder's marker file; null unless it is readable and names this node.</summary>
     public Guid? ReadOwnId(string folder) => ReadOwnMarker(folder)?.Donation;
 
     public DonatedFolderMarkerFile? ReadOwnMarker(string folder) =>
-        _runner.Run(folder, () => DonatedFolderMarkerFile.TryRead(folder)) is { } marker
+        Query(folder, () => DonatedFolderMarkerFile.TryRead(folder)) is { } marker
         && marker.Node == self.ToString() ? marker : null;
+
+    private static T? Query<T>(string folder, Func<T?> query)
+        where T : class => HungFolderGuard.RunOr(null, folder, query, HungFolderGuard.ProbeSeconds);
 
     private DonatedFolderProbeResult Probe(Donation donation)
     {

@@ -76,7 +76,7 @@ public static class DonatedFolderStructure
     {
         try
         {
-            return ListModels(donation).Any();
+            return HungFolderGuard.Run(donation, () => ListModels(donation).Any());
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -103,23 +103,29 @@ public static class DonatedFolderStructure
     /// </summary>
     public static long CountBytes(string donation, CancellationToken cancellation)
     {
-        var total = (FileMetadata.Read(DonatedFolderMarkerFile.GetPath(donation))?.AllocatedBytes ?? 0)
-            + (FileMetadata.Read(GetReadmePath(donation))?.AllocatedBytes ?? 0);
         var linked = new HashSet<(ulong, ulong)>();
-        var folders = new Stack<string>(ListDataFolders(donation));
+        var folders = new Stack<string>();
+        var total = HungFolderGuard.Run(donation, () => Count(
+            [DonatedFolderMarkerFile.GetPath(donation), GetReadmePath(donation), .. ListDataFolders(donation)]));
         while (folders.TryPop(out var folder))
         {
             cancellation.ThrowIfCancellationRequested();
-            if (FileMetadata.Read(folder) is not { Kind: FileKind.Folder } own) continue;
-            total += own.AllocatedBytes;
-            foreach (var path in ListEntries(folder))
+            total += HungFolderGuard.Run(donation, () => Count(ListEntries(folder)), HungFolderGuard.SlowSeconds);
+        }
+        return total;
+
+        long Count(string[] paths)
+        {
+            var bytes = 0L;
+            foreach (var path in paths)
             {
                 if (FileMetadata.Read(path) is not { } entry) continue;
                 if (entry.Kind == FileKind.Folder) folders.Push(path);
-                else if (entry.Links < 2 || linked.Add((entry.Device, entry.Inode))) total += entry.AllocatedBytes;
+                if (entry.Kind == FileKind.Folder || entry.Links < 2 || linked.Add((entry.Device, entry.Inode)))
+                    bytes += entry.AllocatedBytes;
             }
+            return bytes;
         }
-        return total;
     }
 
     private static string[] ListEntries(string folder)

@@ -37,7 +37,7 @@ internal sealed class DonatedSpaceTracker(DonatedFolderProbe probe, IVolumeInspe
         try
         {
             if (!account.Counted) account.Recount(donation.Path, CancellationToken.None);
-            account.Layout ??= DetectLayout(donation.Path, isWritable);
+            account.Layout ??= HungFolderGuard.Run(donation.Path, () => DetectLayout(donation.Path, isWritable));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or InvalidDataException)
         {

@@ -18,6 +18,8 @@ internal sealed class DonationLedger
     private readonly TimeProvider _time;
     private readonly DonatedSpaceTracker _accounts;
     private ImmutableArray<Donation> _donations;
+    private ImmutableArray<DonatedFolderStatus> _lastStatus = [];
+    private volatile Task _slowStatus = Task.CompletedTask;
 
     /// <summary>
     /// Loads the donated folders from the store. <paramref name="stateFolder"/> must be absolute and exist; its
@@ -58,6 +60,10 @@ internal sealed class DonationLedger
         {
             var known = Find(wanted);
             if (quotaBytes == 0) return StartReturn(known, wanted, deadlineMs);
+            if (known is null && HungFolderGuard.IsHung(wanted))
+                return DonateResult.Reject(
+                    DonateOutcome.Unavailable,
+                    $"the volume of {wanted} is not responding: check its disk or file server");
             var real = known?.Path ?? Locate(wanted);
             var isGrowing = known is not { Returning: false } || quotaBytes > known.QuotaBytes;
             if (isGrowing && DonateResult.RejectUnlessPersistent(real) is { } rejection) return rejection;
@@ -115,15 +121,11 @@ internal sealed class DonationLedger
     public Donation? Find(string? path)
     {
         var wanted = string.IsNullOrEmpty(path) ? DefaultPath : path;
-        lock (_lock)
-        {
-            // Resolving the path would hang if its volume does.
-            if (_donations.FirstOrDefault(d => d.Path == Path.TrimEndingDirectorySeparator(wanted)) is { } exact)
-                return exact;
-            var real = SymlinkPathResolver.Resolve(wanted);
-            return _donations.FirstOrDefault(d => d.Path == real)
-                ?? _donations.FirstOrDefault(d => d.Path == Path.Combine(real, ServiceSandbox.Subfolder));
-        }
+        if (_donations.FirstOrDefault(d => d.Path == Path.TrimEndingDirectorySeparator(wanted)) is { } exact)
+            return exact;
+        if (Resolve(wanted) is not var (real, _)) return null;
+        return _donations.FirstOrDefault(d => d.Path == real)
+            ?? _donations.FirstOrDefault(d => d.Path == Path.Combine(real, ServiceSandbox.Subfolder));
     }
 
     /// <summary>
@@ -132,10 +134,9 @@ internal sealed class DonationLedger
     /// </summary>
     public long GetMaxQuota(string? path)
     {
+        if (Resolve(string.IsNullOrEmpty(path) ? DefaultPath : path) is not (var real, { } volume)) return 0;
         lock (_lock)
         {
-            var real = SymlinkPathResolver.Resolve(string.IsNullOrEmpty(path) ? DefaultPath : path);
-            if (_volumes.GetVolume(SymlinkPathResolver.FindNearestExisting(real)) is not { } volume) return 0;
             var here = _donations.Where(d => _probe.GetVolume(d.Path)?.Device == volume.Device)
                 .Select(_accounts.ComputeStatus).ToList();
             var own = here.FirstOrDefault(
@@ -172,7 +173,21 @@ internal sealed class DonationLedger
     /// <summary>Returns the current status of every donated folder, oldest first.</summary>
     public ImmutableArray<DonatedFolderStatus> GetStatus()
     {
-        lock (_lock) return [.. _donations.Select(_accounts.ComputeStatus)];
+        lock (_lock) return _lastStatus = [.. _donations.Select(_accounts.ComputeStatus)];
+    }
+
+    /// <summary>
+    /// As <see cref="GetStatus()"/>, but only for display: while a slow disk delays that by over 2 s, returns its last
+    /// result.
+    /// </summary>
+    public ImmutableArray<DonatedFolderStatus> GetRecentStatus()
+    {
+        if (!_lastStatus.Select(status => status.Donation).SequenceEqual(_donations)) return GetStatus();
+        if (!_slowStatus.IsCompleted) return _lastStatus;
+        var current = Task.Run(GetStatus);
+        if (Task.WaitAny([current], TimeSpan.FromSeconds(2)) == 0) return current.GetAwaiter().GetResult();
+        _slowStatus = current;
+        return _lastStatus;
     }
 
     /// <summary>Returns the status of a donated folder; null if it is unknown.</summary>
@@ -271,7 +286,8 @@ internal sealed class DonationLedger
             Remove(status.Donation);
             try
             {
-                if (status.IsWritable) DonatedFolderSetup.Remove(status.Donation.Path);
+                if (status is { IsWritable: true, Donation.Path: var path })
+                    HungFolderGuard.Run(path, () => DonatedFolderSetup.Remove(path));
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
@@ -335,6 +351,14 @@ internal sealed class DonationLedger
         && _probe.ReadOwnId(existing) is not null
             ? existing : ServiceSandbox.ResolveServiceFolder(SymlinkPathResolver.Resolve(path));
 
+    /// <summary>Returns the real form of a path that need not exist, and its volume; null if that hangs.</summary>
+    private (string Path, VolumeInfo? Volume)? Resolve(string path) =>
+        HungFolderGuard.RunOr<(string, VolumeInfo?)?>(null, path, () =>
+        {
+            var real = SymlinkPathResolver.Resolve(path);
+            return (real, _volumes.GetVolume(SymlinkPathResolver.FindNearestExisting(real)));
+        });
+
     /// <summary>Returns the donated folder with this id if it is no longer at its recorded path.</summary>
     private Donation? FindMoved(Guid? id) =>
         _donations.FirstOrDefault(d => d.Id == id && _probe.Examine(d).Volume is null);
@@ -373,7 +397,9 @@ internal sealed class DonationLedger
         var created = _time.GetUtcNow().ToUnixTimeMilliseconds();
         var id = ownId ?? Guid.NewGuid();
         var donation = new Donation(id, path, quota, volume.ReserveBytes, created, Returning: false);
-        if (DonatedFolderSetup.Create(donation, _self, _volumes) is { } reason)
+        if (HungFolderGuard.RunOr(
+                "its volume is not responding", path, () => DonatedFolderSetup.Create(donation, _self, _volumes),
+                HungFolderGuard.SlowSeconds) is { } reason)
             return DonateResult.RejectNotWritable(path, reason);
         if (replaced is not null) Remove(replaced);
         _accounts.Open(donation.Id);

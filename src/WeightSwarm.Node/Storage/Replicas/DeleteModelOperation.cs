@@ -34,7 +34,8 @@ internal sealed partial class DeleteModelOperation(
         // The store does not list a second copy on a disk that was taken over.
         foreach (var donation in ledger.GetStatus().Where(d => d.State != DonatedFolderState.Away)
             .Select(d => d.Donation))
-            if (DonatedFolderStructure.GetModelFolder(donation.Path, model) is var folder && Directory.Exists(folder))
+            if (DonatedFolderStructure.GetModelFolder(donation.Path, model) is var folder
+                && HungFolderGuard.Run(donation.Path, () => Directory.Exists(folder)))
                 store.Models.Add(new LocalModelKey(model, folder), donation.Id, []);
         holdings.PublishCapacity();
         await loader.UnloadAsync(model, stopping);
@@ -64,7 +65,8 @@ internal sealed partial class DeleteModelOperation(
         try
         {
             await locals.OnDeletingAsync(id, stopping);
-            await Task.Run(() => EraseFiles(local, status), stopping);
+            await HungFolderGuard.RunAsync(
+                status.Donation.Path, () => EraseFiles(local, status), HungFolderGuard.SlowSeconds);
             // An older backup of the store must not claim these files. This comes last because it needs free space.
             generations.MarkChanged(id);
             generations.Update(ledger.GetStatus(id) ?? status);

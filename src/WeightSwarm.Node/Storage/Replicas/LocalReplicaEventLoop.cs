@@ -29,7 +29,8 @@ internal sealed class LocalReplicaEventLoop(
     StoredSliceTracker holdings, InPlaceModelSeeder inPlace, UnrecordedSliceScanner scanner, SliceRepair repair,
     ModelTorrentManager torrents, TorrentEngineEventHandler events, StopSharingModelOperation unsharing,
     DownloadedModelImporter importer, FileDeduplicator deduplicator, ReplicaStatePoller poller,
-    ReplicaReconciler reconciler, SliceMover mover, BackgroundFailureHandler failure) : BackgroundLoop(failure)
+    ReplicaReconciler reconciler, SliceMover mover, ReplicaTable table, BackgroundFailureHandler failure)
+    : BackgroundLoop(failure)
 {
     private static readonly TimeSpan _refreshInterval = TimeSpan.FromSeconds(1), _stopTimeout = TimeSpan.FromSeconds(3);
 
@@ -70,9 +71,11 @@ internal sealed class LocalReplicaEventLoop(
 
     private async Task PumpRefreshesAsync(CancellationToken stopping)
     {
+        var stalls = new StalledDiskMonitor(engine, table, queue);
         while (true)
         {
             await clock.WaitForPollAsync(_refreshInterval, stopping);
+            stalls.Update();
             queue.Post(new PollReplicasRequest());
         }
     }

@@ -64,8 +64,9 @@ internal sealed partial class ReplicaReconciler(
         var loaded = table.Models.GetValueOrDefault(key.Model);
         // A model is served either from the user's files or from donated folders.
         if (loaded is not null && (loaded.InPlace || donation is null)) return;
-        if (store.Models.Find(key) is not null || !Directory.Exists(key.Folder)
-            || donation is { } id && ledger.GetStatus(id) is null) return;
+        var disk = donation is { } id ? ledger.GetStatus(id)?.Donation.Path : key.Folder;
+        if (store.Models.Find(key) is not null || disk is null
+            || !HungFolderGuard.RunOr(false, disk, () => Directory.Exists(key.Folder))) return;
         if (store.Entries.Get(key.Model) is null) store.Entries.Save(rebuild.Entry);
         store.Models.Flags.Set(key, ModelFolderStateKey.Scan);
         store.Models.Add(key, donation, files);

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Node.Storage.Scrub;
 
@@ -30,7 +31,7 @@ internal sealed class DiskReaderThread : IDisposable
         {
             try
             {
-                done.SetResult(RunAtLowPriority(work));
+                done.SetResult(RunAtPriority(_ioPriority, work));
             }
             catch (Exception e)
             {
@@ -38,6 +39,20 @@ internal sealed class DiskReaderThread : IDisposable
             }
         });
         return done.Task;
+    }
+
+    /// <summary>
+    /// Runs work that reads a folder whose disk may hang. By default, the limit in seconds suits one piece.
+    /// </summary>
+    /// <exception cref="VolumeNotRespondingException">The folder is hung. This thread and whatever the work uses must
+    /// be abandoned.</exception>
+    public async Task<T> RunAsync<T>(string folder, Func<T> work, int? seconds = null)
+    {
+        seconds ??= _ioPriority == ScrubSyscalls.IdleClass
+            ? HungFolderGuard.BackgroundSeconds : HungFolderGuard.SlowSeconds;
+        return !HungFolderGuard.IsHung(folder) && RunAsync(work) is var task
+            && await HungFolderGuard.WaitAsync(folder, task, seconds.Value)
+            ? await task : throw new VolumeNotRespondingException(folder);
     }
 
     /// <summary>Stops the thread once its queued work is done.</summary>
@@ -49,12 +64,13 @@ internal sealed class DiskReaderThread : IDisposable
         _work.Dispose();
     }
 
-    // Completing a task can start a thread pool worker, which inherits this thread's priority permanently and may
-    // later write the database. So the priority is restored first.
-    private T RunAtLowPriority<T>(Func<T> work)
+    /// <summary>Runs work on the calling thread at an I/O priority from <see cref="ScrubSyscalls"/>.</summary>
+    public static T RunAtPriority<T>(int ioPriority, Func<T> work)
     {
+        // Completing a task can start a thread pool worker, which inherits this thread's priority permanently and may
+        // later write the database. So the priority is restored first.
         var normal = ScrubSyscalls.GetIoPriority();
-        ScrubSyscalls.SetIoPriority(_ioPriority);
+        ScrubSyscalls.SetIoPriority(ioPriority);
         try
         {
             return work();

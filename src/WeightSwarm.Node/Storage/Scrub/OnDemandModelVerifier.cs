@@ -82,13 +82,13 @@ internal sealed class OnDemandModelVerifier(
         while (damaged.TryDequeue(out var finding)) await held.ReportFindingAsync(finding);
     }
 
-    private bool IsAvailable(StoredModelSnapshot model) =>
-        model.Donation is not { } id || ledger.GetStatus(id) is { State: not DonatedFolderState.Away };
+    private bool IsAvailable(StoredModelSnapshot model) => model.Donation is { } id
+        ? ledger.GetStatus(id) is { State: not DonatedFolderState.Away } : !HungFolderGuard.IsHung(model.Disk);
 
     private async Task<long> ReadNextPieceAsync(DiskReaderThread thread, SliceVerifier reading)
     {
         var started = clock.Now;
-        var (bytes, bad) = await thread.RunAsync(reading.VerifyNextPiece);
+        var (bytes, bad) = await thread.RunAsync(reading.Model.Disk, reading.VerifyNextPiece);
         speed.Add(reading.Model, bytes, clock.Now.Since(started));
         var finding = reading.Finding;
         if (reading.IsDone)

@@ -24,15 +24,32 @@ internal sealed partial class ScrubLoop(
 {
     private const long PauseMs = 5_000;
 
-    private readonly IScrubReader _reader = readers();
     private readonly Dictionary<string, VolumeScrubState> _lanes = [];
     private readonly Dictionary<string, string> _volumes = [];
     private Dictionary<LocalModelKey, StoredModelSnapshot> _surveyed = [];
     private long? _surveyedMs, _runMs;
     private long _urgentRequests;
+    private IScrubReader _reader = readers();
     private List<(StoredModelSnapshot Model, StoredModelFile File)>? _sample;
 
     protected override async Task ExecuteAsync(CancellationToken stopping)
+    {
+        while (true)
+        {
+            try
+            {
+                await ScrubAsync(stopping);
+            }
+            catch (VolumeNotRespondingException)
+            {
+                // The blocked read keeps its thread and its buffer. The other volumes go on with new ones.
+                (_reader, _surveyedMs, _sample) = (readers(), null, null);
+                _lanes.Clear();
+            }
+        }
+    }
+
+    private async Task ScrubAsync(CancellationToken stopping)
     {
         using var thread = new DiskReaderThread("scrub", idle: true);
         using var urgent = new DiskReaderThread("scrub-urgent", idle: false);
@@ -82,8 +99,10 @@ internal sealed partial class ScrubLoop(
         var models = await thread.RunAsync(ListAvailableModels);
         var hasChanged = models.Count != _surveyed.Count || !models.All(m => IsUnchanged(m.Model));
         if (hasChanged || _sample is null) _sample = FileSizeCheck.SelectSample(models.Select(m => m.Model));
-        var checksAll = isNewRun
-            || await thread.RunAsync(() => _sample.Exists(s => FileSizeCheck.IsAbsent(s.Model, s.File, _reader)));
+        var (checksAll, reader) = (isNewRun, _reader);
+        foreach (var files in _sample.GroupBy(s => s.Model.Disk).TakeWhile(_ => !checksAll))
+            checksAll = await thread.RunAsync(
+                files.Key, () => files.Any(s => FileSizeCheck.IsAbsent(s.Model, s.File, reader)));
         var hasAbsent = await ReportAbsentAsync(
             thread, [.. models.Select(m => m.Model).Where(model => checksAll || IsNew(model))]);
         if (!isNewRun && !hasChanged && !hasAbsent && requests == _urgentRequests && _surveyedMs is not null
@@ -92,8 +111,9 @@ internal sealed partial class ScrubLoop(
         if (isNewRun) _volumes.Clear();
         (_runMs, _urgentRequests) = (runMs, requests);
         _surveyed = models.ToDictionary(m => m.Model.Key, m => m.Model);
-        RebuildLanes(await thread.RunAsync(() => models.ConvertAll(m => (m.Model, m.Folder, GetVolume(m.Folder)))),
-            runMs, timings);
+        foreach (var (model, folder) in models.Where(m => !_volumes.ContainsKey(m.Folder)))
+            _volumes[folder] = await thread.RunAsync(model.Disk, () => GetVolume(folder));
+        RebuildLanes(models.ConvertAll(m => (m.Model, m.Folder, _volumes[m.Folder])), runMs, timings);
     }
 
     /// <summary>
@@ -108,7 +128,9 @@ internal sealed partial class ScrubLoop(
 
     private async Task<bool> ReportAbsentAsync(DiskReaderThread thread, List<StoredModelSnapshot> models)
     {
-        var absent = await thread.RunAsync(() => models.SelectMany(m => FileSizeCheck.FindAbsent(m, _reader)).ToList());
+        var (absent, reader) = (new List<SliceVerificationResult>(), _reader);
+        foreach (var model in models)
+            absent.AddRange(await thread.RunAsync(model.Disk, () => FileSizeCheck.FindAbsent(model, reader)));
         foreach (var finding in absent)
         {
             LogBad(finding.Slice, finding.Bad[0].Detail);
@@ -122,7 +144,7 @@ internal sealed partial class ScrubLoop(
         var donations = ledger.GetStatus().Where(d => d.State != DonatedFolderState.Away)
             .ToDictionary(d => d.Donation.Id, d => d.Donation.Path);
         var models = new List<(StoredModelSnapshot, string)>();
-        foreach (var model in held.List())
+        foreach (var model in held.List().Where(model => !HungFolderGuard.IsHung(model.Disk)))
         {
             var folder = model.Root;
             if (model.Donation is not { } id || donations.TryGetValue(id, out folder)) models.Add((model, folder));
@@ -131,9 +153,9 @@ internal sealed partial class ScrubLoop(
     }
 
     /// <summary>Identifies a folder's volume. Cached until the next daily run, so as not to wake idle disks.</summary>
-    private string GetVolume(string folder) => _volumes.TryGetValue(folder, out var volume) ? volume
-        : _volumes[folder] = LinuxFileSyscalls.Stat(folder, followLinks: true, out _)?.Device.ToString(
-            CultureInfo.InvariantCulture) ?? folder;
+    private static string GetVolume(string folder) =>
+        LinuxFileSyscalls.Stat(folder, followLinks: true, out _)?.Device.ToString(CultureInfo.InvariantCulture)
+        ?? folder;
 
     private void RebuildLanes(
         List<(StoredModelSnapshot Model, string Folder, string Volume)> models, long runMs, TimingProfile timings)
@@ -202,7 +224,7 @@ internal sealed partial class ScrubLoop(
         }
         var reading = lane.Reading!;
         var started = clock.Now;
-        var (bytes, bad) = await thread.RunAsync(reading.VerifyNextPiece);
+        var (bytes, bad) = await thread.RunAsync(reading.Model.Disk, reading.VerifyNextPiece);
         var ended = clock.Now;
         var rate = lane.IsSuspect && !isUrgent
             ? ScrubSchedule.GetSuspectRate(lane.Bytes, timings.ScrubMs) : long.MaxValue;

@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Node.Storage.Scrub;
 
@@ -19,6 +20,9 @@ internal sealed record StoredModelSnapshot(
 {
     /// <summary>The number of repairs so far, used to recognise verification results that are out of date.</summary>
     public int Repairs { get; init; }
+
+    /// <summary>The folder under which <see cref="HungFolderGuard"/> knows the model's disk.</summary>
+    public string Disk { get; init; } = Key.Folder;
 
     public bool IsEmpty => Held.IsEmpty && Suspect.IsEmpty && Repairing.IsEmpty;
 

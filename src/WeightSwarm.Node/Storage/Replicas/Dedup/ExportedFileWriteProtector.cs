@@ -1,4 +1,5 @@
 using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 
 namespace WeightSwarm.Node.Storage.Replicas.Dedup;
@@ -10,7 +11,7 @@ internal sealed class ExportedFileWriteProtector(IdenticalFileFinder identical)
     public static void Unprotect(LocalReplica replica, int slice)
     {
         foreach (var file in DeduplicationCandidateFile.ListForSlice(replica, slice))
-            FileWriteProtection.TryClear(file.Path);
+            HungFolderGuard.TryRun(file.Folder.Disk, () => FileWriteProtection.TryClear(file.Path));
     }
 
     /// <summary>
@@ -24,7 +25,7 @@ internal sealed class ExportedFileWriteProtector(IdenticalFileFinder identical)
             if (file.Stat() is not { Links: > 1 and var links }) continue;
             var others = identical.FindHardLinks(file);
             if (links > 1 + others.Count && !others.Append(file).Any(IsBeingFetched))
-                FileWriteProtection.TrySet(file.Path);
+                HungFolderGuard.TryRun(file.Folder.Disk, () => FileWriteProtection.TrySet(file.Path));
         }
     }
 

@@ -59,12 +59,19 @@ internal sealed partial class FileDeduplicator(
         {
             using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(stopping, gate.PauseToken);
             using var thread = new DiskReaderThread("merge", idle: true);
-            var found = await thread.RunAsync(
-                () => files.Select(file => Compare(file.File, file.Alike, cancellation.Token))
-                    .OfType<DuplicateFilePair>()
-                    .ToList());
-            return new ReplicaWorkQueue.FilesCompared(
-                replica, found, IsComplete: !cancellation.IsCancellationRequested);
+            var (token, found) = (cancellation.Token, new List<DuplicateFilePair>());
+            try
+            {
+                foreach (var (file, alike) in files)
+                    if (await thread.RunAsync(
+                            file.Folder.Disk, () => Compare(file, alike, token), HungFolderGuard.NoLimit) is { } pair)
+                        found.Add(pair);
+            }
+            catch (VolumeNotRespondingException)
+            {
+                await cancellation.CancelAsync();
+            }
+            return new ReplicaWorkQueue.FilesCompared(replica, found, IsComplete: !token.IsCancellationRequested);
         });
     }
 
@@ -81,7 +88,9 @@ internal sealed partial class FileDeduplicator(
         if (replica.IsBusy || !compared.IsComplete) replica.IsDeduplicated = false;
         if (replica.IsBusy || replica.Stopped || !table.IsCurrent(replica) || compared.Duplicates.Count == 0) return;
         await torrents.CloseAsync(replica, stopping);
-        var freed = await Task.Run(() => compared.Duplicates.Where(IsUnchanged).Sum(Merge), stopping);
+        var freed = await Task.Run(
+            () => compared.Duplicates.Where(IsUnchanged).Sum(pair => HungFolderGuard.RunOr(
+                0, pair.Redundant.Folder.Disk, () => Merge(pair), HungFolderGuard.SlowSeconds)), stopping);
         await torrents.ReopenAsync(replica, replica.GetPresentPieces(), stopping);
         foreach (var folder in replica.Folders) await ledger.RecountAsync(folder.Donation!.Value, stopping);
         if (freed > 0) LogMerged(replica.Entry.Model, freed);
@@ -93,10 +102,10 @@ internal sealed partial class FileDeduplicator(
     {
         // Keep the file with the most links, which would not be freed anyway.
         var (kept, keptBefore) = identicalFiles.Where(other => other.IsHeld && table.IsCurrent(other.Replica))
-            .Select(other => (File: other, Stat: other.Stat()))
+            .Select(other => (File: other, Stat: other.ReadMetadata()))
             .OrderByDescending(other => other.Stat?.Links).ThenBy(other => other.File.Replica == file.Replica)
             .FirstOrDefault();
-        if (keptBefore is null || file.Stat() is not { } own || own.Inode == keptBefore.Inode) return null;
+        if (keptBefore is null || file.ReadMetadata() is not { } own || own.Inode == keptBefore.Inode) return null;
         try
         {
             if (HaveSameBytes(file, kept, cancellation)) return new DuplicateFilePair(file, kept, keptBefore);

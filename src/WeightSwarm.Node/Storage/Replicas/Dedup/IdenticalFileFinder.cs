@@ -1,5 +1,6 @@
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 
 namespace WeightSwarm.Node.Storage.Replicas.Dedup;
@@ -69,7 +70,7 @@ internal sealed class IdenticalFileFinder(ReplicaTable table)
             && file.Slices.All(s => replica[s] == SliceState.Missing && !replica.PartlyCounted.Contains(s)));
         foreach (var (file, identical) in FindIdentical(untouched))
             if (identical.Where(other => other.IsHeld).Select(other => other.Path).FirstOrDefault() is { } held)
-                HardLink.TryCreate(held, file.Path, file.Layout.Bytes);
+                HungFolderGuard.TryRun(file.Folder.Disk, () => HardLink.TryCreate(held, file.Path, file.Layout.Bytes));
         return DeduplicationCandidateFile.ListForSlice(replica, slice).Any(file => file.Stat() is { Links: > 1 });
     }
 

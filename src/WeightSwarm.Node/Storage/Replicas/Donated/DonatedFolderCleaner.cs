@@ -44,7 +44,7 @@ internal sealed partial class DonatedFolderCleaner(
         var kept = SliceSet.Create(
             [.. replica.GetSlicesIn(folder, replica.NotMissing).Slices, .. folder.Partial.Slices]);
         replica.Pieces.Forget(SliceSet.Create(here.Slices.Except(kept.Slices)));
-        await EraseFilesAsync(replica, folder, slices, kept, stopping);
+        await EraseFilesAsync(replica, folder, slices, kept);
         replica.Dropped.ExceptWith(here.Slices);
         IdenticalFileFinder.OnUnlinked(others);
         if (await IsEmptyAsync(replica, folder)) await RemoveClosedAsync(replica, folder, stopping);
@@ -86,7 +86,9 @@ internal sealed partial class DonatedFolderCleaner(
         try
         {
             await locals.OnDeletingAsync(folder.Donation!.Value, stopping);
-            if (!await Task.Run(() => SliceEraser.EraseAll(replica.Content, folder.Files, folder.SaveFolder), stopping))
+            if (!await HungFolderGuard.RunAsync(
+                    folder.Disk, () => SliceEraser.EraseAll(replica.Content, folder.Files, folder.SaveFolder),
+                    HungFolderGuard.SlowSeconds))
                 LogNotEmpty(folder.SaveFolder);
             locals.Forget(folder.Key);
             warnings.ClearFolder(folder.SaveFolder);
@@ -102,16 +104,16 @@ internal sealed partial class DonatedFolderCleaner(
         holdings.PublishCapacity();
     }
 
-    private async Task EraseFilesAsync(
-        LocalReplica replica, ReplicaFolder folder, SliceSet slices, SliceSet kept, CancellationToken stopping)
+    private async Task EraseFilesAsync(LocalReplica replica, ReplicaFolder folder, SliceSet slices, SliceSet kept)
     {
         try
         {
             generations.IncrementBeforeDeletion(folder.Donation!.Value);
             var unknown = (await scanner.FindUnknownAsync(replica, folder)).Slices.Except(slices.Slices);
             var all = SliceSet.Create([.. kept.Slices, .. unknown, .. replica.Moving.Slices.Except(slices.Slices)]);
-            var left = await Task.Run(
-                () => SliceEraser.Erase(replica.Content, folder.Files, folder.SaveFolder, slices, all), stopping);
+            var left = await HungFolderGuard.RunAsync(
+                folder.Disk, () => SliceEraser.Erase(replica.Content, folder.Files, folder.SaveFolder, slices, all),
+                HungFolderGuard.SlowSeconds);
             if (left > 0) folder.Unfreed.UnionWith(slices.Slices.Except(kept.Slices));
             folder.Duplicates = SliceSet.Create(folder.Duplicates.Slices.Except(slices.Slices));
             store.Trash.RemoveEmptied(folder.Key, slices.Slices);

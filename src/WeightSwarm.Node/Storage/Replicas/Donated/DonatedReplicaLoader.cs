@@ -21,8 +21,6 @@ internal sealed partial class DonatedReplicaLoader(
     ReplicaWorkQueue queue, ReplicaTable table, ReplicaWarnings warnings, StoredSliceTracker holdings,
     ModelTorrentManager torrents, LocalModelSeeder locals, ILogger<DonatedReplicaLoader> log)
 {
-    private static readonly TimeSpan _closeTimeout = TimeSpan.FromSeconds(5);
-
     private sealed record LoadedReplicaFolder(
         ReplicaFolder Folder, SliceSet Verified, SliceSet Trash, SliceSet Suspect);
 
@@ -64,11 +62,8 @@ internal sealed partial class DonatedReplicaLoader(
             .ToList();
         foreach (var (model, _) in unloaded.Where(each => each.Old is { InPlace: true })) ForgetUnavailable(model);
         unloaded.RemoveAll(each => each.Old is { InPlace: true });
-        var timeout = _closeTimeout;
         foreach (var old in unloaded.Select(each => each.Old).OfType<LocalReplica>())
-            // If the volume hangs for one model, it hangs for all.
-            if (!await torrents.CancelAndUnloadAsync(old, timeout, stopping))
-                timeout = TimeSpan.Zero;
+            await torrents.CancelAndUnloadAsync(old, stopping);
         whileUnloaded();
         foreach (var (model, old) in unloaded)
         {
@@ -84,10 +79,10 @@ internal sealed partial class DonatedReplicaLoader(
     }
 
     /// <summary>Returns the path of a file in a folder that this process may not read; null if there is none.</summary>
-    public static Task<string?> FindUnreadableAsync(ValidatedModelMetadata content, ReplicaFolder folder) => Task.Run(
-        () => folder.Files.All.Where(file => file.Pieces > 0)
+    private static Task<string?> FindUnreadableAsync(ValidatedModelMetadata content, ReplicaFolder folder) => Task.Run(
+        () => HungFolderGuard.RunOr(null, folder.Disk, () => folder.Files.All.Where(file => file.Pieces > 0)
             .Select(file => Path.Combine(folder.SaveFolder, content.Metainfo.Name, file.Path))
-            .FirstOrDefault(FileAccessCheck.IsReadDenied));
+            .FirstOrDefault(FileAccessCheck.IsReadDenied)));
 
     /// <summary>Reloads a model if a file in one of its donated folders is no longer readable.</summary>
     public async Task<bool> ReloadIfUnreadableAsync(LocalReplica replica, CancellationToken stopping)
@@ -144,13 +139,11 @@ internal sealed partial class DonatedReplicaLoader(
         var (key, donation) = (local.Key, local.Donation!.Value);
         if (ledger.GetStatus(donation) is not { State: not DonatedFolderState.Away } status
             || generations.Compare(status) != FolderVersionComparison.InStep
-            // The engine creates a missing folder, which it cannot do here.
-            || !status.IsWritable && !Directory.Exists(key.Folder))
+            || TryOpen(content, key, status) is not { } folder)
         {
             AddUnavailable(new UnavailableFolder(key, donation, UnreadablePath: null));
             return null;
         }
-        var folder = locals.OpenFolder(content, key, status);
         if (await FindUnreadableAsync(content, folder) is not { } path)
             return new LoadedReplicaFolder(
                 folder, local.Verified, store.Trash.GetRestorable(key), SliceSet.Create(store.Scrubs.ListSuspect(key)));
@@ -162,6 +155,11 @@ internal sealed partial class DonatedReplicaLoader(
             $"To serve it again, {DonatedFolderStructure.SuggestAccess(key.Folder, path)}", key.Model);
         return null;
     }
+
+    private ReplicaFolder? TryOpen(ValidatedModelMetadata content, LocalModelKey key, DonatedFolderStatus status) =>
+        HungFolderGuard.RunOr(null, status.Donation.Path, () =>
+            // The engine creates a missing folder, which it cannot do on a read-only disk.
+            status.IsWritable || Directory.Exists(key.Folder) ? locals.OpenFolder(content, key, status) : null);
 
     /// <summary>
     /// Assigns each slice to the folder that has it in the best state: verified, else in the trash, else suspect, else

@@ -24,20 +24,22 @@ internal sealed class DownloadedModelImporter(
     {
         var (entry, content) = (request.Content.Entry, request.Content);
         holdings.PublishAdded(entry.ModelId);
+        if (ledger.GetStatus(request.Donation) is not { State: not DonatedFolderState.Away } status)
+            throw new IOException($"the donated folder that contains '{request.Folder}' is unavailable");
         if (table.Models.TryGetValue(entry.ModelId, out var known))
         {
             if (known.Held.Count == entry.Slices)
             {
                 // This may be the save folder itself, if an earlier run stopped before reporting success.
                 if (!known.Folders.Any(each => DonatedFolderPaths.IsWithin(request.Folder, each.SaveFolder)))
-                    await Task.Run(() => Directory.Delete(request.Folder, recursive: true), stopping);
+                    await HungFolderGuard.RunAsync(
+                        status.Donation.Path, () => Directory.Delete(request.Folder, recursive: true),
+                        HungFolderGuard.SlowSeconds);
                 return;
             }
             await fetcher.CancelAllAsync(known, stopping);
             await torrents.UnloadAsync(known, stopping);
         }
-        if (ledger.GetStatus(request.Donation) is not { State: not DonatedFolderState.Away } status)
-            throw new IOException($"the donated folder that contains '{request.Folder}' is unavailable");
         var folder = DonatedFolderStructure.GetModelFolder(status.Donation.Path, entry.ModelId);
         var key = new LocalModelKey(entry.ModelId, folder);
         // Existing data is replaced with identical bytes, and is not trusted until they are in place.
@@ -45,7 +47,9 @@ internal sealed class DownloadedModelImporter(
         store.Models.Remove(key);
         locals.SaveEntry(entry);
         var layout = ModelDiskLayout.Create(content, ledger.UsesSliceFiles(request.Donation));
-        await Task.Run(() => DownloadedFileMover.Place(request.Folder, folder, content.Metainfo, layout), stopping);
+        await HungFolderGuard.RunAsync(
+            status.Donation.Path, () => DownloadedFileMover.Place(request.Folder, folder, content.Metainfo, layout),
+            HungFolderGuard.NoLimit);
         await locals.OnCreatedAsync(content, request.Donation, folder, stopping);
         store.Models.Add(key, request.Donation, []);
         store.Unshared.Remove(entry.ModelId);

@@ -76,11 +76,16 @@ internal sealed class SliceFolderSelector(
         try
         {
             // Files that the database does not list may be complete slices.
-            if (Directory.Exists(key.Folder)) store.Models.Flags.Set(key, ModelFolderStateKey.Scan);
-            Directory.CreateDirectory(key.Folder);
-            FileFlusher.FlushFolder(Path.GetDirectoryName(key.Folder)!);
+            if (await HungFolderGuard.RunAsync(status.Donation.Path, () => Directory.Exists(key.Folder)))
+                store.Models.Flags.Set(key, ModelFolderStateKey.Scan);
+            await HungFolderGuard.RunAsync(status.Donation.Path, () =>
+            {
+                Directory.CreateDirectory(key.Folder);
+                FileFlusher.FlushFolder(Path.GetDirectoryName(key.Folder)!);
+            }, HungFolderGuard.SlowSeconds);
             locals.SaveEntry(content.Entry);
-            var folder = locals.OpenFolder(content, key, status);
+            var folder = await HungFolderGuard.RunAsync(
+                status.Donation.Path, () => locals.OpenFolder(content, key, status));
             store.Models.Add(key, donation, []);
             warnings.Clear(new ReplicaWarnings.FileIoProblem(key.Folder));
             await locals.OnCreatedAsync(content, donation, key.Folder, stopping);

@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
@@ -61,8 +62,11 @@ internal readonly record struct DeduplicationCandidateFile(LocalReplica Replica,
         return Enumerable.Range(from, to - from + 1);
     }
 
-    /// <summary>Returns the file's current metadata; null if it is missing or inaccessible.</summary>
-    public FileMetadata? Stat()
+    /// <summary>Returns the file's current metadata; null if it is missing, inaccessible or on a hung disk.</summary>
+    public FileMetadata? Stat() => HungFolderGuard.RunOr(null, Folder.Disk, ReadMetadata);
+
+    /// <summary>As <see cref="Stat"/>, for a thread that may block.</summary>
+    public FileMetadata? ReadMetadata()
     {
         try
         {

@@ -277,7 +277,19 @@ internal sealed class LocalReplica(
         GetSlicesIn(folder, Suspect), GetSlicesIn(folder, Repairing))
     {
         Repairs = _repairs,
+        Disk = folder.Disk,
     };
+
+    /// <summary>Waits for engine work on all of the model's folders, but no longer once one of them is hung.</summary>
+    public async Task WaitUnlessHungAsync(Task work)
+    {
+        var decided = new TaskCompletionSource();
+        var either = Task.WhenAny(work, decided.Task);
+        await Task.WhenAny(Folders.Select(folder => HungFolderGuard.WaitAsync(folder.Disk, either)));
+        // The healthy folders need not be watched for as long as the hung one takes.
+        decided.SetResult();
+        if (work.IsCompleted) await work;
+    }
 
     /// <summary>Returns the torrent's root directory in a folder; the model's file paths are relative to it.</summary>
     public string GetRoot(ReplicaFolder folder) =>
@@ -305,8 +317,9 @@ internal sealed class LocalReplica(
         Stored = torrent,
         SaveFolder = Folders[0].SaveFolder,
         SlicePieces = Folders[0].Files.SlicePieces,
-        Folders = Folders.Length == 1 ? [] : Folders
-            .Select(each => new TorrentSaveFolder(each.SaveFolder, each.Files.SlicePieces, !each.IsWritable)).ToArray(),
+        Volume = Folders[0].EngineVolume,
+        Folders = Folders.Length == 1 ? [] : Folders.Select(each => new TorrentSaveFolder(
+            each.SaveFolder, each.Files.SlicePieces, !each.IsWritable, each.EngineVolume)).ToArray(),
         PieceFolders = Folders.Length == 1 ? default : MapPieces(slice => (byte)Folders.IndexOf(GetFolder(slice))),
         ReadOnly = !Folders.Any(folder => folder.IsWritable),
         Private = IsPrivate,

@@ -24,10 +24,22 @@ internal sealed class ReplicaFolder(LocalModelKey key, Guid? donation, string sa
     public ModelDiskLayout Files => files;
 
     /// <summary>
-    /// The id of the volume that the donated folder was on when the model's files were opened. If the current id
-    /// differs, the folder has been remounted.
+    /// The folder under which <see cref="HungFolderGuard"/> knows this disk: the donated folder, or where the user's
+    /// files are.
+    /// </summary>
+    public string Disk { get; init; } = key.Folder;
+
+    /// <summary>
+    /// The id of the volume that the folder was on when the model's files were opened. If the current id differs, the
+    /// folder has been remounted.
     /// </summary>
     public ulong Volume { get; init; }
+
+    /// <summary>
+    /// The number of the engine's I/O queue for this folder. Each mount of a donated folder has its own; the user's
+    /// folders have one per volume.
+    /// </summary>
+    public ulong EngineVolume => SplitMix64.Mix(Volume) ^ (uint)donation.GetHashCode();
 
     /// <summary>
     /// Whether the folder was writable when the model's files were opened. They are reopened if that changes.

@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
-using Microsoft.Win32.SafeHandles;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
@@ -130,7 +130,7 @@ internal sealed class ReplicaTable
     /// </summary>
     /// <exception cref="IOException">The file is missing, truncated or unreadable.</exception>
     /// <exception cref="UnauthorizedAccessException">Read access is denied.</exception>
-    public void Read(Hash256 model, int file, long offset, Span<byte> buffer)
+    public void Read(Hash256 model, int file, long offset, Memory<byte> buffer)
     {
         var replica = GetLoaded(model);
         Read(replica, replica.Content.Metainfo.Files[file].FirstPiece, offset, buffer);
@@ -140,7 +140,7 @@ internal sealed class ReplicaTable
     /// Reads part of one model file, at an offset from the start of a piece. The file may be stored as several slice
     /// files, or in several folders.
     /// </summary>
-    private void Read(LocalReplica replica, int piece, long offset, Span<byte> buffer)
+    private void Read(LocalReplica replica, int piece, long offset, Memory<byte> buffer)
     {
         var metainfo = replica.Content.Metainfo;
         for (var left = buffer; !left.IsEmpty;)
@@ -155,8 +155,8 @@ internal sealed class ReplicaTable
             var end = Math.Min(file.Bytes, (first + count - file.FirstPiece) * metainfo.PieceLength);
             var part = left[..(int)Math.Clamp(end - start, 0, left.Length)];
             if (part.IsEmpty) throw new EndOfStreamException($"{file.Path} ends at {file.Bytes}");
-            using var handle = File.OpenHandle(Path.Combine(folder.SaveFolder, metainfo.Name, file.Path));
-            ReadExactly(handle, file.Path, start, part);
+            var path = Path.Combine(folder.SaveFolder, metainfo.Name, file.Path);
+            HungFolderGuard.Run(folder.Disk, () => ReadExactly(path, start, part.Span));
             // A slice that has just been moved may have been deleted from the old folder during the read.
             if (replica.GetFolder(slice) != folder) continue;
             offset += part.Length;
@@ -165,8 +165,9 @@ internal sealed class ReplicaTable
         Interlocked.Add(ref _bytesProved, buffer.Length);
     }
 
-    private static void ReadExactly(SafeFileHandle handle, string path, long offset, Span<byte> buffer)
+    private static void ReadExactly(string path, long offset, Span<byte> buffer)
     {
+        using var handle = File.OpenHandle(path);
         for (var done = 0; done < buffer.Length;)
         {
             var read = RandomAccess.Read(handle, buffer[done..], offset + done);

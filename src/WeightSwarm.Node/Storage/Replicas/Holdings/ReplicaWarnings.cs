@@ -39,6 +39,8 @@ internal sealed class ReplicaWarnings(TimeProvider time)
     /// <param name="file">The affected file, if known.</param>
     internal void SetFileError(string folder, string problem, Exception error, string? file = null)
     {
+        // The folder is reported as unavailable, and the operation is repeated when it returns.
+        if (error is VolumeNotRespondingException) return;
         var (subject, text) = (new FileIoProblem(folder), $"{problem}: {error.Message}");
         if (DiskErrorClassifier.IsOutOfDescriptors(error)) SetTooManyOpenFiles(text);
         else if (DiskErrorClassifier.IsAccessDenied(error)

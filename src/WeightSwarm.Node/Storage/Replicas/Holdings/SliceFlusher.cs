@@ -1,4 +1,5 @@
 using WeightSwarm.Node.Networking.Torrents;
+using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
@@ -42,7 +43,9 @@ internal sealed class SliceFlusher(TorrentEngineHost host, ReplicaWorkQueue queu
             await written;
             // The user's own files and read-only disks are never written to, so they need no fsync.
             if (folder.IsWritable)
-                await Task.Run(() => SliceFileMapper.Sync(replica.GetSnapshot(folder), slice), stopping);
+                await HungFolderGuard.RunAsync(
+                    folder.Disk, () => SliceFileMapper.Sync(replica.GetSnapshot(folder), slice),
+                    HungFolderGuard.BackgroundSeconds).WaitAsync(stopping);
             return new ReplicaWorkQueue.SliceFlushed(replica, slice, Problem: null);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or TorrentEngineException)

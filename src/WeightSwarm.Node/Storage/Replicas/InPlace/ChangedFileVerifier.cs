@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Scrub;
 
@@ -56,7 +57,9 @@ internal sealed partial class ChangedFileVerifier(
         {
             await previous;
             using var thread = new DiskReaderThread("reverify", idle: false);
-            var same = await thread.RunAsync(() => FindSame(content, key, stamps, stopping));
+            var reading = thread.RunAsync(() => FindSame(content, key, stamps, stopping));
+            var same = await HungFolderGuard.WaitAsync(InPlaceModelFiles.GetDisk(key.Folder, [.. stamps]), reading)
+                ? await reading : null;
             return new FilesVerified(
                 key, content.Entry.Model, same ?? [], same is null ? [] : [.. stamps.Except(same)]);
         }

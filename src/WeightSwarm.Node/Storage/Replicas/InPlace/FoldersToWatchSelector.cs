@@ -1,5 +1,6 @@
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Node.Storage.Replicas.InPlace;
 
@@ -16,7 +17,11 @@ internal static class FoldersToWatchSelector
 
     /// <summary>Returns the folders to watch for file changes, up to the maximum number of watches.</summary>
     public static HashSet<WatchedFolder> List(IEnumerable<LocalModelFolder> locals) =>
-        [.. locals.SelectMany(List).Distinct().Take(FileDescriptorBudget.Current.FolderWatchers)];
+    [
+        .. locals.SelectMany(local => HungFolderGuard.RunOr(
+                [], InPlaceModelFiles.GetDisk(local.Key.Folder, local.Files), () => List(local).ToList()))
+            .Distinct().Take(FileDescriptorBudget.Current.FolderWatchers),
+    ];
 
     private static IEnumerable<WatchedFolder> List(LocalModelFolder local)
     {

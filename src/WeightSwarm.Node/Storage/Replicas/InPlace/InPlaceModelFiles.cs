@@ -2,6 +2,7 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Node.Storage.Replicas.InPlace;
 
@@ -70,9 +71,24 @@ internal static class InPlaceModelFiles
         Directory.EnumerateFileSystemEntries(saveFolder).Select(e => new DirectoryInfo(e).LinkTarget)
             .FirstOrDefault(target => target is not null);
 
-    /// <summary>Returns the files whose size, timestamp or inode number differs from the recorded one.</summary>
-    public static ImmutableArray<FileChange> FindChanges(string folder, ImmutableArray<UserFileFingerprint> files) =>
-        [.. files.Select(file => DetectChange(folder, file)).OfType<FileChange>()];
+    /// <summary>
+    /// Returns the folder under which <see cref="HungFolderGuard"/> knows the disk of a user's files, without accessing
+    /// that disk.
+    /// </summary>
+    public static string GetDisk(string folder, ImmutableArray<UserFileFingerprint> files) =>
+        ModelSymlinkFolders.FindTargetFolder(folder, files.Select(file => file.Path)) ?? folder;
+
+    /// <summary>
+    /// Returns the files whose size, timestamp or inode number differs from the recorded one; all of them if their disk
+    /// hangs.
+    /// </summary>
+    public static ImmutableArray<FileChange> FindChanges(string folder, ImmutableArray<UserFileFingerprint> files)
+    {
+        var disk = GetDisk(folder, files);
+        return HungFolderGuard.RunOr<ImmutableArray<FileChange>?>(
+                null, disk, () => [.. files.Select(file => DetectChange(folder, file)).OfType<FileChange>()])
+            ?? [.. files.Select(file => new FileChange(file.Path, $"{disk} is not responding") { IsHung = true })];
+    }
 
     /// <summary>
     /// Returns a file's new metadata if its contents have probably survived the change; otherwise null. That is assumed
@@ -126,4 +142,7 @@ internal sealed record FileChange(string Path, string Reason)
 
     /// <summary>Whether the file is merely unreadable for lack of permission.</summary>
     public bool IsDenied { get; init; }
+
+    /// <summary>Whether the file's disk is not responding, so that nothing is known about the file.</summary>
+    public bool IsHung { get; init; }
 }

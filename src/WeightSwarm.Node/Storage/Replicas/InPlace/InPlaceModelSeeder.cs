@@ -2,6 +2,7 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Replicas.Seeding;
 using WeightSwarm.Torrent;
@@ -56,8 +57,13 @@ internal sealed partial class InPlaceModelSeeder(
     }
 
     /// <summary>Permanently stops serving a model from the user's files.</summary>
+    /// <exception cref="VolumeNotRespondingException">Their disk hangs. Nothing was changed.</exception>
     public async Task ForgetAsync(Hash256 model, CancellationToken stopping)
     {
+        // Deleting a folder of links follows them.
+        foreach (var local in store.Models.ListFolders(model).Where(m => m.InPlace))
+            if (InPlaceModelFiles.FindChanges(local.Key.Folder, local.Files) is [{ IsHung: true }, ..])
+                throw new VolumeNotRespondingException(InPlaceModelFiles.GetDisk(local.Key.Folder, local.Files));
         if (table.Models.TryGetValue(model, out var known) && known.InPlace)
         {
             holdings.PublishDropped(model);
@@ -183,7 +189,7 @@ internal sealed partial class InPlaceModelSeeder(
 
     /// <summary>
     /// Warns of changed files, and starts re-hashing those whose size is the same. Returns the slices that await the
-    /// result, which are reported to peers as temporarily unavailable, not lost.
+    /// result or a hung disk, which are reported to peers as temporarily unavailable, not lost.
     /// </summary>
     private async Task<SliceSet> ReportChangesAsync(
         ValidatedModelMetadata content, LocalModelFolder local, ImmutableArray<FileChange> changes, SliceSet served,
@@ -192,6 +198,7 @@ internal sealed partial class InPlaceModelSeeder(
         var certain = changes.RemoveAll(change => verifier.IsUndecided(local.Key, change));
         if (!certain.IsEmpty || changes.IsEmpty) UpdateWarning(content.Entry, local, certain);
         verifier.Start(content, local.Key, changes, stopping);
+        certain = certain.RemoveAll(change => change.IsHung);
         // A model has one set of away slices, which belongs to its donated folders if it has any.
         var isDonated = store.Models.ListFolders(local.Key.Model).Any(folder => !folder.InPlace);
         var away = isDonated ? SliceSet.Empty
@@ -215,7 +222,7 @@ internal sealed partial class InPlaceModelSeeder(
     {
         warnings.ClearModel(key.Model);
         foreach (var old in store.Models.List().Where(m => m.InPlace && m.Key.Model == key.Model && m.Key != key))
-            if (InPlaceModelFiles.FindChanges(old.Key.Folder, old.Files).Length == old.Files.Length)
+            if (InPlaceModelFiles.FindChanges(old.Key.Folder, old.Files).Count(c => !c.IsHung) == old.Files.Length)
             {
                 store.Models.Remove(old.Key);
                 ModelSymlinkFolders.Remove(state, old.Key.Folder);
@@ -228,7 +235,7 @@ internal sealed partial class InPlaceModelSeeder(
     {
         var model = content.Entry.ModelId;
         _changed.Remove(model);
-        if (HasNothingToLoad(served, local.Key))
+        if (HasNothingToLoad(served, local.Key) || changes is [{ IsHung: true }, ..])
         {
             _changed[model] = content;
             return;
@@ -236,8 +243,9 @@ internal sealed partial class InPlaceModelSeeder(
         var unchanged = local.Files.Select(file => file.Path).Except(changes.Select(change => change.Path)).ToHashSet();
         var isComplete = content.Metainfo.Files.All(file => file.Bytes == 0 || unchanged.Contains(file.Path));
         if (!isComplete)
-            InPlaceModelFiles.LinkUnchanged(
-                content.Metainfo, local.Key.Folder, InPlaceModelFiles.GetUnchangedFolder(state, model), unchanged);
+            await HungFolderGuard.RunAsync(
+                InPlaceModelFiles.GetDisk(local.Key.Folder, local.Files), () => InPlaceModelFiles.LinkUnchanged(
+                    content.Metainfo, local.Key.Folder, InPlaceModelFiles.GetUnchangedFolder(state, model), unchanged));
         await locals.ServeInPlaceAsync(content, local with { Verified = served }, isComplete, stopping);
     }
 
@@ -259,9 +267,10 @@ internal sealed partial class InPlaceModelSeeder(
             if (warnings.Clear(subject)) LogUnchanged(entry.Model, key.Folder);
             return;
         }
-        var folder = ModelSymlinkFolders.GetOwnerFolder(state, key.Folder);
+        var folder = InPlaceModelFiles.GetDisk(key.Folder, local.Files);
         var more = changes.Length > MaxListed ? $", and {changes.Length - MaxListed} more" : "";
-        var description = string.Join(", ", changes.Take(MaxListed).Select(change => change.Reason)) + more;
+        var description = changes[0].IsHung ? "its volume is not responding"
+            : string.Join(", ", changes.Take(MaxListed).Select(change => change.Reason)) + more;
         var isNew = warnings.Set(
             subject, $"{entry.Model}: no longer fully served from {folder}: {description}",
             SuggestRemedy(entry, local, changes, isLinkFolder: folder != key.Folder), key.Model);
@@ -272,6 +281,7 @@ internal sealed partial class InPlaceModelSeeder(
         CatalogueEntry entry, LocalModelFolder local, ImmutableArray<FileChange> changes, bool isLinkFolder)
     {
         var folder = local.Key.Folder;
+        if (changes[0].IsHung) return "Check its disk or file server; the files are served again once it responds";
         if (changes.All(change => change.IsDenied))
             return "To serve them again, " +
                 FileAccessCheck.SuggestReadAccess([.. changes.Select(change => Path.Combine(folder, change.Path))]);

@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
@@ -26,11 +27,18 @@ internal sealed class LocalModelSeeder(
     {
         var (key, entry) = (local.Key, content.Entry);
         var saveFolder = InPlaceModelFiles.GetSaveFolder(state, key.Model);
-        InPlaceModelFiles.Link(content.Metainfo, key.Folder, saveFolder);
+        var disk = InPlaceModelFiles.GetDisk(key.Folder, local.Files);
+        var volume = HungFolderGuard.Run(disk, () =>
+        {
+            InPlaceModelFiles.Link(content.Metainfo, key.Folder, saveFolder);
+            return FileChangeStamp.Read(disk)?.Device ?? 0;
+        });
         var folder = new ReplicaFolder(
             key, donation: null, isComplete ? saveFolder : InPlaceModelFiles.GetUnchangedFolder(state, key.Model),
             ModelDiskLayout.CreateWhole(content.Metainfo))
         {
+            Disk = disk,
+            Volume = volume,
             Scan = { IsFlagged = store.Models.Flags.Has(key, ModelFolderStateKey.Scan) },
         };
         var suspect = SliceSet.Create(store.Scrubs.ListSuspect(key));
@@ -93,6 +101,7 @@ internal sealed class LocalModelSeeder(
         return new ReplicaFolder(
             key, status.Donation.Id, key.Folder, ModelDiskLayout.Open(original, areCut, key.Folder))
         {
+            Disk = status.Donation.Path,
             Volume = status.Volume,
             IsWritable = status.IsWritable,
             Partial = marks.GetPartial(key),

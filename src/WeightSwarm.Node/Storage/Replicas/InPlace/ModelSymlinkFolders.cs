@@ -1,5 +1,6 @@
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Node.Storage.Replicas.InPlace;
 
@@ -10,6 +11,7 @@ namespace WeightSwarm.Node.Storage.Replicas.InPlace;
 internal static class ModelSymlinkFolders
 {
     private const int NameLength = 16;
+    private const string RootName = "adopted";
 
     /// <summary>
     /// Creates a folder of symbolic links to a model's files, and returns its absolute path. The same files always
@@ -48,8 +50,10 @@ internal static class ModelSymlinkFolders
     public static string GetOwnerFolder(StateFolder state, string folder)
     {
         if (!IsLinkFolder(state, folder) || !Directory.Exists(folder)) return folder;
-        var target = Directory.EnumerateFiles(folder, "*", SearchOption.AllDirectories)
-            .Select(file => new FileInfo(file).LinkTarget).FirstOrDefault(target => target is not null);
+        // Listing a folder follows its links.
+        var target = HungFolderGuard.RunOr(null, folder, () => Directory
+            .EnumerateFiles(folder, "*", SearchOption.AllDirectories)
+            .Select(file => new FileInfo(file).LinkTarget).FirstOrDefault(target => target is not null));
         return Path.GetDirectoryName(target) ?? folder;
     }
 
@@ -73,9 +77,17 @@ internal static class ModelSymlinkFolders
                 models.Move(key, folder);
     }
 
+    /// <summary>
+    /// Returns the folder that the first link among <paramref name="files"/> points into, without following it; null
+    /// unless <paramref name="folder"/> is a generated folder of symbolic links.
+    /// </summary>
+    public static string? FindTargetFolder(string folder, IEnumerable<string> files) =>
+        folder.Split('/') is not [.., RootName, { Length: NameLength }] ? null : Path.GetDirectoryName(files
+            .Select(file => new FileInfo(Path.Combine(folder, file)).LinkTarget).FirstOrDefault(to => to is not null));
+
     private static bool IsLinkFolder(StateFolder state, string folder) =>
         Path.GetDirectoryName(folder) == GetRoot(state);
 
     // Resolve symbolic links, to match the paths that a folder scan returns.
-    private static string GetRoot(StateFolder state) => Path.Combine(Posix.RealPath(state.FolderPath), "adopted");
+    private static string GetRoot(StateFolder state) => Path.Combine(Posix.RealPath(state.FolderPath), RootName);
 }

@@ -2,6 +2,7 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Scrub;
 
 namespace WeightSwarm.Node.Storage.Replicas.InPlace;
@@ -25,14 +26,18 @@ internal sealed partial class UnchangedContentDetector(
         ValidatedModelMetadata content, LocalModelFolder local, CancellationToken stopping)
     {
         var folder = local.Key.Folder;
-        var now = local.Files.ToImmutableDictionary(
-            file => file, file => InPlaceModelFiles.FindRenewedStamp(folder, file));
-        var renewed = local.Files.Where(file => now[file] is not null).ToArray();
+        var disk = InPlaceModelFiles.GetDisk(folder, local.Files);
+        var now = HungFolderGuard.RunOr(
+            [], disk,
+            () => local.Files.ToDictionary(file => file, file => InPlaceModelFiles.FindRenewedStamp(folder, file)));
+        var renewed = local.Files.Where(file => now.GetValueOrDefault(file) is not null).ToArray();
         if (renewed.Length == 0) return local;
         Random.Shared.Shuffle(renewed);
         var sampled = renewed.Take(MaxSampledFiles).Select(file => file.Path).ToHashSet(StringComparer.Ordinal);
-        var changed = await Task.Run(() => FindChanged(content, local, sampled), stopping);
-        if (changed.Count == renewed.Length) return local;
+        var changed = await Task.Run(
+            () => HungFolderGuard.RunOr(
+                null, disk, () => FindChanged(content, local, sampled), HungFolderGuard.SlowSeconds), stopping);
+        if (changed is null || changed.Count == renewed.Length) return local;
         var known = local with
         {
             Files = [.. local.Files.Select(file => changed.Contains(file.Path) ? file : now[file] ?? file)],

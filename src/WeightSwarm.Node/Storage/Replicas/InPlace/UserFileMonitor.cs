@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 
 namespace WeightSwarm.Node.Storage.Replicas.InPlace;
@@ -90,7 +91,8 @@ internal sealed partial class UserFileMonitor(
             watcher!.Dispose();
         }
         foreach (var folder in wanted)
-            if (!_watchers.ContainsKey(folder) && !_unwatchable.ContainsKey(folder) && Directory.Exists(folder.Path))
+            if (!_watchers.ContainsKey(folder) && !_unwatchable.ContainsKey(folder)
+                && HungFolderGuard.RunOr(false, folder.Path, () => Directory.Exists(folder.Path)))
                 StartWatcher(folder);
     }
 
@@ -110,7 +112,7 @@ internal sealed partial class UserFileMonitor(
             watcher.Deleted += (_, _) => OnEntryChanged(folder);
             watcher.Renamed += (_, _) => OnEntryChanged(folder);
             watcher.Error += (_, error) => OnWatcherError(folder, error.GetException());
-            watcher.EnableRaisingEvents = true;
+            HungFolderGuard.Run(folder.Path, () => watcher.EnableRaisingEvents = true, HungFolderGuard.SlowSeconds);
             _watchers[folder] = watcher;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)

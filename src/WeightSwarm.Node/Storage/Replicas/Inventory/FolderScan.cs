@@ -68,7 +68,8 @@ internal sealed class FolderScan
             (isLacking ? incomplete : elsewhere).Add(slice);
             if (Folder.IsWritable)
                 freed += ModelFolderInspector.ListRanges(_model, slice).Sum(range => ZeroBlockDeallocator.Punch(
-                    range, isLacking, Replica.WriteLock, () => isLoaded() && Replica.IsUnwritten(Folder, slice)));
+                    Folder.Disk, range, isLacking, Replica.WriteLock,
+                    () => isLoaded() && Replica.IsUnwritten(Folder, slice)));
         }
         var duplicates = ModelFolderInspector.FindSlicesWithData(_model, SliceSet.Create(elsewhere), _includeLinked);
         return new FolderScanFindings(SliceSet.Create(intact), SliceSet.Create(incomplete), duplicates, freed);

@@ -58,7 +58,8 @@ internal sealed partial class UnrecordedSliceScanner(
     public async Task<SliceSet> FindUnknownAsync(LocalReplica replica, ReplicaFolder folder)
     {
         var scan = new FolderScan(replica, folder, store);
-        var (withData, fingerprint) = await Task.Run(() => (scan.FindSlicesWithData(), scan.ReadFingerprint()));
+        var (withData, fingerprint) =
+            await HungFolderGuard.RunAsync(folder.Disk, () => (scan.FindSlicesWithData(), scan.ReadFingerprint()));
         var incomplete = folder.Scan.Scanned?.Fingerprint == fingerprint ? folder.Scan.Incomplete : SliceSet.Empty;
         return SliceSet.Create(withData.Slices.Except(incomplete.Slices)
             .Where(slice => replica.GetFolder(slice) != folder || !replica.Dropped.Contains(slice)));
@@ -113,10 +114,12 @@ internal sealed partial class UnrecordedSliceScanner(
         if (!IsLoaded()) return null;
         try
         {
-            var fingerprint = await Task.Run(scan.ReadFingerprint, CancellationToken.None);
+            var fingerprint = await HungFolderGuard.RunAsync(scan.Folder.Disk, scan.ReadFingerprint);
             if (!isDue(fingerprint)) return new ScanCompleted(scan, fingerprint, Findings: null);
             using var thread = new DiskReaderThread("scan", idle: false);
-            var findings = await thread.RunAsync(() => scan.Read(scan.FindSlicesWithData(), readers(), IsLoaded));
+            var findings = await thread.RunAsync(
+                scan.Folder.Disk, () => scan.Read(scan.FindSlicesWithData(), readers(), IsLoaded),
+                HungFolderGuard.NoLimit);
             return IsLoaded() ? new ScanCompleted(scan, fingerprint, findings) : null;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -135,7 +138,7 @@ internal sealed partial class UnrecordedSliceScanner(
         await torrents.CloseAsync(replica, stopping);
         // The engine may have written unverified blocks over a slice that it was fetching here.
         if (found.Exists(slice => !replica.IsUnwritten(folder, slice))
-            && await Task.Run(scan.ReadFingerprint) != fingerprint)
+            && HungFolderGuard.RunOr<long?>(null, folder.Disk, () => scan.ReadFingerprint()) != fingerprint)
             found.RemoveAll(slice => !replica.IsUnwritten(folder, slice));
         foreach (var slice in found)
         {

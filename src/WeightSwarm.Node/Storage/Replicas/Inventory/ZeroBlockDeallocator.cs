@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Node.Storage.Replicas.Inventory;
 
@@ -15,13 +16,15 @@ internal static class ZeroBlockDeallocator
     /// Deallocates a range's all-zero blocks, and returns the bytes freed. Skips a range unless it starts with zeros,
     /// or failed verification despite having no holes.
     /// </summary>
+    /// <param name="disk">The donated folder.</param>
     /// <param name="range">Must belong to a slice that is not stored in this folder.</param>
     /// <param name="isKnownIncomplete">Whether the slice failed verification.</param>
     /// <param name="writeLock">Held while a block is read and punched, so that no writer comes in between.</param>
     /// <param name="isUnused">Called under the lock; false ends the work.</param>
     /// <exception cref="IOException">The disk failed.</exception>
     /// <exception cref="UnauthorizedAccessException">Access is denied.</exception>
-    public static long Punch(SliceFileRange range, bool isKnownIncomplete, Lock writeLock, Func<bool> isUnused)
+    public static long Punch(
+        string disk, SliceFileRange range, bool isKnownIncomplete, Lock writeLock, Func<bool> isUnused)
     {
         // Another model may be writing to a file with other hard links.
         if (FileMetadata.Read(range.Path) is not { Kind: FileKind.File, Links: 1 }) return 0;
@@ -35,11 +38,13 @@ internal static class ZeroBlockDeallocator
             lock (writeLock)
             {
                 if (!isUnused()) break;
-                read = RandomAccess.Read(file, buffer.AsSpan(0, (int)Math.Min(BlockBytes, range.End - at)), at);
+                // The replica loop takes this lock too, so it must not be held by a thread that hangs.
+                var block = buffer.AsMemory(0, (int)Math.Min(BlockBytes, range.End - at));
+                read = HungFolderGuard.Run(disk, () => RandomAccess.Read(file, block.Span, at));
                 var isZero = read > 0 && !buffer.AsSpan(0, read).ContainsAnyExcept((byte)0);
                 looksFilled |= isZero;
                 if (read == 0 || !looksFilled) break;
-                if (isZero && !PunchBlock(range, at, read)) break;
+                if (isZero && !HungFolderGuard.Run(disk, () => PunchBlock(range, at, read))) break;
                 if (isZero) freed += read;
             }
             at = SparseFiles.FindData(file, at + read);

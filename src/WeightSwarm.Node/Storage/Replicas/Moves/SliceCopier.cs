@@ -1,5 +1,6 @@
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Replicas.Inventory;
 using WeightSwarm.Node.Storage.Scrub;
@@ -28,17 +29,19 @@ internal sealed class SliceCopier(
         var metainfo = source.Content.Metainfo.WithHashes();
         var (from, to) =
             (new LocalPieceSource(source.Root, source.Files), new LocalPieceSource(target.Root, target.Files));
-        var (isStarted, isComplete) = (ModelFolderInspector.CountDataBytes(target, slice) > 0, true);
+        var (isStarted, isComplete) = (Use(target, () => ModelFolderInspector.CountDataBytes(target, slice)) > 0, true);
         var (first, count) = source.Content.Entry.GetPieceRange(slice);
         for (var piece = first; piece < first + count; piece++)
         {
             ThrowIfUnwanted();
-            var bytes = _buffer.AsSpan(0, (int)metainfo.GetPieceBytes(piece));
-            if (isStarted && to.TryRead(metainfo, piece, bytes)) continue;
-            if (from.TryRead(metainfo, piece, bytes)) Write(piece, bytes);
+            var bytes = _buffer.AsMemory(0, (int)metainfo.GetPieceBytes(piece));
+            if (isStarted && Use(target, () => to.TryRead(metainfo, piece, bytes.Span))) continue;
+            if (Use(source, () => from.TryRead(metainfo, piece, bytes.Span))) WriteIfWanted(piece, bytes);
             else isComplete = false;
         }
-        if (isComplete) SliceFileMapper.Sync(target, slice);
+        if (isComplete)
+            HungFolderGuard.Run(
+                target.Disk, () => SliceFileMapper.Sync(target, slice), HungFolderGuard.BackgroundSeconds);
         return isComplete;
     }
 
@@ -50,26 +53,36 @@ internal sealed class SliceCopier(
         while (!reading.IsDone)
         {
             ThrowIfUnwanted();
-            if (reading.VerifyNextPiece().Bad is { } bad) return bad;
+            if (Use(target, reading.VerifyNextPiece).Bad is { } bad) return bad;
         }
         return null;
+    }
+
+    private static T Use<T>(StoredModelSnapshot folder, Func<T> operation) => HungFolderGuard.Run(
+        folder.Disk, () => DiskReaderThread.RunAtPriority(ScrubSyscalls.LowestBestEffort, operation),
+        HungFolderGuard.SlowSeconds);
+
+    // The replica loop takes this lock too, so it must not be held by a thread that hangs.
+    private void WriteIfWanted(int piece, ReadOnlyMemory<byte> bytes)
+    {
+        lock (writeLock)
+        {
+            ThrowIfUnwanted();
+            HungFolderGuard.Run(target.Disk, () => Write(piece, bytes.Span), HungFolderGuard.SlowSeconds);
+        }
     }
 
     private void Write(int piece, ReadOnlySpan<byte> bytes)
     {
         var file = target.Files.GetFile(piece);
         var path = Path.Combine(target.Root, file.Path);
-        lock (writeLock)
-        {
-            ThrowIfUnwanted();
-            // Creating the parents of an unmounted folder would fill the disk underneath it.
-            if (!Directory.Exists(target.Key.Folder)) throw new IOException($"{target.Key.Folder} is missing");
-            Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-            FileWriteProtection.TryClear(path);
-            using var handle = File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.Write, FileShare.ReadWrite);
-            if (RandomAccess.GetLength(handle) < file.Bytes) RandomAccess.SetLength(handle, file.Bytes);
-            RandomAccess.Write(handle, bytes, (piece - file.FirstPiece) * target.Content.Metainfo.PieceLength);
-        }
+        // Creating the parents of an unmounted folder would fill the disk underneath it.
+        if (!Directory.Exists(target.Key.Folder)) throw new IOException($"{target.Key.Folder} is missing");
+        Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+        FileWriteProtection.TryClear(path);
+        using var handle = File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.Write, FileShare.ReadWrite);
+        if (RandomAccess.GetLength(handle) < file.Bytes) RandomAccess.SetLength(handle, file.Bytes);
+        RandomAccess.Write(handle, bytes, (piece - file.FirstPiece) * target.Content.Metainfo.PieceLength);
     }
 
     private void ThrowIfUnwanted()

@@ -118,9 +118,10 @@ internal sealed partial class SliceMover(
         {
             var known = replica.Folders.FirstOrDefault(folder => folder.Donation == move.Target);
             var snapshot = known is null ? null : replica.GetSnapshot(known);
-            var needed = await Task.Run(
-                () => slices.ToDictionary(slice => slice, slice => entry.GetSliceBytes(slice)
-                    - (snapshot is null ? 0 : ModelFolderInspector.CountDataBytes(snapshot, slice))), stopping);
+            var needed = slices.ToDictionary(slice => slice, entry.GetSliceBytes);
+            foreach (var slice in slices.Where(_ => snapshot is not null))
+                needed[slice] -= await HungFolderGuard.RunAsync(
+                    snapshot!.Disk, () => ModelFolderInspector.CountDataBytes(snapshot, slice));
             // Nothing is written for slices that the target already serves.
             foreach (var slice in slices.Where(slice => snapshot?.Held.Contains(slice) == true)) needed[slice] = 0;
             await trash.FreeSpaceAsync(move.Target, needed.Values.Sum(), stopping);
@@ -198,6 +199,7 @@ internal sealed partial class SliceMover(
 
     private void OnFailed(MoveBatch batch, Exception error)
     {
+        if (error is VolumeNotRespondingException) return;
         var (model, retry) = (batch.Replica.Entry.Model, TimeSpan.FromMilliseconds(RetryMs));
         LogFailed(model, batch.Source.SaveFolder, error.Message);
         ledger.OnWriteFailed(batch.Target.Donation!.Value, retry, 30 * retry);

@@ -1,3 +1,4 @@
+using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Scrub;
 
@@ -26,7 +27,8 @@ internal sealed class AdjacentSliceVerifier(Func<IScrubReader> readers, StoredSl
         var slice = replica.Entry.GetSliceIndex(piece);
         if (replica[slice] != SliceState.Held) return;
         var model = replica.GetSnapshot(replica.GetFolder(slice));
-        var (_, bad) = await Task.Run(new SliceVerifier(model, slice, piece, readers(), startedMs: 0).VerifyNextPiece);
+        var (_, bad) = await HungFolderGuard.RunAsync(
+            model.Disk, new SliceVerifier(model, slice, piece, readers(), startedMs: 0).VerifyNextPiece);
         // A file that cannot be opened for now says nothing about its contents.
         if (bad is { IsInconclusive: false, Fault: not PieceFault.AccessDenied })
             holdings.MarkSuspect(replica, slice, bad.Detail);

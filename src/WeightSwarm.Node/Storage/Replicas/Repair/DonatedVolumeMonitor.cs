@@ -57,9 +57,10 @@ internal sealed partial class DonatedVolumeMonitor(
         var key = folder.Key;
         if (status is null || key.Folder != DonatedFolderStructure.GetModelFolder(status.Donation.Path, key.Model))
             return true;
-        return folder.UnreadablePath is { } path
-            ? status.State == DonatedFolderState.Away || !FileAccessCheck.IsReadDenied(path)
-            : status.IsWritable || status.State != DonatedFolderState.Away && Directory.Exists(key.Folder);
+        if (status.State == DonatedFolderState.Away) return folder.UnreadablePath is not null;
+        return folder.UnreadablePath is null && status.IsWritable || HungFolderGuard.RunOr(
+            false, status.Donation.Path, () => folder.UnreadablePath is { } path
+                ? !FileAccessCheck.IsReadDenied(path) : Directory.Exists(key.Folder));
     }
 
     private void TrackAvailability(DonatedFolderStatus status)

@@ -111,7 +111,10 @@ internal sealed partial class SliceRepair(
         if (fresh.IsEmpty) return;
         foreach (var bad in fresh) replica.Pieces.MarkCorrupt(bad.Piece);
         await torrents.CloseAsync(replica, stopping);
-        if (folder.IsWritable) await Task.Run(() => quarantine.Add(replica.GetSnapshot(folder), fresh), stopping);
+        if (folder.IsWritable)
+            await Task.Run(() => HungFolderGuard.TryRun(
+                folder.Disk, () => quarantine.Add(replica.GetSnapshot(folder), fresh), HungFolderGuard.SlowSeconds),
+                stopping);
         await torrents.ReopenAsync(replica, replica.GetPresentPieces(), stopping);
     }
 
@@ -152,8 +155,8 @@ internal sealed partial class SliceRepair(
         var (slice, donation) = (finding.Slice, replica.GetFolder(finding.Slice).Donation!.Value);
         var model = replica.GetSnapshot(replica.GetFolder(slice));
         if (finding.Bad.All(bad => bad.Fault is PieceFault.HashMismatch or PieceFault.AccessDenied)) return true;
-        var bytes = replica.Entry.GetSliceBytes(slice) - await Task.Run(
-            () => ModelFolderInspector.CountDataBytes(model, slice));
+        var bytes = replica.Entry.GetSliceBytes(slice) - await HungFolderGuard.RunAsync(
+            model.Disk, () => ModelFolderInspector.CountDataBytes(model, slice));
         if (bytes <= 0) return true;
         holdings.EndReservation(replica, slice);
         // The recorded usage may still include the data that has gone.
@@ -193,7 +196,8 @@ internal sealed partial class SliceRepair(
                     new ReplicaWarnings.MissingFilesProblem(path), $"{replica.Entry.Model}: {file} is missing",
                     $"If the folder is on a pool of disks, mount all of them{ContainerEnvironment.MountAdvice}. " +
                     "The missing file is served again when it reappears, or is fetched from a node that has it",
-                    replica.Entry.ModelId, () => IsOver() || File.Exists(file));
+                    replica.Entry.ModelId,
+                    () => IsOver() || HungFolderGuard.RunOr(false, folder.Disk, () => File.Exists(file)));
             return;
         }
         if (willFetch) return;

@@ -78,10 +78,12 @@ internal sealed partial class UnrecordedReplicaFinder(
         var folders = known.Select(m => m.Key).ToHashSet();
         var links = Path.Combine(state.FolderPath, "in-place");
         foreach (var (model, saveFolder) in DonatedFolderStructure.ListModelFolders(links))
-            if (!inPlace.Contains(model) && InPlaceModelFiles.FindOwnerFolder(saveFolder) is { } ownerFolder)
+            if (!inPlace.Contains(model) && HungFolderGuard.RunOr(
+                    null, saveFolder, () => InPlaceModelFiles.FindOwnerFolder(saveFolder)) is { } ownerFolder)
                 await RebuildAsync(new LocalModelKey(model, ownerFolder), donation: null, cancellation);
         foreach (var donation in ledger.GetStatus().Where(IsSearched).Select(d => d.Donation))
-            foreach (var (model, folder) in DonatedFolderStructure.ListModels(donation.Path))
+            foreach (var (model, folder) in HungFolderGuard.RunOr(
+                    [], donation.Path, () => DonatedFolderStructure.ListModels(donation.Path).ToList()))
                 if (!folders.Contains(new LocalModelKey(model, folder)))
                     await RebuildAsync(new LocalModelKey(model, folder), donation.Id, cancellation);
     }
@@ -89,8 +91,8 @@ internal sealed partial class UnrecordedReplicaFinder(
     private async Task RebuildAsync(LocalModelKey key, Guid? donation, CancellationToken cancellation)
     {
         if ((table.GetContent(key.Model) ?? await FindContentAsync(key.Model, cancellation)) is not { } content) return;
-        ImmutableArray<UserFileFingerprint> files =
-            donation is null ? InPlaceModelFiles.ReadStamps(content.Manifest, key.Folder) : [];
+        ImmutableArray<UserFileFingerprint> files = donation is not null ? []
+            : HungFolderGuard.RunOr([], key.Folder, () => InPlaceModelFiles.ReadStamps(content.Manifest, key.Folder));
         // The user's disk is unavailable; a later pass checks it again.
         if (donation is null && files.IsEmpty) return;
         queue.Post(

@@ -3,6 +3,7 @@ using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.Networking.Tunnels;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Torrent;
 
@@ -36,6 +37,9 @@ internal sealed partial class ModelTorrentManager(
         // missing, the engine checks the folder.
         var startsIdle = replica.Addition == 0 && !replica.Content.Metainfo.HasHashes
             && await Task.Run(() => OnDiskMetainfoFactory.HasAllFiles(replica), stopping);
+        // A model on a hung disk is added all the same. It is then unloaded, and reported as away instead of lost.
+        var first = replica.Folders[0];
+        var hasSaveFolder = HungFolderGuard.RunOr(true, first.Disk, () => Directory.Exists(first.SaveFolder));
         replica.Content = replica.Content.Detach(store.Content);
         if (replica.Addition == 0)
         {
@@ -50,6 +54,7 @@ internal sealed partial class ModelTorrentManager(
             var spec = replica.CreateTorrentSpec(hybrid) with
             {
                 StartsIdle = startsIdle,
+                HasSaveFolder = hasSaveFolder,
                 PiecePriorities = replica.GetPriorities(),
                 VerifiedPieces = trustedPieces ?? replica.GetVerifiedPieces(),
                 AdditionId = replica.Addition,
@@ -71,9 +76,7 @@ internal sealed partial class ModelTorrentManager(
         // Removing the torrent would fail a flush that is waiting for it.
         await replica.EngineFlush.WaitAsync(_flushTimeout, stopping)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await v1Torrents.DropAsync(replica, stopping);
-        if (replica.IsShared) await Engine.RemoveAsync(replica.Key, stopping);
-        replica.RestartAtMs = null;
+        await RemoveAsync(replica, stopping);
     }
 
     /// <summary>
@@ -130,32 +133,20 @@ internal sealed partial class ModelTorrentManager(
         await ReopenAsync(replica, trustedPieces: null, stopping);
     }
 
-    public Task CancelAndUnloadAsync(LocalReplica replica, CancellationToken stopping) =>
-        CancelAndUnloadAsync(replica, Timeout.InfiniteTimeSpan, stopping);
-
-    /// <summary>
-    /// Reports a model's fetches as failed, and unloads it. Returns whether its files were closed in time.
-    /// </summary>
-    public Task<bool> CancelAndUnloadAsync(LocalReplica replica, TimeSpan timeout, CancellationToken stopping)
+    /// <summary>Reports a model's fetches as failed, and unloads it.</summary>
+    public Task CancelAndUnloadAsync(LocalReplica replica, CancellationToken stopping)
     {
         FailFetches(replica);
-        return UnloadAsync(replica, timeout, stopping);
+        return UnloadAsync(replica, stopping);
     }
 
     /// <summary>Stops serving and fetching a model. Its files and records are kept.</summary>
-    public Task UnloadAsync(LocalReplica replica, CancellationToken stopping) =>
-        UnloadAsync(replica, Timeout.InfiniteTimeSpan, stopping);
-
-    private async Task<bool> UnloadAsync(LocalReplica replica, TimeSpan timeout, CancellationToken stopping)
+    public async Task UnloadAsync(LocalReplica replica, CancellationToken stopping)
     {
         foreach (var slice in replica.Reserved.Keys.ToList()) holdings.EndReservation(replica, slice);
-        var isV1Removed = await v1Torrents.DropAsync(replica, timeout, stopping);
-        var isRemoved = !replica.IsShared
-            || await host.RemoveAsync(replica.Key, isV1Removed ? timeout : TimeSpan.Zero, stopping);
-        replica.RestartAtMs = null;
+        await RemoveAsync(replica, stopping);
         replica.Origin?.Dispose();
         table.Models.TryRemove(replica.Entry.ModelId, out _);
-        return isV1Removed && isRemoved;
     }
 
     /// <summary>Sets the engine's piece priorities so that it requests only wanted pieces.</summary>
@@ -176,6 +167,13 @@ internal sealed partial class ModelTorrentManager(
         table.Models.TryGetValue(model, out var replica) && replica.IsShared
             ? Engine.ConnectPeerAsync(replica.Key, peer, stopping)
             : Task.CompletedTask;
+
+    private async Task RemoveAsync(LocalReplica replica, CancellationToken stopping)
+    {
+        await v1Torrents.DropAsync(replica, stopping);
+        if (replica.IsShared) await replica.WaitUnlessHungAsync(Engine.RemoveAsync(replica.Key, stopping));
+        replica.RestartAtMs = null;
+    }
 
     private void FailFetches(LocalReplica replica)
     {

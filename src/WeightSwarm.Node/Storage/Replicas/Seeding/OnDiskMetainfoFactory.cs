@@ -2,6 +2,7 @@ using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Torrent;
 
@@ -31,10 +32,10 @@ internal static class OnDiskMetainfoFactory
     {
         try
         {
-            return replica.Folders.All(folder => folder.Files.All.All(file =>
+            return replica.Folders.All(folder => HungFolderGuard.Run(folder.Disk, () => folder.Files.All.All(file =>
                 GetNeededBytes(replica, folder, file) is not { } needed
                 || FileChangeStamp.Read(Path.Combine(folder.SaveFolder, replica.Content.Metainfo.Name, file.Path))
-                    is { Kind: FileKind.File } found && found.Bytes >= needed));
+                    is { Kind: FileKind.File } found && found.Bytes >= needed)));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

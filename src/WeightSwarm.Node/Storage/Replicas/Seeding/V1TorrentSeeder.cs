@@ -25,6 +25,7 @@ internal sealed partial class V1TorrentSeeder(TorrentEngineHost host, ILogger<V1
             var spec = replica.CreateTorrentSpec(OnDiskMetainfoFactory.DescribeVersion1(replica)) with
             {
                 StartsIdle = true,
+                HasSaveFolder = true,
                 PiecePriorities = new byte[replica.Entry.Pieces],
                 VerifiedPieces = replica.GetVerifiedPieces(),
                 ReadOnly = true,
@@ -37,17 +38,12 @@ internal sealed partial class V1TorrentSeeder(TorrentEngineHost host, ILogger<V1
         }
     }
 
-    public Task DropAsync(LocalReplica replica, CancellationToken stopping) =>
-        DropAsync(replica, Timeout.InfiniteTimeSpan, stopping);
-
-    /// <summary>Removes a model's v1 torrent. Returns whether the engine closed its files in time.</summary>
-    public async Task<bool> DropAsync(LocalReplica replica, TimeSpan timeout, CancellationToken stopping)
+    /// <summary>Removes a model's v1 torrent.</summary>
+    public async Task DropAsync(LocalReplica replica, CancellationToken stopping)
     {
-        replica.V1Held = SliceSet.Empty;
-        if (replica.V1Key.Length == 0) return true;
         var key = replica.V1Key;
-        replica.V1Key = "";
-        return await host.RemoveAsync(key, timeout, stopping);
+        (replica.V1Key, replica.V1Held) = ("", SliceSet.Empty);
+        if (key.Length > 0) await replica.WaitUnlessHungAsync(host.Engine.RemoveAsync(key, stopping));
     }
 
     [LoggerMessage(2041, LogLevel.Warning, "{Model} is not served to BitTorrent v1-only clients: {Problem}")]
