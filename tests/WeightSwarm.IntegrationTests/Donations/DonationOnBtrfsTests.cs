@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.IntegrationTests.Daemon.Support;
+using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 
@@ -41,6 +42,22 @@ public sealed class DonationOnBtrfsTests : IDisposable
         // Also rejected through the mount that contains both subvolumes.
         var again = _ledger.Donate(400 * Mega, volume.At("all", "second", "donation"));
         Assert.Equal(DonateOutcome.TooLargeForVolume, again.Outcome);
+    }
+
+    [BtrfsFact]
+    public void DataInASnapshot_IsShared_AndLaterDataIsNot()
+    {
+        const int MiB = ModelFolder.MiB;
+        using var volume = new BtrfsVolume(200 * Mega);
+        using var file = File.OpenHandle(volume.At("all", "first", "weights"), FileMode.Create, FileAccess.ReadWrite);
+        RandomAccess.Write(file, new byte[MiB], 0);
+        RandomAccess.FlushToDisk(file);
+        Assert.False(SparseFiles.IsShared(file, 0, MiB));
+        volume.TakeSnapshot("first");
+        RandomAccess.Write(file, new byte[MiB], MiB);
+        RandomAccess.FlushToDisk(file);
+        Assert.True(SparseFiles.IsShared(file, 0, MiB));
+        Assert.False(SparseFiles.IsShared(file, MiB, 2 * MiB));
     }
 
     [BtrfsFact]

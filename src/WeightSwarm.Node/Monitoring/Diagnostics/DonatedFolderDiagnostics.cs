@@ -25,9 +25,27 @@ internal sealed class DonatedFolderDiagnostics(DonationLedger ledger, NodeStore 
             };
     }
 
-    private static Diagnostic? CheckDonation(DonatedFolderStatus status) => status.Fault is { } fault
-        ? CheckDonation(status, fault) : status.State == DonatedFolderState.Present
-        ? CheckFreeSpace(status) ?? CheckBacklog(status) : null;
+    private Diagnostic? CheckDonation(DonatedFolderStatus status) =>
+        (status.Fault is { } fault ? CheckDonation(status, fault) : null) ?? CheckUnfreed(status)
+        ?? (status is { Fault: null, State: DonatedFolderState.Present }
+            ? CheckFreeSpace(status) ?? CheckBacklog(status) : null);
+
+    /// <summary>Reports a nearly full volume on which deleting copies frees nothing.</summary>
+    private Diagnostic? CheckUnfreed(DonatedFolderStatus status)
+    {
+        var (path, shared) = (status.Donation.Path, ledger.Unfreed.SharedBytes.GetValueOrDefault(status.Donation.Id));
+        if (!status.IsLowOnSpace || status.UnfreedBytes == 0 && shared == 0) return null;
+        var reason = status.UnfreedBytes > 0
+            ? $"deleting {ByteSize.Format(status.UnfreedBytes)} has freed nothing so far, probably because " +
+              "snapshots keep the data"
+            : $"deleting would free nothing, because snapshots or links share its {ByteSize.Format(shared)}";
+        return new Diagnostic(
+            DiagnosticKinds.DiskFull, path,
+            $"The volume of the donated folder {path} has only {ByteSize.Format(status.VolumeFreeBytes)} free, but " +
+            $"this node has stopped deleting copies there: {reason}",
+            "Delete the snapshots or links that keep the folder's files, or free " +
+            $"{ByteSize.Format(status.Donation.ReserveBytes - status.VolumeFreeBytes)} elsewhere on that volume");
+    }
 
     private static Diagnostic? CheckBacklog(DonatedFolderStatus status)
     {

@@ -53,6 +53,19 @@ internal sealed class DonatedFolderStore(Database database, LocalModelFolderStor
     });
 
     /// <summary>
+    /// Returns the bytes that were deleted from a folder without appearing as free space, and the volume's free bytes
+    /// before that; 0 bytes if there are none.
+    /// </summary>
+    public (long Bytes, long FreeBytes) GetUnfreed(Guid id) =>
+        (database.GetMeta($"unfreed_bytes:{id}") ?? 0, database.GetMeta($"unfreed_since_free:{id}") ?? 0);
+
+    public void SaveUnfreed(Guid id, long bytes, long freeBytes) => database.Write(session =>
+    {
+        session.SetMeta($"unfreed_bytes:{id}", bytes == 0 ? null : bytes);
+        session.SetMeta($"unfreed_since_free:{id}", bytes == 0 ? null : freeBytes);
+    });
+
+    /// <summary>
     /// Returns the range of generation numbers expected in a donated folder's marker file; 0 at first. A lower number
     /// reveals a folder restored from a snapshot. The bounds differ only while the file is being rewritten, or after
     /// that was interrupted.

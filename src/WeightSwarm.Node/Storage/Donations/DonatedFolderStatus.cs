@@ -46,6 +46,15 @@ internal sealed record DonatedFolderStatus(
     /// </summary>
     public long MetadataAvailableBytes { get; init; }
 
+    /// <summary>
+    /// Bytes deleted from the volume's donated folders that have not appeared as free space: see
+    /// <see cref="UnfreedSpaceTracker"/>.
+    /// </summary>
+    public long UnfreedBytes { get; init; }
+
+    /// <summary>Whether the folder is available, and its volume has less free space than the reserve.</summary>
+    public bool IsLowOnSpace => State != DonatedFolderState.Away && VolumeFreeBytes < Donation.ReserveBytes;
+
     /// <summary>The folder's <see cref="VolumeInfo.Device"/>; 0 while it is unavailable.</summary>
     public ulong Volume { get; init; }
 

@@ -7,7 +7,8 @@ namespace WeightSwarm.Node.Storage.Donations;
 /// Keeps each donated folder's used and reserved bytes and its write backoff, and computes from them how much space is
 /// available. Not thread-safe: <see cref="DonationLedger"/> calls it under its lock.
 /// </summary>
-internal sealed class DonatedSpaceTracker(DonatedFolderProbe probe, IVolumeInspector volumes, TimeProvider time)
+internal sealed class DonatedSpaceTracker(
+    DonatedFolderProbe probe, IVolumeInspector volumes, UnfreedSpaceTracker unfreed, TimeProvider time)
 {
     private readonly Dictionary<Guid, DonatedFolderUsageTracker> _accounts = [];
     private readonly long _started = time.GetTimestamp();
@@ -44,10 +45,10 @@ internal sealed class DonatedSpaceTracker(DonatedFolderProbe probe, IVolumeInspe
             return CreateAwayStatus(account, donation, DonatedFolderFault.FromReadError(donation.Path, e));
         }
 
-        var reservedOnVolume = _accounts.Values.Where(a => a.Device == volume.Device).Sum(a => a.ReservedBytes);
+        var onVolume = _accounts.Values.Where(a => a.Device == volume.Device).ToList();
         var available = Math.Min(
             donation.QuotaBytes - account.UsedBytes - account.ReservedBytes,
-            volume.FreeBytes - volume.ReserveBytes - reservedOnVolume);
+            volume.FreeBytes - volume.ReserveBytes - onVolume.Sum(a => a.ReservedBytes));
         var isPresent = state == DonatedFolderState.Present;
         if (isPresent)
             fault ??= account.GetRemainingBackoff(Elapsed) > TimeSpan.Zero ? DonatedFolderFault.BackingOff
@@ -60,6 +61,7 @@ internal sealed class DonatedSpaceTracker(DonatedFolderProbe probe, IVolumeInspe
             MetadataBacklogBytes = account.MetadataBacklogBytes,
             MetadataAvailableBytes = Math.Max(0, available),
             IsSuspended = isPresent && fault is not null,
+            UnfreedBytes = onVolume.Sum(a => unfreed.GetBytes(a.Donation)),
             Volume = volume.Device,
             IsWritable = isWritable,
             Generation = generation,

@@ -31,13 +31,16 @@ internal sealed class DonationLedger
         (_store, _self, _volumes, _time) = (store, self, volumes, time);
         _probe = new DonatedFolderProbe(self, volumes);
         _validator = new DonatedFolderValidator(self, stateFolder, volumes, _probe);
-        _accounts = new DonatedSpaceTracker(_probe, volumes, time);
+        Unfreed = new UnfreedSpaceTracker(store);
+        _accounts = new DonatedSpaceTracker(_probe, volumes, Unfreed, time);
         _donations = [.. store.List()];
         foreach (var donation in _donations) _accounts.Open(donation.Id);
         Cache = new CacheEvictionRequests(store.Cache);
     }
 
     public CacheEvictionRequests Cache { get; }
+
+    public UnfreedSpaceTracker Unfreed { get; }
 
     /// <summary>
     /// Donates a folder or changes its quota. A quota of 0 starts emptying the folder to give the space back, or

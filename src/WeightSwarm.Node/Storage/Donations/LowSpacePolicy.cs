@@ -9,7 +9,8 @@ namespace WeightSwarm.Node.Storage.Donations;
 /// Decides when to free donated space after the user's own files have left too little free space on the volume. Short
 /// dips are ignored: data is handed over to peers only after a grace period, and after a further deadline it is deleted
 /// whether or not other replicas exist. Any moment with enough space resets the timer. Only daemon uptime counts,
-/// because peers cannot make copies while it is stopped.
+/// because peers cannot make copies while it is stopped. There is no deadline while earlier deletions have freed
+/// nothing.
 /// </summary>
 internal sealed class LowSpacePolicy(SpaceShortageStore store, Clock clock)
 {
@@ -36,7 +37,8 @@ internal sealed class LowSpacePolicy(SpaceShortageStore store, Clock clock)
     /// Applies the grace period and deadline to a request to free space on a nearly full volume. Returns null during
     /// the grace period. Requests made for other reasons are returned unchanged. Must be called periodically.
     /// </summary>
-    public FreeUpSpaceRequest? Apply(Guid donation, FreeUpSpaceRequest? demand, TimingProfile timings)
+    public FreeUpSpaceRequest? Apply(
+        Guid donation, FreeUpSpaceRequest? demand, TimingProfile timings, long unfreedBytes = 0)
     {
         var now = clock.Now;
         if (demand is not { Reason: SliceDeletionReason.LowSpace })
@@ -53,6 +55,7 @@ internal sealed class LowSpacePolicy(SpaceShortageStore store, Clock clock)
         _shortages[donation] =
             new LowSpacePeriod(durationMs, now.MonotonicMs, shouldSave ? now.MonotonicMs : before.SavedMs);
         var left = GetGracePeriodMs(timings) + GetDeadlineMs(timings) - durationMs;
-        return durationMs < GetGracePeriodMs(timings) ? null : demand with { DeadlineUnixMs = now.UnixMs + left };
+        return durationMs < GetGracePeriodMs(timings) ? null
+            : demand with { DeadlineUnixMs = unfreedBytes > 0 ? null : now.UnixMs + left };
     }
 }

@@ -28,12 +28,12 @@ internal static class SpaceToFreeCalculator
 
     /// <summary>
     /// Returns how many bytes a donated folder must free to meet its quota and its volume's free-space reserve; zero or
-    /// negative if none. Data in the trash counts as used.
+    /// negative if none. Data in the trash counts as used, and deleted data as free even if the volume still keeps it.
     /// </summary>
     public static long GetExcessBytes(DonatedFolderStatus status) =>
         status.State == DonatedFolderState.Away ? 0 : Math.Max(
         status.Donation.Returning ? 0 : status.UsedBytes - status.Donation.QuotaBytes,
-        status.Donation.ReserveBytes - status.VolumeFreeBytes);
+        status.Donation.ReserveBytes - status.VolumeFreeBytes - status.UnfreedBytes);
 
     private static (SliceDeletionReason Reason, long Bytes, long? DeadlineMs)? GetRequiredRelease(
         DonatedFolderStatus status, long spareBytes, NodeDrainRequest? drain)
@@ -45,7 +45,7 @@ internal static class SpaceToFreeCalculator
         if (status.State == DonatedFolderState.Draining) return (SliceDeletionReason.DiskFault, long.MaxValue, null);
         var over = status.UsedBytes - spareBytes - donation.QuotaBytes;
         if (over > 0) return (SliceDeletionReason.Shrink, over, donation.DeadlineMs);
-        var low = donation.ReserveBytes - status.VolumeFreeBytes - spareBytes;
+        var low = donation.ReserveBytes - status.VolumeFreeBytes - status.UnfreedBytes - spareBytes;
         return low > 0 ? (SliceDeletionReason.LowSpace, low, null) : null;
     }
 

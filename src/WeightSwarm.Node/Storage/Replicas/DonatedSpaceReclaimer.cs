@@ -10,6 +10,7 @@ using WeightSwarm.Node.Storage.Replicas.Dedup;
 using WeightSwarm.Node.Storage.Replicas.Donated;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Replicas.InPlace;
+using WeightSwarm.Node.Storage.Replicas.Inventory;
 using WeightSwarm.Node.Storage.Replicas.Moves;
 
 namespace WeightSwarm.Node.Storage.Replicas;
@@ -32,6 +33,7 @@ internal sealed partial class DonatedSpaceReclaimer(
     // For each folder being given back, the monotonic time (ms) since which it has held only unlisted models.
     private readonly Dictionary<Guid, long> _onlyUnlistedSinceMs = [];
     private readonly LowSpacePolicy _lowSpace = new(store.Shortages, clock);
+    private readonly SharedDataFilter _shared = new(table, ledger.Unfreed);
     // Folders whose usage is final: filled holes are punched and identical files are merged.
     private readonly HashSet<Guid> _measured = [];
     private ImmutableArray<FreeUpSpaceRequest> _lastDemands = [];
@@ -46,19 +48,22 @@ internal sealed partial class DonatedSpaceReclaimer(
         // Without a network there are no peers to drain to.
         var drain = store.Drain.Get() is { } order && store.Membership.Get() is not null ? order : null;
         var planner = new SliceMovePlanner(table, donations, clock.Now.MonotonicMs);
-        List<FreeUpSpaceRequest?> all = [];
+        List<FreeUpSpaceRequest?> all = [], catalogued = [];
+        var surveyMs = LowSpacePolicy.GetGracePeriodMs(timings);
         foreach (var status in donations)
         {
-            all.Add(unsharing.GetDemand(status));
-            var isMeasured = IsMeasured(status);
-            if (_lowSpace.Apply(status.Donation.Id, GetDemand(status, drain), timings) is { } demand
-                && (isMeasured || demand.Bytes == long.MaxValue))
-                all.Add(planner.Plan(status, demand, useOtherDonations: drain is null));
+            ledger.Unfreed.Update(status);
+            var (id, isMeasured, unshared) = (status.Donation.Id, IsMeasured(status), unsharing.GetDemand(status));
+            var forPeers = _lowSpace.Apply(id, GetDemand(status, drain), timings, status.UnfreedBytes) is { } demand
+                && (isMeasured || demand.Bytes == long.MaxValue)
+                ? planner.Plan(status, demand, useOtherDonations: drain is null) : null;
+            all.AddRange(unshared, forPeers);
+            catalogued.Add(unlisted.KeepCatalogued(unshared));
+            catalogued.Add(_shared.Apply(id, unlisted.KeepCatalogued(forPeers), clock.Now.MonotonicMs, surveyMs));
         }
         holdings.PlannedMoveBytes = planner.PlannedBytes;
-        ImmutableArray<FreeUpSpaceRequest> demands = [.. all.OfType<FreeUpSpaceRequest>()];
-        unlisted.Update(demands, isClockSuspect ? null : clock.Now.UnixMs);
-        demands = [.. demands.Select(unlisted.KeepCatalogued).Where(demand => !demand.From.IsEmpty)];
+        unlisted.Update(all.OfType<FreeUpSpaceRequest>(), isClockSuspect ? null : clock.Now.UnixMs);
+        var demands = catalogued.OfType<FreeUpSpaceRequest>().Where(demand => !demand.From.IsEmpty).ToImmutableArray();
         if (!demands.IsEmpty || !_lastDemands.IsEmpty) inbox.Post(new CoreInput.FreeUpSpaceRequestsChanged(demands));
         _lastDemands = demands;
         return planner.Moves;

@@ -13,8 +13,8 @@ namespace WeightSwarm.Node.Storage.Replicas;
 internal sealed class UncataloguedModelEvictor(ReplicaTable table, StoredSliceTracker holdings, SliceTrashBin trash)
 {
     /// <summary>Restricts a request to free space to the slices of catalogued models.</summary>
-    public FreeUpSpaceRequest KeepCatalogued(FreeUpSpaceRequest demand) =>
-        demand with { From = demand.From.RemoveRange(demand.From.Keys.Where(IsUnlisted)) };
+    public FreeUpSpaceRequest? KeepCatalogued(FreeUpSpaceRequest? demand) =>
+        demand is null ? null : demand with { From = demand.From.RemoveRange(demand.From.Keys.Where(IsUnlisted)) };
 
     /// <summary>
     /// Selects the uncatalogued slices that each request needs. If its deadline has passed, they go to the trash;

@@ -44,7 +44,7 @@ internal sealed partial class DonatedFolderCleaner(
         var kept = SliceSet.Create(
             [.. replica.GetSlicesIn(folder, replica.NotMissing).Slices, .. folder.Partial.Slices]);
         replica.Pieces.Forget(SliceSet.Create(here.Slices.Except(kept.Slices)));
-        await EraseFilesAsync(replica, folder, slices, kept);
+        await EraseFilesAsync(replica, folder, slices, kept, isLinked: others.Count > 0);
         replica.Dropped.ExceptWith(here.Slices);
         IdenticalFileFinder.OnUnlinked(others);
         if (await IsEmptyAsync(replica, folder)) await RemoveClosedAsync(replica, folder, stopping);
@@ -104,16 +104,26 @@ internal sealed partial class DonatedFolderCleaner(
         holdings.PublishCapacity();
     }
 
-    private async Task EraseFilesAsync(LocalReplica replica, ReplicaFolder folder, SliceSet slices, SliceSet kept)
+    private async Task EraseFilesAsync(
+        LocalReplica replica, ReplicaFolder folder, SliceSet slices, SliceSet kept, bool isLinked)
     {
         try
         {
             generations.IncrementBeforeDeletion(folder.Donation!.Value);
             var unknown = (await scanner.FindUnknownAsync(replica, folder)).Slices.Except(slices.Slices);
             var all = SliceSet.Create([.. kept.Slices, .. unknown, .. replica.Moving.Slices.Except(slices.Slices)]);
+            var (before, model) = (ledger.GetStatus(folder.Donation.Value), replica.GetSnapshot(folder));
+            // Bytes that another model shares are not expected to become free.
+            var expected = before is not { IsLowOnSpace: true } || isLinked ? 0 : await HungFolderGuard.RunAsync(
+                folder.Disk,
+                () => slices.Slices.Except(all.Slices).Sum(s => ModelFolderInspector.CountDataBytes(model, s)),
+                HungFolderGuard.SlowSeconds);
             var left = await HungFolderGuard.RunAsync(
                 folder.Disk, () => SliceEraser.Erase(replica.Content, folder.Files, folder.SaveFolder, slices, all),
                 HungFolderGuard.SlowSeconds);
+            if (expected > 0) ledger.Unfreed.OnDeleted(before!, expected);
+            // Measured at once, before the owner's programs can take the space.
+            if (expected > 0 && ledger.GetStatus(folder.Donation.Value) is { } after) ledger.Unfreed.Update(after);
             if (left > 0) folder.Unfreed.UnionWith(slices.Slices.Except(kept.Slices));
             folder.Duplicates = SliceSet.Create(folder.Duplicates.Slices.Except(slices.Slices));
             store.Trash.RemoveEmptied(folder.Key, slices.Slices);

@@ -57,6 +57,15 @@ public sealed class LowSpacePolicyTests : IDisposable
     }
 
     [Fact]
+    public void WhileDeletingFreesNothing_ThereIsNoDeadline()
+    {
+        AdvanceAndApply(0);
+        Assert.NotNull(AdvanceAndApply(8 * Day)!.DeadlineUnixMs);
+        var demand = CreateDemand(SliceDeletionReason.LowSpace);
+        Assert.Equal(demand, _policy.Apply(_donation, demand, TimingProfile.Real, unfreedBytes: 1));
+    }
+
+    [Fact]
     public void OtherReleaseReasons_AreNotDelayed()
     {
         var drain = CreateDemand(SliceDeletionReason.Drain);
