@@ -36,6 +36,24 @@ public sealed class DeduplicationTests
     }
 
     [Fact]
+    public async Task SharedWeights_MoveToADonationThatFitsThemOnce()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2, slice: "2MiB");
+        await swarm.DonateAsync(Donor, "100MB");
+        foreach (var model in (int[])[1, 2, 3]) await AddAndReplicateAsync(swarm, model);
+        var all = await Swarm.CountSlicesAsync(swarm[Donor]);
+        await swarm[0].KillAsync();
+
+        await swarm[Donor].AskAsync("donate", "9MB", swarm.At("new"));
+        await swarm[Donor].AskAsync("donate", "0", swarm.GetDonation(Donor));
+        await swarm.UntilAsync(
+            async () => (await swarm[Donor].AskAsync("donations")).GetProperty("donations").GetArrayLength() == 1,
+            "the old folder to be given back");
+        Assert.Equal(all, await Swarm.CountSlicesAsync(swarm[Donor]));
+        await swarm[Donor].AskAsync("verify");
+    }
+
+    [Fact]
     public async Task SharedFile_ShrinksToTheSliceStillHeld()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 1, slice: "2MiB");

@@ -47,7 +47,7 @@ internal sealed partial class DonatedSpaceReclaimer(
     {
         // Without a network there are no peers to drain to.
         var drain = store.Drain.Get() is { } order && store.Membership.Get() is not null ? order : null;
-        var planner = new SliceMovePlanner(table, donations, clock.Now.MonotonicMs);
+        var planner = new SliceMovePlanner(table, donations, clock.Now.MonotonicMs, ledger.UsesSliceFiles);
         List<FreeUpSpaceRequest?> all = [], catalogued = [];
         var surveyMs = LowSpacePolicy.GetGracePeriodMs(timings);
         foreach (var status in donations)

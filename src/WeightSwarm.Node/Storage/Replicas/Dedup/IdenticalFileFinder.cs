@@ -68,10 +68,16 @@ internal sealed class IdenticalFileFinder(ReplicaTable table)
         // A running or just-finished fetch may still write unverified bytes.
         var untouched = DeduplicationCandidateFile.ListForSlice(replica, slice).Where(file => file.Stat() is null
             && file.Slices.All(s => replica[s] == SliceState.Missing && !replica.PartlyCounted.Contains(s)));
-        foreach (var (file, identical) in FindIdentical(untouched))
+        Link(untouched);
+        return DeduplicationCandidateFile.ListForSlice(replica, slice).Any(file => file.Stat() is { Links: > 1 });
+    }
+
+    /// <summary>Creates each missing file as a hard link, if its donated folder holds an identical one.</summary>
+    internal void Link(IEnumerable<DeduplicationCandidateFile> missing)
+    {
+        foreach (var (file, identical) in FindIdentical(missing))
             if (identical.Where(other => other.IsHeld).Select(other => other.Path).FirstOrDefault() is { } held)
                 HungFolderGuard.TryRun(file.Folder.Disk, () => HardLink.TryCreate(held, file.Path, file.Layout.Bytes));
-        return DeduplicationCandidateFile.ListForSlice(replica, slice).Any(file => file.Stat() is { Links: > 1 });
     }
 
     /// <summary>

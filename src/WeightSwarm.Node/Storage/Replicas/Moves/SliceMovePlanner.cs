@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
@@ -15,8 +16,11 @@ internal sealed record SliceMove(LocalReplica Replica, ReplicaFolder Source, Gui
 /// Plans how to free space in a donated folder by moving slices to this node's other donated folders, as far as they
 /// fit. Use one instance for a whole planning round, so that no free space is allocated twice.
 /// </summary>
-internal sealed class SliceMovePlanner(ReplicaTable table, ImmutableArray<DonatedFolderStatus> donations, long nowMs)
+internal sealed class SliceMovePlanner(
+    ReplicaTable table, ImmutableArray<DonatedFolderStatus> donations, long nowMs, Func<Guid, bool> usesSliceFiles)
 {
+    // For each target, the files that it has or will have in full. Identical files become hard links to them.
+    private readonly Dictionary<Guid, HashSet<(Hash256 Root, long Bytes)>> _wholeFiles = [];
     private readonly List<SliceMove> _moves = [];
     private readonly Dictionary<Guid, long> _freeBytes = donations.Where(d => d.AcceptsSlices)
         .ToDictionary(d => d.Donation.Id, d => d.AvailableBytes + table.GetReclaimableBytes(d.Donation.Id));
@@ -63,29 +67,54 @@ internal sealed class SliceMovePlanner(ReplicaTable table, ImmutableArray<Donate
         LocalReplica replica, ReplicaFolder folder, List<DonatedFolderStatus> targets,
         Dictionary<Hash256, SliceSet> left, long wanted)
     {
-        var (model, moved) = (folder.Key.Model, new List<int>());
+        var (model, moved) = (folder.Key.Model, new Dictionary<int, Guid>());
         var excluded = table.ListUnavailableDonations(model);
         var order = targets.Select(target => target.Donation.Id).Except(excluded)
             .OrderByDescending(id => replica.Folders.Any(each => each.Donation == id))
             .ThenByDescending(id => _freeBytes[id]).ToList();
+        var files = replica.Content.Metainfo.Files.Where(file => file.Bytes >= DeduplicationCandidateFile.MinBytes)
+            .ToList();
         foreach (var slice in left[model].Slices.TakeWhile(_ => wanted > 0))
         {
-            var bytes = replica.Entry.GetSliceBytes(slice);
+            long GetBytes(Guid target) => replica.Entry.GetSliceBytes(slice) - files
+                .Where(each => GetWholeFiles(target).Contains((each.PiecesRoot, each.Bytes)))
+                .Sum(each => GetOverlapBytes(replica.Entry, each, slice));
             // The space of a running or interrupted move is taken already.
             var started = replica.Folders.FirstOrDefault(each => order.Contains(each.Donation!.Value)
                 && (each.Duplicates.Contains(slice) || each == replica.MoveTarget && replica.Moving.Contains(slice)));
-            var target = started?.Donation ?? order.Where(id => _freeBytes[id] >= bytes).Cast<Guid?>().FirstOrDefault();
+            var target = started?.Donation
+                ?? order.Where(id => _freeBytes[id] >= GetBytes(id)).OrderBy(GetBytes).Cast<Guid?>().FirstOrDefault();
             if (target is not { } id) continue;
             if (started is null)
             {
-                _freeBytes[id] -= bytes;
-                PlannedBytes[id] = PlannedBytes.GetValueOrDefault(id) + bytes;
+                _freeBytes[id] -= GetBytes(id);
+                PlannedBytes[id] = PlannedBytes.GetValueOrDefault(id) + GetBytes(id);
             }
             wanted -= Add(replica, folder, id, slice);
-            moved.Add(slice);
+            moved[slice] = id;
         }
-        left[model] = SliceSet.Create(left[model].Slices.Except(moved));
+        left[model] = SliceSet.Create(left[model].Slices.Except(moved.Keys));
+        Guid? GetHome(int slice) => moved.TryGetValue(slice, out var id) ? id
+            : replica.Held.Contains(slice) ? replica.GetFolder(slice).Donation : null;
+        foreach (var file in files)
+            if (SliceFileMapper.GetSlices(replica.Entry, file.FirstPiece, file.Pieces).Select(GetHome).Distinct()
+                    .ToList() is [{ } home] && order.Contains(home) && !usesSliceFiles(home))
+                GetWholeFiles(home).Add((file.PiecesRoot, file.Bytes));
         return wanted;
+    }
+
+    private HashSet<(Hash256 Root, long Bytes)> GetWholeFiles(Guid target) =>
+        _wholeFiles.TryGetValue(target, out var known) ? known : _wholeFiles[target] =
+        [
+            .. table.ListFolders(target).SelectMany(each => DeduplicationCandidateFile.List(each.Replica, each.Folder))
+                .Where(file => file.IsHeld).Select(file => (file.Layout.PiecesRoot, file.Layout.Bytes)),
+        ];
+
+    private static long GetOverlapBytes(CatalogueEntry entry, MetainfoFileEntry file, int slice)
+    {
+        var (first, count) = entry.GetPieceRange(slice);
+        long GetOffset(int piece) => Math.Clamp((piece - file.FirstPiece) * (long)entry.PieceLength, 0, file.Bytes);
+        return GetOffset(first + count) - GetOffset(first);
     }
 
     private bool IsHealthy(Guid donation) =>

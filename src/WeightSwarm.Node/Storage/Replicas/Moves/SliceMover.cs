@@ -3,6 +3,7 @@ using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas.Dedup;
 using WeightSwarm.Node.Storage.Replicas.Donated;
 using WeightSwarm.Node.Storage.Replicas.Fetch;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
@@ -24,7 +25,7 @@ internal sealed partial class SliceMover(
     NodeStore store, DonationLedger ledger, BackupRollbackDetector generations, SwarmCoreWorkQueue inbox,
     ReplicaWorkQueue queue, ReplicaTable table, ReplicaWarnings warnings, StoredSliceTracker holdings,
     ModelTorrentManager torrents, SliceFolderSelector placer, SliceTrashBin trash, DonatedFolderCleaner eraser,
-    Func<IScrubReader> readers, Clock clock, ILogger<SliceMover> log)
+    IdenticalFileFinder identical, Func<IScrubReader> readers, Clock clock, ILogger<SliceMover> log)
 {
     // Each batch ends with a reload of the model in the torrent engine, which disconnects its peers.
     private const long BatchBytes = 4L << 30;
@@ -116,17 +117,19 @@ internal sealed partial class SliceMover(
 
         try
         {
-            var known = replica.Folders.FirstOrDefault(folder => folder.Donation == move.Target);
-            var snapshot = known is null ? null : replica.GetSnapshot(known);
-            var needed = slices.ToDictionary(slice => slice, entry.GetSliceBytes);
-            foreach (var slice in slices.Where(_ => snapshot is not null))
-                needed[slice] -= await HungFolderGuard.RunAsync(
-                    snapshot!.Disk, () => ModelFolderInspector.CountDataBytes(snapshot, slice));
-            // Nothing is written for slices that the target already serves.
-            foreach (var slice in slices.Where(slice => snapshot?.Held.Contains(slice) == true)) needed[slice] = 0;
-            await trash.FreeSpaceAsync(move.Target, needed.Values.Sum(), stopping);
-            if (!table.IsCurrent(replica, move.Source)) return null;
             if (await placer.OpenFolderAsync(replica, move.Target, stopping) is not { } target) return Postpone(move);
+            // The copier verifies what it finds in a linked file, and so writes nothing there.
+            identical.Link(DeduplicationCandidateFile.List(replica, target).Where(file =>
+                file.Slices.Any(slices.Contains) && file.Slices.All(slice => replica.IsUnwritten(target, slice))
+                && file.Stat() is null));
+            var snapshot = replica.GetSnapshot(target);
+            // Nothing is written for slices that the target already serves.
+            var needed = await HungFolderGuard.RunAsync(target.Disk, () => slices.ToDictionary(
+                slice => slice,
+                slice => snapshot.Held.Contains(slice) ? 0
+                    : entry.GetSliceBytes(slice) - ModelFolderInspector.CountDataBytes(snapshot, slice)));
+            await trash.FreeSpaceAsync(move.Target, needed.Values.Sum(), stopping);
+            if (!table.IsCurrent(replica, move.Source) || !table.IsCurrent(replica, target)) return null;
             var freeBytes = ledger.GetStatus(move.Target)?.AvailableBytes ?? 0;
             slices = [.. slices.TakeWhile(slice => (freeBytes -= needed[slice]) >= 0)];
             var bytes = slices.Sum(slice => needed[slice]);
