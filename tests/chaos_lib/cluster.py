@@ -14,8 +14,8 @@ from .node import Node, Reply
 
 MB = 1_000_000
 MAX_MODELS = 5
-# Enough for every model at once.
-ROOMY = 24 * MB
+# Enough for every model at once, including the three of hangs.py.
+ROOMY = 32 * MB
 QUOTAS = [3 * MB, 5 * MB, 8 * MB, 12 * MB, ROOMY]
 NOT_FOUND = 3
 

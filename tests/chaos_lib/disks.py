@@ -2,7 +2,11 @@
 import itertools
 import os
 import shutil
-from collections.abc import Iterator
+import signal
+import subprocess
+import time
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from pathlib import Path
 
 from .node import Node
@@ -99,6 +103,26 @@ class Disk:
     def detach(self) -> None:
         shell("umount", "--lazy", self.mount)
         self.attached = False
+
+    @contextmanager
+    def as_share(self) -> Iterator[Callable[[], None]]:
+        """Mounts the disk through a file server during the block. Yields a function that makes the server hang.
+
+        The block cannot freeze the daemons: a thread that waits for the server does not stop.
+        """
+        self.detach()
+        server = subprocess.Popen(["bindfs", "-f", "-o", "attr_timeout=0,entry_timeout=0", self.volume, self.mount])
+        while not os.path.ismount(self.mount):
+            if server.poll() is not None:
+                raise RuntimeError(f"bindfs could not mount {self.name}")
+            time.sleep(0.05)
+        try:
+            yield lambda: server.send_signal(signal.SIGSTOP)
+        finally:
+            # It exits by itself, once the daemon has closed its files.
+            server.send_signal(signal.SIGCONT)
+            self.detach()
+            self.attach()
 
     def move(self, mount: Path) -> None:
         self.detach()

@@ -40,6 +40,7 @@ class Node:
         self.log = ROOT / f"{self.name}.log"
         self.id = ""
         self.clock = "+0"
+        self.asleep = False
         self.paused = False
         self.draining = False
         self._program = program
@@ -52,6 +53,11 @@ class Node:
     def running(self) -> bool:
         """Whether the harness has left the daemon running, even if it has since crashed."""
         return self._process is not None
+
+    @property
+    def awake(self) -> bool:
+        """Whether the daemon can be given a command."""
+        return self.running and not self.asleep
 
     def start(self) -> None:
         faketime = {
@@ -75,6 +81,7 @@ class Node:
         self.check_alive()
         assert self._process
         self._process.send_signal(how)
+        self.set_asleep(False)
         try:
             code = self._process.wait(PROCESS_TIMEOUT)
         except subprocess.TimeoutExpired:
@@ -104,8 +111,15 @@ class Node:
             os.waitid(os.P_PID, self._process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
 
     def thaw(self) -> None:
-        if self._process:
+        if self._process and not self.asleep:
             self._process.send_signal(signal.SIGCONT)
+
+    def set_asleep(self, asleep: bool) -> None:
+        self.asleep = asleep
+        if asleep:
+            self.freeze()
+        else:
+            self.thaw()
 
     def set_clock(self, offset: str) -> None:
         self.clock = offset

@@ -8,6 +8,8 @@ CORRUPTION_FOUND = 6
 
 
 def end_faults(cluster: Cluster) -> None:
+    for node in cluster.nodes:
+        node.set_asleep(False)
     cluster.set_partition([])
     for disk in cluster.disks:
         if disk.locked:

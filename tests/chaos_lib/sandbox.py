@@ -25,14 +25,21 @@ def find_faketime() -> str | None:
     return next(iter(glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")), None)
 
 
+def list_missing_tools() -> list[str]:
+    missing = [tool for tool in ("setpriv", "unshare", "mount", "ip", "nft", "bindfs") if not shutil.which(tool)]
+    return missing if find_faketime() else [*missing, "libfaketime"]
+
+
 def find_missing_requirement() -> str | None:
+    """Installs the missing tools, and returns what is still lacking."""
     if os.geteuid() != 0:
         return "needs root, to create namespaces and mount disks: run it with sudo"
-    missing = [tool for tool in ("setpriv", "unshare", "mount", "ip", "nft") if not shutil.which(tool)]
-    if not find_faketime():
-        missing.append("libfaketime")
-    if missing:
-        return f"needs {', '.join(missing)}: run deploy/packages --tests"
+    if list_missing_tools():
+        subprocess.run([Path(__file__).resolve().parents[2] / "deploy/packages", "--tests"])
+    if missing := list_missing_tools():
+        return f"needs {', '.join(missing)}, which deploy/packages --tests could not install"
+    if not os.path.exists("/dev/fuse"):
+        return "needs /dev/fuse, to make disks hang"
     try:
         shell(*LAUNCHER, "true")
     except RuntimeError as error:

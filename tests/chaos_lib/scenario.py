@@ -5,7 +5,7 @@ import time
 from collections.abc import Callable, Iterable
 from pathlib import Path
 
-from . import invariants, recovery, report, sandbox
+from . import hangs, invariants, recovery, report, sandbox
 from .cluster import MB, QUOTAS, ROOMY, Cluster
 from .ledger import Ledger
 from .models import SLICE_BYTES
@@ -99,6 +99,9 @@ class Scenario:
         self._problems += self._wait(REMEDY_TIMEOUT, recovery.Remedies(cluster).apply)
         cluster.note("the owners have applied their remedies")
         self._problems += self._wait(self._timeout, lambda: invariants.check_all(cluster, ledger))
+        if not self._problems:
+            hangs.check_isolation(cluster, self._rng)
+            self._problems += self._wait(self._timeout, lambda: invariants.check_all(cluster, ledger))
         survivors = invariants.list_survivors(cluster, ledger)
         cluster.note(f"restoring the {len(survivors)} of {len(cluster.shares)} models whose bytes survive")
         self._problems += self._wait(RESTORE_TIMEOUT, invariants.Restores(cluster, ledger, self._rng).check)

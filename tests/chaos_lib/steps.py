@@ -7,9 +7,11 @@ import os
 import random
 import shutil
 import signal
+import time
 from collections.abc import Callable, Iterable
 from typing import TypeVar
 
+from . import hangs
 from .cluster import MAX_MODELS, MB, QUOTAS, Cluster, Share
 from .disks import Disk, erase, list_files
 from .ledger import Ledger
@@ -38,10 +40,11 @@ class Steps:
             self.break_permissions: 2, self.take_snapshot: 1, self.roll_back: 3, self.fill_holes: 2, self.rot: 2,
             self.shift_timestamps: 2, self.delete_own_folder: 3,
             self.unshare: 2, self.resize: 3, self.take_back: 2, self.forget_absent_disk: 5, self.drain: 2,
-            self.pause: 1}
+            self.pause: 1, self.sleep: 4, self.hang_disk: 2}
         always = {
             self.add: 3, self.start: 10, self.correct_clock: 4, self.heal_partition: 4, self.attach_disk: 4,
-            self.declare_disk: 6, self.make_writable: 3, self.fix_permissions: 4, self.cancel_drain: 3, self.resume: 4}
+            self.declare_disk: 6, self.make_writable: 3, self.fix_permissions: 4, self.cancel_drain: 3, self.resume: 4,
+            self.wake: 3}
         # Each seed leaves some faults out, so that the others occur more often and combine in more ways.
         self._weights = {step: weight for step, weight in faults.items() if rng.random() < 0.65} | always
         self._weights.setdefault(self.restart, 1)
@@ -51,6 +54,8 @@ class Steps:
         while True:
             try:
                 self._rng.choices(list(self._weights), list(self._weights.values()))[0]()
+                # The step may have put a node to sleep, or woken it by restarting it.
+                self._cluster.set_partition(self._cluster.minority)
                 return
             except NotApplicable:
                 continue
@@ -77,6 +82,19 @@ class Steps:
         self._say(f"kill -9 {node.name} and start it again")
         node.stop(signal.SIGKILL)
         node.start()
+
+    def sleep(self) -> None:
+        # Sometimes for longer than the grace period, after which its copies are replaced.
+        node, seconds = self._pick_running(), self._pick([0, 5, 25])
+        self._say(f"{node.name} falls asleep, for at least {seconds} s")
+        node.set_asleep(True)
+        self._cluster.set_partition(self._cluster.minority)
+        time.sleep(seconds)
+
+    def wake(self) -> None:
+        node = self._pick(node for node in self._cluster.nodes if node.asleep)
+        self._say(f"{node.name} wakes up")
+        node.set_asleep(False)
 
     def jump_clock(self) -> None:
         node, offset = self._pick(self._cluster.nodes), self._pick(CLOCK_OFFSETS)
@@ -123,6 +141,15 @@ class Steps:
         disk = self._pick(disk for disk in self._cluster.disks if not disk.attached)
         self._say(f"plug {disk.name} in again")
         disk.attach()
+
+    def hang_disk(self) -> None:
+        disk = self._pick(disk for disk in self._external_disks() if disk.node.awake and not disk.read_only)
+        delay = self._pick([0, 1, 3])
+        self._say(f"{disk.name} hangs until its node has noticed")
+        with disk.as_share() as hang:
+            time.sleep(delay)
+            hang()
+            hangs.check_reported(disk)
 
     def move_disk(self) -> None:
         disk = self._pick(self._external_disks())
@@ -223,7 +250,7 @@ class Steps:
 
     def add(self) -> None:
         self._require(len(self._cluster.shares) < MAX_MODELS)
-        node = self._pick(node for node in self._cluster.curators if node.running)
+        node = self._pick(node for node in self._cluster.curators if node.awake)
         share = self._cluster.create_share(node, self._rng)
         self._say(f"{node.name}: add {share.model.name}")
         self._note_refusal(self._cluster.add(share))
@@ -243,13 +270,13 @@ class Steps:
             self._delete(share)
 
     def resize(self) -> None:
-        disk = self._pick(disk for disk in self._cluster.disks if disk.attached and disk.node.running)
+        disk = self._pick(disk for disk in self._cluster.disks if disk.attached and disk.node.awake)
         disk.set_quota(self._pick(quota for quota in [2 * MB, *QUOTAS] if quota != disk.quota))
         self._donate(disk)
 
     def take_back(self) -> None:
         disk = self._pick(disk for disk in self._cluster.disks
-                          if disk.quota and disk.attached and disk.node.running and not disk.undeclared)
+                          if disk.quota and disk.attached and disk.node.awake and not disk.undeclared)
         disk.set_quota(0)
         # A later donation of this folder is a different one, to which the snapshot does not belong.
         disk.snapshot = None
@@ -257,11 +284,11 @@ class Steps:
 
     def declare_disk(self) -> None:
         self._donate(self._pick(disk for disk in self._cluster.disks
-                                if disk.undeclared and disk.attached and disk.node.running))
+                                if disk.undeclared and disk.attached and disk.node.awake))
 
     def forget_absent_disk(self) -> None:
         disk = self._pick(disk for disk in self._cluster.disks
-                          if disk.quota and not disk.attached and not disk.undeclared and disk.node.running)
+                          if disk.quota and not disk.attached and not disk.undeclared and disk.node.awake)
         self._say(f"{disk.node.name}: donate 0 {disk.folder} ({disk.name}, which is unplugged)")
         disk.undeclared = disk.pending = True
         disk.snapshot = None
@@ -270,22 +297,22 @@ class Steps:
         disk.known_folder = None
 
     def drain(self) -> None:
-        node = self._pick(node for node in self._cluster.nodes if node.running and not node.draining)
+        node = self._pick(node for node in self._cluster.nodes if node.awake and not node.draining)
         node.draining = True
         self._command(node, "drain", "--yes")
 
     def cancel_drain(self) -> None:
-        node = self._pick(node for node in self._cluster.nodes if node.running and node.draining)
+        node = self._pick(node for node in self._cluster.nodes if node.awake and node.draining)
         node.draining = False
         self._command(node, "drain", "cancel")
 
     def pause(self) -> None:
-        node = self._pick(node for node in self._cluster.nodes if node.running and not node.paused)
+        node = self._pick(node for node in self._cluster.nodes if node.awake and not node.paused)
         node.paused = True
         self._command(node, "pause")
 
     def resume(self) -> None:
-        node = self._pick(node for node in self._cluster.nodes if node.running and node.paused)
+        node = self._pick(node for node in self._cluster.nodes if node.awake and node.paused)
         node.paused = False
         self._command(node, "resume")
 
@@ -317,7 +344,7 @@ class Steps:
         self._cluster.note(f"step {self._number}: {text}")
 
     def _pick_running(self) -> Node:
-        return self._pick(node for node in self._cluster.nodes if node.running)
+        return self._pick(node for node in self._cluster.nodes if node.awake)
 
     def _pick(self, candidates: Iterable[T]) -> T:
         choices = list(candidates)
