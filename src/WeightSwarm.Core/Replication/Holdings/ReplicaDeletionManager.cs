@@ -47,7 +47,6 @@ internal sealed class ReplicaDeletionManager(
     private ImmutableArray<FreeUpSpaceRequest> _demands = [];
     private int _pending, _pendingTrims;
 
-    /// <summary>Whether a deletion is under way, or one announced by the previous run must be withdrawn.</summary>
     /// <summary>Whether there is work between planner passes. Deletions that are not announced yet have none.</summary>
     public bool IsBusy => _pending > 0 || _staleIntents.Count > 0;
 
