@@ -65,20 +65,6 @@ internal sealed partial class TorrentEngineHost : IAsyncDisposable
         UsesInternet = !IPAddress.IsLoopback(listen.Address),
     };
 
-    /// <summary>Removes a torrent; false if its files were not released in time, as on an unresponsive disk.</summary>
-    public async Task<bool> RemoveAsync(string key, TimeSpan timeout, CancellationToken cancellation)
-    {
-        try
-        {
-            await Engine.RemoveAsync(key, cancellation).WaitAsync(timeout, cancellation);
-            return true;
-        }
-        catch (TimeoutException)
-        {
-            return false;
-        }
-    }
-
     /// <summary>Closes the engine. If its disk is unresponsive, cleanup is left to process exit.</summary>
     public async ValueTask DisposeAsync()
     {
