@@ -212,6 +212,22 @@ public sealed class SmallNetworkTests : IDisposable
     }
 
     [Fact]
+    public void ServerDiesWhileItsMonitorIsOff_NodeBehindNatKeepsItsOwnTime()
+    {
+        Start(nodes: 3, copies: 3, donors: [], behindNat: [2]);
+        _world.Stop(1, hostToo: true);
+        _world.RunFor(Hour);
+        _world.Stop(0, hostToo: true);
+        _world.RunFor(10 * Hour);
+
+        _world.Start(1, 0);
+        _world.RunFor(Hour);
+
+        var sinceMs = _world.Nodes[2].Core.GetAbsentSinceMs(_world.Nodes[0].Id);
+        Assert.InRange(_world.Nodes[2].Now.MonotonicMs - sinceMs ?? 0, 11 * Hour, 11 * Hour + 5 * Minute);
+    }
+
+    [Fact]
     public void AllPeersOff_NodeDoesNotWakeEverySecond()
     {
         Start(nodes: 3, copies: 5, donors: [1, 2]);

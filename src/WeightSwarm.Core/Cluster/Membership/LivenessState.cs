@@ -121,9 +121,9 @@ internal sealed class LivenessState(NodeId self, long startedMs, ulong salt = 0)
             if (GetDownSinceMs(monitor, node, heard) is { } at)
                 since.Add(Math.Max(at, heard));
         since.Sort();
-        // A node that only stands in for absent monitors may have lost sight of the subject long before it left.
+        // Without a stream to the subject, this node may have lost sight of it long before it left.
         if (!monitors.Contains(self) && GetOwnVoteMs(node) is { } own)
-            since.Add(Math.Max(own, since.FirstOrDefault(long.MinValue)));
+            since.Add(GetNode(node).SeenMs >= own ? own : Math.Max(own, since.FirstOrDefault(long.MinValue)));
         if (since.Count == 0) return null;
         since.Sort();
         // Two nodes that monitor each other and fail together must not wait for each other's votes, and a monitor that

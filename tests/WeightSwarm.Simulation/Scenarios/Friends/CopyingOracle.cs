@@ -6,7 +6,8 @@ namespace WeightSwarm.Simulation.Scenarios.Friends;
 
 /// <summary>
 /// F1: if a slice lacks a copy, a holder can send it, and a machine in another home has space and a path to that
-/// holder, then data flows within an hour: for that slice, or for other work of that machine.
+/// holder, then data flows within an hour: for that slice, or for other work of that machine. If there are enough
+/// copies but two share a home, the documented delay is a day longer, plus an hour for each machine's turn.
 /// </summary>
 internal sealed class CopyingOracle
 {
@@ -42,6 +43,8 @@ internal sealed class CopyingOracle
                 _possibleSinceMs.TryAdd(pair, _world.NowMs);
                 var activeMs = Math.Max(_copiedMs.GetValueOrDefault(key), _receivedMs[taker.Node.Number]);
                 var waitedMs = _world.NowMs - Math.Max(_possibleSinceMs[pair], activeMs);
+                if (_machines.Count(m => m.Had(key) && Counts(m)) >= _world.GetTarget(key.Model) && !IsExposed(key))
+                    waitedMs -= Day + _machines.Length * Hour;
                 _longestMs = Math.Max(_longestMs, waitedMs);
                 if (waitedMs > DelayMs) throw new ScenarioFailedException(Describe(taker, key));
             }
@@ -54,12 +57,11 @@ internal sealed class CopyingOracle
     /// Whether the slice is below its target, or has one copy apart from holders that are away for longer than usual.
     /// Nodes that were themselves off when a holder left count its absence from their own return.
     /// </summary>
-    private bool LacksCopy((Hash256 Model, int Slice) key)
-    {
-        var target = _world.GetTarget(key.Model);
-        return _machines.CountHomes(key, Counts) < target
-            || _machines.CountHomes(key, m => GetWitnessedMs(m) <= m.MaxUsualMs) < Math.Min(2, target);
-    }
+    private bool LacksCopy((Hash256 Model, int Slice) key) =>
+        _machines.CountHomes(key, Counts) < _world.GetTarget(key.Model) || IsExposed(key);
+
+    private bool IsExposed((Hash256 Model, int Slice) key) =>
+        _machines.CountHomes(key, m => GetWitnessedMs(m) <= m.MaxUsualMs) < Math.Min(2, _world.GetTarget(key.Model));
 
     private bool Counts(Machine holder) =>
         holder.AwayMs <= Truth.GraceMs + Day && GetWitnessedMs(holder) <= Truth.GraceMs;
