@@ -234,6 +234,8 @@ internal sealed class FailureDetector(
             liveness.SetSilent(subject, false);
         }
         foreach (var (subject, watched) in _watched) watched.IsAssigned = _assignments.Contains(subject);
+        foreach (var subject in IsSmall ? subjects : [])
+            liveness.GetNode(subject).IsOwnMonitor = GetMonitors(self).Contains(subject);
         _newSubjects.Clear();
         _newSubjects.AddRange(subjects.Where(subject => !_watched.ContainsKey(subject)));
         (_liveness, _idleUntilMs) = (liveness.Version, long.MinValue);

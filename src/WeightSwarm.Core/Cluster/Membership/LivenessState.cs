@@ -123,7 +123,7 @@ internal sealed class LivenessState(NodeId self, long startedMs, ulong salt = 0)
         since.Sort();
         // Without a stream to the subject, this node may have lost sight of it long before it left.
         if (!monitors.Contains(self) && GetOwnVoteMs(node) is { } own)
-            since.Add(GetNode(node).SeenMs >= own ? own : Math.Max(own, since.FirstOrDefault(long.MinValue)));
+            since.Add(GetNode(node).IsOwnMonitor ? own : Math.Max(own, since.FirstOrDefault(long.MinValue)));
         if (since.Count == 0) return null;
         since.Sort();
         // Two nodes that monitor each other and fail together must not wait for each other's votes, and a monitor that
@@ -176,6 +176,9 @@ internal sealed class NodeLiveness(NodeId node)
     /// detection uses this, because it must judge the direct connection, not relayed records.
     /// </summary>
     public long SeenMs { get; set; } = long.MinValue;
+
+    /// <summary>Whether the node monitors this one, which therefore keeps a stream to it. Set while watched.</summary>
+    public bool IsOwnMonitor { get; set; }
 
     /// <summary>Monotonic time at which the node last came back from an absence.</summary>
     public long ReturnedMs { get; set; } = long.MinValue;
