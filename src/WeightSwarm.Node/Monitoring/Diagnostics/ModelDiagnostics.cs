@@ -35,7 +35,8 @@ internal sealed class ModelDiagnostics(
     {
         var (view, alerts) = (reach.View, new AlertEvaluator(reach));
         var atRisk = alerts.FindModelsAtRisk();
-        if (accepted?.Covers(atRisk) == true) atRisk = alerts.FindModelsAtRisk(acceptsSingleCopy: true);
+        if (atRisk.Count > 0 && accepted?.Covers(atRisk) == true)
+            atRisk = alerts.FindModelsAtRisk(acceptsSingleCopy: true);
         if (atRisk.Count > 0)
             yield return DescribeAtRisk(
                 [.. atRisk.OrderByDescending(m => m.Health.Risk == ModelLossRisk.Lost).ThenByDescending(m => m.State)],

@@ -53,7 +53,9 @@ internal sealed class NetworkDiagnostics(
         var subnet = SharedSubnetCheck.Check(view, reach.Now, isFounder);
         if (subnet is not null) yield return subnet;
         if (isIdle || HasSpareNode(view, reach.Now)) yield break;
-        var spare = CreateNoSpareNode(reach, portAdvice).WithState(alerts.Lasting);
+        // After a weekend off, a member that is only asleep may seem to be past its grace period.
+        var isUnsure = !reach.Connectivity.HasPeers && !reach.Others.All(alerts.IsOverdue);
+        var spare = CreateNoSpareNode(reach, portAdvice).WithState(isUnsure ? AlertState.Deferred : alerts.Lasting);
         if (accepted is not null) spare = spare with { Text = $"{spare.Text}. {accepted.Loss}" };
         // Another invite would only add a node to the same subnet. Problems with one remedy are shown as one.
         yield return subnet is null ? spare : spare with

@@ -65,6 +65,21 @@ public sealed class NetworkDiagnosticsTests
         Assert.Equal((severity, isDeferred), (found[0].Kind.Severity, found[0].Deferred.Count > 0));
     }
 
+    [Theory]
+    [InlineData(5_000, true)]
+    [InlineData(7_000, false)]
+    public void NoSpareNode_WaitsForANight_OnANodeThatHasReachedNobodySinceItStarted(long awakeMs, bool isDeferred)
+    {
+        var view = new SwarmFixture().WithCopies(1).Node(1).Node(2, TimingProfile.Drill.GraceMs + 1).SeenBy(1);
+        var reach = new PeerReachability(view, new(view, [], []), SwarmFixture.Now)
+        {
+            AwakeMs = awakeMs,
+            ListeningMs = awakeMs,
+        };
+        var problem = Assert.Single(NetworkDiagnostics.Check(reach), each => each.Kind == DiagnosticKinds.NoSpareNode);
+        Assert.Equal(isDeferred, problem.Deferred.Count > 0);
+    }
+
     [Fact]
     public void FewCopies_IsOfferedAsARemedy_AndThenOnlyANote_AlsoAtNight()
     {
