@@ -66,16 +66,12 @@ public sealed class NetworkDiagnosticsTests
     }
 
     [Theory]
-    [InlineData(5_000, true)]
+    [InlineData(2_000, true)]
     [InlineData(7_000, false)]
-    public void NoSpareNode_WaitsForANight_OnANodeThatHasReachedNobodySinceItStarted(long awakeMs, bool isDeferred)
+    public void NoSpareNode_Waits_OnANodeThatHasJustStartedAndReachedNobody(long awakeMs, bool isDeferred)
     {
         var view = new SwarmFixture().WithCopies(1).Node(1).Node(2, TimingProfile.Drill.GraceMs + 1).SeenBy(1);
-        var reach = new PeerReachability(view, new(view, [], []), SwarmFixture.Now)
-        {
-            AwakeMs = awakeMs,
-            ListeningMs = awakeMs,
-        };
+        var reach = new PeerReachability(view, new(view, [], []), SwarmFixture.Now) { AwakeMs = awakeMs };
         var problem = Assert.Single(NetworkDiagnostics.Check(reach), each => each.Kind == DiagnosticKinds.NoSpareNode);
         Assert.Equal(isDeferred, problem.Deferred.Count > 0);
     }

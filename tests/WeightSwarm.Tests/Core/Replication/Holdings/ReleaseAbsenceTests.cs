@@ -8,7 +8,7 @@ using WeightSwarm.Tests.Core.Protocol.Records;
 
 namespace WeightSwarm.Tests.Core.Replication.Holdings;
 
-public sealed partial class ReplicaDeletionManagerTests
+public sealed class ReleaseAbsenceTests : ReleaseTestBase
 {
     [Theory]
     [InlineData(20_000, 4)]
@@ -16,17 +16,17 @@ public sealed partial class ReplicaDeletionManagerTests
     public void Trim_WaitContinuesAfterARestart_ForTheTimeThatIsLeft(long laterMs, int trims)
     {
         // The pin delays the start of the wait until the outputs are collected.
-        _bench.Handle(new CoreInput.PinsChanged([Model]));
+        Bench.Handle(new CoreInput.PinsChanged([Model]));
         Start(2, 3, 4, 5);
-        _bench.Handle(new CoreInput.PinsChanged([]));
-        var outputs = Advance(2 * _timings.PlanMs);
-        Assert.Empty(_bench.Core.Releases);
+        Bench.Handle(new CoreInput.PinsChanged([]));
+        var outputs = Advance(2 * Timings.PlanMs);
+        Assert.Empty(Bench.Core.Releases);
 
-        _bench = new CoreRig(clockOffsetMs: laterMs, earlierRun: outputs);
+        Bench = new CoreRig(clockOffsetMs: laterMs, earlierRun: outputs);
         Start(2, 3, 4, 5);
-        Advance(2 * _timings.PlanMs);
+        Advance(2 * Timings.PlanMs);
 
-        Assert.Equal(trims, _bench.Core.Releases.Length);
+        Assert.Equal(trims, Bench.Core.Releases.Length);
     }
 
     [Theory]
@@ -34,13 +34,13 @@ public sealed partial class ReplicaDeletionManagerTests
     [InlineData(3_600, false)]
     public void Trim_WaitRestarts_OnlyIfAHolderIsAwayForLongerThanUsual(uint usualAbsenceS, bool restarts)
     {
-        _usualAbsenceS = usualAbsenceS;
+        UsualAbsenceS = usualAbsenceS;
         Start(2, 3, 4, 5);
 
         var outputs = TakeOffline(5);
 
         Assert.Equal(restarts, outputs.OfType<CoreOutput.SaveSurplusTimersRequest>().Any(save => save.SinceMs.IsEmpty));
-        Assert.Empty(_bench.Core.Releases);
+        Assert.Empty(Bench.Core.Releases);
     }
 
     [Fact]
@@ -48,7 +48,7 @@ public sealed partial class ReplicaDeletionManagerTests
     {
         Start(2);
         Demand();
-        Assert.Equal(Enumerable.Repeat((1, 2), 4), _bench.Core.Releases.Select(r => (r.Copies, r.Needed)));
+        Assert.Equal(Enumerable.Repeat((1, 2), 4), Bench.Core.Releases.Select(r => (r.Copies, r.Needed)));
     }
 
     [Fact]
@@ -57,8 +57,8 @@ public sealed partial class ReplicaDeletionManagerTests
         Start(2, 3);
         PushRecord(3, RecordKind.Holding, Model.ToArray(), new V1.Holding());
         Demand(bytes: 1);
-        Advance(2 * _timings.PlanMs);
-        Assert.Equal(0, Assert.Single(_bench.Core.Releases).Slice);
+        Advance(2 * Timings.PlanMs);
+        Assert.Equal(0, Assert.Single(Bench.Core.Releases).Slice);
 
         PushRecord(3, RecordKind.Holding, Model.ToArray(), new V1.Holding
         {
@@ -71,13 +71,13 @@ public sealed partial class ReplicaDeletionManagerTests
     [Fact]
     public void Drain_Finishes_WhileMostMonitorsAreKnownToBeDown()
     {
-        _bench.Handle(new CoreInput.RecordPublishRequested(TestRecords.Charter(
-            TestRecords.Founder, seq: 2, _bench.Core.Charter!.Policy with { Copies = 1 })));
+        Bench.Handle(new CoreInput.RecordPublishRequested(TestRecords.Charter(
+            TestRecords.Founder, seq: 2, Bench.Core.Charter!.Policy with { Copies = 1 })));
         Start(2, 3, 4);
         TakeOffline(3, 4);
         Demand();
 
-        var outputs = Advance(_timings.ReleaseStepMs + _timings.PlanMs + _timings.ReleaseWaitMs + 500);
+        var outputs = Advance(Timings.ReleaseStepMs + Timings.PlanMs + Timings.ReleaseWaitMs + 500);
 
         Assert.Equal(4, Answer(outputs, StorageChallengeOutcome.Proven).OfType<CoreOutput.TrashSliceRequest>().Count());
     }
@@ -85,16 +85,16 @@ public sealed partial class ReplicaDeletionManagerTests
     /// <summary>Disconnects peers, has the others report them down, and lets twelve seconds pass.</summary>
     private List<CoreOutput> TakeOffline(params int[] peers)
     {
-        var sinceMs = (ulong)_bench.Now.UnixMs;
-        foreach (var peer in peers) _bench.Handle(new CoreInput.SessionClosed(_peers[peer]));
-        var outputs = Advance(_timings.ClockSkewMs + 1_000);
-        foreach (var witness in _peers.Keys.Except(peers))
+        var sinceMs = (ulong)Bench.Now.UnixMs;
+        foreach (var peer in peers) Bench.Handle(new CoreInput.SessionClosed(Peers[peer]));
+        var outputs = Advance(Timings.ClockSkewMs + 1_000);
+        foreach (var witness in Peers.Keys.Except(peers))
             foreach (var peer in peers)
                 PushRecord(
                     witness, RecordKind.Observation, new SimKey(7, peer).Id.Hash.ToArray(),
                     new V1.Observation { Down = true, SinceMs = sinceMs });
         outputs.AddRange(Advance(6_000));
-        Assert.All(peers, peer => Assert.NotNull(_bench.Core.GetAbsentSinceMs(new SimKey(7, peer).Id)));
+        Assert.All(peers, peer => Assert.NotNull(Bench.Core.GetAbsentSinceMs(new SimKey(7, peer).Id)));
         return outputs;
     }
 }

@@ -7,13 +7,13 @@ using WeightSwarm.Tests.Core.Protocol.Records;
 
 namespace WeightSwarm.Tests.Core.Replication.Holdings;
 
-public sealed partial class ReplicaDeletionManagerTests
+public sealed class SpaceRebalancingTests : ReleaseTestBase
 {
     /// <summary>This node is full of a model that all peers hold. Peer 2 alone holds a new one.</summary>
     private CatalogueEntry StartFullNetwork(int peers = 3, bool rescues = false)
     {
-        var policy = _bench.Core.Charter!.Policy with { RebalancesWhenFull = true, RescuesSingleCopies = rescues };
-        _bench.Handle(new CoreInput.RecordPublishRequested(TestRecords.Charter(TestRecords.Founder, seq: 2, policy)));
+        var policy = Bench.Core.Charter!.Policy with { RebalancesWhenFull = true, RescuesSingleCopies = rescues };
+        Bench.Handle(new CoreInput.RecordPublishRequested(TestRecords.Charter(TestRecords.Founder, seq: 2, policy)));
         Start([.. Enumerable.Range(2, peers)]);
         var added = PublishOtherModel();
         PushRecord(2, RecordKind.Holding, added.ModelId.ToArray(), new V1.Holding
@@ -23,28 +23,13 @@ public sealed partial class ReplicaDeletionManagerTests
         return added;
     }
 
-    /// <summary>Advances time by four release waits, answering challenges as they are sent.</summary>
-    private List<CoreOutput> AdvanceAnswering(Func<CoreOutput.PossessionChallengeRequest, bool> isProven)
-    {
-        List<CoreOutput> all = [];
-        for (var passed = 0L; passed < 4 * _timings.ReleaseWaitMs; passed += 100)
-        {
-            var outputs = Advance(100);
-            all.AddRange(outputs);
-            foreach (var request in outputs.OfType<CoreOutput.PossessionChallengeRequest>())
-                all.AddRange(Answer(
-                    [request], isProven(request) ? StorageChallengeOutcome.Proven : StorageChallengeOutcome.NotHeld));
-        }
-        return all;
-    }
-
     [Fact]
     public void Rebalancing_GivesTheFreedSpaceToTheNewModel()
     {
         var added = StartFullNetwork();
 
         var outputs = AdvanceAnswering(_ => true);
-        _bench.Handle(new CoreInput.CapacityChanged(_entry.Bytes, _entry.Bytes, _entry.Bytes));
+        Bench.Handle(new CoreInput.CapacityChanged(Entry.Bytes, Entry.Bytes, Entry.Bytes));
 
         Assert.Equal(
             4, outputs.OfType<CoreOutput.TrashSliceRequest>().Count(t => t.Reason == SliceDeletionReason.MakeRoom));
@@ -53,7 +38,7 @@ public sealed partial class ReplicaDeletionManagerTests
             intent => Assert.Equal(added.ModelId.ToArray(), RecordBodyCodec.ReadReleaseIntent(intent).Beneficiary));
         Assert.Equal(
             Enumerable.Repeat(added.ModelId, 4),
-            Advance(2 * _timings.PlanMs).OfType<CoreOutput.StartFetchRequest>().Select(fetch => fetch.Model));
+            Advance(2 * Timings.PlanMs).OfType<CoreOutput.StartFetchRequest>().Select(fetch => fetch.Model));
     }
 
     [Fact]
@@ -100,16 +85,16 @@ public sealed partial class ReplicaDeletionManagerTests
     public void Rescue_IsWithdrawn_IfItsConditionsEndAfterTheAnnouncement(string change)
     {
         var added = StartFullNetwork(peers: 2, rescues: true);
-        for (var i = 0; i < 100 && _bench.Core.GetReleaseTicketMs(Model, 0) == 0; i++)
+        for (var i = 0; i < 100 && Bench.Core.GetReleaseTicketMs(Model, 0) == 0; i++)
             Answer(Advance(100), StorageChallengeOutcome.Proven);
-        Assert.NotEqual(0, _bench.Core.GetReleaseTicketMs(Model, 0));
+        Assert.NotEqual(0, Bench.Core.GetReleaseTicketMs(Model, 0));
 
         if (change == "origin")
-            _bench.Handle(new CoreInput.DownloadOriginChecked(
+            Bench.Handle(new CoreInput.DownloadOriginChecked(
                 Model, new UpstreamCheckResult(DownloadOriginState.Gone, "", 1, 1)));
         else if (change == "rules")
-            _bench.Handle(new CoreInput.RecordPublishRequested(TestRecords.Charter(
-                TestRecords.Founder, seq: 3, _bench.Core.Charter!.Policy with { RescuesSingleCopies = false })));
+            Bench.Handle(new CoreInput.RecordPublishRequested(TestRecords.Charter(
+                TestRecords.Founder, seq: 3, Bench.Core.Charter!.Policy with { RescuesSingleCopies = false })));
         else
             PushRecord(3, RecordKind.Holding, added.ModelId.ToArray(), new V1.Holding
             {
