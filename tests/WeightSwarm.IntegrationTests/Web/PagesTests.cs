@@ -62,8 +62,8 @@ public sealed class PagesTests(DashboardFixture network) : IClassFixture<Dashboa
         var page = tab.Page;
         var buttons = await page.Locator("button:not(.copy)").AllTextContentsAsync();
         Assert.Equal(
-            ["Change", "Create an invite", "Invite someone", "Look up", "Pause for an hour", "Run a test restore",
-                "Take it all back"],
+            ["Accept these copies", "Change", "Create an invite", "Invite someone", "Look up", "Pause for an hour",
+                "Run a test restore", "Take it all back"],
             buttons.Distinct().Order(StringComparer.Ordinal));
 
         await PressAsync("Pause for an hour");
