@@ -126,7 +126,7 @@ internal sealed class FailureDetector(
                 liveness.SetSilent(subject, true, liveness.GetAbsentSinceMs(subject, GetMonitors(subject))
                     ?? Math.Max(watched.HeardMs, liveness.AwakeSinceMs));
             if (!silent) liveness.SetSilent(subject, false);
-            watched.MarkedMs = silent ? now.MonotonicMs : null;
+            watched.MarkedMs = silent ? watched.MarkedMs ?? now.MonotonicMs : null;
             if (RecordObservation(subject, silent, timings, now) is { } change) changes.Add(change);
         }
         return changes;
