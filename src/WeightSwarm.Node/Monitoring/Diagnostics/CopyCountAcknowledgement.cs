@@ -9,7 +9,7 @@ using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
-/// <summary>What the owner of a node in a small network has accepted.</summary>
+/// <summary>The replica counts that the owner of a node in a small network has acknowledged.</summary>
 /// <param name="Nodes">Number of independent nodes that can hold a copy; null for <c>single-copy</c>.</param>
 /// <param name="SingleCopyModels">How many models may have only one copy, because no other node can take one.</param>
 /// <param name="Loss">A sentence on what has been lost since; empty if nothing has.</param>
