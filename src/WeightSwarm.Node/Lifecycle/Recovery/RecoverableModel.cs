@@ -11,23 +11,46 @@ namespace WeightSwarm.Node.Lifecycle.Recovery;
 /// <summary>
 /// One model as found on any number of donated disks; <c>Folders</c> are absolute paths. Each folder has recovery
 /// metadata: a catalogue entry, manifest and .torrent. The metadata is untrusted, so reads are bounded, and a file is
-/// used only if it matches its hash in the entry. Signatures are not checked.
+/// used only if it matches its hash in the entry. A signature detects damage, but not a forged disk.
 /// </summary>
 internal sealed record RecoverableModel(Hash256 Id, IReadOnlyList<string> Folders)
 {
-    /// <summary>Every readable copy of this model's catalogue entry in <see cref="Folders"/>; may be empty.</summary>
-    public IReadOnlyList<CatalogueEntry> Entries { get; } = [.. Folders.SelectMany(ReadEntries)
-        .Where(e => e.ModelId == Id)];
+    private static readonly EcdsaVerifier _verifier = new();
 
-    /// <summary>
-    /// Reads both copies of the catalogue entry saved in a model's folder: the unsigned one, then the signed one as a
-    /// fallback. Skips a copy that cannot be parsed.
-    /// </summary>
+    /// <summary>What shows that a copy of a catalogue entry is undamaged, from weakest to strongest.</summary>
+    private enum Evidence { None, Readme, Signature }
+
+    /// <summary>The usable copies of this model's catalogue entry, the most reliable first; may be empty.</summary>
+    public IReadOnlyList<CatalogueEntry> Entries { get; } = [.. Folders.SelectMany(ReadCopies)
+        .OrderByDescending(copy => copy.Evidence).Select(copy => copy.Entry).Where(e => e.ModelId == Id)];
+
+    /// <summary>Reads the usable copies of the catalogue entry in a model's folder, the most reliable first.</summary>
     public static IEnumerable<CatalogueEntry> ReadEntries(string folder) =>
-        Read(folder, RecoveryMetadataFiles.Entry, RecordEnvelopeCodec.MaxBytes)
-            .Select(bytes => RecordBodyCodec.ParseEntry(bytes))
-            .Concat(Read(folder, RecoveryMetadataFiles.Envelope, RecordEnvelopeCodec.MaxBytes).Select(ParseEnvelope))
-            .OfType<CatalogueEntry>();
+        ReadCopies(folder).Select(copy => copy.Entry);
+
+    private static IEnumerable<(CatalogueEntry Entry, Evidence Evidence)> ReadCopies(string folder)
+    {
+        IEnumerable<byte[]> ReadAll(string name) => Read(folder, name, RecordEnvelopeCodec.MaxBytes);
+        bool IsSigned(byte[] envelope) => ReadAll(RecoveryMetadataFiles.Network).Any(id =>
+            NetworkId.TryParse(Encoding.UTF8.GetString(id).Trim(), out var network)
+            && RecordEnvelopeCodec.Read(envelope, network) is { } record
+            && RecordEnvelopeCodec.IsSigned(record, network, _verifier));
+        // The disks of a private network lack the id that the signature covers.
+        bool IsInReadme(CatalogueEntry entry) => ReadAll(RecoveryMetadataFiles.Readme).Any(text =>
+            text.AsSpan().StartsWith(Encoding.UTF8.GetBytes(RecoveryInstructions.DescribeEntry(entry) + "\n")));
+
+        var copies = ReadAll(RecoveryMetadataFiles.Entry)
+            .Select(bytes => (Entry: RecordBodyCodec.ParseEntry(bytes), IsSigned: false))
+            .Concat(ReadAll(RecoveryMetadataFiles.Envelope)
+                .Select(bytes => (Entry: ParseEnvelope(bytes), IsSigned: IsSigned(bytes))))
+            .Where(copy => copy.Entry is not null)
+            .Select(copy => (Entry: copy.Entry!, Evidence: copy.IsSigned ? Evidence.Signature
+                : IsInReadme(copy.Entry!) ? Evidence.Readme : Evidence.None))
+            .OrderByDescending(copy => copy.Evidence).ToList();
+        // A damaged name may be that of another model.
+        return copies.Where(copy => copy.Evidence == copies[0].Evidence
+            || (copy.Entry.Model, copy.Entry.Revision) == (copies[0].Entry.Model, copies[0].Entry.Revision));
+    }
 
     /// <summary>
     /// Loads a catalogue entry, manifest and .torrent that match each other from the model's folders. Returns null and

@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Networking.Manifests;
 
 namespace WeightSwarm.Node.Lifecycle.Recovery;
@@ -30,11 +31,7 @@ internal static class RecoveryInstructions
     {
         var entry = content.Entry;
         return string.Create(CultureInfo.InvariantCulture, $$"""
-            Model:        {{Sanitise(entry.Model)}}
-            Revision:     {{Sanitise(entry.Revision)}}
-            Licence:      {{Sanitise(entry.Licence)}}
-            Source:       {{Sanitise(entry.Source)}}
-            Origin:       {{Sanitise(entry.Origin)}}
+            {{DescribeEntry(entry)}}
             Size:         {{entry.Bytes}} bytes
             Files:        {{entry.Files}}, in ../{{Sanitise(content.Metainfo.Name)}}
             Info-hash v2: {{entry.ModelId}}
@@ -75,6 +72,15 @@ internal static class RecoveryInstructions
 
             """);
     }
+
+    /// <summary>Formats the first lines of <see cref="DescribeModel"/>, which no hash can confirm.</summary>
+    public static string DescribeEntry(CatalogueEntry entry) => $"""
+        Model:        {Sanitise(entry.Model)}
+        Revision:     {Sanitise(entry.Revision)}
+        Licence:      {Sanitise(entry.Licence)}
+        Source:       {Sanitise(entry.Source)}
+        Origin:       {Sanitise(entry.Origin)}
+        """;
 
     // Entries are untrusted text: they must not add lines to the instructions or control a terminal.
     private static string Sanitise(string text) => text.Length == 0 ? "-" : string.Concat(text.Select(c =>

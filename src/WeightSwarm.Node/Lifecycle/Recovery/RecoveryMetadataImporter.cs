@@ -49,6 +49,6 @@ internal sealed class RecoveryMetadataImporter(NodeStore store)
         if (model.Entries.Any(e => !e.Active))
             store.Offers.Restrict(model.Id, CatalogueSubmissionRestriction.Withdrawn);
         // Saved last, because the replica layer starts as soon as it sees the entry.
-        store.Entries.Save(entry);
+        store.Entries.Save(entry with { Active = model.Entries.Any(e => e.Active) });
     }
 }

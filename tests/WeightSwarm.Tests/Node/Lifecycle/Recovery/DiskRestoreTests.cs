@@ -1,7 +1,12 @@
 using System.Diagnostics;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Node.Api.Control;
 using WeightSwarm.Node.Lifecycle.Recovery;
+using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Tests.Core.Protocol.Records;
 using WeightSwarm.Tests.Node.State.Store;
 using WeightSwarm.Tests.Support;
 using WeightSwarm.V1;
@@ -62,6 +67,30 @@ public sealed class DiskRestoreTests : IDisposable
         File.WriteAllText(Path.Combine(disk, "recovery", RecoveryMetadataFiles.Manifest), "rotten");
         Assert.Empty(await RestoreAsync(disk));
         AssertRestored(Target);
+    }
+
+    [Theory]
+    [InlineData(false, RecoveryMetadataFiles.Entry, RecoveryMetadataFiles.Readme)]
+    [InlineData(false, RecoveryMetadataFiles.Envelope)]
+    [InlineData(true, RecoveryMetadataFiles.Entry)]
+    [InlineData(true, RecoveryMetadataFiles.Envelope)]
+    public void DamagedName_LosesToTheIntactCopy(bool isPrivate, params string[] damaged)
+    {
+        var (disk, entry) = (Write(_temp.At("a"), ..), Content.Entry);
+        using var key = new EcdsaKey();
+        var network = new NetworkId(Hash256.Compute(key.PublicKey));
+        var record = RecordEnvelopeCodec.Write(
+            key, network, WeightSwarm.Core.Protocol.Records.RecordKind.Entry, entry.ModelId.ToArray(),
+            RecordBodyCodec.MapEntry(entry), 1, 1, 1000);
+        foreach (var (name, bytes) in RecoveryMetadataFiles.Render(
+            Content, ModelDiskLayout.Create(Content, false), null, null, new(record, network, isPrivate)))
+        {
+            if (damaged.Contains(name)) bytes[bytes.AsSpan().IndexOf("/model"u8) + 1] ^= 1;
+            if (bytes.Length > 0) File.WriteAllBytes(Path.Combine(disk, "recovery", name), bytes);
+        }
+
+        Assert.Equal(entry.Model, Assert.Single(RecoverableModel.ReadEntries(disk)).Model);
+        Assert.Equal(entry.Model, ListDisk(verify: false, disk).Entry!.Model);
     }
 
     [Fact]
