@@ -34,4 +34,27 @@ public sealed class GgufQuantisationSelectorTests
     [Fact]
     public void ListTags_NamesEachModel() => Assert.Equal(
         "Q8_0 BF16 Q2_K_XL Q4_K_M UD-Q2_K_XL IQ3_S", string.Join(' ', GgufQuantisationSelector.ListTags(_paths)));
+
+    [Theory]
+    [InlineData("MTP/m-Q4_0.gguf")]
+    [InlineData("mtp-m-Q4_0.gguf")]
+    [InlineData("m-Q4_0-MTP.gguf")]
+    [InlineData("Q4_0/eagle3-m-Q4_0.gguf")]
+    [InlineData("m-assistant.Q4_0.gguf")]
+    [InlineData("m-DRAFT-Q4_0.gguf")]
+    public void DraftHead_IsSelectedOnlyByItsName(string head)
+    {
+        string[] paths = [head, "z-Q8_0.gguf"];
+
+        Assert.Empty(GgufQuantisationSelector.Select(paths, "Q4_0"));
+        Assert.Equal("Q8_0", Assert.Single(GgufQuantisationSelector.ListTags(paths)));
+        Assert.Equal(paths[1], Assert.Single(GgufQuantisationSelector.Select(paths, "latest")));
+        Assert.Equal(head, Assert.Single(GgufQuantisationSelector.Select(paths, head)));
+    }
+
+    [Theory]
+    [InlineData("m-MTP-Q4_0.gguf")]
+    [InlineData("Eagle-7B-Q4_0.gguf")]
+    public void ModelNamedLikeADraftHead_IsSelected(string model) => Assert.Equal(
+        model, Assert.Single(GgufQuantisationSelector.Select([model, "mmproj.gguf", "MTP/Q4_0.gguf"], "Q4_0")));
 }
