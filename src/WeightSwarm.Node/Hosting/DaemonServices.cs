@@ -207,6 +207,7 @@ internal static class DaemonServices
         .AddSingleton<DonatedSpaceHandler>()
         .AddSingleton<TorrentLinkBuilder>()
         .AddSingleton<ModelCommandHandler>()
+        .AddSingleton<ModelFileLookup>()
         .AddSingleton<RestoreHandler>()
         .AddSingleton<VerifyHandler>()
         .AddSingleton<ReplicationPlanHandler>()

@@ -1,5 +1,6 @@
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.V1;
 
@@ -44,6 +45,9 @@ internal static class FindCommand
                 $"'{query}' is a folder: run `weightswarm adopt {ShellQuoting.Quote(query)}` to see whether the " +
                 "network has it");
         if (!File.Exists(query)) return new FindRequest { Text = query };
+        if (TorrentArgument.IsTorrent(query)
+            && ThirdPartyTorrent.Parse(TorrentArgument.ToSource(query).Metainfo.Memory, out _) is { } torrent)
+            return new FindRequest { Text = torrent.InfoHashes[^1] };
         var sha256 = await ProgressDisplay.ShowAsync(
             session.Terminal, report => CliFileHasher.ComputeAsync(query, report, session.Cancellation));
         return new FindRequest { Sha256 = sha256 };
@@ -56,6 +60,7 @@ internal static class FindCommand
         json.WriteObjects("found", reply.Found, (item, found) =>
         {
             ModelJsonFields.WriteObject(item, found.Model);
+            item.WriteBoolean("superseded", found.Superseded);
             if (found.Watched)
             {
                 item.WriteNumber("copies", found.Copies);

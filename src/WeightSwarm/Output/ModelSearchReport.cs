@@ -14,7 +14,7 @@ internal static class ModelSearchReport
             var model = found.Model;
             text.Line(
                 $"{model.Name}@{DisplayFormatter.Abbreviate(model.Revision)}, {ByteSize.FormatCompact(model.Bytes)}: " +
-                $"{FormatState(found)}");
+                FormatState(found) + (found.Superseded ? "; superseded by another entry of this commit" : ""));
             foreach (var file in found.Files)
                 text.Line($"  contains {file.Path}, {ByteSize.FormatCompact(file.Bytes)}");
             if (!found.Watched || found.Copies > 0) text.Line($"  {FormatRestoreCommand(found)}");
@@ -40,7 +40,8 @@ internal static class ModelSearchReport
 
     private static string FormatRestoreCommand(FoundInfo found)
     {
-        var name = ShellQuoting.Quote($"{found.Model.Name}@{DisplayFormatter.Abbreviate(found.Model.Revision)}");
+        var name = found.Superseded ? DisplayFormatter.Abbreviate(found.Model.InfoHashV2)
+            : ShellQuoting.Quote($"{found.Model.Name}@{DisplayFormatter.Abbreviate(found.Model.Revision)}");
         var files = string.Concat(found.Files.Select(file => $" --files {ShellQuoting.Quote(file.Path)}"));
         return $"weightswarm restore {name} DIR{files}";
     }

@@ -49,13 +49,7 @@ internal static class CatalogueFuzzySearch
     }
 
     /// <summary>Returns a magnet link's info-hash, or any other text unchanged.</summary>
-    internal static string ExtractInfoHash(string text)
-    {
-        const string Multihash = "1220";
-        if (MagnetLink.Parse(text) is not { } link) return text;
-        var hash = link.Hashes[^1].Split(':')[^1];
-        return hash.Length > 64 ? hash[Multihash.Length..] : hash;
-    }
+    internal static string ExtractInfoHash(string text) => MagnetLink.Parse(text)?.InfoHashes.Last() ?? text;
 
     private static ImmutableArray<CatalogueEntry> Find(
         string text, IReadOnlyCollection<CatalogueEntry> entries, CatalogueMatchKind by)
@@ -76,10 +70,12 @@ internal static class CatalogueFuzzySearch
     }
 
     private static bool IsCommit(string text, CatalogueEntry entry) =>
-        text.Length >= MinCommitLength && entry.Revision.StartsWith(text, StringComparison.OrdinalIgnoreCase);
+        text.Length >= MinCommitLength && entry.Aliases.Commits.Select(one => one.Commit).Append(entry.Revision)
+            .Any(revision => revision.StartsWith(text, StringComparison.OrdinalIgnoreCase));
 
     private static bool HasSource(CatalogueEntry entry, string name) =>
-        name.Contains('/', StringComparison.Ordinal) && (RefersTo(entry.Source, name) || RefersTo(entry.Origin, name));
+        name.Contains('/', StringComparison.Ordinal) && (RefersTo(entry.Source, name) || RefersTo(entry.Origin, name))
+        || entry.Aliases.Torrents.Contains(name, StringComparer.OrdinalIgnoreCase);
 
     /// <summary>Whether a URL refers to exactly this model name, not just one that starts with it.</summary>
     private static bool RefersTo(string address, string name) =>

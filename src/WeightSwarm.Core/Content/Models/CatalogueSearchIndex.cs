@@ -51,6 +51,8 @@ public sealed class CatalogueSearchIndex
     private static IEnumerable<string> ListTerms(CatalogueEntry entry) => CatalogueFuzzySearch.SplitWords(entry.Model)
         .Concat(CatalogueFuzzySearch.ListRelatives(entry))
         .Concat(entry.Aliases.Names.Select(ModelPath.GetFileName))
+        .Concat(entry.Aliases.Commits.Select(one => ModelPath.GetFileName(one.Model)))
+        .Concat(entry.Aliases.Commits.Select(one => one.Commit).Concat(entry.Aliases.Torrents).Select(GetStart))
         .Concat([
             ModelPath.GetFileName(entry.Model), GetStart(entry.Revision),
             GetStart(entry.ModelId.ToString()), GetStart(Convert.ToHexString(entry.InfoHashV1.AsSpan())),

@@ -20,6 +20,9 @@ public sealed record GitRef(string Name, bool IsTag, long SeenMs)
     };
 }
 
+/// <summary>A commit of the repository ORG/MODEL whose files are catalogued under another name or revision.</summary>
+public sealed record CommitAlias(string Model, string Commit, bool IsOffMain);
+
 /// <summary>
 /// Alternative names for a catalogued model: Git branches and tags, and other model names. Immutable, and small enough
 /// to be stored in the model's catalogue entry.
@@ -29,15 +32,27 @@ public sealed record GitRef(string Name, bool IsTag, long SeenMs)
 public sealed record ModelAliases(ImmutableArray<GitRef> Refs, ImmutableArray<string> Names)
 {
     private const int MaxRefs = 16, MaxRefCharacters = 512, MaxNames = 4, MaxNameCharacters = 256;
+    private const int MaxCommits = 32, MaxTorrents = 8;
 
     /// <summary>The value for an entry without aliases.</summary>
     public static ModelAliases None { get; } = new([], []);
+
+    /// <summary>Whether main was seen at another commit. See <see cref="CommitEntryRanking.IsOffMain"/>.</summary>
+    public bool IsOffMain { get; init; }
+
+    /// <summary>Commits with identical files, the latest first.</summary>
+    public ImmutableArray<CommitAlias> Commits { get => field.IsDefault ? [] : field; init; } = [];
+
+    /// <summary>The info-hashes, in lower-case hex, of third-party torrents that the files came from.</summary>
+    public ImmutableArray<string> Torrents { get => field.IsDefault ? [] : field; init; } = [];
 
     /// <summary>
     /// Creates aliases from untrusted lists, which must be in descending order of importance. Drops invalid names,
     /// duplicates and whatever exceeds the size limits. The first Git reference and "main" are dropped last.
     /// </summary>
-    public static ModelAliases Create(IEnumerable<GitRef> refs, IEnumerable<string> names)
+    public static ModelAliases Create(
+        IEnumerable<GitRef> refs, IEnumerable<string> names, bool isOffMain = false,
+        IEnumerable<CommitAlias>? commits = null, IEnumerable<string>? torrents = null)
     {
         var validRefs = refs.Where(one => ModelName.ValidateRevision(one.Name) is null && !ModelName.IsCommit(one.Name))
             .GroupBy(one => one.Name, StringComparer.Ordinal).Select(same => same.MaxBy(one => one.SeenMs)!)
@@ -47,8 +62,16 @@ public sealed record ModelAliases(ImmutableArray<GitRef> Refs, ImmutableArray<st
             .Distinct(StringComparer.OrdinalIgnoreCase);
         var aliases = new ModelAliases(
             Limit(validRefs.Take(MaxRefs), one => one.Name, MaxRefCharacters),
-            Limit(validNames.Take(MaxNames), name => name, MaxNameCharacters));
-        return aliases.Refs.IsEmpty && aliases.Names.IsEmpty ? None : aliases;
+            Limit(validNames.Take(MaxNames), name => name, MaxNameCharacters))
+        {
+            IsOffMain = isOffMain,
+            Commits = [.. (commits ?? [])
+                .Where(one => ModelName.IsCommit(one.Commit) && ModelName.Parse(one.Model, out _) is not null)
+                .DistinctBy(one => (one.Model, one.Commit)).Take(MaxCommits)],
+            Torrents = [.. (torrents ?? []).Where(hex => hex.Length is 40 or 64 && hex.All(char.IsAsciiHexDigitLower))
+                .Distinct().Take(MaxTorrents)],
+        };
+        return aliases is { Refs: [], Names: [], IsOffMain: false, Commits: [], Torrents: [] } ? None : aliases;
     }
 
     /// <summary>Returns the reference with this short name, or null.</summary>
@@ -61,20 +84,22 @@ public sealed record ModelAliases(ImmutableArray<GitRef> Refs, ImmutableArray<st
     /// Adds newer aliases, which displace older ones if there are too many. The first Git reference stays first,
     /// because it is the branch or tag that nodes check for upstream changes.
     /// </summary>
-    public ModelAliases Add(ModelAliases newer) =>
-        Create(Refs.Take(1).Concat(newer.Refs).Concat(Refs), newer.Names.Concat(Names));
+    public ModelAliases Add(ModelAliases newer) => Create(
+        Refs.Take(1).Concat(newer.Refs).Concat(Refs), newer.Names.Concat(Names), IsOffMain || newer.IsOffMain,
+        newer.Commits.Concat(Commits), Torrents.Concat(newer.Torrents));
 
     /// <summary>
     /// Removes the alternative model names that do not start with <paramref name="scope"/>, the name prefix under which
     /// the signer is allowed to add models.
     /// </summary>
     public ModelAliases LimitToScope(string scope) =>
-        Names.RemoveAll(name => !name.StartsWith(scope, StringComparison.Ordinal)) is var names
-        && names.Length == Names.Length ? this : Create(Refs, names);
+        Create(
+            Refs, Names.Where(name => name.StartsWith(scope, StringComparison.Ordinal)), IsOffMain,
+            Commits.Where(one => one.Model.StartsWith(scope, StringComparison.Ordinal)), Torrents);
 
     /// <summary>Returns a copy in which each Git reference's last-seen time is set by the given function.</summary>
     public ModelAliases WithTimes(Func<GitRef, long> getSeenMs) =>
-        Create(Refs.Select(one => one with { SeenMs = getSeenMs(one) }), Names);
+        Create(Refs.Select(one => one with { SeenMs = getSeenMs(one) }), Names, IsOffMain, Commits, Torrents);
 
     private static ImmutableArray<T> Limit<T>(IEnumerable<T> items, Func<T, string> getName, int maxCharacters)
     {

@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Common.Names;
 using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Torrents;
 
 namespace WeightSwarm.Core.Content.Models;
 
@@ -14,14 +15,25 @@ public static class ModelReferenceResolver
     /// <summary>
     /// Returns the catalogue entries that match a user's text, if any. Tries in order: an exact name, name@revision or
     /// info-hash prefix; a case-insensitive name or Hugging Face URL; a former name; the name without its organisation.
-    /// A name may be followed by a revision prefix, a recorded Git branch or tag, or an Ollama tag.
+    /// A name may be followed by a revision prefix, a recorded Git branch or tag, or an Ollama tag. A magnet link
+    /// matches an entry's own torrent, or else the one that it came from.
     /// </summary>
     public static ImmutableArray<CatalogueEntry> Find(string text, IReadOnlyCollection<CatalogueEntry> entries)
     {
-        var exact = entries.Where(entry => MatchesExactly(entry, text)).ToImmutableArray();
+        var hash = MagnetLink.Parse(text)?.InfoHashes.Last();
+        var exact = entries.Where(entry => MatchesExactly(entry, hash ?? text)).ToImmutableArray();
         if (!exact.IsEmpty) return exact;
+        if (hash is not null) return [.. entries.Where(entry => entry.Aliases.Torrents.Contains(hash))];
         var address = ModelReference.Parse(text);
-        var found = FilterByRevision(FindByName(address.Name, entries), address.Revision);
+        var named = FindByName(address.Name, entries);
+        var found = FilterByRevision(named, address.Revision);
+        if (named.Count == 0 || address.Revision.Length > 0 && GitRef.Shorten(address.Revision) != GitRef.Main
+            && found.All(entry => entry.Completeness == ModelFileSetCompleteness.Selection))
+        {
+            var wanted = named.Count == 0 ? address : address with { Name = named[0].Model };
+            found = [.. found.Union(entries.Where(entry => FindCommitAlias(entry, wanted) is not null))];
+        }
+
         if (!found.IsEmpty || address.SplitTag() is not (var untagged, { Length: > 0 } tag)) return found;
         return FilterByRevision(FindByName(untagged.Name, entries), untagged.Revision)
             .RemoveAll(entry => !entry.Source.EndsWith($":{tag}", StringComparison.OrdinalIgnoreCase)
@@ -57,20 +69,28 @@ public static class ModelReferenceResolver
 
     /// <summary>Returns the given entry and all other entries for the same model name and Git commit.</summary>
     public static ImmutableArray<CatalogueEntry> SelectSameRevision(
-        IEnumerable<CatalogueEntry> entries, CatalogueEntry one)
-    {
-        var commit = one.Revision.Split('+')[0];
-        return [.. entries.Where(entry => entry.ModelId == one.ModelId
-            || ModelName.IsCommit(commit) && entry.Model == one.Model && entry.Revision.Split('+')[0] == commit)];
-    }
+        IEnumerable<CatalogueEntry> entries, CatalogueEntry one) =>
+        [.. entries.Where(entry => CommitEntryRanking.GetKey(entry) == CommitEntryRanking.GetKey(one))];
 
     /// <summary>
-    /// Removes each catalogue entry that covers only part of a Git commit if another entry covers all of that commit.
+    /// Given one model's catalogue entries, returns those that main may refer to: the commit recorded for it, or else
+    /// every revision that is not known to be another one.
     /// </summary>
-    public static ImmutableArray<CatalogueEntry> PreferCompleteCommits(ImmutableArray<CatalogueEntry> found) =>
-        found.RemoveAll(entry => entry.Completeness != ModelFileSetCompleteness.Commit && found.Any(complete =>
-            complete.Completeness == ModelFileSetCompleteness.Commit && complete.Model == entry.Model
-            && entry.Revision.StartsWith(complete.Revision, StringComparison.Ordinal)));
+    public static ImmutableArray<CatalogueEntry> FindMain(IReadOnlyCollection<CatalogueEntry> entries) =>
+        FindByRef(entries, GitRef.Main) is { IsEmpty: false } recorded ? recorded
+            : [.. entries.GroupBy(CommitEntryRanking.GetKey).Where(same => !CommitEntryRanking.IsOffMain([.. same]))
+                .SelectMany(same => same)];
+
+    /// <summary>Returns the commit with an entry's files that a reference names; null if there is none.</summary>
+    public static CommitAlias? FindCommitAlias(CatalogueEntry entry, ModelReference reference) =>
+        entry.Aliases.Commits.FirstOrDefault(one => IsSame(one.Model, reference.Name)
+            && GitRef.Shorten(reference.Revision) switch
+            {
+                "" => one.Model != entry.Model,
+                GitRef.Main => one.Model != entry.Model && !one.IsOffMain,
+                var start => start.Length >= MinRevisionLength
+                    && one.Commit.StartsWith(start, StringComparison.OrdinalIgnoreCase),
+            });
 
     /// <summary>
     /// Suggests up to three similar names, closest first. If only the revision is wrong, suggests the name with its
@@ -129,10 +149,9 @@ public static class ModelReferenceResolver
         if (revision.Length == 0) return [.. entries];
         var same = entries.Where(entry => IsSame(entry.Revision, revision)).ToImmutableArray();
         if (!same.IsEmpty) return same;
-        // If the main branch is not recorded, any revision may be meant.
         var isMain = GitRef.Shorten(revision) == GitRef.Main;
         same = [.. entries.GroupBy(entry => entry.Model).SelectMany(model =>
-            FindByRef([.. model], revision) is { IsEmpty: false } named ? named : isMain ? [.. model] : [])];
+            isMain ? FindMain([.. model]) : FindByRef([.. model], revision))];
         if (!same.IsEmpty || revision.Length < MinRevisionLength) return same;
         // Tables truncate long revisions.
         var start = revision.TrimEnd('…', '.');

@@ -1,4 +1,5 @@
 using System.Net;
+using WeightSwarm.Core.Common.Identity;
 
 namespace WeightSwarm.Core.Content.Torrents;
 
@@ -10,6 +11,11 @@ public sealed record MagnetLink(
     ImmutableArray<string> Hashes, ImmutableArray<string> Trackers, ImmutableArray<IPEndPoint> Peers)
 {
     private const string Scheme = "magnet:?";
+
+    /// <summary>The values of <see cref="Hashes"/> in lower-case hex: 40 digits for v1, and 64 for v2.</summary>
+    public IEnumerable<string> InfoHashes => Hashes.Select(urn => urn.Split(':')[^1]).Select(hash =>
+        hash.Length == 32 && Base32.TryDecode(hash, out var bytes) ? Convert.ToHexStringLower(bytes)
+            : hash[Math.Max(0, hash.Length - 64)..].ToLowerInvariant());
 
     /// <summary>Whether the text starts with the magnet scheme.</summary>
     public static bool IsMagnetLink(string text) => text.StartsWith("magnet:", StringComparison.OrdinalIgnoreCase);

@@ -1,3 +1,5 @@
+using WeightSwarm.Core.Common.Values;
+
 namespace WeightSwarm.Core.Content.Torrents;
 
 /// <summary>A file in a third-party torrent. The path is relative to its folder, with '/' separators.</summary>
@@ -10,6 +12,9 @@ public sealed record ThirdPartyTorrentFile(string Path, long Bytes);
 public sealed record ThirdPartyTorrent(
     string Name, ImmutableArray<ThirdPartyTorrentFile> Files, ImmutableArray<string> Trackers)
 {
+    /// <summary>The torrent's v1 info-hash, v2 info-hash or both, in lower-case hex.</summary>
+    public ImmutableArray<string> InfoHashes { get; init; } = [];
+
     /// <summary>Parser limits for third-party torrents.</summary>
     public static BencodeLimits Limits { get; } = new(100, 10_000_000);
 
@@ -38,7 +43,9 @@ public sealed record ThirdPartyTorrent(
         var files = v2Files.Count > 0 ? v2Files : v1Files;
         if (files.Count == 0 || files.Any(file => file.Bytes < 0)) return null;
         reason = "";
-        return new ThirdPartyTorrent(name, [.. files], ReadTrackers(document.Root));
+        ImmutableArray<string> hashes = v1Files.Count > 0 ? [Convert.ToHexStringLower(Sha1.Compute(info.Span))] : [];
+        if (v2Files.Count > 0) hashes = hashes.Add(Hash256.Compute(info.Span).ToString());
+        return new ThirdPartyTorrent(name, [.. files], ReadTrackers(document.Root)) { InfoHashes = hashes };
     }
 
     private static bool IsOutside(string path) =>

@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Google.Protobuf.Collections;
 using WeightSwarm.Core.Common.Names;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
@@ -50,9 +51,10 @@ internal static class CatalogueEntryCodec
         Active = body.State == V1.EntryState.Active,
         SliceLeaves = [.. body.SliceLeaves.Select(leaves => (int)leaves)],
         WeightMetadata = body.Facts is null ? null : WeightMetadataCodec.Map(body.Facts),
-        Aliases = body.Refs.Count + body.OtherNames.Count == 0 ? ModelAliases.None : ModelAliases.Create(
+        Aliases = ModelAliases.Create(
             body.Refs.Select(one => new GitRef(one.Name, one.Tag, (long)Math.Min(one.SeenMs, MaxSeenMs))),
-            body.OtherNames),
+            body.OtherNames, body.OffMain,
+            body.OtherCommits.Select(one => new CommitAlias(one.Model, one.Commit, one.OffMain)), body.SourceTorrents),
     };
 
     public static V1.Entry Map(CatalogueEntry entry)
@@ -82,6 +84,7 @@ internal static class CatalogueEntryCodec
             Source = entry.Source,
             Origin = entry.Origin,
             OldCommit = entry.IsOldCommit,
+            OffMain = entry.Aliases.IsOffMain,
             ProofHash = entry.ProofHash is { } proof ? ByteString.CopyFrom(proof.ToArray()) : ByteString.Empty,
             Copies = (uint)entry.Copies,
             State = entry.Active ? V1.EntryState.Active : V1.EntryState.Withdrawn,
@@ -89,11 +92,20 @@ internal static class CatalogueEntryCodec
         };
         body.SliceLeaves.AddRange(entry.SliceLeaves.Select(leaves => (uint)leaves));
         // Only the entry of a model of several terabytes can be too large for its aliases.
-        if (entry.Aliases == ModelAliases.None || body.CalculateSize() > MaxBytesWithoutAliases) return body;
+        if (body.CalculateSize() > MaxBytesWithoutAliases) return body;
         body.Refs.AddRange(entry.Aliases.Refs.Select(
             one => new V1.GitRef { Name = one.Name, Tag = one.IsTag, SeenMs = (ulong)one.SeenMs }));
         body.OtherNames.AddRange(entry.Aliases.Names);
+        AddWhatFits(body.SourceTorrents, entry.Aliases.Torrents);
+        AddWhatFits(body.OtherCommits, entry.Aliases.Commits.Select(
+            one => new V1.CommitAlias { Model = one.Model, Commit = one.Commit, OffMain = one.IsOffMain }));
         return body;
+
+        void AddWhatFits<T>(RepeatedField<T> list, IEnumerable<T> items)
+        {
+            list.AddRange(items);
+            while (list.Count > 0 && body.CalculateSize() > MaxBytesWithoutAliases) list.RemoveAt(list.Count - 1);
+        }
     }
 
     /// <summary>

@@ -75,18 +75,24 @@ internal sealed class FindModelHandler(SwarmCoreWorkQueue inbox, ManifestFileSea
         var healths = ModelHealthReport.FromView(swarm.View! with { Models = [.. models] }, clock.Now).Models
             .ToDictionary(health => health.Entry.ModelId);
         var reply = new FindReply { By = by, Unread = (uint)unread };
+        var byName = swarm.View!.Models.Select(model => model.Entry).ToLookup(entry => (entry.Model, entry.Revision));
         reply.Found.AddRange(found
-            .Select(item => MapFound(swarm, item.Entry, item.Files, healths.GetValueOrDefault(item.Entry.ModelId)))
-            .OrderByDescending(item => item.Copies).ThenBy(item => item.Model.Name, StringComparer.Ordinal));
+            .Select(item => MapFound(
+                swarm, item.Entry, item.Files, healths.GetValueOrDefault(item.Entry.ModelId),
+                [.. byName[(item.Entry.Model, item.Entry.Revision)]]))
+            .OrderBy(item => item.Superseded).ThenByDescending(item => item.Copies)
+            .ThenBy(item => item.Model.Name, StringComparer.Ordinal));
         return reply;
     }
 
     private static FoundInfo MapFound(
-        SwarmSnapshot swarm, CatalogueEntry entry, ImmutableArray<ManifestFile> files, ModelHealth? health) => new()
+        SwarmSnapshot swarm, CatalogueEntry entry, ImmutableArray<ManifestFile> files, ModelHealth? health,
+        ImmutableArray<CatalogueEntry> sameRevision) => new()
         {
             Model = ModelReplyMapper.MapCatalogued(swarm, entry),
             Copies = (uint)(health?.Counted ?? 0),
             Online = (uint)(health?.Online ?? 0),
+            Superseded = !CommitEntryRanking.SelectBest(sameRevision).Contains(entry),
             Watched = health is not null,
             Files = { files.Select(ModelReplyMapper.Map) },
         };

@@ -14,19 +14,24 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Locates a model's files on disk, so that <c>export</c> can link them for other programs.</summary>
 internal sealed class LocateModelFilesHandler(
-    SwarmCoreWorkQueue inbox, NodeStore store, ReplicaTable replica, ServedModelLibrary library,
-    IStoredModelSource held, ModelMetadataProvider contents, StateFolder state)
+    SwarmCoreWorkQueue inbox, ReplicaTable replica, ServedModelLibrary library,
+    IStoredModelSource held, ModelFileLookup lookup, StateFolder state)
 {
     public async Task<LocateReply> LocateAsync(LocateRequest request, CancellationToken cancellation)
     {
         // An empty or overlong pattern cannot match any file, which the command reports.
         var patterns = request.Files.Where(glob => glob.Length is > 0 and <= ModelPath.MaxPathBytes);
-        var (entry, globs) =
-            await new ModelFileLookup(inbox, store, contents).FindAsync(request.Model, patterns, cancellation);
+        var (entry, globs) = await lookup.FindAsync(request.Model, patterns, cancellation);
         var reply = new LocateReply { Model = await inbox.DescribeModelAsync(entry, replica, cancellation) };
-        var revisions = CataloguedModelRevision.FindAll(entry.Model, await library.GetCatalogueAsync(cancellation));
-        reply.Commit = CataloguedModelRevision.GetCommit(entry);
-        reply.Newest = revisions.Count == 0 || revisions[0].Commit == reply.Commit;
+        // Programs will ask their cache for the commit that the user named.
+        var alias = ModelReferenceResolver.FindCommitAlias(
+            entry, ModelReference.Parse(request.Model).SplitTag().Reference);
+        reply.Model.Name = alias?.Model ?? entry.Model;
+        reply.Commit = alias?.Commit ?? CataloguedModelRevision.GetCommit(entry);
+        var catalogue = await library.GetCatalogueAsync(cancellation);
+        var revisions = CataloguedModelRevision.FindAll(reply.Model.Name, catalogue);
+        reply.Newest = revisions.Count == 0 ? !CommitEntryRanking.IsOffMain([entry])
+            : CataloguedModelRevision.Find(revisions, GitRef.Main)?.Commit == reply.Commit;
         reply.Refs.AddRange(revisions.Where(revision => revision.Commit == reply.Commit)
             .SelectMany(revision => revision.Refs, (_, one) => one.Name));
         reply.Architecture = entry.WeightMetadata?.Architecture ?? "";

@@ -19,7 +19,7 @@ namespace WeightSwarm.Node.Api.Control;
 internal sealed class ModelCommandHandler(
     SwarmCoreWorkQueue inbox, Clock clock, ModelAdder adder, ModelMetadataProvider contents, IStoredModelSource held,
     ScrubProgressTracker scrub, TorrentLinkBuilder links, DownloadJobManager jobs, CommitProofProvider proofs,
-    NodeStore store, ReplicaTable table)
+    NodeStore store, ReplicaTable table, ModelFileLookup lookup)
 {
     public Task AddAsync(
         AddRequest request, UnixUser caller, IServerStreamWriter<AddEvent> responseStream,
@@ -69,8 +69,7 @@ internal sealed class ModelCommandHandler(
 
     public async Task<ShowReply> ShowAsync(ShowRequest request, CancellationToken cancellation)
     {
-        var (entry, _) = await new ModelFileLookup(inbox, store, contents)
-            .FindAsync(request.Model, [], cancellation);
+        var (entry, _) = await lookup.FindAsync(request.Model, [], cancellation);
         var (model, holders, report) = await inbox.QueryAsync(
             core => (
                 ModelReplyMapper.Describe(core, entry, table), ModelSourceFinder.GetHolders(core, entry.ModelId),

@@ -2,6 +2,7 @@ using WeightSwarm.Core.Content.Formats;
 using WeightSwarm.Core.Content.Metadata;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Export.Endpoint;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
@@ -15,7 +16,8 @@ namespace WeightSwarm.Node.Api.Control;
 /// catalogue entry that has the requested files. Commands that change a model use <see cref="ModelLookup"/> instead,
 /// which does not guess.
 /// </summary>
-internal sealed class ModelFileLookup(SwarmCoreWorkQueue inbox, NodeStore store, ModelMetadataProvider contents)
+internal sealed class ModelFileLookup(
+    SwarmCoreWorkQueue inbox, NodeStore store, ModelMetadataProvider contents, ServedModelLibrary library)
 {
     /// <summary>
     /// Returns the model's catalogue entry and the globs of the files to read (empty for all). Without
@@ -39,7 +41,9 @@ internal sealed class ModelFileLookup(SwarmCoreWorkQueue inbox, NodeStore store,
         // Ollama stores several tags with the same content as one model.
         if (isOllamaTag || tag == GgufQuantisationSelector.DefaultTag && found.All(entry => entry.Source.Length > 0))
             tag = "";
-        if (tag.Length == 0 && globs.IsEmpty) return (ModelLookup.GetSingle(name, preferred, []), globs);
+        var trusted = await library.RemoveFalseClaimsAsync(preferred, cancellation);
+        if (tag.Length == 0 && globs.IsEmpty)
+            return (ModelLookup.GetSingle(name, CommitEntryRanking.SelectBest(trusted), []), globs);
 
         // Quantisations that were added one by one may belong to different commits of the main branch.
         var earlier = ListFormerMains(reference.Revision.Length == 0 ? found.RemoveRange(preferred)
@@ -47,8 +51,9 @@ internal sealed class ModelFileLookup(SwarmCoreWorkQueue inbox, NodeStore store,
                 .RemoveAll(entry => preferred.Contains(entry) || entry.Aliases.FindRef(GitRef.Main) is null)
             : []);
         if (tag.Length == 0 && preferred is [var only] && earlier.Count == 0) return (only, globs);
+        var sources = earlier.Prepend(trusted).Select(one => CommitEntryRanking.OrderAsSources(one).ToImmutableArray());
         var (entries, paths) = await FindRevisionAsync(
-            name, [preferred, .. earlier], tag, globs, revision => ReadPathsAsync(revision, cancellation));
+            name, [.. sources], tag, globs, revision => ReadPathsAsync(revision, cancellation));
         return Choose(name, entries, paths, tag, globs);
     }
 
@@ -67,7 +72,8 @@ internal sealed class ModelFileLookup(SwarmCoreWorkQueue inbox, NodeStore store,
         }
 
         var unnamed = entries.RemoveAll(
-            entry => ModelReferenceResolver.SelectSameRevision(entries, entry).Any(same => !same.Aliases.Refs.IsEmpty));
+            entry => ModelReferenceResolver.SelectSameRevision(entries, entry).Any(
+                same => !same.Aliases.Refs.IsEmpty || same.Aliases.IsOffMain));
         return unnamed.IsEmpty ? groups : [.. groups, unnamed];
     }
 
@@ -119,7 +125,7 @@ internal sealed class ModelFileLookup(SwarmCoreWorkQueue inbox, NodeStore store,
             found, found.MaxBy(entry => swarm?.View?.Find(entry.ModelId)?.AddedMs ?? 0)!);
     }
 
-    /// <summary>Chooses an entry with all requested files: one stored here if possible, then the smallest.</summary>
+    /// <summary>Chooses an entry with all requested files: by rank, then one stored here, then the smallest.</summary>
     private (CatalogueEntry, ImmutableArray<FileGlob>) Choose(
         string name, ImmutableArray<CatalogueEntry> entries, ILookup<Hash256, string> paths, string tag,
         ImmutableArray<FileGlob> globs)
@@ -129,10 +135,12 @@ internal sealed class ModelFileLookup(SwarmCoreWorkQueue inbox, NodeStore store,
             : [.. all.Where(path => globs.Any(glob => glob.Matches(path)))];
         var some = entries.RemoveAll(entry => !paths[entry.ModelId].Intersect(wanted).Any());
         var complete = some.RemoveAll(entry => wanted.Except(paths[entry.ModelId]).Any());
-        // Selections of one commit have the same bytes under the same path, so any of them will do.
         var chosen = complete.IsEmpty || ModelReferenceResolver.SelectSameRevision(some, some[0]).Length < some.Length
-            ? ModelLookup.GetSingle(name, some, [])
-            : complete.OrderBy(entry => store.Entries.Get(entry.ModelId) is null).ThenBy(entry => entry.Bytes).First();
+            ? ModelLookup.GetSingle(name, CommitEntryRanking.SelectBest(some), [])
+            // A selection may lack the projector and licence that accompany a quantisation.
+            : CommitEntryRanking.OrderAsSources(complete)
+                .ThenBy(entry => entry.Completeness != ModelFileSetCompleteness.Commit)
+                .ThenBy(entry => store.Entries.Get(entry.ModelId) is null).ThenBy(entry => entry.Bytes).First();
         return (chosen, !globs.IsEmpty ? globs
             : [.. CompanionFileFinder.SelectQuantisation([.. paths[chosen.ModelId]], tag)
                 .Select(p => new FileGlob(p))]);

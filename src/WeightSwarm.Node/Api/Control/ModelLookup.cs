@@ -16,19 +16,20 @@ internal static class ModelLookup
     public static ModelReplicationSnapshot Find(SwarmSnapshot? swarm, string name)
     {
         var entries = RequireModels(swarm).Select(m => m.Entry).ToList();
-        var found = ModelReferenceResolver.PreferCompleteCommits(ModelReferenceResolver.Find(name, entries));
+        var found = CommitEntryRanking.SelectBest(ModelReferenceResolver.Find(name, entries));
         return swarm!.View!.Find(GetSingle(name, found, entries).ModelId)!;
     }
 
     /// <summary>
     /// Finds a model by name, in the catalogue or on this node. <paramref name="swarm"/> is null if the node has no
     /// network. If several models match and <paramref name="prefersCatalogue"/> is set, catalogued models take priority
-    /// over local ones, and models with all files of their Git commit over those with only some.
+    /// over local ones, and <see cref="CommitEntryRanking"/> decides between the entries of one commit.
     /// </summary>
     public static CatalogueEntry FindEntry(
         SwarmSnapshot? swarm, NodeStore store, string name, bool prefersCatalogue = true)
     {
         var found = FindAll(swarm, store, name, prefersCatalogue);
+        if (prefersCatalogue) found = CommitEntryRanking.SelectBest(found);
         if (found is [var only]) return only;
         var entries = ListAll(swarm, store);
         // A missing network or charter explains more than "no such model".
@@ -36,14 +37,13 @@ internal static class ModelLookup
         return GetSingle(name, found, entries);
     }
 
-    /// <summary>Returns the models that match a name; <see cref="FindEntry"/> describes which are preferred.</summary>
+    /// <summary>Returns the models that match a name, including superseded entries of a commit.</summary>
     public static ImmutableArray<CatalogueEntry> FindAll(
         SwarmSnapshot? swarm, NodeStore store, string name, bool prefersCatalogue = true)
     {
         var found = ModelReferenceResolver.Find(name, ListAll(swarm, store));
         var catalogued = found.RemoveAll(entry => swarm?.View?.Find(entry.ModelId) is null);
-        return prefersCatalogue && !catalogued.IsEmpty
-            ? ModelReferenceResolver.PreferCompleteCommits(catalogued) : found;
+        return prefersCatalogue && !catalogued.IsEmpty ? catalogued : found;
     }
 
     /// <summary>

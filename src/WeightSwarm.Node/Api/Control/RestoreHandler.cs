@@ -6,7 +6,6 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Export.Restore;
-using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
@@ -19,8 +18,8 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>restore</c>, including <c>--verify</c> and <c>--drill</c>.</summary>
 internal sealed class RestoreHandler(
-    SwarmCoreWorkQueue inbox, Clock clock, ModelRestorer restorer, TestRestoreService drill, NodeStore store,
-    ReplicaTable table, MonthlyTrafficCounter traffic, ModelMetadataProvider contents)
+    SwarmCoreWorkQueue inbox, Clock clock, ModelRestorer restorer, TestRestoreService drill,
+    ReplicaTable table, MonthlyTrafficCounter traffic, ModelFileLookup lookup)
 {
     private const int MaxGlobs = 1024;
 
@@ -54,8 +53,7 @@ internal sealed class RestoreHandler(
     {
         if (!await requests.MoveNext(cancellation)) return;
         CheckGlobs(requests.Current.Files);
-        var (entry, globs) = await new ModelFileLookup(inbox, store, contents)
-            .FindAsync(requests.Current.Model, requests.Current.Files, cancellation);
+        var (entry, globs) = await lookup.FindAsync(requests.Current.Model, requests.Current.Files, cancellation);
         var (content, proof) = await restorer.DescribeAsync(entry, cancellation);
         var (model, isCatalogued) = await inbox.QueryAsync(
             core => (ModelReplyMapper.Describe(core, entry, table), core?.View?.Find(entry.ModelId) is not null),
@@ -126,8 +124,7 @@ internal sealed class RestoreHandler(
         RestoreRequest request, CancellationToken cancellation)
     {
         if (!request.Drill || request.Model.Length > 0)
-            return await new ModelFileLookup(inbox, store, contents)
-                .FindAsync(request.Model, request.Files, cancellation);
+            return await lookup.FindAsync(request.Model, request.Files, cancellation);
         var models = ModelLookup.RequireModels(await inbox.GetSnapshotAsync(cancellation));
         return (drill.PickRandom([.. models.Select(m => m.Entry)], request.Folder), []);
     }

@@ -4,7 +4,7 @@ using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Catalogue.Curation;
 
-/// <summary>Adds branches, tags and former names to a model that is already in the catalogue.</summary>
+/// <summary>Adds <see cref="ModelAliases"/> to a model that is already in the catalogue.</summary>
 internal sealed class ModelAliasRecorder(SigningKeySelector keys, CatalogueService catalogue, SwarmCoreWorkQueue inbox)
 {
     /// <summary>
@@ -16,6 +16,8 @@ internal sealed class ModelAliasRecorder(SigningKeySelector keys, CatalogueServi
     public async Task<(CatalogueEntry Entry, string Note)> RecordAsync(
         CatalogueEntry entry, ModelAliases seen, bool isRequested, CancellationToken cancellation)
     {
+        // Adding a commit again by its id must not take main from an entry that has been answering for it.
+        if (seen.Refs.IsEmpty) seen = seen with { IsOffMain = false };
         var (isNew, unknown) = await inbox.QueryNetworkAsync(core => Compare(core, entry, seen), cancellation);
         if (!isNew) return (entry, "");
         if (!isRequested) unknown = null;
@@ -23,6 +25,8 @@ internal sealed class ModelAliasRecorder(SigningKeySelector keys, CatalogueServi
         var isAuthor = key is not null
             && (await catalogue.GetAuthorsAsync(entry, cancellation)).Contains(key.Author.Id);
         if (key is null || !isAuthor && (key.Curator is not null || unknown is null))
+            return (entry, unknown is null ? "" : FormatNote(unknown));
+        if (key.Curator is { } curator && seen.Commits.Except(seen.LimitToScope(curator.Scope).Commits).Any())
             return (entry, unknown is null ? "" : FormatNote(unknown));
         var updated = await catalogue.UpdateAsync(
             key, entry.ModelId, current => current with { Aliases = current.Aliases.Add(seen) }, cancellation);
@@ -38,7 +42,9 @@ internal sealed class ModelAliasRecorder(SigningKeySelector keys, CatalogueServi
     {
         var canStandIn = await inbox.QueryNetworkAsync(
             core => CanStandIn(entry, commit, (core.View?.Models ?? []).Select(model => model.Entry)), cancellation);
-        var aliases = canStandIn ? seen : ModelAliases.Create([], seen.Names);
+        var aliases = ModelAliases.Create(
+            canStandIn ? seen.Refs : [], seen.Names,
+            seen.IsOffMain && entry.Revision.StartsWith(commit, StringComparison.Ordinal));
         return (await RecordAsync(entry, aliases, isRequested: false, cancellation)).Entry;
     }
 
@@ -61,14 +67,16 @@ internal sealed class ModelAliasRecorder(SigningKeySelector keys, CatalogueServi
     private static (bool IsNew, string? Unknown) Compare(SwarmCore core, CatalogueEntry entry, ModelAliases seen)
     {
         if (core.View?.Find(entry.ModelId)?.Entry is not { } current) return (false, null);
-        var revisions = core.View.Models.Where(model => model.Entry.Model == current.Model).ToList();
-        List<CatalogueEntry> entries = [.. revisions.Select(model => model.Entry)];
+        var entries = core.View.Models.Select(model => model.Entry).Where(one => one.Model == current.Model).ToList();
         var refs = seen.Refs.RemoveAll(one => ModelReferenceResolver.FindByRef(entries, one.Name).Contains(current));
-        var name = seen.Names.FirstOrDefault(other => !current.Aliases.HasName(other));
-        var isImplicitMain = ModelReferenceResolver.FindByRef(entries, GitRef.Main).IsEmpty && ModelReferenceResolver
-            .SelectSameRevision(entries, revisions.MaxBy(model => model.AddedMs)!.Entry).Contains(current);
+        var name = seen.Names.Where(other => !current.Aliases.HasName(other))
+            .Concat(seen.Commits.Except(current.Aliases.Commits).Select(one => $"{one.Model}@{one.Commit}"))
+            .Concat(seen.Torrents.Except(current.Aliases.Torrents)).FirstOrDefault();
+        var isImplicitMain = ModelReferenceResolver.FindMain(entries).MaxBy(one => core.View.Find(one.ModelId)!.AddedMs)
+            is { } main && CommitEntryRanking.GetKey(main) == CommitEntryRanking.GetKey(current);
         var unknown = refs.FirstOrDefault(one => !(isImplicitMain && one.Name == GitRef.Main));
         if (name is not null) return (true, name);
-        return (!refs.IsEmpty, unknown is null ? null : $"{current.Model}@{unknown.Name}");
+        return (!refs.IsEmpty || seen.IsOffMain && !current.Aliases.IsOffMain,
+            unknown is null ? null : $"{current.Model}@{unknown.Name}");
     }
 }

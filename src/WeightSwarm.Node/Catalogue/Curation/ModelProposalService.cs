@@ -46,8 +46,8 @@ internal sealed class ModelProposalService(
         var entry = proposals[0].Entry;
         if (copies > 0) entry = entry with { Copies = copies };
         // The curator reviews only the model's own name, and a time in the future would fix a branch for ever.
-        var refs = entry.Aliases.WithTimes(one => Math.Min(one.SeenMs, clock.Now.UnixMs)).Refs;
-        entry = entry with { Aliases = ModelAliases.Create(refs, []) };
+        var seen = entry.Aliases.WithTimes(one => Math.Min(one.SeenMs, clock.Now.UnixMs));
+        entry = entry with { Aliases = ModelAliases.Create(seen.Refs, [], seen.IsOffMain, [], seen.Torrents) };
         using var key = await keys.FindForModelAsync(entry.Model, cancellation)
             ?? throw CatalogueService.CreateNoCuratorError(entry.Model);
         await catalogue.CheckBudgetAsync(key, entry, cancellation);

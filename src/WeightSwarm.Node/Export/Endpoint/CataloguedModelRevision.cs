@@ -17,11 +17,17 @@ internal sealed record CataloguedModelRevision(
     /// <summary>The generated branch name by which clients can select a revision other than main.</summary>
     public string Branch => $"ws/{Commit[..BranchLength]}";
 
+    /// <summary>The entry that describes the revision, such as its licence and size.</summary>
+    public CatalogueEntry Best => CommitEntryRanking.SelectBest(Entries)[0];
+
     /// <summary>The recorded branches, tags and other references that point at this revision, except main.</summary>
     public ImmutableArray<GitRef> Refs { get; init; } = [];
 
+    /// <summary>Whether the revision must not answer a request for main, or one that names no revision.</summary>
+    public bool IsOffMain { get; init; }
+
     /// <summary>
-    /// Returns a model's revisions: the one that <c>main</c> points to, then the others, newest first. Empty if
+    /// Returns a model's revisions: that of <c>main</c>, if any, then the others, newest first. Empty if
     /// <paramref name="name"/> is unknown or ambiguous. The name may differ in case, be a former name, or omit the
     /// organisation.
     /// </summary>
@@ -33,21 +39,32 @@ internal sealed record CataloguedModelRevision(
         {
             var names = ModelReferenceResolver.FindByName(name, [.. catalogue.Select(model => model.Entry)])
                 .Select(entry => entry.Model).Distinct().ToList();
-            if (names is not [var only]) return [];
-            named = [.. catalogue.Where(model => model.Entry.Model == only)];
+            if (names.Count > 1) return [];
+            name = names.FirstOrDefault(name);
+            named = [.. catalogue.Where(model => model.Entry.Model == name)];
         }
 
         var refs = named.SelectMany(model => model.Entry.Aliases.Refs.Select(one => (Ref: one, model.Entry)))
             .GroupBy(seen => seen.Ref.Name).Select(same => same.MaxBy(seen => (seen.Ref.SeenMs, seen.Entry.ModelId)))
             .ToLookup(seen => GetCommit(seen.Entry), seen => seen.Ref);
+        var own = named.ToLookup(model => GetCommit(model.Entry), model => model.Entry);
+        var aliases = catalogue.SelectMany(model => model.Entry.Aliases.Commits, (model, alias) => (model, alias))
+            .Where(one => one.alias.Model.Equals(name, StringComparison.OrdinalIgnoreCase)
+                && own[one.alias.Commit].All(entry => entry.Completeness == ModelFileSetCompleteness.Selection));
         return
         [
-            .. named.GroupBy(model => GetCommit(model.Entry))
+            .. named.Select(model => (model, alias: new CommitAlias(name, GetCommit(model.Entry), false)))
+                .Concat(aliases).GroupBy(one => one.alias.Commit)
                 .Select(same => new CataloguedModelRevision(
-                    same.First().Entry.Model, same.Key, same.Max(model => model.AddedMs),
-                    [.. same.Select(model => model.Entry)])
-                { Refs = [.. refs[same.Key].Where(one => one.Name != GitRef.Main)] })
+                    same.First().alias.Model, same.Key, same.Max(one => one.model.AddedMs),
+                    [.. same.Select(one => one.model.Entry)])
+                {
+                    Refs = [.. refs[same.Key].Where(one => one.Name != GitRef.Main)],
+                    IsOffMain = own.Contains(same.Key) ? CommitEntryRanking.IsOffMain([.. own[same.Key]])
+                        : named.Count > 0 || same.All(one => one.alias.IsOffMain),
+                })
                 .OrderByDescending(revision => refs[revision.Commit].Any(one => one.Name == GitRef.Main))
+                .ThenBy(revision => revision.IsOffMain)
                 .ThenByDescending(revision => revision.AddedMs)
                 .ThenBy(revision => revision.Commit, StringComparer.Ordinal),
         ];
@@ -60,9 +77,9 @@ internal sealed record CataloguedModelRevision(
     public static CataloguedModelRevision? Find(IReadOnlyList<CataloguedModelRevision> revisions, string name)
     {
         var shortName = GitRef.Shorten(name);
-        if (shortName == GitRef.Main) return revisions.Count > 0 ? revisions[0] : null;
+        if (shortName == GitRef.Main) return revisions is [{ IsOffMain: false } main, ..] ? main : null;
         var exact = revisions.FirstOrDefault(revision => revision.Commit == name || revision.Branch == shortName
-                || revision.Entries.Any(entry => entry.Revision == name))
+                || revision.Entries.Any(entry => entry.Revision == name && GetCommit(entry) == revision.Commit))
             ?? revisions.FirstOrDefault(revision => revision.Refs.Any(one => one.Name == shortName));
         if (exact is not null || name.Length < MinPrefix) return exact;
         var prefixMatches = revisions.Where(r => r.Commit.StartsWith(name, StringComparison.OrdinalIgnoreCase))

@@ -69,6 +69,10 @@ internal sealed class HuggingFaceApiEndpoint(
         {
             var revisions = await library.GetRevisionsAsync(target.Model, cancellation);
             if (target.Path.Length > 0) throw CreateReadOnlyError(StatusCodes.Status403Forbidden);
+            // llama.cpp takes main's commit from this list.
+            if (revisions[0].IsOffMain && target.Operation == "refs"
+                && await fallback.TryForwardAsync(context, new(HuggingFaceRequestPath.GetSegments(context.Request))))
+                return;
             await (target.Operation == "refs"
                 ? HuggingFaceResponseWriter.WriteJsonAsync(
                     context, json => HuggingFaceApiJsonWriter.WriteRefs(json, revisions))

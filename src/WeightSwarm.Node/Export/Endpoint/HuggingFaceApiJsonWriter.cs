@@ -56,15 +56,15 @@ internal static class HuggingFaceApiJsonWriter
     }
 
     /// <summary>
-    /// Writes a model's recorded branches, tags and pull requests. The first revision is listed as <c>main</c>, and the
-    /// others under their <see cref="CataloguedModelRevision.Branch"/>.
+    /// Writes a model's recorded branches, tags and pull requests. Each revision other than <c>main</c> is also listed
+    /// under its <see cref="CataloguedModelRevision.Branch"/>.
     /// </summary>
     public static void WriteRefs(Utf8JsonWriter json, IReadOnlyList<CataloguedModelRevision> revisions)
     {
         var refs = revisions.SelectMany((revision, i) => revision.Refs
             .Select(one => one.Name.StartsWith("refs/", StringComparison.Ordinal) ? one.Name
                 : $"refs/{(one.IsTag ? "tags" : "heads")}/{one.Name}")
-            .Prepend($"refs/heads/{(i == 0 ? "main" : revision.Branch)}")
+            .Prepend($"refs/heads/{(i == 0 && !revision.IsOffMain ? "main" : revision.Branch)}")
             .Select(name => (Name: name, revision.Commit))).ToList();
         json.WriteStartObject();
         foreach (var (kind, prefix) in _refKinds)
@@ -161,7 +161,7 @@ internal static class HuggingFaceApiJsonWriter
 
     private static void WriteModelFields(Utf8JsonWriter json, CataloguedModelRevision revision)
     {
-        var (entry, time) = (revision.Entries[0], FormatTime(revision));
+        var (entry, time) = (revision.Best, FormatTime(revision));
         json.WriteString("_id", entry.ModelId.ToString()[..24]);
         json.WriteString("id", revision.Model);
         json.WriteString("modelId", revision.Model);

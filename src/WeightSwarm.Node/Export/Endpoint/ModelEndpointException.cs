@@ -39,8 +39,11 @@ internal sealed class ModelEndpointException(int status, string code, string mes
     public static ModelEndpointException RouteNotFound(string path) => CreateUncatalogued(
         RepoNotFoundCode, $"'{path}' not found: a WeightSwarm node serves only models, not datasets or spaces");
 
-    public static ModelEndpointException RevisionNotFound(string name, string revision) => CreateUncatalogued(
-        RevisionNotFoundCode, $"Invalid rev id: {revision}; `weightswarm ls` lists the revisions of {name}");
+    public static ModelEndpointException RevisionNotFound(CataloguedModelRevision other, string revision) =>
+        CreateUncatalogued(
+            RevisionNotFoundCode,
+            $"Invalid rev id: {revision}; this network has {other.Model} at revision {other.Commit}, and " +
+            "`weightswarm ls` lists any others");
 
     /// <summary>Creates the error for a file that the commit provably does not have.</summary>
     public static ModelEndpointException FileNotFound(string path, string commit) =>

@@ -34,6 +34,12 @@ internal sealed class OllamaRegistryHandler(
 
     private async Task SendTagAsync(HttpContext context, IReadOnlyList<CataloguedModelRevision> revisions, string tag)
     {
+        if (revisions[0].IsOffMain)
+            throw CreateNotFoundError(
+                revisions,
+                $"this network does not store the main branch of {revisions[0].Model}; for another revision, run " +
+                $"`weightswarm export {revisions[0].Model}@{revisions[0].Commit} --to ollama`");
+        revisions = [.. revisions.Where(revision => !revision.IsOffMain)];
         // Ollama cannot name a revision, so an older one is used if main lacks the tag.
         var adopted = revisions.Where(revision => HasTag(revision, tag))
             .OrderByDescending(revision => revision.Refs.Any(one => one.Name == tag)).FirstOrDefault();

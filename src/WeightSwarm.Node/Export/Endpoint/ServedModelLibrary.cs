@@ -47,9 +47,45 @@ internal sealed class ServedModelLibrary(
     /// <summary>Finds a revision of a model; see <see cref="CataloguedModelRevision.Find"/>.</summary>
     /// <exception cref="ModelEndpointException">There is no such model or revision.</exception>
     internal async Task<CataloguedModelRevision> FindAsync(
-        string model, string revision, CancellationToken cancellation) =>
-        CataloguedModelRevision.Find(await GetRevisionsAsync(model, cancellation), revision)
-        ?? throw ModelEndpointException.RevisionNotFound(model, revision);
+        string model, string revision, CancellationToken cancellation)
+    {
+        var revisions = await GetRevisionsAsync(model, cancellation);
+        return CataloguedModelRevision.Find(revisions, revision)
+            ?? throw ModelEndpointException.RevisionNotFound(revisions[0], revision);
+    }
+
+    /// <summary>
+    /// Removes each entry whose commit proof is invalid or withheld, if another entry of its revision has a valid one.
+    /// Any curator can write a proof's hash, so the hash alone must not outrank a real proof.
+    /// </summary>
+    internal async Task<ImmutableArray<CatalogueEntry>> RemoveFalseClaimsAsync(
+        ImmutableArray<CatalogueEntry> entries, CancellationToken cancellation)
+    {
+        foreach (var rivals in entries.Where(entry => entry.ProofHash is not null)
+            .GroupBy(entry => (entry.Model, entry.Revision)).Where(same => same.Count() > 1))
+        {
+            var (unproved, hasValid) = (new List<CatalogueEntry>(), false);
+            foreach (var entry in rivals)
+            {
+                var (content, proof, _) = await LoadAsync(entry, cancellation);
+                hasValid |= proof is not null;
+                if (content is not null && proof is null) unproved.Add(entry);
+            }
+
+            if (hasValid) entries = entries.RemoveRange(unproved);
+        }
+
+        return entries;
+    }
+
+    private async Task<(ValidatedModelMetadata? Content, VerifiedCommitProof? Proof, string Problem)> LoadAsync(
+        CatalogueEntry entry, CancellationToken cancellation)
+    {
+        var holders = await inbox.GetHoldersAsync(entry.ModelId, cancellation);
+        var (content, problem) = table.FindShared(entry)?.Content is { } local
+            ? (local, "") : await contents.GetAsync(entry, holders, cancellation);
+        return (content, content is null ? null : await TryGetProofAsync(content, holders, cancellation), problem);
+    }
 
     /// <summary>Lists a revision's files.</summary>
     /// <exception cref="ModelEndpointException">No reachable node has its file list.</exception>
@@ -57,22 +93,25 @@ internal sealed class ServedModelLibrary(
     {
         if (FindCached(named) is { } cached) return cached;
         var files = new SortedDictionary<string, ServedModelFile>(StringComparer.Ordinal);
-        var (isComplete, reason) = (true, "");
+        var trusted = await RemoveFalseClaimsAsync(named.Entries, cancellation);
+        // A proof that was only late may arrive.
+        var (isComplete, reason) = (named.Entries.Except(trusted).All(one => proofs.FindRejection(one) != null), "");
         var found = new List<VerifiedCommitProof>();
-        // Local entries come first, so they win when several entries have the same file.
-        foreach (var entry in named.Entries.OrderByDescending(entry => table.GetContent(entry.ModelId) is not null))
+        var proved = new HashSet<string>(StringComparer.Ordinal);
+        foreach (var entry in CommitEntryRanking.OrderAsSources(trusted)
+            .ThenBy(entry => table.GetContent(entry.ModelId) is null))
         {
-            var holders = await inbox.GetHoldersAsync(entry.ModelId, cancellation);
-            var (content, problem) = table.FindShared(entry)?.Content is { } local
-                ? (local, "") : await contents.GetAsync(entry, holders, cancellation);
+            var (content, proof, problem) = await LoadAsync(entry, cancellation);
             if (content is null)
             {
                 (isComplete, reason) = (false, problem);
                 continue;
             }
-            var proof = await TryGetProofAsync(content, holders, cancellation);
-            if (proof is not null) found.Add(proof);
-            foreach (var file in GetFiles(content, proof)) files.TryAdd(file.File.Path, file);
+            // The proof of another commit with the same files does not show what else this one has.
+            if (proof?.Chain.Id == named.Commit) found.Add(proof);
+            foreach (var file in GetFiles(content, proof))
+                if (proof?.Chain.Id == named.Commit && proved.Add(file.File.Path)) files[file.File.Path] = file;
+                else files.TryAdd(file.File.Path, file);
         }
         if (files.Count == 0)
             throw ModelEndpointException.Unavailable(
@@ -117,8 +156,9 @@ internal sealed class ServedModelLibrary(
     {
         lock (_lock)
         {
-            var found = _cache.FirstOrDefault(
-                cached => cached.Revision.Entries.Select(GetCacheKey).SequenceEqual(named.Entries.Select(GetCacheKey)));
+            var found = _cache.FirstOrDefault(cached =>
+                (cached.Revision.Model, cached.Revision.Commit) == (named.Model, named.Commit)
+                && cached.Revision.Entries.Select(GetCacheKey).SequenceEqual(named.Entries.Select(GetCacheKey)));
             if (found is null) return null;
             _cache.Remove(found);
             _cache.AddFirst(found);

@@ -34,6 +34,9 @@ internal sealed record AddModelRequest(
     /// <summary>The model's metadata from Hugging Face or a mirror; null if it was not downloaded from one.</summary>
     public HuggingFaceModel? HubModel { get; init; }
 
+    /// <summary>The hex info-hashes of the third-party torrent that the files were downloaded from, if any.</summary>
+    public ImmutableArray<string> SourceTorrents { get; init; } = [];
+
     /// <summary>The model's name in another registry, such as Ollama's; empty for a Hugging Face model.</summary>
     public string Source { get; init; } = "";
 

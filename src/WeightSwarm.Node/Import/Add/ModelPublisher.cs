@@ -25,10 +25,12 @@ internal sealed class ModelPublisher(
     private readonly ModelAliasRecorder _aliases = new(keys, catalogue, inbox);
 
     /// <summary>
-    /// Seeds the files as a replica of the catalogue entry that they match. Returns the entry with any new aliases.
+    /// Seeds the files as a replica of the catalogue entry that they match. Returns the entry with any new aliases,
+    /// and tells <paramref name="notes"/> of those that this node may not record.
     /// </summary>
     public async Task<CatalogueEntry> JoinAsync(
-        PendingModelAdd add, CatalogueEntry entry, HashedModel model, CancellationToken cancellation)
+        PendingModelAdd add, CatalogueEntry entry, HashedModel model, CancellationToken cancellation,
+        List<string>? notes = null)
     {
         // Files hashed under another name or revision give the same .torrent apart from its name.
         if (model.Metainfo.InfoHashV2 != entry.ModelId && ModelName.Parse(entry.Model, out _) is { } name)
@@ -39,7 +41,25 @@ internal sealed class ModelPublisher(
         if (content is null) throw new CommandException(CommandExitCode.Incomplete, "no-metainfo", problem);
         await HoldAsync(content, add.Request, add.Scan.Root, model);
         store.ImportHashes.Delete(add.TorrentName);
+        (entry, var note) = await RecordSourceAsync(add.Request, add.Plan, entry, cancellation);
+        if (note.Length > 0) notes?.Add(note);
         return await RecordAliasesAsync(add, entry, cancellation);
+    }
+
+    /// <summary>
+    /// Makes an existing entry findable by the commit or torrent from which its files were added again. Returns the
+    /// entry, and a note if this node may not change it.
+    /// </summary>
+    public Task<(CatalogueEntry Entry, string Note)> RecordSourceAsync(
+        AddModelRequest request, AddModelPlan plan, CatalogueEntry entry, CancellationToken cancellation)
+    {
+        var commit = new CommitAlias(plan.Name?.ToString() ?? "", plan.Revision.Split('+')[0], plan.Aliases.IsOffMain);
+        // Only a hub shows that another repository's name is public.
+        var isAlias = (commit.Model, commit.Commit) != CommitEntryRanking.GetKey(entry)
+            && (commit.Model == entry.Model || request.HubModel is not null);
+        var torrents = request.SourceTorrents.Contains(entry.ModelId.ToString()) ? [] : request.SourceTorrents;
+        var seen = ModelAliases.Create([], [], commits: isAlias ? [commit] : [], torrents: torrents);
+        return _aliases.RecordAsync(entry, seen, isRequested: request.Donation is not null, cancellation);
     }
 
     /// <summary>
@@ -62,7 +82,7 @@ internal sealed class ModelPublisher(
             Origin = add.Origin,
             ProofHash = proof.Hash,
             Completeness = completeness,
-            Aliases = GetAliases(add),
+            Aliases = GetAliases(add) with { Torrents = request.SourceTorrents },
             IsOldCommit = request.HubModel?.IsOldCommit == true,
         };
         if (key?.Curator is { } curator)
@@ -87,7 +107,7 @@ internal sealed class ModelPublisher(
         // The same files may be catalogued in another repository, whose branches differ.
         if (entry.Model != request.Name && !aliases.HasName(entry.Model)) return entry;
         var names = aliases.Names.Add(request.Name).Except([entry.Model], StringComparer.OrdinalIgnoreCase);
-        var seen = ModelAliases.Create(aliases.Refs, names);
+        var seen = ModelAliases.Create(aliases.Refs, names, aliases.IsOffMain);
         if (entry.Revision == request.Revision)
             return (await _aliases.RecordAsync(entry, seen, isRequested: false, cancellation)).Entry;
         return request.HubModel is { } hub && entry.Model == request.Name

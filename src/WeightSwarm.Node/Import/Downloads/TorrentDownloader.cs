@@ -54,7 +54,9 @@ internal sealed class TorrentDownloader(
         }
         await Task.Run(FlushFiles, cancellation);
         // A torrent is one file, or one folder.
-        return attempt.CreateAddRequest(Directory.EnumerateDirectories(folder.Files).FirstOrDefault() ?? folder.Files);
+        var root = Directory.EnumerateDirectories(folder.Files).FirstOrDefault() ?? folder.Files;
+        var hashes = ThirdPartyTorrent.Parse(torrent.Metainfo, out _)?.InfoHashes ?? [];
+        return attempt.CreateAddRequest(root) with { SourceTorrents = hashes };
 
         void OnPoll()
         {

@@ -81,9 +81,10 @@ internal sealed class OfflineDiskRestorer(
         // A complete info-hash is never matched against names, which a disk can forge.
         if (Hash256.TryParseHex(name, out var id)) models = [.. models.Where(m => m.Id == id)];
         var entries = models.SelectMany(m => m.Entries).ToList();
-        var found = ModelReferenceResolver.Find(name, entries).DistinctBy(entry => entry.ModelId).ToList();
+        var found = CommitEntryRanking.SelectBest(
+            [.. ModelReferenceResolver.Find(name, entries).DistinctBy(entry => entry.ModelId)]);
         if (found is [var only]) return models.First(m => m.Id == only.ModelId);
-        if (found.Count > 1)
+        if (found.Length > 1)
             throw CommandException.Usage(
                 "ambiguous",
                 $"'{name}' is ambiguous and matches " +

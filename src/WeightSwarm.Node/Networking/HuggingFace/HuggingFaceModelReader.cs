@@ -32,7 +32,9 @@ internal sealed class HuggingFaceModelReader(HuggingFaceClient client, HuggingFa
         if (!head.IsEmpty) refs = head.AddRange(refs.RemoveAll(one => one.Ref.Name == GitRef.Main));
         var main = refs.FirstOrDefault(one => one.Ref.Name == GitRef.Main).Commit;
         var isRenamed = !target.Model.Equals(model.Name, StringComparison.OrdinalIgnoreCase);
-        var aliases = ModelAliases.Create(ListRefs(model.Commit, refs), isRenamed ? [target.Model] : []);
+        var aliases = ModelAliases.Create(
+            ListRefs(model.Commit, refs), isRenamed ? [target.Model] : [],
+            isOffMain: main is not null && ModelName.IsCommit(main) && main != model.Commit);
         return model with
         {
             Aliases = aliases,
