@@ -204,6 +204,7 @@ internal static class AdoptLocalModelsCommand
         Plain = model.IsPlain,
         Tags = { model.Tags },
         OllamaSetup = model.OllamaSetup,
+        OllamaLayers = { model.OllamaLayers },
         WholeCommit = model.IsCompleteCommit,
         Store = model.Store.Path,
         Files =

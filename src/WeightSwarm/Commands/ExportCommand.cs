@@ -153,6 +153,7 @@ internal static class ExportCommand
                 json.WriteNumber("linked", outcome.Linked);
                 json.WriteNumber("copied", outcome.Copied);
                 json.WriteNumber("kept", outcome.Kept);
+                json.WriteStrings("left_out", layout.LeftOut);
             },
             text =>
             {
@@ -165,6 +166,10 @@ internal static class ExportCommand
                     text.Line(
                         "Large files that you added were copied, because editing a hard link would change the " +
                         "originals. Only read-only files that belong to your user are linked.");
+                foreach (var path in layout.LeftOut)
+                    text.Line(
+                        $"Not exported, although the model may need it: {path}. To get it, run `weightswarm restore " +
+                        $"{ShellQuoting.Quote(model.Model.InfoHashV2)} DIR --files {ShellQuoting.Quote(path)}`");
                 text.Line(formatUsage(revision.Length == 0 ? layout.Name : $"{layout.Name}, revision {revision}"));
             });
     }

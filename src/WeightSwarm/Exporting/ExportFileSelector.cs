@@ -10,15 +10,26 @@ internal static class ExportFileSelector
 {
     private const int MaxListed = 3;
 
-    // The name that llama.cpp's converter gives to a multimodal projector.
-    private const string Projector = "mmproj";
-
     /// <exception cref="CliException">The GGUF file is ambiguous, split or not stored on this node.</exception>
     public static ToolCacheLayout ForOllama(LocateReply model, string[] globs)
     {
-        var files = SelectFiles(model, globs).Where(ToolCacheLayoutBuilder.IsGguf).ToList();
-        var projectors = files.FindAll(IsProjector);
-        var weights = files.Except(projectors).Where(file => !OllamaLayoutBuilder.IsExtraLayer(model, file)).ToList();
+        var files = SelectFiles(model, globs);
+        var adopted = OllamaLayoutBuilder.FindAdoptedWeights(model);
+        var weights = adopted ?? ChooseWeights(model, files, globs);
+        var projector = FindProjector(files, weights) ?? FindProjector(model.Files.Where(IsLocal), weights);
+        var layout = OllamaLayoutBuilder.Create(model, weights, projector);
+        EnsureLocal(model, [.. layout.Files.Select(file => file.Source)]);
+        var unused = model.Files.ExceptBy(layout.Files.Select(file => file.Source.Sha256), file => file.Sha256);
+        return adopted is null
+            ? ReportProjector(model, layout) : layout with { LeftOut = [.. unused.Select(file => file.Path)] };
+    }
+
+    private static LocatedFileInfo ChooseWeights(LocateReply model, List<LocatedFileInfo> files, string[] globs)
+    {
+        // A draft head counts only if it is asked for by name.
+        var paths = GgufQuantisationSelector.ListWeights(model.Files.Select(file => file.Path))
+            .Concat(globs.Where(glob => !GgufQuantisationSelector.IsProjector(glob)));
+        var weights = files.IntersectBy(paths, file => file.Path).Where(ToolCacheLayoutBuilder.IsGguf).ToList();
         if (weights.Count > 0 && weights.TrueForAll(IsShard)) throw CreateSplitError(model, weights[0]);
         weights.RemoveAll(IsShard);
         if (weights.Count == 0)
@@ -32,9 +43,7 @@ internal static class ExportFileSelector
                 $"Ollama needs a single GGUF file, but there are {weights.Count}: choose one, for example with --files "
                     + ShellQuoting.Quote(weights[0].Path))
             { Details = [.. weights.Select(file => file.Path)] };
-        var layout = OllamaLayoutBuilder.Create(model, weights[0], projectors.Count == 1 ? projectors[0] : null);
-        EnsureLocal(model, [.. layout.Files.Select(file => file.Source)]);
-        return layout;
+        return weights[0];
     }
 
     /// <summary>
@@ -47,9 +56,11 @@ internal static class ExportFileSelector
         var files = SelectFiles(model, globs);
         if (globs.Length == 0 && files.Exists(ToolCacheLayoutBuilder.IsGguf))
             files = files.FindAll(ToolCacheLayoutBuilder.IsGguf);
+        if (files.Find(ToolCacheLayoutBuilder.IsGguf) is { } weights && FindProjector(files, weights) is null
+            && FindProjector(model.Files.Where(IsLocal), weights) is { } projector) files.Add(projector);
         files = AddOtherShards(model, files);
         EnsureLocal(model, files);
-        return ToolCacheLayoutBuilder.CreateForLmStudio(model, files);
+        return ReportProjector(model, ToolCacheLayoutBuilder.CreateForLmStudio(model, files));
     }
 
     /// <exception cref="CliException">A file is not stored on this node.</exception>
@@ -57,7 +68,7 @@ internal static class ExportFileSelector
     {
         var files = AddOtherShards(model, SelectFiles(model, globs));
         EnsureLocal(model, files);
-        return ToolCacheLayoutBuilder.CreateForHubCache(model, files);
+        return ReportProjector(model, ToolCacheLayoutBuilder.CreateForHubCache(model, files));
     }
 
     private static List<LocatedFileInfo> SelectFiles(LocateReply model, string[] globs)
@@ -103,7 +114,7 @@ internal static class ExportFileSelector
 
     private static void EnsureLocal(LocateReply model, List<LocatedFileInfo> files)
     {
-        var missing = files.Where(file => file.Bytes > 0 && file.Place.Length == 0).Select(file => file.Path).ToList();
+        var missing = files.Where(file => !IsLocal(file)).Select(file => file.Path).ToList();
         if (missing.Count == 0) return;
         var more = missing.Count > MaxListed ? $" and {missing.Count - MaxListed} more" : "";
         throw new CliException(
@@ -114,6 +125,17 @@ internal static class ExportFileSelector
             "ones");
     }
 
-    private static bool IsProjector(LocatedFileInfo file) =>
-        file.Path.Contains(Projector, StringComparison.OrdinalIgnoreCase);
+    private static bool IsLocal(LocatedFileInfo file) => file.Bytes == 0 || file.Place.Length > 0;
+
+    private static LocatedFileInfo? FindProjector(IEnumerable<LocatedFileInfo> files, LocatedFileInfo weights) =>
+        GgufQuantisationSelector.FindProjectorFor(files.Select(file => file.Path), weights.Path) is { } path
+            ? files.First(file => file.Path == path) : null;
+
+    /// <summary>Names the model's vision projector as left out if a layout has GGUF weights without one.</summary>
+    private static ToolCacheLayout ReportProjector(LocateReply model, ToolCacheLayout layout)
+    {
+        var files = layout.Files.Select(file => file.Source).ToList();
+        return files.Find(ToolCacheLayoutBuilder.IsGguf) is { } weights && FindProjector(files, weights) is null
+            && FindProjector(model.Files, weights) is { } missing ? layout with { LeftOut = [missing.Path] } : layout;
+    }
 }

@@ -24,7 +24,9 @@ internal sealed class ToolCacheWriter(string root, ExportFolderTree tree, FileEx
     /// <exception cref="CliException">Another file is in the way, or a file cannot be exported.</exception>
     public ExportFileCounts Write(ToolCacheLayout layout, CancellationToken cancellation)
     {
-        var texts = layout.Texts.Where(text => !IsPresent(text)).ToList();
+        var texts = layout.Texts.Select(
+                text => text.OverridingPath is { } path && Exists(ResolvePath(path)) ? text with { Path = path } : text)
+            .Where(text => !IsPresent(text)).ToList();
         var conflicts = texts.Where(text => Exists(ResolvePath(text.Path))).ToList();
         if (conflicts.Find(text => text.IsRequired) is { } other) throw CreateConflictError(ResolvePath(other.Path));
         var files = layout.Files.Where(file => !IsPresent(file)).ToList();

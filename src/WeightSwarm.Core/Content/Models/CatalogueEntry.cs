@@ -64,6 +64,9 @@ public sealed record CatalogueEntry
     /// <summary>Metadata from the weight files' headers; null if they were not inspected.</summary>
     public ModelWeightMetadata? WeightMetadata { get; init; }
 
+    /// <summary>For a model from Ollama, the layers that its file names do not imply. Must not be modified.</summary>
+    public ImmutableArray<V1.OllamaLayer> OllamaLayers { get; init; } = [];
+
     /// <summary>Number of slices: runs of torrent pieces that nodes fetch and store as a unit.</summary>
     public int Slices => SliceLeaves.Length;
 

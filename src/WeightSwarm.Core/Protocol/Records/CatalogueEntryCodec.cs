@@ -45,6 +45,7 @@ internal static class CatalogueEntryCodec
         Source = body.Source,
         Origin = body.Origin,
         IsOldCommit = body.OldCommit,
+        OllamaLayers = [.. body.OllamaLayers],
         // Any other length comes from a later version and is treated as absent.
         ProofHash = Hash256.TryRead(body.ProofHash.Span, out var proof) ? proof : null,
         Copies = (int)body.Copies,
@@ -96,6 +97,7 @@ internal static class CatalogueEntryCodec
         body.Refs.AddRange(entry.Aliases.Refs.Select(
             one => new V1.GitRef { Name = one.Name, Tag = one.IsTag, SeenMs = (ulong)one.SeenMs }));
         body.OtherNames.AddRange(entry.Aliases.Names);
+        AddWhatFits(body.OllamaLayers, entry.OllamaLayers);
         AddWhatFits(body.SourceTorrents, entry.Aliases.Torrents);
         AddWhatFits(body.OtherCommits, entry.Aliases.Commits.Select(
             one => new V1.CommitAlias { Model = one.Model, Commit = one.Commit, OffMain = one.IsOffMain }));

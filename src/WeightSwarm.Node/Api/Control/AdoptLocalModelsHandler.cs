@@ -85,6 +85,7 @@ internal sealed class AdoptLocalModelsHandler(
             Revision = model.Revision,
             Licence = model.Licence,
             OllamaName = model.Source,
+            OllamaLayers = [.. model.OllamaLayers],
             Path = model.Path,
             Tags = [.. model.Tags],
             IsPlain = model.Plain,

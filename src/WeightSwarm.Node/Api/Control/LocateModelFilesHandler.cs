@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Export.Endpoint;
 using WeightSwarm.Node.Import.Adopt;
@@ -31,9 +32,10 @@ internal sealed class LocateModelFilesHandler(
         var catalogue = await library.GetCatalogueAsync(cancellation);
         var revisions = CataloguedModelRevision.FindAll(reply.Model.Name, catalogue);
         reply.Newest = revisions.Count == 0 ? !CommitEntryRanking.IsOffMain([entry])
-            : CataloguedModelRevision.Find(revisions, GitRef.Main)?.Commit == reply.Commit;
+            : CataloguedModelRevision.Find(revisions, "main")?.Commit == reply.Commit;
         reply.Refs.AddRange(revisions.Where(revision => revision.Commit == reply.Commit)
             .SelectMany(revision => revision.Refs, (_, one) => one.Name));
+        reply.OllamaLayers.AddRange(entry.OllamaLayers);
         reply.Architecture = entry.WeightMetadata?.Architecture ?? "";
         var content = replica.GetContent(entry.ModelId) ?? throw new CommandException(
             CommandExitCode.Incomplete, "not-here",

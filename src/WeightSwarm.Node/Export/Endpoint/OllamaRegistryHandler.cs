@@ -75,7 +75,7 @@ internal sealed class OllamaRegistryHandler(
         if (context.Request.Headers.UserAgent.ToString().StartsWith("llama-cpp", StringComparison.Ordinal))
             return HuggingFaceResponseWriter.WriteJsonAsync(context, json => HuggingFaceApiJsonWriter.WriteGgufFiles(
                 json, revision.Files[weights], OllamaImage.FindProjector(revision, weights)));
-        if (ShardFileName.Parse(weights) is { Total: > 1 } shard)
+        if (ServedModelRevision.IsGguf(weights) && ShardFileName.Parse(weights) is { Total: > 1 } shard)
             throw new ModelEndpointException(
                 StatusCodes.Status400BadRequest, "",
                 $"{weights} is one of the {shard.Total} shards of a split GGUF, which Ollama cannot pull; choose " +
@@ -108,14 +108,13 @@ internal sealed class OllamaRegistryHandler(
 
     private async Task<bool> TrySendBlobAsync(HttpContext context, ServedModelRevision revision, Hash256 hash)
     {
-        if (revision.Files.Values.FirstOrDefault(one => one.File.Sha256 == hash) is { } file)
+        if (revision.FindByHash(hash) is { } file)
         {
             var named = revision.Revision;
             await files.HandleAsync(context, revision, new("resolve", named.Model, named.Commit, file.File.Path));
             return true;
         }
-        var config = revision.Files.Keys.Where(ServedModelRevision.IsGguf)
-            .SelectMany(weights => OllamaImage.Create(revision, weights, state).GeneratedBlobs)
+        var config = OllamaImage.CreateAll(revision, state).SelectMany(image => image.GeneratedBlobs)
             .FirstOrDefault(blob => Hash256.Compute(blob) == hash);
         if (config is null) return false;
         await ModelFileRequestHandler.SendBytesAsync(context, config, $"\"{hash}\"");

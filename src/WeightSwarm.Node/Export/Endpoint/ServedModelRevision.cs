@@ -9,6 +9,9 @@ namespace WeightSwarm.Node.Export.Endpoint;
 internal sealed class ServedModelRevision(
     CataloguedModelRevision revision, IReadOnlyDictionary<string, ServedModelFile> files, CommitFileListing? listing)
 {
+    private readonly Lazy<ILookup<Hash256, ServedModelFile>> _byHash =
+        new(() => files.Values.ToLookup(file => file.File.Sha256));
+
     public CataloguedModelRevision Revision => revision;
 
     public IReadOnlyDictionary<string, ServedModelFile> Files => files;
@@ -25,6 +28,11 @@ internal sealed class ServedModelRevision(
     /// </summary>
     public bool MayLackQuantisations { get; } =
         !IsGitCommit(revision) && !IsFromOllamaRegistry(revision) && files.Keys.Any(IsGguf);
+
+    /// <inheritdoc cref="CataloguedModelRevision.Best"/>
+    public CatalogueEntry Best => field ??= revision.Best;
+
+    public ServedModelFile? FindByHash(Hash256 sha256) => _byHash.Value[sha256].FirstOrDefault();
 
     public static bool IsGguf(string path) => path.EndsWith(".gguf", StringComparison.OrdinalIgnoreCase);
 

@@ -37,6 +37,9 @@ internal sealed record AddModelRequest(
     /// <summary>The hex info-hashes of the third-party torrent that the files were downloaded from, if any.</summary>
     public ImmutableArray<string> SourceTorrents { get; init; } = [];
 
+    /// <inheritdoc cref="CatalogueEntry.OllamaLayers"/>
+    public ImmutableArray<V1.OllamaLayer> OllamaLayers { get; init; } = [];
+
     /// <summary>The model's name in another registry, such as Ollama's; empty for a Hugging Face model.</summary>
     public string Source { get; init; } = "";
 

@@ -164,6 +164,7 @@ internal sealed class ModelPublisher(
             Files = model.Files.Length,
             Licence = licence,
             Source = request.Source,
+            OllamaLayers = request.OllamaLayers,
             Copies = request.Copies,
             SliceLeaves = layout.SliceLeaves,
         };

@@ -79,6 +79,9 @@ public sealed record DiscoveredModel
     /// <summary>The name, template and parameters with which Ollama pulled the model; null for other models.</summary>
     public OllamaSetupInfo? OllamaSetup { get; init; }
 
+    /// <inheritdoc cref="CatalogueEntry.OllamaLayers"/>
+    public ImmutableArray<OllamaLayer> OllamaLayers { get; init; } = [];
+
     /// <summary>Total size of the files.</summary>
     public long Bytes => Files.Sum(file => file.Bytes);
 

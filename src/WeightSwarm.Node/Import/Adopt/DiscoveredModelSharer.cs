@@ -76,6 +76,7 @@ internal sealed class DiscoveredModelSharer(
         var request = new AddModelRequest("", model.Name, licence, revision, 0)
         {
             Source = model.OllamaName,
+            OllamaLayers = model.OllamaLayers,
             Caller = caller,
         };
         return await AddViaLinksAsync(

@@ -7,16 +7,18 @@ namespace WeightSwarm.Node.Import.Adopt;
 
 /// <summary>
 /// Reads Ollama's model store. <c>manifests/HOST/NAMESPACE/MODEL/TAG</c> lists a model's layers, which are stored in
-/// <c>blobs</c> by SHA-256. <see cref="OllamaLayerNames"/> assigns their file names.
+/// <c>blobs</c> by SHA-256. <see cref="OllamaLayerNames"/> assigns their file names. Since Ollama 0.40,
+/// <c>manifests-v2</c> takes precedence.
 /// </summary>
 internal static class OllamaCacheReader
 {
-    private const int MaxTextBytes = 256 << 10;
+    private const int MaxTextBytes = 256 << 10, MaxRecordedLayerBytes = 8 << 10;
+    private static readonly string[] _manifestFolders = ["manifests-v2", "manifests"];
 
     private sealed record Layer(string Kind, string Name, string Sha256, long Bytes, bool IsDerived);
 
     public static bool IsStore(string folder) =>
-        Directory.Exists(Path.Combine(folder, "manifests")) && Directory.Exists(Path.Combine(folder, "blobs"));
+        ListManifestFolders(folder).Any() && Directory.Exists(Path.Combine(folder, "blobs"));
 
     /// <summary>Whether a file of a model is its template, parameters, licence or the like.</summary>
     public static bool IsMetadata(DiscoveredModelFile file) =>
@@ -26,13 +28,17 @@ internal static class OllamaCacheReader
 
     /// <summary>Reads the models in a store folder. Tags with identical content yield one model.</summary>
     public static IEnumerable<DiscoveredModel> Read(ToolCacheFolder store, string folder) =>
-        Directory.EnumerateFiles(Path.Combine(folder, "manifests"), "*", SearchOption.AllDirectories)
-            .Where(path => !Path.GetFileName(path).StartsWith('.'))
-            .OrderBy(path => Path.GetFileName(path) == OllamaModelName.DefaultTag)
-            .ThenBy(path => path, StringComparer.Ordinal)
-            .Select(path => Read(store, folder, path)).OfType<DiscoveredModel>()
+        ListManifestFolders(folder).SelectMany(root => Directory.EnumerateFiles(root, "*", SearchOption.AllDirectories))
+            .Select(path => (Path: path, Name: OllamaModelName.FromManifestPath(Path.GetRelativePath(folder, path))!))
+            .Where(one => one.Name is { Tag: not ['.', ..] }).DistinctBy(one => one.Name)
+            .OrderBy(one => one.Name.Tag == OllamaModelName.DefaultTag)
+            .ThenBy(one => one.Name.ManifestPath, StringComparer.Ordinal)
+            .Select(one => Read(store, folder, one.Path, one.Name))
             .GroupBy(model => $"{model.Name} {string.Join(' ', model.Files.Select(file => file.Sha256))}")
             .Select(MergeTags);
+
+    private static IEnumerable<string> ListManifestFolders(string folder) =>
+        _manifestFolders.Select(name => Path.Combine(folder, name)).Where(Directory.Exists);
 
     private static DiscoveredModel MergeTags(IEnumerable<DiscoveredModel> same)
     {
@@ -41,35 +47,43 @@ internal static class OllamaCacheReader
         return model;
     }
 
-    private static DiscoveredModel? Read(ToolCacheFolder store, string folder, string manifest)
+    private static DiscoveredModel Read(ToolCacheFolder store, string folder, string manifest, OllamaModelName name)
     {
-        var segments = Path.GetRelativePath(Path.Combine(folder, "manifests"), manifest).Split('/');
-        if (segments is not [var host, .., var model, var tag] || segments.Length < 4) return null;
-        var name = new OllamaModelName(host, segments[^3], model, tag);
         var found = new DiscoveredModel { Store = store, Name = name.CatalogueName, Path = manifest, IsPlain = false };
-        if (ReadLayers(manifest) is not { } layers)
+        if (ReadLayers(folder, manifest) is not { } layers)
             return found with { Problem = $"'{manifest}' is not a readable manifest", HasWeights = true };
-        found = layers.Exists(layer => layer.IsDerived) || WasCreatedHere(manifest)
+        // A pull also leaves a manifest for older versions of Ollama.
+        var isOnlyV2 = manifest == Path.Combine(folder, name.ManifestV2Path)
+            && !File.Exists(Path.Combine(folder, name.ManifestPath));
+        found = layers.Exists(layer => layer.IsDerived) || isOnlyV2 || WasCreatedHere(manifest)
             ? found with { PrivateReason = "appears to have been made with 'ollama create'" }
             : found with
             {
-                PrivateReason = name.IsPublic ? "" : $"comes from the registry {host}, which may be private",
+                PrivateReason = name.IsPublic ? "" : $"comes from the registry {name.Host}, which may be private",
                 OllamaSetup = ReadSetup(name, layers, folder),
             };
+        var weights = layers.Find(layer => layer.Kind == "model")?.Sha256;
         // Ollama generates the other layers; only Hugging Face's files are the same for everyone.
-        if (!name.IsInDefaultRegistry)
+        if (!name.IsInDefaultRegistry && weights is not null)
             layers.RemoveAll(layer => layer.Kind is not ("model" or "projector" or "adapter"));
         var files = layers.Select(layer => new DiscoveredModelFile(
             GetFileName(layer, name), FindBlob(folder, layer.Sha256), layer.Bytes, layer.Sha256)).ToList();
-        var weights = layers.Find(layer => layer.Kind == "model")?.Sha256;
+        var unique = MakePathsUnique(files).ToImmutableArray();
+        var recorded = layers
+            .Zip(unique, (layer, file) => new OllamaLayer { Path = file.Path, Kind = layer.Kind, Name = layer.Name })
+            .Except(OllamaLayerNames.ListLayers(unique.Select(file => file.Path), [])).ToImmutableArray();
         return found with
         {
             // A tag can be reassigned to a different model.
-            Revision = weights is null ? "" : $"{tag}-{weights[..12]}",
+            Revision = weights is null ? "" : $"{name.Tag}-{weights[..12]}",
             OllamaName = name.ToString(),
-            Tags = [tag],
+            Tags = [name.Tag],
             Licence = DetectLicence(files, FindBlob(folder, weights ?? "")),
-            Files = [.. MakePathsUnique(files)],
+            Files = unique,
+            OllamaLayers = recorded,
+            Problem = recorded.Sum(layer => layer.CalculateSize()) <= MaxRecordedLayerBytes ? ""
+                : $"'{manifest}' has {recorded.Length} layers of unknown types, too many to record for export; " +
+                    "add the model from its original repository instead",
             Missing = [.. files.Where(file => !File.Exists(file.FullPath)).Select(file => file.Path)],
             HasWeights = layers.Exists(layer => layer.Kind is "model" or "tensor"),
         };
@@ -99,13 +113,24 @@ internal static class OllamaCacheReader
     private static bool WasCreatedHere(string manifest) => SmallFileReader.ReadBytes(manifest) is var bytes
         && bytes.AsSpan().StartsWith("{\"schemaVersion\":2,\"mediaType\""u8) && bytes.AsSpan().EndsWith("}]}\n"u8);
 
-    private static List<Layer>? ReadLayers(string manifest)
+    private static List<Layer>? ReadLayers(string folder, string manifest, bool isChild = false)
     {
         try
         {
             using var json = JsonDocument.Parse(SmallFileReader.ReadBytes(manifest));
             var root = json.RootElement;
-            List<Layer> layers = [.. root.GetProperty("layers").EnumerateArray().Select(ParseLayer)];
+            if (!isChild && root.TryGetProperty("manifests", out var list))
+            {
+                // A list has a manifest for each runner. That for ggml is the one that older versions pull.
+                root = list.EnumerateArray().Where(one => GetBlob(one) is not { } blob || File.Exists(blob))
+                    .OrderByDescending(one => one.TryGetProperty("runner", out var name) && name.ValueEquals("ggml"))
+                    .First();
+                if (GetBlob(root) is { } child) return ReadLayers(folder, child, isChild: true);
+            }
+
+            // Ollama 0.40 lists manifests as layers, only so that older versions do not delete their blobs.
+            List<Layer> layers = [.. root.GetProperty("layers").EnumerateArray().Select(ParseLayer)
+                .Where(layer => !layer.Kind.Contains(".manifest.", StringComparison.Ordinal))];
             if (root.TryGetProperty("config", out var config)) layers.Add(ParseLayer(config) with { Kind = "config" });
             return layers.TrueForAll(layer => Hash256.TryParseHex(layer.Sha256, out _)) ? layers : null;
         }
@@ -114,6 +139,9 @@ internal static class OllamaCacheReader
         {
             return null;
         }
+
+        string? GetBlob(JsonElement child) => child.TryGetProperty("digest", out var digest)
+            && Hash256.TryParseHex(digest.ToString().Split(':')[^1], out var hash) ? FindBlob(folder, $"{hash}") : null;
     }
 
     private static Layer ParseLayer(JsonElement layer)
@@ -130,7 +158,8 @@ internal static class OllamaCacheReader
     private static string GetFileName(Layer layer, OllamaModelName name) =>
         layer.Kind == OllamaLayerNames.Weights && !name.IsInDefaultRegistry ? GuessHubFileName(name)
         : OllamaLayerNames.GetFileName(layer.Kind)
-            ?? (ModelPath.Validate(layer.Name) is null ? layer.Name : $"layer-{layer.Sha256[..12]}");
+            ?? (ModelPath.Validate(layer.Name) is null ? layer.Name
+                : OllamaLayerNames.UnnamedPrefix + layer.Sha256[..12]);
 
     /// <summary>Guesses the Hugging Face file name for a tag, as in Tiny-1B-Q4_K_M.gguf for Tiny-1B-GGUF.</summary>
     private static string GuessHubFileName(OllamaModelName name) =>

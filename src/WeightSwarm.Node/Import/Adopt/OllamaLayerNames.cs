@@ -1,3 +1,5 @@
+using WeightSwarm.V1;
+
 namespace WeightSwarm.Node.Import.Adopt;
 
 /// <summary>
@@ -10,6 +12,7 @@ internal static class OllamaLayerNames
     public const string MediaTypePrefix = "application/vnd.ollama.image.";
 
     public const string Weights = "model", Projector = "projector", Adapter = "adapter", Config = "config";
+    public const string Tensor = "tensor", UnnamedPrefix = "layer-";
 
     // In the order in which Ollama usually lists them.
     private static readonly (string Kind, string File)[] _layers =
@@ -30,9 +33,35 @@ internal static class OllamaLayerNames
     public static bool IsText(string kind) =>
         kind is not (Weights or Projector or Adapter) && GetFileName(kind) is not null;
 
-    /// <summary>Returns the layer type and path of each file that is an Ollama layer, in manifest order.</summary>
-    public static IEnumerable<(string Kind, string Path)> ListLayers(IReadOnlyCollection<string> paths) =>
-        _layers.SelectMany(layer => Enumerable.Range(1, paths.Count)
-            .Select(number => number == 1 ? layer.File : AddNumber(layer.File, number))
-            .TakeWhile(paths.Contains).Select(path => (layer.Kind, path)));
+    /// <summary>
+    /// Returns the layers of a model's files, in manifest order. <paramref name="recorded"/> is untrusted, and
+    /// overrides what the names imply. Entries record only what this method gets wrong, so its rules must not change.
+    /// </summary>
+    public static List<OllamaLayer> ListLayers(IEnumerable<string> files, IEnumerable<OllamaLayer> recorded)
+    {
+        var paths = new SortedSet<string>(files, StringComparer.Ordinal);
+        var layers = new OrderedDictionary<string, OllamaLayer>(StringComparer.Ordinal);
+        foreach (var (kind, file) in _layers)
+        {
+            var numbered = Enumerable.Range(1, paths.Count).Select(n => n == 1 ? file : AddNumber(file, n))
+                .TakeWhile(paths.Contains).ToList();
+            // The image's configuration is numbered after the model's own config.json.
+            foreach (var path in kind == Config ? numbered.TakeLast(1) : numbered)
+                layers[path] = new() { Path = path, Kind = kind };
+        }
+
+        // A model without a GGUF file has a named layer for each tensor and each JSON file.
+        if (!paths.Any(path => Path.GetExtension(path) == ".gguf"))
+            foreach (var path in paths.Where(path => !path.StartsWith(UnnamedPrefix, StringComparison.Ordinal)))
+            {
+                var kind = Path.GetExtension(path) == ".json" ? "json" : Tensor;
+                layers.TryAdd(path, new() { Path = path, Kind = kind, Name = path });
+            }
+
+        // Ollama may use a layer's name as a path.
+        foreach (var layer in recorded.Where(layer => paths.Contains(layer.Path)))
+            if (layer.Name.Split('/', '\\') is var parts and not ["", _, ..] && !parts.Contains(".."))
+                layers[layer.Path] = layer;
+        return [.. layers.Values];
+    }
 }

@@ -6,6 +6,7 @@ internal sealed record OllamaModelName(string Host, string Namespace, string Mod
     public const string DefaultTag = "latest";
 
     private const string DefaultRegistry = "registry.ollama.ai", Library = "library", HubHost = "hf.co";
+    private const string DefaultHostV2 = "ollama.com";
     private const int MaxTagLength = 80;
 
     /// <summary>Whether the model is in Ollama's own registry, or was created locally.</summary>
@@ -21,6 +22,10 @@ internal sealed record OllamaModelName(string Host, string Namespace, string Mod
     /// <summary>The manifest's path, relative to Ollama's model folder.</summary>
     public string ManifestPath => $"manifests/{Host}/{Namespace}/{Model}/{Tag}";
 
+    /// <summary>The path that Ollama 0.40 and later read before <see cref="ManifestPath"/>.</summary>
+    public string ManifestV2Path =>
+        $"manifests-v2/{(IsInDefaultRegistry ? DefaultHostV2 : Uri.EscapeDataString(Host))}/{Namespace}/{Model}/{Tag}";
+
     /// <summary>
     /// The name under which the model is catalogued, as ORG/MODEL; empty if that name would be invalid. For models in
     /// Ollama's own registry, ORG is "ollama" or "ollama.NAMESPACE", to keep them apart from Hugging Face models.
@@ -31,6 +36,12 @@ internal sealed record OllamaModelName(string Host, string Namespace, string Mod
 
     /// <summary>The usual prefix of the model's file names: its name without a trailing "-GGUF".</summary>
     public string Stem => Model.EndsWith("-GGUF", StringComparison.OrdinalIgnoreCase) ? Model[..^5] : Model;
+
+    /// <summary>Returns the name for a manifest's path, relative to Ollama's folder; null if it is too short.</summary>
+    public static OllamaModelName? FromManifestPath(string path) =>
+        path.Split('/') is [var root, var host, .., var space, var model, var tag] ? new(
+            root == "manifests" ? host : host == DefaultHostV2 ? DefaultRegistry : Uri.UnescapeDataString(host),
+            space, model, tag) : null;
 
     /// <summary>Parses a full name. Returns null unless every part is safe in a path and in a command.</summary>
     public static OllamaModelName? Parse(string text) =>
