@@ -67,6 +67,15 @@ public sealed record CatalogueEntry
     /// <summary>For a model from Ollama, the layers that its file names do not imply. Must not be modified.</summary>
     public ImmutableArray<V1.OllamaLayer> OllamaLayers { get; init; } = [];
 
+    /// <summary>
+    /// Search tags, as on Hugging Face; empty in older entries. Keeps the first 24 that have 1 to 48 characters.
+    /// </summary>
+    public ImmutableArray<string> Tags
+    {
+        get;
+        init => field = [.. value.Where(tag => tag.Length is > 0 and <= 48).Distinct().Take(24)];
+    } = [];
+
     /// <summary>Number of slices: runs of torrent pieces that nodes fetch and store as a unit.</summary>
     public int Slices => SliceLeaves.Length;
 

@@ -45,6 +45,7 @@ internal static class CatalogueEntryCodec
         Source = body.Source,
         Origin = body.Origin,
         IsOldCommit = body.OldCommit,
+        Tags = [.. body.Tags],
         OllamaLayers = [.. body.OllamaLayers],
         // Any other length comes from a later version and is treated as absent.
         ProofHash = Hash256.TryRead(body.ProofHash.Span, out var proof) ? proof : null,
@@ -101,6 +102,7 @@ internal static class CatalogueEntryCodec
         AddWhatFits(body.SourceTorrents, entry.Aliases.Torrents);
         AddWhatFits(body.OtherCommits, entry.Aliases.Commits.Select(
             one => new V1.CommitAlias { Model = one.Model, Commit = one.Commit, OffMain = one.IsOffMain }));
+        AddWhatFits(body.Tags, entry.Tags);
         return body;
 
         void AddWhatFits<T>(RepeatedField<T> list, IEnumerable<T> items)

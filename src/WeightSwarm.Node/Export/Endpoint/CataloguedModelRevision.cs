@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Content.Metadata;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
 
@@ -19,6 +20,9 @@ internal sealed record CataloguedModelRevision(
 
     /// <summary>The entry that describes the revision, such as its licence and size.</summary>
     public CatalogueEntry Best => CommitEntryRanking.SelectBest(Entries)[0];
+
+    public IEnumerable<string> Tags =>
+        CommitEntryRanking.SelectBest(Entries).SelectMany(InferenceTaskMetadata.ListTags).Distinct();
 
     /// <summary>The recorded branches, tags and other references that point at this revision, except main.</summary>
     public ImmutableArray<GitRef> Refs { get; init; } = [];

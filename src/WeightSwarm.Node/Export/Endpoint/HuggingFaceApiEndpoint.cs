@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 
 namespace WeightSwarm.Node.Export.Endpoint;
 
@@ -149,7 +150,9 @@ internal sealed class HuggingFaceApiEndpoint(
         var recursive = IsSet(context, "recursive");
         var preventCaching = (revision.IsPartial || revision.MayLackQuantisations && fallback.IsEnabled)
             && recursive && folder.Length == 0
-            && context.Request.Headers.UserAgent.ToString().Contains("hf_hub/", StringComparison.Ordinal);
+            && context.Request.Headers.UserAgent.ToString().Split("hf_hub/") is [_, var version, ..]
+            // These versions may take the invalid Xet hash that prevents caching for a real one.
+            && version.Split('.') is not ["1", "22" or "23" or "24" or "25" or "26", ..];
         HuggingFaceApiJsonWriter.WriteTree(json, revision, folder, recursive, IsSet(context, "expand"), preventCaching);
     }
 
@@ -160,8 +163,11 @@ internal sealed class HuggingFaceApiEndpoint(
         {
             case "" or "revision":
                 // pipeline() names no revision. Downloads do, and must not wait for a card that they may not want.
+                var reading = tasks.ReadConfigAsync(revision, mayFetch: target.Operation == "", context);
                 var task = await tasks.ReadAsync(revision, mayFetch: target.Operation == "", context);
-                write = json => HuggingFaceApiJsonWriter.WriteInfo(json, revision, task, IsSet(context, "blobs"));
+                var config = await reading;
+                write = json => HuggingFaceApiJsonWriter.WriteInfo(
+                    json, revision, task, config, IsSet(context, "blobs"));
                 break;
             case "tree":
                 write = json => WriteTree(json, context, revision, target.Path);
@@ -207,6 +213,9 @@ internal sealed class HuggingFaceApiEndpoint(
         var query = context.Request.Query;
         var (search, author) = (query["search"].ToString(), query["author"].ToString());
         var maxCount = int.TryParse(query["limit"], out var limit) && limit is > 0 and < MaxListed ? limit : MaxListed;
+        var tags = query["filter"].Concat(query["pipeline_tag"]).Concat(query["library"])
+            .SelectMany(list => (list ?? "").Split(',', StringSplitOptions.RemoveEmptyEntries))
+            .ToHashSet(StringComparer.OrdinalIgnoreCase);
         var catalogue = await library.GetCatalogueAsync(context.RequestAborted);
         return
         [
@@ -214,21 +223,25 @@ internal sealed class HuggingFaceApiEndpoint(
                 .Where(model => model.Key.Contains(search, StringComparison.OrdinalIgnoreCase))
                 .Where(model => author.Length == 0
                     || model.Key.StartsWith($"{author}/", StringComparison.OrdinalIgnoreCase))
-                .OrderBy(model => model.Key, StringComparer.Ordinal).Take(maxCount)
-                .Select(model => CataloguedModelRevision.FindAll(model.Key, [.. model])[0]),
+                .OrderBy(model => model.Key, StringComparer.Ordinal)
+                .Select(model => CataloguedModelRevision.FindAll(model.Key, [.. model])[0])
+                .Where(revision => tags.IsSubsetOf(revision.Tags)).Take(maxCount),
         ];
     }
 
     /// <summary>Reads the requested paths, which clients send as either a form or JSON.</summary>
     private static async Task<(IReadOnlyList<string> Paths, bool Expand)> ReadPathsAsync(HttpContext context)
     {
-        if (context.Request.HasFormContentType)
-        {
-            var form = await context.Request.ReadFormAsync(context.RequestAborted);
-            return ([.. form["paths"].OfType<string>()], IsTrue(form["expand"]));
-        }
         try
         {
+            if (context.Request.HasFormContentType)
+            {
+                // The size of the body is already limited.
+                var form = await context.Request.ReadFormAsync(
+                    new FormOptions { ValueCountLimit = int.MaxValue }, context.RequestAborted);
+                return ([.. form["paths"].OfType<string>()], IsTrue(form["expand"]));
+            }
+
             // The body is buffered, and is read again if the upstream server does not respond.
             if (context.Request.Body.CanSeek) context.Request.Body.Position = 0;
             using var body = await JsonDocument.ParseAsync(
@@ -238,10 +251,12 @@ internal sealed class HuggingFaceApiEndpoint(
                 && expandValue.ValueKind == JsonValueKind.True;
             return ([.. root.GetProperty("paths").EnumerateArray().Select(path => path.GetString() ?? "")], expand);
         }
-        catch (Exception e) when (e is JsonException or KeyNotFoundException or InvalidOperationException)
+        catch (Exception e) when (e is JsonException or KeyNotFoundException or InvalidOperationException
+            or InvalidDataException or IOException or NotSupportedException)
         {
             throw new ModelEndpointException(
-                StatusCodes.Status400BadRequest, "", "the request body must be {\"paths\": [\"PATH\", ...]}");
+                StatusCodes.Status400BadRequest, "",
+                "the request body must be a form with paths=PATH, or {\"paths\": [\"PATH\", ...]}");
         }
     }
 

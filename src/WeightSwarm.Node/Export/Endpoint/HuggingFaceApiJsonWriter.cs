@@ -1,4 +1,5 @@
 using System.Text.Json;
+using WeightSwarm.Core.Content.Metadata;
 using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Node.Export.Endpoint;
@@ -19,12 +20,15 @@ internal static class HuggingFaceApiJsonWriter
 
     /// <summary>Writes the model info, with file sizes and ids only if requested.</summary>
     public static void WriteInfo(
-        Utf8JsonWriter json, ServedModelRevision revision, InferenceTaskMetadata task, bool withBlobs)
+        Utf8JsonWriter json, ServedModelRevision revision, InferenceTaskMetadata task, JsonElement? config,
+        bool withBlobs)
     {
         json.WriteStartObject();
         WriteModelFields(json, revision.Revision);
         if (task.PipelineTag.Length > 0) json.WriteString("pipeline_tag", task.PipelineTag);
         if (task.Library.Length > 0) json.WriteString("library_name", task.Library);
+        WriteConfig(json, revision, config);
+        WriteParameters(json, revision);
         json.WriteStartArray("siblings");
         foreach (var (path, file) in revision.Files)
         {
@@ -133,10 +137,9 @@ internal static class HuggingFaceApiJsonWriter
         Utf8JsonWriter json, ServedModelRevision revision, IEnumerable<string> paths, bool expand)
     {
         json.WriteStartArray();
-        foreach (var path in paths)
+        foreach (var path in paths.Distinct())
             if (revision.Files.TryGetValue(path, out var file)) WriteFile(json, revision.Revision, file, expand);
-            else if (revision.Files.Keys.Any(key => key.StartsWith($"{path}/", StringComparison.Ordinal)))
-                WriteFolder(json, path);
+            else if (revision.HasFolder(path)) WriteFolder(json, path);
         json.WriteEndArray();
     }
 
@@ -159,6 +162,40 @@ internal static class HuggingFaceApiJsonWriter
         json.WriteEndObject();
     }
 
+    // Like Hugging Face, reports only the keys that tell a client how to load the model.
+    private static void WriteConfig(Utf8JsonWriter json, ServedModelRevision revision, JsonElement? config)
+    {
+        if (!revision.Files.ContainsKey("config.json")) return;
+        json.WriteStartObject("config");
+        if (config is { } root)
+        {
+            foreach (var key in root.EnumerateObject())
+                if (key.Name is "architectures" or "model_type" or "auto_map" or "quantization_config")
+                    key.WriteTo(json);
+        }
+        else if (revision.Best.WeightMetadata is { Architecture: [>= 'A' and <= 'Z', ..] className })
+        {
+            json.WriteStartArray("architectures");
+            json.WriteStringValue(className);
+            json.WriteEndArray();
+        }
+
+        json.WriteEndObject();
+    }
+
+    private static void WriteParameters(Utf8JsonWriter json, ServedModelRevision revision)
+    {
+        var weights = revision.Files.Where(file => file.Key.EndsWith(".safetensors", StringComparison.Ordinal))
+            .Select(file => file.Value.Content.Entry.WeightMetadata).MaxBy(one => one?.Parameters ?? 0);
+        if (weights is not { Parameters: > 0 }) return;
+        json.WriteStartObject("safetensors");
+        json.WriteStartObject("parameters");
+        foreach (var dtype in weights.Dtypes) json.WriteNumber(dtype.Dtype, dtype.Parameters);
+        json.WriteEndObject();
+        json.WriteNumber("total", weights.Parameters);
+        json.WriteEndObject();
+    }
+
     private static void WriteModelFields(Utf8JsonWriter json, CataloguedModelRevision revision)
     {
         var (entry, time) = (revision.Best, FormatTime(revision));
@@ -172,7 +209,7 @@ internal static class HuggingFaceApiJsonWriter
         foreach (var never in new[] { "private", "gated", "disabled" }) json.WriteBoolean(never, false);
         foreach (var none in new[] { "downloads", "likes" }) json.WriteNumber(none, 0);
         json.WriteStartArray("tags");
-        json.WriteStringValue($"license:{FormatLicence(entry)}");
+        foreach (var tag in revision.Tags) json.WriteStringValue(tag);
         json.WriteEndArray();
         json.WriteStartObject("cardData");
         json.WriteString("license", FormatLicence(entry));
@@ -186,9 +223,9 @@ internal static class HuggingFaceApiJsonWriter
         json.WriteString("type", "file");
         json.WriteString("oid", file.GitId);
         json.WriteNumber("size", file.File.Bytes);
-        // huggingface_hub does not store a listing that has an invalid Xet hash, and uses Xet only for LFS files.
+        // huggingface_hub does not store a listing that has an invalid Xet hash.
         if (isMarked) json.WriteString("xetHash", "");
-        else if (file.IsPointer) WritePointer(json, "oid", file);
+        if (file.IsPointer) WritePointer(json, "oid", file);
         json.WriteString("path", file.File.Path);
         if (expand)
         {

@@ -1,5 +1,7 @@
+using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using WeightSwarm.Core.Content.Metadata;
+using WeightSwarm.Node.Networking.HuggingFace;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
@@ -7,8 +9,8 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 namespace WeightSwarm.Node.Export.Endpoint;
 
 /// <summary>
-/// Reads a model's Hugging Face pipeline task, such as text generation, from its model card (README.md). The card is
-/// hash-checked like any other file that this node serves.
+/// Reads what <c>model_info</c> reports from a model's card (README.md) and config.json. They are hash-checked like any
+/// other file that this node serves.
 /// </summary>
 internal sealed class InferenceTaskMetadataReader(VerifiedFileStreamer streamer, ReplicaTable table, Clock clock)
 {
@@ -21,17 +23,33 @@ internal sealed class InferenceTaskMetadataReader(VerifiedFileStreamer streamer,
     /// </summary>
     public async Task<InferenceTaskMetadata> ReadAsync(ServedModelRevision revision, bool mayFetch, HttpContext context)
     {
-        var card = revision.Files.GetValueOrDefault("README.md") is { File.Bytes: > 0 } file
-            ? await ReadCardAsync(file, mayFetch, context) : null;
-        var architecture = revision.Revision.Entries.Select(entry => entry.WeightMetadata?.Architecture ?? "")
-            .FirstOrDefault(name => name.Length > 0, "");
+        var card = ModelCard.Read(await ReadStartAsync(revision, "README.md", ModelCard.MaxBytes, mayFetch, context));
+        var architecture = revision.Revision.Entries.Prepend(revision.Best)
+            .Select(entry => entry.WeightMetadata?.Architecture ?? "").FirstOrDefault(name => name.Length > 0, "");
         return InferenceTaskMetadata.Create(card, architecture, revision.Files.ContainsKey("config.json"));
     }
 
-    private async Task<ModelCard?> ReadCardAsync(ServedModelFile file, bool mayFetch, HttpContext context)
+    /// <summary>Parses a model's config.json; null if it is unavailable, malformed or larger than 1 MiB.</summary>
+    public async Task<JsonElement?> ReadConfigAsync(ServedModelRevision revision, bool mayFetch, HttpContext context)
     {
-        var range = new ByteRange(0, Math.Min(file.File.Bytes, ModelCard.MaxBytes) - 1);
-        if (!mayFetch && !(IsHeld(file, range.First) && IsHeld(file, range.Last))) return null;
+        var bytes = await ReadStartAsync(revision, "config.json", 1 << 20, mayFetch, context);
+        try
+        {
+            using var json = HuggingFaceJsonParser.Parse(bytes);
+            return json.RootElement.ValueKind == JsonValueKind.Object ? json.RootElement.Clone() : null;
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
+
+    private async Task<byte[]> ReadStartAsync(
+        ServedModelRevision revision, string path, int maxBytes, bool mayFetch, HttpContext context)
+    {
+        if (revision.Files.GetValueOrDefault(path) is not { File.Bytes: > 0 } file) return [];
+        var range = new ByteRange(0, Math.Min(file.File.Bytes, maxBytes) - 1);
+        if (!mayFetch && !(IsHeld(file, range.First) && IsHeld(file, range.Last))) return [];
         using var timeout = new CancellationTokenSource(_timeout, clock.Time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, context.RequestAborted);
         using var bytes = new MemoryStream();
@@ -42,12 +60,12 @@ internal sealed class InferenceTaskMetadataReader(VerifiedFileStreamer streamer,
         try
         {
             await streamer.SendAsync(file, range, download);
-            return ModelCard.Read(bytes.ToArray());
+            return bytes.ToArray();
         }
         catch (Exception e) when (e is ModelEndpointException or IOException or UnauthorizedAccessException
             || e is OperationCanceledException && !context.RequestAborted.IsCancellationRequested)
         {
-            return null;
+            return [];
         }
     }
 

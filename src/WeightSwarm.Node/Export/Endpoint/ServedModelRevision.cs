@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
 
 namespace WeightSwarm.Node.Export.Endpoint;
@@ -11,6 +12,7 @@ internal sealed class ServedModelRevision(
 {
     private readonly Lazy<ILookup<Hash256, ServedModelFile>> _byHash =
         new(() => files.Values.ToLookup(file => file.File.Sha256));
+    private readonly string[] _paths = [.. files.Keys];
 
     public CataloguedModelRevision Revision => revision;
 
@@ -31,6 +33,10 @@ internal sealed class ServedModelRevision(
 
     /// <inheritdoc cref="CataloguedModelRevision.Best"/>
     public CatalogueEntry Best => field ??= revision.Best;
+
+    public bool HasFolder(string path) => _paths
+        .ElementAtOrDefault(~Array.BinarySearch(_paths, $"{path}/", StringComparer.Ordinal))
+        ?.StartsWith($"{path}/", StringComparison.Ordinal) == true;
 
     public ServedModelFile? FindByHash(Hash256 sha256) => _byHash.Value[sha256].FirstOrDefault();
 

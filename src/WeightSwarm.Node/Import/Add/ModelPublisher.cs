@@ -1,8 +1,10 @@
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Content.Formats;
+using WeightSwarm.Core.Content.Metadata;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Import.Add.Hashing;
+using WeightSwarm.Node.Import.Add.Scanning;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Linux;
@@ -80,6 +82,7 @@ internal sealed class ModelPublisher(
         {
             WeightMetadata = inspection.WeightMetadata,
             Origin = add.Origin,
+            Tags = ReadTags(model, inspection.WeightMetadata.Architecture),
             ProofHash = proof.Hash,
             Completeness = completeness,
             Aliases = GetAliases(add) with { Torrents = request.SourceTorrents },
@@ -136,6 +139,17 @@ internal sealed class ModelPublisher(
         if (key is null) await proposals.ProposeAsync(entry, cancellation);
         else await catalogue.WriteAsync(key, entry, cancellation);
         await replica.ReconcileAsync();
+    }
+
+    // Recorded so that every node can filter the catalogue without fetching each model's files.
+    private static ImmutableArray<string> ReadTags(HashedModel model, string architecture)
+    {
+        var formats = model.Files.Select(file => Path.GetExtension(file.Path).TrimStart('.'))
+            .Intersect(["safetensors", "gguf", "onnx"]);
+        var card = model.Files.FirstOrDefault(file => ModelCardReader.IsCard(file.Path)) is { } readme
+            ? ModelCard.Read(SmallFileReader.ReadBytes(readme.FullPath, ModelCard.MaxBytes)) : null;
+        var task = InferenceTaskMetadata.Create(card, architecture, model.Files.Any(one => one.Path == "config.json"));
+        return [.. formats, task.PipelineTag, task.Library, .. card?.Tags ?? []];
     }
 
     private void StoreMetadata(HashedModel model)

@@ -1,8 +1,7 @@
 using System.Text;
 using WeightSwarm.Core.Content.Metadata;
-using WeightSwarm.Node.Export.Endpoint;
 
-namespace WeightSwarm.Tests.Node.Export.Endpoint;
+namespace WeightSwarm.Tests.Core.Content.Metadata;
 
 public class InferenceTaskMetadataTests
 {

@@ -1,12 +1,12 @@
-using WeightSwarm.Core.Content.Metadata;
+using WeightSwarm.Core.Content.Models;
 
-namespace WeightSwarm.Node.Export.Endpoint;
+namespace WeightSwarm.Core.Content.Metadata;
 
 /// <summary>
 /// A model's <c>pipeline_tag</c> and <c>library_name</c>, each empty if unknown. transformers needs both to create a
 /// pipeline from only a model's name.
 /// </summary>
-internal sealed record InferenceTaskMetadata(string PipelineTag, string Library)
+public sealed record InferenceTaskMetadata(string PipelineTag, string Library)
 {
     // Only the transformers class names that imply a single task.
     private static readonly (string Suffix, string Tag)[] _tasks =
@@ -24,4 +24,17 @@ internal sealed record InferenceTaskMetadata(string PipelineTag, string Library)
         card is { PipelineTag.Length: > 0 } ? card.PipelineTag
             : Array.Find(_tasks, task => architecture.EndsWith(task.Suffix, StringComparison.Ordinal)).Tag ?? "",
         card is { Library.Length: > 0 } ? card.Library : hasConfig ? "transformers" : "");
+
+    /// <summary>Lists an entry's Hugging Face tags. If it records none, infers them from its weights.</summary>
+    public static IEnumerable<string> ListTags(CatalogueEntry entry)
+    {
+        var weights = entry.WeightMetadata ?? new();
+        // Only safetensors and GGUF headers give a parameter count, and GGUF architectures are in lower case.
+        var format = weights.Parameters == 0 ? ""
+            : weights.Architecture is [>= 'a' and <= 'z', ..] ? "gguf" : "safetensors";
+        var task = Create(null, weights.Architecture, hasConfig: false).PipelineTag;
+        return (entry.Tags.IsEmpty ? [format, task, task.Length > 0 ? "transformers" : ""] : entry.Tags)
+            .Prepend($"license:{entry.Licence.ToLowerInvariant()}").Where(tag => tag.Length > 0)
+            .Concat(weights.Related.DerivedFrom.Select(model => $"base_model:{model}"));
+    }
 }
