@@ -39,7 +39,9 @@ public sealed class AddTorrentTests(LoneDonor donor) : IClassFixture<LoneDonor>
         await swarm.WaitForCopiesAsync(swarm[0], model, 1);
         Assert.True((await swarm[0].AskAsync("add", source, "--name", model, "--licence", "MIT"))
             .GetProperty("preserved").GetBoolean());
-        await swarm[0].AskAsync("restore", model, At("restored"));
+        foreach (var query in new[] { magnet, torrent })
+            Assert.Contains(model, $"{await swarm[0].AskAsync("find", query)}", StringComparison.Ordinal);
+        await swarm[0].AskAsync("restore", isMagnet ? magnet : model, At("restored"));
         ModelFolder.AssertSame(folder, At("restored"));
     }
 

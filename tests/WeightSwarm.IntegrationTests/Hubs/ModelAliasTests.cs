@@ -45,6 +45,61 @@ public sealed class ModelAliasTests
     }
 
     [Fact]
+    public async Task Checkpoint_IsNotMain_AndCommitsWithItsFilesAreFound()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
+        var (step, main) = (CreateRepository(swarm, Model, 1), CreateRepository(swarm, Model, 2));
+        await using var hub = await HubUnderTest.StartAsync(step);
+        await swarm.DonateAsync(0, "100MB");
+        using var client = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{swarm[0].HttpPort}") };
+        async Task<string?> ResolveAsync(string name, string revision)
+        {
+            using var reply = await client.GetAsync($"/{name}/resolve/{revision}/{step.Paths[^1]}");
+            return reply.IsSuccessStatusCode ? reply.Headers.GetValues("X-Repo-Commit").Single() : null;
+        }
+
+        ServeBranch(hub, Model, main);
+        await swarm[0].AskAsync("add", $"{Model}@{step.Commit}", "--hub", hub.Url);
+        Assert.Null(await ResolveAsync(Model, "main"));
+        (await swarm[0].RunAsync("show", $"{Model}@main")).Failed(3, "no-such-model", step.Commit[..12]);
+
+        foreach (var (name, commit) in new[] { (Model, new string('c', 40)), ("mirror/copy", new string('d', 40)) })
+        {
+            hub.Add(step with { Name = name, Commit = commit });
+            ServeBranch(hub, name, step with { Name = name, Commit = commit });
+            await swarm[0].AskAsync("add", name, "--hub", hub.Url);
+
+            Assert.NotNull(await ResolveAsync(name, "main"));
+            Assert.Equal(commit, await ResolveAsync(name, commit));
+            await swarm[0].AskAsync("find", commit);
+            await swarm[0].AskAsync("restore", $"{name}@{commit[..8]}", swarm.At(commit));
+            await swarm[0].AskAsync("export", $"{name}@{commit}", "--to", "hf-cache", swarm.At("cache"));
+            Assert.Single(Directory.GetDirectories(swarm.At("cache"), commit, SearchOption.AllDirectories));
+        }
+    }
+
+    [Fact]
+    public async Task ProvedEntry_WinsOverALargerOneThatClaimsItsCommit()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
+        var (real, other) = (CreateRepository(swarm, Model, 1), CreateRepository(swarm, Model, 2));
+        ModelFolder.Write(other.Folder, "extra.bin", 20_000, seed: 3);
+        await using var hub = await HubUnderTest.StartAsync(real);
+        await swarm.DonateAsync(0, "100MB");
+        await swarm.AddAsync(0, other.Folder, Model, "--revision", real.Commit);
+        await swarm[0].AskAsync("add", Model, "--hub", hub.Url);
+        using var client = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{swarm[0].HttpPort}") };
+
+        foreach (var path in real.Paths)
+            Assert.Equal(real.Read(path), await client.GetByteArrayAsync($"/{Model}/resolve/main/{path}"));
+        await Assert.ThrowsAsync<HttpRequestException>(() => client.GetStringAsync($"/{Model}/resolve/main/extra.bin"));
+        await swarm[0].AskAsync("restore", Model, swarm.At("out"), "--files", "**");
+        ModelFolder.AssertSame(real.Folder, swarm.At("out"));
+        Assert.Equal([false, true], (await swarm[0].AskAsync("find", Model)).GetProperty("found").EnumerateArray()
+            .Select(found => found.GetProperty("superseded").GetBoolean()));
+    }
+
+    [Fact]
     public async Task Restore_ChoosesTheSelectionThatHasTheFiles()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);

@@ -52,13 +52,15 @@ public sealed class OllamaRegistryTests
         foreach (var (seed, tag) in new[] { (10, "8b"), (11, "1b") })
         {
             var weights = CreateGguf(seed);
-            ToolStores.Ollama(swarm.At(tag), $"registry.ollama.ai/library/tiny/{tag}", ("model", weights));
+            ToolStores.Ollama(
+                swarm.At(tag), $"registry.ollama.ai/library/tiny/{tag}", ("model", weights), ("draft", CreateGguf(1)));
             (await CommandLineUnderTest.RunAsync(
                 ["--state", swarm[0].State, "adopt", "ollama/tiny", "--yes", "--licence", "mit"],
                 name => name == "OLLAMA_MODELS" ? swarm.At(tag) : null)).Succeeded();
             using var tagged = await client.GetAsync($"/v2/ollama/tiny/manifests/{tag}");
             using var latest = await client.GetAsync("/v2/ollama/tiny/manifests/latest");
             Assert.Equal((true, tag == "8b"), (tagged.IsSuccessStatusCode, latest.IsSuccessStatusCode));
+            Assert.Contains("image.draft", await tagged.Content.ReadAsStringAsync(), StringComparison.Ordinal);
         }
     }
 

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using WeightSwarm.Node.Import.Adopt;
 using WeightSwarm.Tests.Node.Import.Add;
 using WeightSwarm.Tests.Support;
@@ -11,6 +12,7 @@ namespace WeightSwarm.Tests.Cli.Commands;
 public sealed class ExportToOllamaTests : IDisposable
 {
     private const string Library = "registry.ollama.ai/library/tiny/1b", FromHub = "hf.co/org/Tiny-GGUF/q4_k_m";
+    private const string LibraryV2 = "manifests-v2/ollama.com/library/tiny/1b";
 
     private readonly TempFolder _folder = new();
     private readonly LocateReply _model = new() { Model = new ModelInfo { Name = "org/m" }, Commit = "c0" };
@@ -24,7 +26,7 @@ public sealed class ExportToOllamaTests : IDisposable
     {
         Adopt(
             manifest, "model", "projector", "adapter", "template", "system", "license", "license", "params",
-            "messages");
+            "messages", "draft", "embed", "draft");
         var result = await ExportAsync("ollama", "--files", "model.gguf");
         Assert.Contains($"'ollama run {name}'", result.Out, StringComparison.Ordinal);
         Assert.Equal(ReadLayers("original", manifest), ReadLayers("out", manifest));
@@ -106,13 +108,92 @@ public sealed class ExportToOllamaTests : IDisposable
         Assert.Equal(2, Directory.GetFiles(_folder.Path(folder)).Length);
     }
 
+    [Fact]
+    public async Task TensorModel_GetsEveryLayerNameBack()
+    {
+        string[] names = ["config.json", "a/w", "a/W", "chat.jinja", "LICENSE.md"];
+        ToolStores.Ollama(
+            _folder.Path("original"), Library, ("json", [1]), ("tensor", [2]), ("tensor", [3]), ("json", [4]),
+            ("license", [5]));
+        var manifest = ReadManifest("original");
+        foreach (var (layer, name) in manifest["layers"]!.AsArray().Zip(names)) layer!["name"] = name;
+        manifest["config"] = JsonNode.Parse($$"""{"mediaType":"c","size":1,"digest":"{{WriteBlob("c")}}"}""");
+        File.WriteAllText(_folder.Path($"original/manifests/{Library}"), manifest.ToJsonString());
+        Discover();
+        _model.OllamaLayers.Add(new OllamaLayer { Path = "a/w", Kind = "tensor", Name = "../w" });
+
+        Assert.Equal(0, (await ExportAsync("ollama")).Code);
+
+        Assert.Equal(Describe(manifest), Describe(ReadManifest("out")));
+        static IEnumerable<string> Describe(JsonNode root) => root["layers"]!.AsArray()
+            .Select(layer => $"{layer!["mediaType"]} {layer["name"]} {layer["digest"]} {root["config"]!["digest"]}")
+            .Order();
+    }
+
+    [Theory]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    [InlineData(false, false)]
+    public void StoreOfOllama040_HasTheSameModel(bool isPulled, bool isList)
+    {
+        var older = Adopt(Library, "model", "template");
+        var text = ReadManifest("original").ToJsonString();
+        if (isList)
+            text = $$"""{"manifests":[{"digest":"sha256:{{new string('0', 64)}}"},{"digest":"{{WriteBlob(text)}}"}]}""";
+        _folder.Write($"original/{LibraryV2}", Encoding.UTF8.GetBytes(text));
+        if (isPulled) ToolStores.Ollama(_folder.Path("original"), Library, ("model", [1]));
+        else Directory.Delete(_folder.Path("original/manifests"), recursive: true);
+
+        var found = Discover();
+
+        Assert.Equal(older.Files.ToList(), found.Files.ToList());
+        Assert.Equal((older.OllamaName, isPulled), (found.OllamaName, found.PrivateReason.Length == 0));
+    }
+
+    [Fact]
+    public async Task NameThatOllama040GivesToAnotherModel_IsAConflict()
+    {
+        Adopt(Library, "model");
+        _folder.Write($"out/{LibraryV2}", "{}"u8.ToArray());
+        Assert.Equal(5, (await ExportAsync("ollama")).Code);
+    }
+
+    [Theory]
+    [InlineData("m-Q4_0.gguf")]
+    [InlineData("*.gguf")]
+    public async Task Projector_IsExportedOrNamed_AndADraftHeadIsNoModel(string glob)
+    {
+        AddFiles("m-Q4_0.gguf", "mtp-m-Q4_0.gguf", "mmproj-F32.gguf", "mmproj-F16.gguf");
+
+        await ExportAsync("ollama", "--files", glob);
+
+        Assert.Equal(["model: m-Q4_0.gguf", "projector: mmproj-F16.gguf"], ReadLayers("out", "hf.co/org/m/Q4_0"));
+        Assert.Contains("mmproj-F16", (await ExportAsync("hf-cache", "--files", "m-*")).Out, StringComparison.Ordinal);
+    }
+
+    private JsonNode ReadManifest(string store) =>
+        JsonNode.Parse(File.ReadAllText(_folder.Path($"{store}/manifests/{Library}")))!;
+
+    private string WriteBlob(string text)
+    {
+        var bytes = Encoding.UTF8.GetBytes(text);
+        ToolStores.Write(ToolStores.OllamaBlob(_folder.Path("original"), bytes), bytes);
+        return $"sha256:{ToolStores.Hash(bytes)}";
+    }
+
     private DiscoveredModel Adopt(string manifest, params string[] kinds)
     {
         ToolStores.Ollama(
             _folder.Path("original"), manifest,
             [.. kinds.Select((kind, i) => (kind, Encoding.UTF8.GetBytes($"{kind} {i}{(i > 0 ? " é" : "")}")))]);
+        return Discover();
+    }
+
+    private DiscoveredModel Discover()
+    {
         var found = Assert.Single(LocalModelSearch.Run([new("Ollama", _folder.Path("original"))]).Models);
         (_model.Model.Name, _model.Model.Source) = (found.Name, found.OllamaName);
+        _model.OllamaLayers.AddRange(found.OllamaLayers);
         foreach (var file in found.Files.OrderBy(file => file.Path, StringComparer.Ordinal))
             AddFile(file.Path, file.FullPath);
         return found;

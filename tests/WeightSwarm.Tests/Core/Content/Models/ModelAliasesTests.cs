@@ -132,6 +132,44 @@ public sealed class ModelAliasesTests
         Assert.Equal("gpt2", Assert.Single(aliases.Names));
     }
 
+    [Fact]
+    public void RevisionSeenOffMain_NeverAnswersForMain()
+    {
+        var (step, older) = (_pull with { Aliases = _pull.Aliases with { IsOffMain = true } }, Create("org/m", 2, []));
+        var completed = step with { Revision = older.Revision, Aliases = ModelAliases.Create([], [], isOffMain: true) };
+
+        Assert.Null(Serve("org/m", "main", step));
+        Assert.Empty(ModelReferenceResolver.Find("org/m@main", [step]));
+        Assert.Equal(older.Revision, Serve("org/m", "main", older, step));
+        Assert.Same(older, Assert.Single(ModelReferenceResolver.Find("org/m@main", [older, step])));
+        Assert.Equal(older.Revision, Serve("org/m", "main", older, completed));
+    }
+
+    [Fact]
+    public void CommitAliases_AreBoundedAndScoped_AndNeverShadowAnEntry()
+    {
+        var body = RecordBodyCodec.MapEntry(_pull);
+        body.OtherCommits.Add(new V1.CommitAlias { Model = "../m", Commit = _new.Revision });
+        body.OtherCommits.AddRange(Enumerable.Range(0, 100).Select(n => $"{n:x40}").Prepend(_new.Revision)
+            .Prepend("a\nb").Select(commit => new V1.CommitAlias { Model = "org/m", Commit = commit }));
+        var entry = CatalogueEntryCodec.Map(body);
+
+        Assert.Equal(32, entry.Aliases.Commits.Length);
+        Assert.Equal(new CommitAlias("org/m", _new.Revision, false), entry.Aliases.Commits[0]);
+        Assert.Empty(entry.Aliases.LimitToScope("other/").Commits);
+        Assert.Same(_new, Assert.Single(ModelReferenceResolver.Find("org/m@2222222", [entry, _new])));
+    }
+
+    [Fact]
+    public void SourceTorrent_IsFoundByABase32MagnetLink()
+    {
+        var entry = _new with { Aliases = ModelAliases.Create([], [], torrents: [new string('f', 40)]) };
+        var link = $"magnet:?xt=urn:btih:{new string('7', 32)}&dn=x";
+
+        Assert.Same(entry, Assert.Single(new CatalogueSearchIndex([_old, entry]).Find(link, out _)));
+        Assert.Same(entry, Assert.Single(ModelReferenceResolver.Find(link, [_old, entry])));
+    }
+
     /// <summary>Returns the commit that the endpoint serves if the entries were catalogued in this order.</summary>
     private static string? Serve(string name, string revision, params CatalogueEntry[] entries) =>
         CataloguedModelRevision.Find(
