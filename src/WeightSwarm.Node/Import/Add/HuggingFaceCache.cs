@@ -86,7 +86,9 @@ internal static class HuggingFaceCache
                         Math.Max(0, new DateTimeOffset(File.GetLastWriteTimeUtc(file)).ToUnixTimeMilliseconds())))
                     .Where(one => !commit.StartsWith(one.Name, StringComparison.Ordinal))
                     .OrderBy(one => one.Name != GitRef.Main),
-                []);
+                [],
+                isOffMain: SmallFileReader.ReadLines(Path.Combine(folder, GitRef.Main))[0] is var main
+                    && ModelName.IsCommit(main) && main != commit);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

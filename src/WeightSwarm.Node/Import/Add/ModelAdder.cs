@@ -46,10 +46,11 @@ internal sealed class ModelAdder(
         phase("scanning");
         var plan = await PlanAsync(request, cancellation);
         if (await _matcher.FindServedAsync(plan.Scan, cancellation) is { } served)
-            return CreateExistingResult(served.Entry, served.Scan, charter, request, origin, plan) with
-            {
-                AlreadyHeld = true,
-            };
+        {
+            var (entry, _) = await _publisher.RecordSourceAsync(request, plan, served.Entry, cancellation);
+            return CreateExistingResult(entry, served.Scan, charter, request, origin, plan) with { AlreadyHeld = true };
+        }
+
         var candidates = await FindCandidatesAsync(request, plan, cancellation);
         var name = plan.Name ?? GuessName(candidates) ?? throw plan.CreateNoNameError();
         var add = new PendingModelAdd(
@@ -135,7 +136,7 @@ internal sealed class ModelAdder(
         CancellationToken cancellation)
     {
         var notes = BuildNotes(add, inspection, model);
-        entry = await _publisher.JoinAsync(add, entry, model, cancellation);
+        entry = await _publisher.JoinAsync(add, entry, model, cancellation, notes);
         notes.AddRange(IgnoredOptionMessages.Format(
             entry, add.Charter.Policy.Copies, add.Request.Copies, add.Origin,
             GetExplicitLicence(add.Request, add.Plan)));
