@@ -114,6 +114,18 @@ internal sealed class GossipCoordinator
         Addresses.ResetBackoff();
     }
 
+    /// <summary>
+    /// Closes the streams from before a sleep. Their peers have given up on them, and the frames still waiting in them
+    /// would pass for current signs of life and clock readings.
+    /// </summary>
+    public void OnWokenUp(long sleptMs, Instant now)
+    {
+        // One sleep may be reported several times, and the streams opened since must survive that.
+        foreach (var session in _sessions.All)
+            if (session.OpenedMs < now.MonotonicMs - sleptMs / 2)
+                Drop(session, "this machine was asleep");
+    }
+
     public void OnClosed(SessionId id)
     {
         if (_sessions.Find(id) is not { } session) return;

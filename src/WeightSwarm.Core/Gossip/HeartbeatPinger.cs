@@ -27,11 +27,17 @@ internal sealed class HeartbeatPinger(
         return silent ?? [];
     }
 
+    /// <summary>
+    /// Asks all peers for their time after the wall clock has jumped. The cause may be a paused virtual machine, so the
+    /// pings that precede a peer's answer may be as old as the jump is long.
+    /// </summary>
     public void PingAll(Instant now)
     {
-        foreach (var session in sessions.All)
-            if (session.IsEstablished)
-                Ping(session, now);
+        foreach (var session in sessions.All.Where(session => session.IsEstablished))
+        {
+            session.Pings.MayBeStale = true;
+            Ping(session, now);
+        }
     }
 
     /// <summary>
@@ -48,7 +54,7 @@ internal sealed class HeartbeatPinger(
     public void OnPing(GossipSession session, V1.Ping ping, Instant now)
     {
         session.Pings.LastFromPeerMs = now.MonotonicMs;
-        RecordPeerClock(session, ping.UnixMs, now);
+        if (!session.Pings.MayBeStale) RecordPeerClock(session, ping.UnixMs, now);
         outbox.Send(session.Id, new V1.Frame
         {
             Pong = new V1.Pong { Nonce = ping.Nonce, UnixMs = (ulong)now.UnixMs },
@@ -58,6 +64,7 @@ internal sealed class HeartbeatPinger(
     public void OnPong(GossipSession session, V1.Pong pong, Instant now)
     {
         if (pong.Nonce != session.Pings.Nonce) return;
+        session.Pings.MayBeStale = false;
         session.RttMs = now.MonotonicMs - session.Pings.LastMs;
         RecordPeerClock(session, pong.UnixMs, now);
     }
@@ -93,4 +100,6 @@ internal sealed class StreamPingState
     public long LastFromPeerMs { get; set; } = long.MinValue;
     /// <summary>The nonce of this node's last ping, which the pong must repeat.</summary>
     public ulong Nonce { get; set; }
+    /// <summary>Whether the peer has not answered a ping since this node's wall clock jumped.</summary>
+    public bool MayBeStale { get; set; }
 }

@@ -82,7 +82,10 @@ public sealed class SwarmCore
 
             case CoreInput.RecordPublishRequested publish: _parts.Publisher.Publish(publish.Record); break;
             case CoreInput.NodeDescriptionChanged described: ApplyDescription(described.Self, now); break;
-            case CoreInput.EventLoopLagged lagged: _parts.Health.OnLagged(lagged, now); break;
+            case CoreInput.EventLoopLagged lagged:
+                _parts.Health.OnLagged(lagged, now);
+                if (lagged.IsSleep) gossip.OnWokenUp(lagged.Ms, now);
+                break;
             case CoreInput.WantedModelsChanged wanted: _parts.Buckets.SetWantedModels(wanted.Models); break;
             case CoreInput.PinsChanged pins: replication.SetPinned(pins.Models); break;
             case CoreInput.UsableWebSeedsChanged origins: replication.Origins = origins.Models; break;

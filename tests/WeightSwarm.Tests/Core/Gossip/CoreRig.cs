@@ -13,6 +13,7 @@ namespace WeightSwarm.Tests.Core.Gossip;
 /// <summary>A harness for one core, in which the test acts as its peers, driver and clock.</summary>
 internal sealed class CoreRig
 {
+    private readonly Dictionary<SessionId, ulong> _pingNonces = [];
     private long _lastSession;
 
     public CoreRig(
@@ -47,7 +48,22 @@ internal sealed class CoreRig
     /// <summary>Advances time without ticking the core.</summary>
     public void Wait(long ms) => Now = Now.Plus(ms);
 
-    public IReadOnlyList<CoreOutput> Handle(CoreInput input) => Core.Handle(input, Now);
+    public IReadOnlyList<CoreOutput> Handle(CoreInput input)
+    {
+        var outputs = Core.Handle(input, Now);
+        foreach (var output in outputs)
+            if (output is CoreOutput.SendFrameRequest { Frame.Ping: { } ping } send)
+                _pingNonces[send.Session] = ping.Nonce;
+        return outputs;
+    }
+
+    /// <summary>Delivers a peer's time in a ping, and in the answer to any ping that the core has sent it.</summary>
+    public void ReportClock(SessionId session, long unixMs)
+    {
+        Frame(session, new V1.Frame { Ping = new V1.Ping { UnixMs = (ulong)unixMs } });
+        if (_pingNonces.Remove(session, out var nonce))
+            Frame(session, new V1.Frame { Pong = new V1.Pong { Nonce = nonce, UnixMs = (ulong)unixMs } });
+    }
 
     public IReadOnlyList<CoreOutput> Frame(SessionId session, V1.Frame frame) =>
         Handle(new CoreInput.FrameArrived(session, frame));

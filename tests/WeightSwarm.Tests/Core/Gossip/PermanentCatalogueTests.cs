@@ -48,7 +48,7 @@ public sealed class PermanentCatalogueTests
         Assert.Equal(expected, _bench.Core.IsCaughtUp);
 
         _bench.SetClock(_bench.Now.UnixMs + 300 * Day);
-        _bench.Frame(session, new V1.Frame { Ping = new V1.Ping { UnixMs = (ulong)_bench.Now.UnixMs } });
+        _bench.ReportClock(session, _bench.Now.UnixMs);
         Assert.False(_bench.Core.IsCaughtUp, "the other peers have had no time to contradict the new clock");
     }
 

@@ -97,8 +97,7 @@ public sealed class WallClockErrorRecoveryTests
         return node;
     }
 
-    private static void Confirm(CoreRig node, SessionId session) =>
-        node.Frame(session, new V1.Frame { Ping = new V1.Ping { UnixMs = (ulong)node.Now.UnixMs } });
+    private static void Confirm(CoreRig node, SessionId session) => node.ReportClock(session, node.Now.UnixMs);
 
     private static Record OwnRecord(CoreRig node) =>
         Assert.Single(node.Core.ListRecords(Alice.Id), r => r.Kind == RecordKind.Node);

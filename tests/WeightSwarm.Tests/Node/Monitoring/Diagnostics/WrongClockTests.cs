@@ -76,10 +76,7 @@ public sealed class WrongClockTests
         {
             _bench.Ticks(TimingProfile.Drill.ProbeMs);
             foreach (var (at, peer) in _peers.Index())
-                _bench.Frame(peer, new V1.Frame
-                {
-                    Ping = new V1.Ping { Nonce = 1, UnixMs = (ulong)(TrueMs + (at < liars ? TestRecords.Day : 0)) },
-                });
+                _bench.ReportClock(peer, TrueMs + (at < liars ? TestRecords.Day : 0));
         }
     }
 
