@@ -34,7 +34,7 @@ internal sealed class AuditCoordinator(SwarmComponents parts)
     public void OnEnded(CoreInput.AuditEnded ended, Instant now)
     {
         if (parts.Records.Charter is null) return;
-        var suspendVerdicts = parts.Replication.CircuitBreakerOpen || parts.Health.IsQuiet(now);
+        var suspendVerdicts = parts.Replication.IsMassOutage || parts.Health.IsQuiet(now);
         if (parts.Audits.OnAuditEnded(ended, parts.View.Get(), suspendVerdicts, now))
             parts.Views.SetFailedAudits(parts.Audits.Tracker.Failed);
     }

@@ -82,7 +82,7 @@ internal sealed class PlanningScheduler(SwarmComponents parts)
         var health = parts.Replication.Health;
         return new ReplicaDeletionConditions(
             BlockedReason: parts.Health.IsRecovering(now) ? "just started: still discovering peers"
-                : parts.Replication.CircuitBreakerOpen ? "many nodes went offline together"
+                : parts.Replication.IsMassOutage ? "many nodes went offline together"
                 : health >= LocalNodeHealthScore.DegradedScore
                     ? $"this node is overloaded or poorly connected (level {health} of 8)"
                 : parts.Clones.IsCloned(now) ? "another node is using this node's key"
@@ -145,7 +145,8 @@ internal sealed class PlanningScheduler(SwarmComponents parts)
             _breaker.Observe(_seen, 0, 0, now.Plus(-Timings.PlanMs));
         var (reached, watched) = parts.Detector.CountResponding(now, Timings);
         (_seen, _seenMs) = (OutageCircuitBreaker.CountRecentlySeen(view, now), now.MonotonicMs);
-        parts.Replication.CircuitBreakerOpen = _breaker.Observe(_seen, reached, watched, now);
+        parts.Replication.IsMassOutage = _breaker.Observe(_seen, reached, watched, now);
+        parts.Replication.CircuitBreakerOpen = parts.Replication.IsMassOutage && !view.IsSmall;
     }
 
     private void UpdateReleases(SwarmView view, bool planned, Instant now)
@@ -154,7 +155,7 @@ internal sealed class PlanningScheduler(SwarmComponents parts)
         if (planned) parts.Releases.Plan(view, conditions, now);
         parts.Releases.Update(view, conditions, planned, now);
         if (planned)
-            _validUntilMs = parts.Replication.CircuitBreakerOpen || _wasQuiet || parts.Releases.NeedsPlanning
+            _validUntilMs = parts.Replication.IsMassOutage || _wasQuiet || parts.Releases.NeedsPlanning
                 ? now.MonotonicMs : ReplicationPlanExpiry.GetValidUntilMs(view, parts.Replication.Plan, now);
     }
 }

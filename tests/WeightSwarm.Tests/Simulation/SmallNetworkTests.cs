@@ -110,8 +110,7 @@ public sealed class SmallNetworkTests : IDisposable
         Start(nodes: 4, copies: 3, donors: [1, 2], usualAbsenceMs: usualHours * Hour);
         var model = Add(at: 0);
         _world.RunUntil("three copies", 2 * Hour, Minute, () => _world.GetMinCopies() == 3);
-        _world.Nodes[3].Disk.QuotaBytes = 99 * GiB;
-        _world.Nodes[3].Transfers.ReportCapacity();
+        Donate(3);
         _world.RunFor(2 * Day);
 
         _world.Stop(1, hostToo: true);
@@ -121,6 +120,57 @@ public sealed class SmallNetworkTests : IDisposable
 
         _world.RunFor(15 * Hour);
         Assert.True(Holds(3, model));
+    }
+
+    [Fact]
+    public void HalfTheMembersGoOnHoliday_TheOthersStillReachTheTarget()
+    {
+        Start(nodes: 10, copies: 4, donors: [1, 2]);
+        var model = Add(at: 0);
+        _world.RunFor(Hour);
+        for (var node = 5; node < 10; node++) _world.Stop(node, hostToo: true);
+        _world.RunFor(Day + Hour);
+
+        Donate(3);
+
+        _world.RunUntil("the fourth copy is made", Hour, Minute, () => Holds(3, model));
+    }
+
+    [Fact]
+    public void HolderMovesInWithAnother_ItsCopyIsReplacedWithinAnHour()
+    {
+        Start(nodes: 5, copies: 4, donors: [1, 2, 3]);
+        var model = Add(at: 0);
+        _world.RunFor(2 * Day);
+        Donate(4);
+
+        foreach (var node in new[] { 2, 3 })
+        {
+            _world.Stop(node, hostToo: true);
+            _world.Net.SetAddress(node, new System.Net.IPAddress([80, 1, 0, (byte)node]));
+            _world.Start(node, 0);
+        }
+
+        _world.RunUntil("a fourth home has a copy", Hour, Minute, () => Holds(4, model));
+    }
+
+    [Fact]
+    public void OnlyReachableMemberIsOffEveryNight_ItsReturnStartsNoRepair()
+    {
+        Start(nodes: 10, copies: 2, donors: [1], behindNat: [.. Enumerable.Range(1, 9)]);
+        Add(at: 0);
+        _world.RunFor(Hour);
+        for (var node = 2; node < 10; node++) Donate(node);
+
+        for (var night = 0; night < 5; night++)
+        {
+            _world.RunFor(12 * Hour);
+            _world.Stop(0, hostToo: true);
+            _world.RunFor(12 * Hour);
+            _world.Start(0);
+        }
+
+        Assert.Equal(1, _world.Metrics.FetchesStarted);
     }
 
     /// <summary>After more than a night away, a node cannot know that the other was not back meanwhile.</summary>
@@ -267,6 +317,12 @@ public sealed class SmallNetworkTests : IDisposable
     }
 
     private CatalogueEntry Add(int at) => _world.AddModel(at, _world.Entries.Count, slices: 1, GiB);
+
+    private void Donate(int node)
+    {
+        _world.Nodes[node].Disk.QuotaBytes = 99 * GiB;
+        _world.Nodes[node].Transfers.ReportCapacity();
+    }
 
     private bool Holds(int node, CatalogueEntry model) => _world.Nodes[node].Disk.Has(model.ModelId, 0);
 

@@ -30,6 +30,11 @@ public sealed record SwarmView
     public ulong Epoch { get; init; }
     /// <summary>Every admitted member whose node record has not expired, including this node.</summary>
     public required ImmutableSortedDictionary<NodeId, NetworkMemberSnapshot> Nodes { get; init; }
+    /// <summary>
+    /// Whether the network has at most 16 members. No repair is then put off for hours to save traffic, because a
+    /// holder and a node with space may not be online together again for days.
+    /// </summary>
+    internal bool IsSmall => Nodes.Count <= 16;
     /// <summary>The models currently in the catalogue, ordered by model id.</summary>
     public required ImmutableArray<ModelReplicationSnapshot> Models { get; init; }
     /// <summary>The catalogue is divided into 2^BucketBits shards.</summary>

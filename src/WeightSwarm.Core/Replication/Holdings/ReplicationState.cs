@@ -48,6 +48,10 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
     /// <summary>Whether this node has become able to take on more fetches since the last planner pass.</summary>
     public bool HasNewCapacity { get; private set; }
 
+    /// <summary>Whether many nodes went offline together, which suspends deletions and audit verdicts.</summary>
+    public bool IsMassOutage { get; set; }
+
+    /// <summary>Whether a mass outage also holds back the repairs that are not urgent.</summary>
     public bool CircuitBreakerOpen { get; set; }
 
     /// <summary>Whether another node is running with this node's key.</summary>

@@ -15,8 +15,8 @@ namespace WeightSwarm.Core.Replication.Planning;
 /// the breaker open for 2.7 days, less than the grace period, and full repair took 4.3 days. A seven-day average kept
 /// it open for six days, and repair took 8.2. A 48-hour outage of 40 % costs the same with both.</para> <para>One
 /// failure among five nodes is 20 % but no mass outage, so at least <see cref="MinMissingNodes"/> nodes must be
-/// missing. Five nodes that lose three have at most two replicas of anything, and such urgent repairs are never held
-/// back.</para> <para>The average is a += (x - a) * dt / (window + dt), the implicit form of the exponentially weighted
+/// missing. A small network (<see cref="SwarmView.IsSmall"/>) suspends only its deletions and audit verdicts, never a
+/// copy.</para> <para>The average is a += (x - a) * dt / (window + dt), the implicit form of the exponentially weighted
 /// mean, which is stable for every dt. It has 32 fractional bits.</para>
 /// </summary>
 internal sealed class OutageCircuitBreaker(TimingProfile timings)

@@ -6,8 +6,7 @@ namespace WeightSwarm.Simulation.Scenarios.Friends;
 
 /// <summary>
 /// F1: if a slice lacks a copy, a holder can send it, and a machine in another home has space and a path to that
-/// holder, then data flows within an hour: for that slice, or for other work of that machine. If there are enough
-/// copies but two share a home, the documented delay is a day longer, plus an hour for each machine's turn.
+/// holder, then data flows within an hour: for that slice, or for other work of that machine.
 /// </summary>
 internal sealed class CopyingOracle
 {
@@ -43,8 +42,6 @@ internal sealed class CopyingOracle
                 _possibleSinceMs.TryAdd(pair, _world.NowMs);
                 var activeMs = Math.Max(_copiedMs.GetValueOrDefault(key), _receivedMs[taker.Node.Number]);
                 var waitedMs = _world.NowMs - Math.Max(_possibleSinceMs[pair], activeMs);
-                if (_machines.Count(m => m.Had(key) && Counts(m)) >= _world.GetTarget(key.Model) && !IsExposed(key))
-                    waitedMs -= Day + _machines.Length * Hour;
                 _longestMs = Math.Max(_longestMs, waitedMs);
                 if (waitedMs > DelayMs) throw new ScenarioFailedException(Describe(taker, key));
             }

@@ -105,9 +105,11 @@ internal sealed class ModelReplicaCounter
         var claimed = counts with { Claims = _valid.Count };
         var need = ReplicaDeficitCalculator.ComputeNeed(claimed);
         var before = ReplicaDeficitCalculator.ComputeNeed(counts);
+        // U3 needs a candidate that stays on for a day, which a small network may not have.
+        var physical = _nodes.View.IsSmall ? 0 : _physical;
         return new SliceReplicaTally(
-            claimed, need, before, ReplicaDeficitCalculator.GetUrgency(claimed, need, _physical),
-            ReplicaDeficitCalculator.GetUrgency(counts, before, _physical), _holders, _sources, _shortestAbsence);
+            claimed, need, before, ReplicaDeficitCalculator.GetUrgency(claimed, need, physical),
+            ReplicaDeficitCalculator.GetUrgency(counts, before, physical), _holders, _sources, _shortestAbsence);
     }
 
     /// <summary>Whether a node's fetch claim is among the <see cref="ValidClaims"/>.</summary>

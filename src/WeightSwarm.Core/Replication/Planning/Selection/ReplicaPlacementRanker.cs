@@ -197,7 +197,8 @@ internal sealed class ReplicaPlacementRanker
     private bool WillContinue(int node, ModelFetchProgress share, RepairUrgency urgency, long bytes)
     {
         // A large model takes a home computer several days, so a repair that is not urgent waits out its nights.
-        var presence = urgency >= RepairUrgency.U2 ? NodeOnlineStatus.Recent : NodeOnlineStatus.Present;
+        var presence = urgency >= RepairUrgency.U2 && !_nodes.View.IsSmall
+            ? NodeOnlineStatus.Recent : NodeOnlineStatus.Present;
         return share.IdleMs <= _nodes.Timings.GetFetchDelays(urgency).ClaimTtlMs && _nodes.Presences[node] <= presence
             && _nodes.Nodes[node] is { Draining: false, AcceptsNothingNew: false } member && member.FreeBytes >= bytes
             && MayTake(node);

@@ -123,8 +123,10 @@ internal sealed class SliceFetchScheduler(
         var now = nodes.Now.MonotonicMs;
         var waits = _timings.GetFetchDelays(deficit.Urgency);
         if (waits.ConfirmMs > 0 && IsFirstCopying(deficit)) waits = waits with { ConfirmMs = 0 };
-        // When a member that others connect through returns, the holders behind it need time to redial.
-        if (deficit is { Urgency: RepairUrgency.U1, Tally.Counts: { IsExposed: true } c } && c.Durable >= c.Target)
+        // When a member that others connect through returns, the holders behind it need time to redial. In a
+        // small network that may be all of them, which looks like a correlated failure and so makes the repair U0.
+        if (deficit.Tally.Counts is { IsExposed: true } c && c.Durable >= c.Target
+            && (deficit.Urgency == RepairUrgency.U1 || nodes.View.IsSmall))
             waits = waits with { ConfirmMs = _timings.StartupQuietMs };
         var turns = _spaceIsScarce ? 1 : deficit.Tally.Need;
         var candidates = _started.CanFinish(deficit, _freeBytes) ? deficit.Candidates

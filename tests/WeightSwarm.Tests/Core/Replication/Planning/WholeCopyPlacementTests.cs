@@ -132,11 +132,14 @@ public sealed class WholeCopyPlacementTests
     }
 
     [Theory]
-    [InlineData(3, false)]
-    [InlineData(2, true)]
-    public void Fetcher_OfflineOvernight_IsReplacedOnlyIfTheRepairIsUrgent(int holders, bool isReplaced)
+    [InlineData(3, 17, false)]
+    [InlineData(2, 17, true)]
+    [InlineData(3, 16, true)]
+    public void Fetcher_OfflineOvernight_IsReplacedOnlyIfTheRepairIsUrgentOrTheNetworkSmall(
+        int holders, int members, bool isReplaced)
     {
-        var view = AddWorker(CreateSwarm(holders, holders + 1), 5, 0).Node(Worker, absentMs: Minute).SeenBy(Viewer);
+        var swarm = CreateSwarm(holders, holders + 1).Nodes(Viewer + 1, Viewer + members - holders - 2, free: 0);
+        var view = AddWorker(swarm, 5, 0).Node(Worker, absentMs: Minute).SeenBy(Viewer);
 
         Assert.Equal(isReplaced, FindFirstTakeMs(_ => view, 10 * Minute, 12 * 60 * Minute) is not null);
     }
