@@ -173,6 +173,27 @@ public sealed class SmallNetworkTests : IDisposable
         Assert.Equal(1, _world.Metrics.FetchesStarted);
     }
 
+    [Theory]
+    [InlineData(4, 0)]
+    [InlineData(1, 2)]
+    public void NewModels_AreCopiedOnce_DespiteSlowUplinksAndNewMembers(int slices, int newMembers)
+    {
+        const int Models = 6;
+        Start(nodes: 5, copies: 2, donors: [1, 2, 3, 4], lateNodes: newMembers);
+        Add(at: 0);
+        _world.RunFor(2 * Day);
+        for (var node = 5 - newMembers; node < 5; node++) _world.Start(node, 0);
+        _world.RunFor(Hour);
+
+        for (var model = 1; model <= Models; model++)
+        {
+            _world.AddModel(0, model, slices, GiB);
+            _world.RunFor(4 * Hour);
+        }
+
+        Assert.Equal((2, (1 + Models * slices) * GiB), (_world.GetMinCopies(), _world.Metrics.TransferredBytes));
+    }
+
     /// <summary>After more than a night away, a node cannot know that the other was not back meanwhile.</summary>
     [Theory]
     [InlineData(false, 15, AlertState.Due)]

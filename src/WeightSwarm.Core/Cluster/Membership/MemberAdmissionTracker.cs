@@ -24,6 +24,9 @@ internal sealed class MemberAdmissionTracker(NodeId self)
 
     private bool IsOpen => _policy is { Domains: FailureDomainRule.Subnet };
 
+    /// <summary>Monotonic time at which this node joined; null if the network has no probation.</summary>
+    public long? JoinedMs => IsOpen ? _joinedMs : null;
+
     /// <summary>Number of members over the membership limit of their IP address range.</summary>
     public int OverLimitCount => _caps.OverLimitCount;
 

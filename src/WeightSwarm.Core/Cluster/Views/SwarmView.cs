@@ -17,6 +17,8 @@ public sealed record SwarmView
     public required long Version { get; init; }
     /// <summary>The node that this view belongs to.</summary>
     public required NodeId Self { get; init; }
+    /// <inheritdoc cref="Membership.MemberAdmissionTracker.JoinedMs"/>
+    internal long? JoinedMs { get; init; }
     /// <summary>The network-wide settings from the signed network rules.</summary>
     public required ReplicationPolicy Policy { get; init; }
     /// <summary>

@@ -114,6 +114,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         {
             Version = Version,
             Self = self,
+            JoinedMs = Members.Admission.JoinedMs,
             Policy = _charter.Policy,
             EpochSalt = Hash256.Compute("weightswarm epoch 0"u8),
             Nodes = nodes,

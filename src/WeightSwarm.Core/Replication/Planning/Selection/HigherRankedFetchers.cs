@@ -9,16 +9,17 @@ namespace WeightSwarm.Core.Replication.Planning.Selection;
 /// </summary>
 /// <param name="Count">Number of such nodes.</param>
 /// <param name="Slices">Their total progress on the model, in slices, including partly fetched ones.</param>
-internal readonly record struct HigherRankedFetchers(int Count, int Slices)
+/// <param name="MinForLastCopy">How many nodes should work on a model that has only one replica.</param>
+internal readonly record struct HigherRankedFetchers(int Count, int Slices, int MinForLastCopy)
 {
     /// <summary>
     /// Returns how many fetch claim lifetimes to wait if these nodes stall: 0 if there are fewer of them than missing
     /// replicas, and 1 if as many. Each extra node adds 1, because if all are slow, the source is probably the cause.
-    /// If only one replica is left and nobody is fetching it, at least two count as missing.
     /// </summary>
     public int GetTimeoutFactor(SliceReplicaTally tally)
     {
-        var wanted = tally is { Urgency: RepairUrgency.U0, Counts.Claims: 0 } ? Math.Max(2, tally.Need) : tally.Need;
+        var wanted = tally is { Urgency: RepairUrgency.U0, Counts.Claims: 0 }
+            ? Math.Max(MinForLastCopy, tally.Need) : tally.Need;
         return Math.Max(0, Count - wanted + 1);
     }
 }

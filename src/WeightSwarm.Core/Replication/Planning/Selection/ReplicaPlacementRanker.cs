@@ -171,8 +171,13 @@ internal sealed class ReplicaPlacementRanker
             sharesDomain |= _nodes.Self >= 0 && _nodes.Domains[node].AsSpan().ContainsAny(_nodes.Domains[_nodes.Self]);
         }
         // Two nodes in one failure domain would split one copy between them, however many copies are needed.
-        return new HigherRankedFetchers(sharesDomain ? Math.Max(workers, count.Need) : workers, percent / 100);
+        return new HigherRankedFetchers(
+            sharesDomain ? Math.Max(workers, count.Need) : workers, percent / 100, GetMinForLastCopy(tally));
     }
+
+    // A new model among friends leaves through one home's uplink, so a second worker would only split the copy.
+    private int GetMinForLastCopy(ModelReplicaCounter tally) =>
+        _nodes.View.IsSmall && _nodes.Now.UnixMs - tally.Model.AddedMs < _nodes.Timings.RecentMs ? 1 : 2;
 
     /// <summary>
     /// Whether this node should abandon a model that it has just started fetching, because enough higher-ranked nodes
@@ -190,7 +195,8 @@ internal sealed class ReplicaPlacementRanker
             && (GetCrowding(rival.Key), Order.GetKey(rival.Key), rival.Key).CompareTo(own) < 0
             && (tally.ValidClaims.Any(claim => claim.Node == rival.Key)
                 || WillContinue(rival.Key, rival.Value, count.UrgencyBeforeClaims, bytes))).ToList();
-        var wanted = Math.Max(count.NeedBeforeClaims, count.UrgencyBeforeClaims == RepairUrgency.U0 ? 2 : 1);
+        var wanted = Math.Max(
+            count.NeedBeforeClaims, count.UrgencyBeforeClaims == RepairUrgency.U0 ? GetMinForLastCopy(tally) : 1);
         return rivals.Count >= wanted && rivals.Exists(rival => rival.Value.StartedMs >= since);
     }
 

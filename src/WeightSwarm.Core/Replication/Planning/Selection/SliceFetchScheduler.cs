@@ -42,6 +42,7 @@ internal sealed class SliceFetchScheduler(
     private Int128 _reserved, _reservedInLevel;
     private readonly FetchSpaceReservations _started = new();
     private bool _spaceIsScarce;
+    private bool? _isNewcomer;
 
     /// <summary>Under-replicated model slices that this node is waiting to fetch, kept for the next pass.</summary>
     public SortedDictionary<(Hash256 Model, int Slice), SliceFetchWaitState> StillWaiting { get; } = [];
@@ -121,16 +122,17 @@ internal sealed class SliceFetchScheduler(
     {
         var key = (deficit.Model.ModelId, deficit.Slice);
         var now = nodes.Now.MonotonicMs;
-        var waits = _timings.GetFetchDelays(deficit.Urgency);
-        if (waits.ConfirmMs > 0 && IsFirstCopying(deficit)) waits = waits with { ConfirmMs = 0 };
-        // When a member that others connect through returns, the holders behind it need time to redial. In a
-        // small network that may be all of them, which looks like a correlated failure and so makes the repair U0.
-        if (deficit.Tally.Counts is { IsExposed: true } c && c.Durable >= c.Target
-            && (deficit.Urgency == RepairUrgency.U1 || nodes.View.IsSmall))
-            waits = waits with { ConfirmMs = _timings.StartupQuietMs };
+        var waits = GetDelays(deficit);
         var turns = _spaceIsScarce ? 1 : deficit.Tally.Need;
         var candidates = _started.CanFinish(deficit, _freeBytes) ? deficit.Candidates
             : deficit.Candidates with { Rank = Math.Max(deficit.Candidates.Rank, deficit.Candidates.Fitting) };
+        // Below a target of three, older members would not count this node's copy, and would make their own as well.
+        if (deficit.Tally.Counts.Target < 3 && candidates.Others > 0 && IsNewcomer)
+            candidates = candidates with
+            {
+                Rank = Math.Max(1, candidates.Rank),
+                PassesToYield = candidates.PassesToYield + FetchCandidateRank.PassesToBeSeen,
+            };
         var slot = Math.Max(0, candidates.Rank - turns + 1);
         var turn = slot + GetStepsToYield(candidates, waits);
         var timeoutFactor = deficit.Workers.GetTimeoutFactor(deficit.Tally);
@@ -154,6 +156,29 @@ internal sealed class SliceFetchScheduler(
             return CreateStep(ReplicationPlanAction.Wait, deficit, due - now, DescribeTurn(candidates));
         return TakeIfAllowed(deficit, slot, key);
     }
+
+    private ReplicaFetchDelays GetDelays(ReplicaDeficit deficit)
+    {
+        var waits = _timings.GetFetchDelays(deficit.Urgency);
+        if (waits.ConfirmMs > 0 && IsFirstCopying(deficit)) waits = waits with { ConfirmMs = 0 };
+        // When a member that others connect through returns, the holders behind it need time to redial. In a
+        // small network that may be all of them, which looks like a correlated failure and so makes the repair U0.
+        if (deficit.Tally.Counts is { IsExposed: true } c && c.Durable >= c.Target
+            && (deficit.Urgency == RepairUrgency.U1 || nodes.View.IsSmall))
+            waits = waits with { ConfirmMs = _timings.StartupQuietMs };
+        // A home's uplink needs longer for one slice than U0 allows, and more workers do not make it faster.
+        if (deficit.Urgency == RepairUrgency.U0 && nodes.View.IsSmall && IsFirstCopying(deficit))
+            waits = waits with { ClaimTtlMs = _timings.U1.ClaimTtlMs };
+        return waits;
+    }
+
+    /// <summary>
+    /// Whether older members probably have this node on probation. They do not say so, but the catalogue shows that the
+    /// network was there before.
+    /// </summary>
+    private bool IsNewcomer => _isNewcomer ??= nodes.Now.MonotonicMs - nodes.View.JoinedMs is { } memberMs
+        && memberMs < _timings.ProbationMs
+        && nodes.View.Models.Any(model => nodes.Now.UnixMs - model.AddedMs > memberMs + _timings.SettleMs);
 
     /// <summary>
     /// Whether a slice lacks replicas because its model was only just added, and not because nodes went offline.
