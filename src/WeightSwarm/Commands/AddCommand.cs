@@ -62,14 +62,17 @@ internal static class AddCommand
         var revision = CreateTextOption(
             "--revision", "R", "Model revision (default: inferred from the folder, or a hash of the files)");
         var copies = CommonOptions.Copies("Number of copies to keep, 1 to 64 (default: from the network rules)");
-        var force = new Option<bool>("--force") { Description = "Add the model even if a weight file is broken" };
+        var force = new Option<bool>("--force")
+        {
+            Description = "Add the model even if a file is broken or fails its checksum, or there are no weights",
+        };
         var origin = CreateTextOption(
             "--origin", "URL",
             "Base URL of the files, such as https://huggingface.co/ORG/MODEL/resolve/COMMIT/; nodes download from it " +
             "while too few peers have them");
         var include = CreateGlobOption(
             "--include", "Include files that are skipped by default, such as .env; may be repeated");
-        var exclude = CreateGlobOption("--exclude", "Exclude matching files; may be repeated");
+        var exclude = CreateGlobOption("--exclude", "Exclude matching files, such as original/; may be repeated");
         var hub = CreateTextOption(
             "--hub", "URL", "Hugging Face server or mirror to use (default: HF_ENDPOINT, or https://huggingface.co)");
         var files = CreateGlobOption("--files", "Download only matching files, such as '*Q4_K_M*'; may be repeated");
@@ -140,7 +143,8 @@ internal static class AddCommand
         var needsPreview = options.DryRun || shouldConfirm || options.WithNeeded || options.Name.Length == 0
             || options.Include.Length + options.Exclude.Length > 0;
         if (!needsPreview)
-            return AddedModelsReport.Print(session, [await AddAsync(daemon, session, options, options.Path)]);
+            return AddedModelsReport.Print(
+                session, [await AddAsync(daemon, session, CreateRequest(options, options.Path))]);
         var preview = await daemon.Client.PreviewAsync(CreateRequest(options, options.Path), daemon.Streaming());
         var needed = await FindNeededAsync(daemon, session, options, preview);
         var shown = preview.Clone();
@@ -156,7 +160,11 @@ internal static class AddCommand
             {
                 if (model.Problem is { } problem)
                     throw new CliException((ExitCode)problem.ExitCode, problem.Code, problem.Message);
-                results.Add(await AddAsync(daemon, session, options, model.Path));
+                var isConfirmed = !model.NameGuessed || shouldConfirm
+                    || await LocalModelSurvey.IsNameKnownAsync(daemon, session, model);
+                var request = CreateRequest(options, model.Path);
+                request.NameUnconfirmed = !isConfirmed;
+                results.Add(await AddAsync(daemon, session, request));
             }
             catch (Exception e) when (preview.Models.Count > 1
                 && DaemonErrorMapper.TryFrom(e) is { ExitCode: not ExitCode.Interrupted } error)
@@ -202,9 +210,8 @@ internal static class AddCommand
             throw new CliException(ExitCode.Failure, "not-confirmed", "nothing was published");
     }
 
-    private static Task<AddResult> AddAsync(
-        DaemonConnection daemon, CliSession session, Options options, string path) =>
-        FollowAsync(session, () => daemon.Client.Add(CreateRequest(options, path), daemon.Streaming()));
+    private static Task<AddResult> AddAsync(DaemonConnection daemon, CliSession session, AddRequest request) =>
+        FollowAsync(session, () => daemon.Client.Add(request, daemon.Streaming()));
 
     public static Task<AddResult> FollowAsync(CliSession session, Func<AsyncServerStreamingCall<AddEvent>> start)
     {

@@ -4,8 +4,8 @@ using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Cli.Service;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Import.Add;
 using WeightSwarm.Node.Import.Adopt;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -104,18 +104,14 @@ internal static class AdoptLocalModelsCommand
     private static async Task<SurveyReply> SurveyAsync(
         DaemonConnection daemon, DiscoveredModelSelection selection, Options options, CliSession session)
     {
-        var environment = session.CallerEnvironment;
-        var proxy = ProxyEnvironmentVariables.FromEnvironment(environment);
-        var request = new SurveyRequest
+        var request = LocalModelSurvey.CreateRequest(session, selection.Models.Select(ToMessage));
+        var mayAskHub = !options.Scan && LocalModelSurvey.MayAskHub(session);
+        request.WantsLicences = mayAskHub && options.Licence.Length == 0;
+        foreach (var (model, found) in request.Models.Zip(selection.Models))
         {
-            Models = { selection.Models.Select(ToMessage) },
-            Endpoint = environment("HF_ENDPOINT") ?? "",
-            Proxy = new ProxyEnvironment { Https = proxy.Https, Http = proxy.Http, NoProxy = proxy.NoProxy },
-            WantsLicences = !options.Scan && options.Licence.Length == 0
-                && environment("HF_HUB_OFFLINE")?.ToUpperInvariant() is not ("1" or "ON" or "YES" or "TRUE"),
-        };
-        if (options.Scan)
-            foreach (var model in request.Models) model.OllamaSetup = null;
+            model.CheckName = mayAskHub && found.IsNameGuessed;
+            if (options.Scan) model.OllamaSetup = null;
+        }
         // A token makes the daemon send new models' names to Hugging Face; only models not named by the user need that.
         if (!options.Scan && !selection.Models.All(selection.IsNamed))
             request.Token = HuggingFaceTokenFinder.Find(session, isOtherHub: false);
@@ -139,8 +135,14 @@ internal static class AdoptLocalModelsCommand
                 "specify the models to share, or use --yes to share all that need more copies; 'weightswarm adopt " +
                 "--scan' lists them");
         rows = rows.RemoveAll(row => !row.CanBeShared || !isNamed && !row.NeedsCopy);
+        // The user confirms a guessed name by typing it, or by answering the prompt.
+        var guessed = rows.RemoveAll(row => shouldAsk || !row.IsNameUnconfirmed
+            || options.Models.Any(text => text.Contains('/') && !Path.Exists(text) && row.Model.Matches(text)));
+        foreach (var (model, _) in guessed)
+            session.PrintHint(GuessedNameMessages.Reject(model.Name, model.Revision, model.Path));
+        rows = rows.RemoveRange(guessed);
         // In a script, the daemon's errors report what prevents sharing a named model.
-        if (isNamed && !shouldAsk) return (rows, ExitCode.Ok);
+        if (isNamed && !shouldAsk) return (rows, guessed.IsEmpty ? ExitCode.Ok : ExitCode.Usage);
         var unknown = rows.Where(row => row.HasNoName || row.HasNoLicence && options.Licence.Length == 0).ToList();
         foreach (var row in unknown) session.PrintHint(row.UnknownNotice);
         rows = rows.RemoveRange(unknown);

@@ -56,11 +56,15 @@ internal static class HuggingFaceAddRunner
         var requests = options.Models
             .Select(model => CreateRequest(options, model, session)).ToList();
         var asks = AddCommand.ShouldConfirm(options, session);
-        if (options.DryRun || asks || options.WithNeeded)
+        if (options.DryRun || asks || options.WithNeeded || options.Exclude.Length > 0)
         {
             var preview = new PreviewReply();
             foreach (var request in requests)
                 preview.MergeFrom(await JobWaitReasonPrinter.PreviewAsync(daemon, session, request));
+            if (options.Exclude.Length > 0 && !preview.HubExclude)
+                throw CliException.Usage(
+                    "the running daemon is too old for --exclude, and would publish every file: restart it with " +
+                    "`sudo systemctl restart weightswarm`");
             var needed = await AddCommand.FindNeededAsync(daemon, session, options, preview);
             if (options.WithNeeded) preview.Models.AddRange(needed);
             if (options.DryRun) return AddModelPreviewReport.Print(session, preview);
@@ -204,7 +208,7 @@ internal static class HuggingFaceAddRunner
     {
         var isTorrent = TorrentArgument.IsTorrent(model);
         var unsupported = options.Origin.Length > 0 ? "--origin"
-            : options.Include.Length > 0 ? "--include" : options.Exclude.Length > 0 ? "--exclude"
+            : options.Include.Length > 0 ? "--include" : isTorrent && options.Exclude.Length > 0 ? "--exclude"
             : isTorrent && options.WithNeeded ? "--with-needed"
             : isTorrent && options.Hub.Length > 0 ? "--hub" : isTorrent && options.Files.Length > 0 ? "--files" : null;
         if (unsupported is not null)
@@ -234,6 +238,7 @@ internal static class HuggingFaceAddRunner
             Revision = options.Revision,
             Copies = options.Copies,
             Force = options.Force,
+            Exclude = { options.Exclude },
             FromHub = new HubSource
             {
                 Model = model,

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Node.Api.Control;
+using WeightSwarm.Node.Import.Add;
 
 namespace WeightSwarm.Cli.Commands;
 
@@ -18,6 +19,8 @@ internal static class ModelsToSharePrompt
                 $"{row.Status.Licence}");
         foreach (var row in rows.Where(row => row.PrivateReason.Length > 0))
             session.PrintMessage($"{row.Title} {row.PrivateReason}");
+        foreach (var row in rows.Where(row => row.IsNameUnconfirmed))
+            session.PrintMessage(GuessedNameMessages.Warn(row.Title));
         session.PrintMessage(PrePublishNotices.DescribeAudience(isPrivateNetwork));
         var answer = ReadSelection(session, "Share", rows.Length);
         return ParseSelection(answer, rows) ?? throw CliException.Usage(

@@ -21,6 +21,9 @@ internal sealed record DiscoveredModelRow(DiscoveredModel Model, StandingInfo St
     /// <summary>Whether the model has no name, either in the catalogue or locally.</summary>
     public bool HasNoName => Status.Model.Length == 0 && Model.Name.Length == 0;
 
+    /// <summary>Whether the model would be published under a name that was only guessed from its path.</summary>
+    public bool IsNameUnconfirmed => Model.IsNameGuessed && Status.Model.Length == 0 && !Status.NameConfirmed;
+
     /// <summary>Whether the model is uncatalogued and its licence is unknown.</summary>
     public bool HasNoLicence => Status.Model.Length == 0 && Licence.Length == 0;
 

@@ -1,6 +1,7 @@
 using Grpc.Core;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Core.Content.Metadata;
+using WeightSwarm.Node.Import.Add;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.V1;
@@ -68,7 +69,8 @@ internal sealed class FolderAccessGranter(CliSession session, HostMachine machin
             && machine.FindRealPath(path) is { } real && !ServicePathRules.IsSystem(real))
         {
             if (!CanOffer) throw AddHint(error);
-            var files = new ServiceAcls(machine).ListSelected(path, createFilter());
+            var filter = ReleasedFiles.Read(machine.ResolvePath(real)).ApplyTo(createFilter());
+            var files = new ServiceAcls(machine).ListSelected(path, filter);
             if (!await OfferReadAccessAsync([(path, files)])) throw;
             return await work();
         }

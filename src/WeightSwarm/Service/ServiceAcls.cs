@@ -51,7 +51,7 @@ internal sealed class ServiceAcls(HostMachine machine)
         !Directory.Exists(machine.ResolvePath(root)) ? [root]
         : new DirectoryInfo(machine.ResolvePath(Path.Combine(root, folder))).EnumerateFileSystemInfos()
             .Select(entry => (Entry: entry, Path: Path.Combine(folder, entry.Name)))
-            .Where(found => filter.GetSkipReason(found.Path) is null)
+            .Where(found => filter.GetSkipReason(found.Path, (found.Entry as FileInfo)?.Length) is null)
             .SelectMany(found => found.Entry is DirectoryInfo { LinkTarget: null }
                 ? ListSelected(root, filter, found.Path) : [Path.Combine(root, found.Path)]);
 

@@ -31,7 +31,7 @@ public sealed class HuggingFaceErrorsTests
         (await AddAsync(repository)).Failed(8, "no-room", "weightswarm donate");
         (await AddAsync(repository, "--revision", "v9")).Failed(3, "no-such-revision", "v9");
         (await AddAsync(repository, "--files", "*.gguf")).Failed(2, "no-such-file", "*.gguf", "model-00001");
-        (await AddAsync(repository, "--exclude", "*.bin")).Failed(2, "usage", "--files");
+        (await AddAsync(repository, "--include", "*.bin")).Failed(2, "usage", "--files");
         Assert.Equal(0, hub.CountRequests("resolve"));
         Assert.Empty((await swarm[0].AskAsync("jobs")).GetProperty("jobs").EnumerateArray());
     }

@@ -2,6 +2,7 @@ using System.Formats.Tar;
 using System.IO.Compression;
 using System.Text;
 using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Formats;
 using WeightSwarm.Core.Content.Metadata;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
@@ -45,6 +46,8 @@ internal static class FileTargets
                     .Chain != null),
             new("git-index", [[.. "DIRC"u8, 0, 0, 0, 2, 0, 0, 0, 1, .. new byte[62], .. "a.bin"u8, .. new byte[25]]],
                 bytes => GitCloneReader.ParseIndex(bytes) is not null),
+            new("checksum-list", [[.. "0123456789abcdef0123456789abcdef *./a.bin\r\nMD5 (b) = 0123\n"u8]],
+                bytes => ChecksumListParser.Parse("a/checklist.chk", bytes).ToList().Count > 0),
             new("published-torrent", [new FuzzModel().Torrent], b => ThirdPartyTorrent.Parse(b, out _) is not null),
             Text("model-card", ReadCard,
                 "---\nlicense:\n  - other\nlicense_name: 'own'\nbase_model: [org/a, \"org/b\"] # x\n"

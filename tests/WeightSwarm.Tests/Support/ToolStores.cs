@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
+using WeightSwarm.Core.Content.Provenance;
 
 namespace WeightSwarm.Tests.Support;
 
@@ -26,7 +27,7 @@ internal static class ToolStores
         foreach (var (path, content) in files)
         {
             var isLarge = Path.GetExtension(path) is ".safetensors" or ".gguf" or ".bin";
-            var blob = isLarge ? Hash(content) : Hash(content)[..40];
+            var blob = isLarge ? Hash(content) : GitObject.ComputeId("blob", content);
             listed.Add(FormatTreeEntry(path, blob));
             WriteBlob(Path.Combine(repository, "blobs", blob), content);
             var up = string.Concat(Enumerable.Repeat("../", 2 + path.Count(c => c == '/')));

@@ -1,3 +1,5 @@
+using WeightSwarm.Core.Common.Names;
+
 namespace WeightSwarm.Core.Content.Formats;
 
 /// <summary>
@@ -36,6 +38,15 @@ public sealed record FileInspectionResult
     public ImmutableArray<WeightShardIndexEntry> Shards { get; init; } = [];
     /// <summary>Other files that this file requires, relative to the model root.</summary>
     public ImmutableArray<ExternalFileReference> RequiredFiles { get; init; } = [];
+    /// <summary>The files that this checksum list names, relative to the model root.</summary>
+    public ImmutableArray<string> Listed { get; init; } = [];
+
+    /// <summary>The component folders that this diffusers pipeline names, relative to the model root.</summary>
+    public ImmutableArray<string> Components { get; init; } = [];
+
+    /// <summary>Whether the file is known to be in the publisher's commit.</summary>
+    public bool IsReleased { get; init; }
+
     /// <summary>Safety warnings about the file.</summary>
     public ImmutableArray<FileSafetyWarning> Hazards { get; init; } = [];
     /// <summary>The file's structural error, or null.</summary>
@@ -44,5 +55,5 @@ public sealed record FileInspectionResult
     public string Note { get; init; } = "";
 
     /// <summary>The containing folder with a trailing '/', or empty for the model root.</summary>
-    public string Folder => Path[..(Path.LastIndexOf('/') + 1)];
+    public string Folder => ModelPath.GetFolder(Path);
 }

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using WeightSwarm.Core.Common.Names;
 
 namespace WeightSwarm.Core.Content.Formats;
 
@@ -24,6 +25,13 @@ public sealed class ModelConfigParser(string file) : JsonChunkParser(file)
     /// <summary>The "quantization_config" of the model or of its text sub-config.</summary>
     public QuantisationConfig Quantisation { get; private set; } = new();
 
+    /// <summary>
+    /// The first 64 keys whose value is an array that starts with a string. In model_index.json these are the
+    /// pipeline's components; an unused one is [null, null].
+    /// </summary>
+    public ImmutableArray<string> Components { get; private set; } = [];
+
+    private string _arrayKey = "";
     private int _quantisationDepth;
     private string _field = "";
     private string _architecture = "";
@@ -33,6 +41,9 @@ public sealed class ModelConfigParser(string file) : JsonChunkParser(file)
     {
         var token = reader.TokenType;
         ReadQuantisation(ref reader, at);
+        if (token == JsonTokenType.String && _arrayKey is [not '_', ..] && Components.Length < 64
+            && ModelPath.ValidateSegment(_arrayKey) is null) Components = Components.Add(_arrayKey);
+        _arrayKey = token == JsonTokenType.StartArray && reader.CurrentDepth == 1 ? _field : "";
         if (reader.CurrentDepth == 1 && token == JsonTokenType.PropertyName) OnTopLevelKey(ref reader);
         else if (_key == ConfigJsonKey.AutoMap) HasAutoMap |= token is JsonTokenType.String;
         else if (token == JsonTokenType.String && reader.CurrentDepth is 1 or 2) OnStringValue(ref reader, at);

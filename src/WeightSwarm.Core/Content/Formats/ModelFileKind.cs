@@ -74,6 +74,18 @@ public static class ModelFileClassifier
     public static bool IsWeightsName(string path) => IsWeights(ClassifyByName(path));
 
     /// <summary>
+    /// Whether a file could be weights in any format, even an unknown one: its name is not that of documentation,
+    /// configuration, code, a tokenizer or ExLlama's calibration data.
+    /// </summary>
+    public static bool MayBeWeights(string path) =>
+        !(IsConfigOrScriptName(path) && (GetExtension(path) != ".model" || WeightFileSelector.IsSideFile(path))
+            || GetExtension(path) is ".md" or ".txt" or ".pdf" or ".html" or ".png" or ".jpg" or ".jpeg" or ".gif"
+                or ".svg" or ".webp" or ".mp4" or ".jinja" or ".ipynb" or ".sh" or ".log" or ".csv" or ".parquet"
+            || ModelPath.GetFileName(path).ToLowerInvariant() is ['.', ..] or "license" or "licence" or "notice"
+                or "cal_data.safetensors" or "hidden_states.safetensors"
+            || ChecksumListParser.IsList(path));
+
+    /// <summary>
     /// Whether a file that is named like binary weights contains text instead. Names that text files also use (.pt and
     /// most .bin names) never match. Takes the relative path and the first <see cref="FileTypeSniffer.HeadBytes"/>
     /// bytes, or the whole file if shorter.
@@ -128,7 +140,8 @@ public static class ModelFileClassifier
         };
     }
 
-    private static string GetExtension(string path)
+    /// <summary>Returns the extension in lower case with its dot, or an empty string.</summary>
+    internal static string GetExtension(string path)
     {
         var dot = path.LastIndexOf('.');
         return dot <= path.LastIndexOf('/') ? "" : path[dot..].ToLowerInvariant();

@@ -12,11 +12,8 @@ public sealed record ModelInspectionResult(
     ModelWeightMetadata WeightMetadata, ImmutableArray<FormatError> Errors, ImmutableArray<string> MissingShards,
     ImmutableArray<FileSafetyWarning> Hazards, ImmutableArray<string> Notes)
 {
-    private static readonly string[] _sideFiles =
-    [
-        "adapter_", "training_args", "optimizer", "scheduler", "rng_state", "scaler", "mmproj", "imatrix", "mtp-",
-        "tokenizer", "vocab", "embeddings", "lora",
-    ];
+    /// <summary>Whether the files are only documentation, configuration, code or a tokenizer.</summary>
+    public bool LacksWeights { get; init; }
 
     /// <summary>
     /// Combines the results of a model's files. <paramref name="excluded"/> lists the paths that were left out of the
@@ -25,18 +22,13 @@ public sealed record ModelInspectionResult(
     public static ModelInspectionResult Combine(
         IReadOnlyList<FileInspectionResult> files, IEnumerable<string>? excluded = null)
     {
-        var paths = new SortedSet<string>(files.Select(f => f.Path), StringComparer.Ordinal);
         List<string> excludedPaths = [.. excluded ?? []];
-        var sets = WeightShardFileInventory.FromPaths(
-            files.Where(f => ModelFileClassifier.IsWeights(f.Kind)).Select(f => f.Path));
-        var indexed = GetRelevantIndexes(files).SelectMany(f => f.Shards).ToList();
+        var completeness = new ModelCompleteness(
+            files, excludedPaths.Select(HuggingFacePartialDownload.GetTargetPath).OfType<string>());
         var needed = files.SelectMany(f => f.RequiredFiles).ToList();
-        var missing = new SortedSet<string>(sets.Missing, StringComparer.Ordinal);
-        var unnamedMissing = sets.MissingCount - missing.Count + CountMissingSplits(files);
-        missing.UnionWith(indexed.Select(s => s.File).Concat(needed.Select(n => n.Path))
-            .Concat(excludedPaths.Select(HuggingFacePartialDownload.GetTargetPath).OfType<string>())
-            .Where(path => !paths.Contains(path)));
-        var present = CountPresent(files, indexed, needed, sets);
+        // A publisher may name a file "notes.part", but "model.gguf.part" was uploaded before it was complete.
+        var paths = files.Where(f => !f.IsReleased || PartialDownloadFile.Parse(f.Path, _ => true) is not { } partial
+            || f.Path[0] != '.' && ModelFileClassifier.IsWeightsName(partial.TargetPath ?? "")).Select(f => f.Path);
         var tensors = TensorTotals.Sum(WeightFileSelector.SelectCountedFiles(files).Select(f => f.Tensors));
         var hazards = CollectHazards(files, needed);
         var errors = files.Select(f => f.Error).OfType<FormatError>()
@@ -48,24 +40,26 @@ public sealed record ModelInspectionResult(
             Parameters = tensors.Parameters,
             Dtypes = LimitDtypes(tensors.Dtypes),
             Architecture = FindArchitecture(files),
-            ShardsPresent = present,
-            ShardsExpected = present + missing.Count + unnamedMissing,
+            ShardsPresent = completeness.Present,
+            ShardsExpected = completeness.Present + completeness.MissingCount,
             BrokenFiles = errors.Length,
-            Missing = ModelWeightMetadata.LimitMissing(missing),
+            Missing = ModelWeightMetadata.LimitMissing(completeness.Missing),
             Hazards = GetLabels(hazards),
         };
         return new ModelInspectionResult(
-            metadata, errors, [.. missing.Take(WeightShardFileInventory.MaxNamed)], hazards,
-            [.. CollectNotes(files, indexed, sets)]);
+            metadata, errors, [.. completeness.Missing.Take(WeightShardFileInventory.MaxNamed)], hazards,
+            [.. CollectNotes(files, completeness)])
+        {
+            LacksWeights = completeness.Present == 0 && !files.Any(f => ModelFileClassifier.MayBeWeights(f.Path)),
+        };
     }
 
-    /// <summary>
-    /// Counts the shards that are missing from sets whose file names are not numbered. The files' headers give the
-    /// expected number.
-    /// </summary>
-    private static int CountMissingSplits(IReadOnlyList<FileInspectionResult> files) =>
-        files.Where(f => f.Splits > 1 && ShardFileName.Parse(f.Path) is null).GroupBy(f => (f.Folder, f.Splits))
-            .Sum(set => (set.Key.Splits - set.Count() % set.Key.Splits) % set.Key.Splits);
+    /// <summary>Returns a copy in which further files are marked as broken.</summary>
+    public ModelInspectionResult WithErrors(IEnumerable<FormatError> more)
+    {
+        var errors = Errors.UnionBy(more, error => error.File).ToImmutableArray();
+        return this with { Errors = errors, WeightMetadata = WeightMetadata with { BrokenFiles = errors.Length } };
+    }
 
     /// <summary>Finds external tensor files that end before the last tensor that refers to them.</summary>
     private static IEnumerable<FormatError> FindTruncatedFiles(
@@ -90,46 +84,6 @@ public sealed record ModelInspectionResult(
             .. files.SelectMany(f => f.Hazards)
                 .Where(h => h.Label != ModelSafetyLabels.Unknown || !tensorDataPaths.Contains(h.File)),
         ];
-    }
-
-    /// <summary>
-    /// Returns the index files of split weights that should be validated. An index is skipped if none of its shards is
-    /// present and its folder has the weights in another format: the shards were then omitted on purpose.
-    /// </summary>
-    private static IEnumerable<FileInspectionResult> GetRelevantIndexes(IReadOnlyList<FileInspectionResult> files)
-    {
-        var weights = new SortedSet<string>(
-            files.Where(f => ModelFileClassifier.IsWeights(f.Kind)).Select(f => f.Path), StringComparer.Ordinal);
-        return files.Where(index => index.Shards.Any(s => weights.Contains(s.File))
-            || !weights.Any(path => IsAlternativeWeightsFile(index.Folder, path)));
-    }
-
-    private static bool IsAlternativeWeightsFile(string folder, string path)
-    {
-        if (!path.StartsWith(folder, StringComparison.Ordinal)) return false;
-        var rest = path[folder.Length..];
-        var name = ModelPath.GetFileName(rest);
-        return (name.Length == rest.Length || WeightFileSelector.IsAlternativeFormatFolder(rest)) && !IsSideFile(name);
-    }
-
-    /// <summary>Whether the file only accompanies a model's weights: training state, an adapter, a tokenizer.</summary>
-    private static bool IsSideFile(string name) => _sideFiles.Any(
-        start => name.StartsWith(start, StringComparison.OrdinalIgnoreCase));
-
-    /// <summary>
-    /// Counts the weight files present: safetensors, GGUF and ONNX files, numbered shards, and files that an index or
-    /// another weight file refers to. If there are none, counts all files of a type that can hold weights.
-    /// </summary>
-    private static int CountPresent(
-        IReadOnlyList<FileInspectionResult> files, List<WeightShardIndexEntry> indexed,
-        List<ExternalFileReference> needed, WeightShardFileInventory sets)
-    {
-        var named = new SortedSet<string>(sets.Present, StringComparer.Ordinal);
-        named.UnionWith(indexed.Select(s => s.File));
-        named.UnionWith(needed.Select(n => n.Path));
-        var known = files.Count(f => f.Kind is ModelFileKind.Safetensors or ModelFileKind.Gguf or ModelFileKind.Onnx
-            || named.Contains(f.Path));
-        return known > 0 ? known : files.Count(f => ModelFileClassifier.IsWeights(f.Kind));
     }
 
     private static string FindArchitecture(IReadOnlyList<FileInspectionResult> files)
@@ -162,15 +116,16 @@ public sealed record ModelInspectionResult(
     }
 
     private static IEnumerable<string> CollectNotes(
-        IReadOnlyList<FileInspectionResult> files, List<WeightShardIndexEntry> indexed, WeightShardFileInventory sets)
+        IReadOnlyList<FileInspectionResult> files, ModelCompleteness completeness)
     {
         foreach (var file in files)
             if (file.Note.Length > 0)
                 yield return $"'{file.Path}' {file.Note}";
-        foreach (var path in sets.Duplicates) yield return $"'{path}' has the same number as another shard in its set";
+        foreach (var path in completeness.Duplicates)
+            yield return $"'{path}' has the same number as another shard in its set";
         var byPath = new SortedDictionary<string, FileInspectionResult>(StringComparer.Ordinal);
         foreach (var file in files) byPath[file.Path] = file;
-        foreach (var shard in indexed)
+        foreach (var shard in completeness.Indexed)
             if (byPath.TryGetValue(shard.File, out var file) && file is { Kind: ModelFileKind.Safetensors, Error: null }
                 && file.Tensors.Tensors != shard.Tensors)
                 yield return string.Create(CultureInfo.InvariantCulture,

@@ -1,3 +1,5 @@
+using WeightSwarm.Core.Common.Names;
+
 namespace WeightSwarm.Core.Content.Formats;
 
 /// <summary>
@@ -6,6 +8,16 @@ namespace WeightSwarm.Core.Content.Formats;
 /// </summary>
 internal static class WeightFileSelector
 {
+    private static readonly string[] _sideFiles =
+    [
+        "adapter_", "training_args", "optimizer", "scheduler", "rng_state", "scaler", "mmproj", "imatrix", "mtp-",
+        "tokenizer", "vocab", "embeddings", "lora",
+    ];
+
+    /// <summary>Whether the file only accompanies a model's weights: training state, an adapter, a tokenizer.</summary>
+    public static bool IsSideFile(string path) =>
+        _sideFiles.Any(start => ModelPath.GetFileName(path).StartsWith(start, StringComparison.OrdinalIgnoreCase));
+
     /// <summary>
     /// Returns the weight files to include in a model's tensor totals, so that no weights count twice. Safetensors
     /// files are preferred. Each folder is one component of the model and contributes its largest set of files (such as
@@ -43,8 +55,8 @@ internal static class WeightFileSelector
             .ThenBy(set => set.Key, StringComparer.Ordinal)
             .FirstOrDefault() ?? Enumerable.Empty<FileInspectionResult>();
 
-    // consolidated.00 and consolidated.01 form one set; model and model.fp16 are two, as are fp16 and fp32.
-    private static string GetSetKey(string path) =>
+    /// <summary>Names a set of shards: consolidated.00 and .01 form one, but model and model.fp16 are two.</summary>
+    public static string GetSetKey(string path) =>
         ShardFileName.Parse(path)?.SetKey ?? string.Join('.', path.Split('.').Select(part =>
             int.TryParse(part, NumberStyles.None, CultureInfo.InvariantCulture, out _) ? "*" : part));
 }

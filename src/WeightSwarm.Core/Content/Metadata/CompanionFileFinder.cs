@@ -38,14 +38,23 @@ public static partial class CompanionFileFinder
     }
 
     /// <summary>
-    /// Selects a file or folder, plus the model card, licences and notices. Selecting one shard of a GGUF file selects
-    /// them all. Returns nothing if the path does not exist.
+    /// Selects a file or folder, plus the model card, licences and notices. A file brings its other shards or parts,
+    /// and an ONNX graph the data files that are named after it. Returns nothing if the path does not exist.
     /// </summary>
     public static ImmutableArray<string> SelectPath(IReadOnlyCollection<string> paths, string selected)
     {
         var named = paths.Where(path => ModelReference.Selects(selected, path)).ToList();
-        return named.Count == 0 ? []
-            : [.. named.Union(GgufQuantisationSelector.SelectShards(paths, selected)).Union(paths.Where(IsDocument))];
+        if (named.Count == 0) return [];
+        var set = ModelFileClassifier.IsWeights(ModelFileClassifier.Classify(selected, [])) ? GetSet(selected) : null;
+        var isGraph = selected.EndsWith(".onnx", StringComparison.OrdinalIgnoreCase);
+        var siblings = paths.Where(path => set is not null && GetSet(path) == set
+            || isGraph && path.StartsWith(selected, StringComparison.Ordinal)
+                && path[selected.Length..] is ['.' or '_', 'd', 'a', 't', 'a', ..]);
+        return [.. named.Union(siblings).Union(paths.Where(IsDocument))];
+
+        // Outside Meta's layout, a number between dots is more often a version or a training step.
+        static string GetSet(string path) => SplitFilePartName.Parse(path)?.SetKey ?? ShardFileName.Parse(path)?.SetKey
+            ?? (path.Contains("consolidated.", StringComparison.Ordinal) ? WeightFileSelector.GetSetKey(path) : path);
     }
 
     [GeneratedRegex(

@@ -6,7 +6,7 @@ namespace WeightSwarm.Core.Content.Metadata;
 /// <summary>
 /// Extracts Hugging Face model names from config values that may hold either a name or a path on the author's disk.
 /// </summary>
-internal static class HuggingFaceNameParser
+public static class HuggingFaceNameParser
 {
     private const int MaxTextLength = 1024;
     private const string CachePrefix = "models--", CheckpointPrefix = "checkpoint-";

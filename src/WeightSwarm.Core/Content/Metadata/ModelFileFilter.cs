@@ -3,13 +3,14 @@ using WeightSwarm.Core.Common.Names;
 namespace WeightSwarm.Core.Content.Metadata;
 
 /// <summary>
-/// Immutable filter that selects a model's files in a folder: everything except junk, secrets and excluded paths, plus
-/// included ones. A pattern without '/' matches at any depth; one with '/' matches from the root (see
-/// <see cref="FileGlob"/>). Matching a folder covers its contents. Exclusion overrides inclusion. Included files are
-/// published, so inclusion is conservative: as in a shell, only a pattern starting with a dot matches a dotfile, and
-/// including an ordinary folder does not include the junk or secrets in it.
+/// Decides which files of a folder, cache, download or torrent belong to a model: those that its publisher released,
+/// and all others except junk and secrets. The user's patterns override both. A pattern without '/' matches at any
+/// depth; one with '/' matches from the root (see <see cref="FileGlob"/>). Matching a folder covers its contents.
+/// Exclusion overrides inclusion. Included files are published, so inclusion is conservative: as in a shell, only a
+/// pattern starting with a dot matches a dotfile, and including an ordinary folder does not include the junk or secrets
+/// in it. Immutable.
 /// </summary>
-public sealed class ModelFileFilter
+public sealed record ModelFileFilter
 {
     /// <summary>Maximum number of include patterns, and of exclude patterns.</summary>
     public const int MaxPatterns = 64;
@@ -40,35 +41,65 @@ public sealed class ModelFileFilter
     /// <summary>Whether there are any include patterns.</summary>
     public bool HasInclusions => !_included.IsEmpty;
 
-    /// <summary>
-    /// Returns why a file or folder is skipped, judging by its own name, or null if it is included. The path is
-    /// relative and '/'-separated, and its parent folders must already have passed the filter.
-    /// </summary>
-    public FileSkipReason? GetSkipReason(string path)
+    // The released files and their parent folders.
+    private ImmutableSortedSet<string> Released { get; init; } = [];
+
+    /// <summary>Returns a filter that accepts the files of a publisher's commit whatever their names are.</summary>
+    public ModelFileFilter WithReleased(IEnumerable<string> paths) => this with
     {
-        if (IsExcluded(path)) return FileSkipReason.Excluded;
-        var kind = SkippedFileNames.GetSkipReason(ModelPath.GetFileName(path));
-        return kind is not null && IsIncluded(path) ? null : kind;
-    }
+        // Git allows no ".git" in a commit, and restoring one would plant hooks in the user's folder.
+        Released = paths.Where(path => ModelPath.Validate(path) is null
+                && !path.Split('/').Contains(".git", StringComparer.OrdinalIgnoreCase))
+            .SelectMany(GetPathAndParents).ToImmutableSortedSet(StringComparer.Ordinal),
+    };
+
+    /// <summary>Whether a path was passed to <see cref="WithReleased"/>, or is a folder that contains one.</summary>
+    public bool IsReleased(string path) => Released.Contains(path);
+
+    /// <summary>
+    /// Returns why a file or folder is skipped, or null if it is included. The path is relative and '/'-separated.
+    /// <paramref name="bytes"/> is a file's size, and null for a folder.
+    /// </summary>
+    public FileSkipReason? GetSkipReason(string path, long? bytes = 0) =>
+        IsExcluded(path) ? FileSkipReason.Excluded
+        : IsReleased(path) || IsIncluded(path) ? null
+        : GetDefaultReason(path, bytes) ?? (IsInPartlyIncludedFolder(path) ? FileSkipReason.Junk : null);
+
+    // Whoever includes ".notes/*.json" does not want the rest of that hidden folder published.
+    private bool IsInPartlyIncludedFolder(string path) => HasInclusions && GetPathAndParents(path).Any(part =>
+        IsHidden(part) && _included.Any(glob => glob.Pattern.StartsWith(part + "/", StringComparison.Ordinal)));
+
+    /// <summary>
+    /// Given the files that passed the filter, lists the hidden ones that other programs left in an otherwise exact
+    /// copy of a commit. They would turn it into a different model.
+    /// </summary>
+    public IEnumerable<string> ListStray(IReadOnlyCollection<string> paths) =>
+        paths.Any(IsReleased) && paths.All(path => IsReleased(path) || IsHidden(path))
+            ? paths.Where(path => !IsReleased(path) && !IsIncluded(path)) : [];
 
     /// <summary>Whether the name of the file or of a parent folder suggests a secret.</summary>
-    public static bool IsSecret(string path) =>
-        path.Split('/').Any(name => SkippedFileNames.GetSkipReason(name) == FileSkipReason.Secret);
+    public static bool IsSecret(string path, long bytes = 0) => GetDefaultReason(path, bytes) == FileSkipReason.Secret;
 
-    /// <summary>Whether the name of the file or of a parent folder causes it to be skipped by default.</summary>
-    public static bool IsSkippedByDefault(string path) =>
-        path.Split('/').Any(name => SkippedFileNames.GetSkipReason(name) is not null);
+    /// <summary>Whether the file or a parent folder is hidden. <c>.gitattributes</c> does not count.</summary>
+    public static bool IsHidden(string path) => path.Split('/').Any(SkippedFileNames.IsHidden);
+
+    /// <summary>Whether versions before 0.3 may have left a file out because of its name, even from a commit.</summary>
+    public static bool WasSkippedByName(string path) => path.Split('/').Any(SkippedFileNames.WasSkipped);
+
+    // The maximum is Secret, so that a key in a junk folder is still a secret.
+    private static FileSkipReason? GetDefaultReason(string path, long? bytes) => GetPathAndParents(path)
+        .Max(part => SkippedFileNames.GetSkipReason(ModelPath.GetFileName(part), part == path ? bytes : null));
 
     /// <summary>Whether an exclude pattern matches the path or a parent folder.</summary>
     public bool IsExcluded(string path) =>
         !_excluded.IsEmpty && GetPathAndParents(path).Any(part => _excluded.Any(glob => glob.Matches(part)));
 
     /// <summary>
-    /// Whether an include pattern matches the path itself, or a parent folder that is skipped by default. A match on an
+    /// Whether an include pattern matches the path itself, or a hidden or skipped parent folder. A match on an
     /// ordinary parent folder does not count.
     /// </summary>
     public bool IsIncluded(string path) => !_included.IsEmpty && GetPathAndParents(path).Any(part =>
-        (part == path || IsSkippedByDefault(part))
+        (part == path || WasSkippedByName(part))
         && _included.Any(glob => glob.Matches(part) && SatisfiesDotfileRule(glob, part)));
 
     private static IEnumerable<string> GetPathAndParents(string path)

@@ -17,6 +17,9 @@ public sealed record CatalogueEntry
     /// added.
     /// </summary>
     public ModelFileSetCompleteness Completeness { get; init; }
+
+    /// <summary>False if the files were chosen by a version before 0.3, which skipped all hidden files.</summary>
+    public bool KeepsHiddenFiles { get; init; }
     /// <summary>The branches, tags and former names that also refer to this entry.</summary>
     public ModelAliases Aliases { get; init; } = ModelAliases.None;
 
@@ -99,8 +102,8 @@ public enum ModelFileSetCompleteness
     /// <summary>Not recorded: the revision is not a Git commit, or version 0.1 wrote the catalogue entry.</summary>
     Unknown,
     /// <summary>
-    /// The model has every file of the Git commit, except those that <see cref="Metadata.SkippedFileNames"/> lists or
-    /// that contain secrets.
+    /// The model has every file of the Git commit, except those that contain secrets. See also
+    /// <see cref="CatalogueEntry.KeepsHiddenFiles"/>.
     /// </summary>
     Commit,
     /// <summary>The model has only selected files of the Git commit.</summary>

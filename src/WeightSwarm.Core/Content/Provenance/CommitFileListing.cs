@@ -30,20 +30,32 @@ public sealed class CommitFileListing
     }
 
     /// <summary>Looks up a '/'-separated path. Symbolic links are not followed.</summary>
-    public PathExistence GetState(string path)
+    public PathExistence GetState(string path) => GetState(path, out _);
+
+    /// <summary>Whether the commit has the object with this id at a path.</summary>
+    public bool Has(string path, string id) => GetState(path, out var item) == PathExistence.Present && item?.Id == id;
+
+    private PathExistence GetState(string path, out GitTreeEntry? item)
     {
+        item = null;
         var folder = _trees.GetValueOrDefault(_root);
         foreach (var name in path.Split('/'))
         {
             if (folder is null) return PathExistence.Unknown;
-            if (!folder.TryGetValue(name, out var item)) return PathExistence.Absent;
+            if (!folder.TryGetValue(name, out item)) return PathExistence.Absent;
             folder = item.IsFile ? [] : item.IsFolder ? _trees.GetValueOrDefault(item.Id) : null;
         }
         return PathExistence.Present;
     }
 
     /// <summary>Whether the commit provably has no files other than these.</summary>
-    public bool IsCoveredBy(IEnumerable<string> files)
+    public bool IsCoveredBy(IEnumerable<string> files) => !ListOthers(files).Any();
+
+    /// <summary>
+    /// Lists the commit's paths other than these files. A folder that has none of them, or whose tree is unavailable,
+    /// is listed instead of its contents.
+    /// </summary>
+    public IEnumerable<string> ListOthers(IEnumerable<string> files)
     {
         var paths = new SortedSet<string>(files, StringComparer.Ordinal);
         foreach (var file in paths.ToList())
@@ -53,13 +65,11 @@ public sealed class CommitFileListing
         var pending = new Stack<(string Prefix, string Id)>([("", _root)]);
         while (pending.TryPop(out var next))
         {
-            if (_trees.GetValueOrDefault(next.Id) is not { } folder) return false;
-            foreach (var (name, item) in folder)
-            {
-                if (!paths.Contains(next.Prefix + name)) return false;
-                if (item.IsFolder) pending.Push(($"{next.Prefix}{name}/", item.Id));
-            }
+            var folder = _trees.GetValueOrDefault(next.Id);
+            if (folder is null) yield return next.Prefix;
+            foreach (var (name, item) in folder ?? [])
+                if (!paths.Contains(next.Prefix + name)) yield return next.Prefix + name;
+                else if (item.IsFolder) pending.Push(($"{next.Prefix}{name}/", item.Id));
         }
-        return true;
     }
 }

@@ -35,7 +35,8 @@ public static class GitObject
         Encoding.ASCII.GetBytes(FormattableString.Invariant(
         $"version https://git-lfs.github.com/spec/v1\noid sha256:{sha256}\nsize {bytes}\n"));
 
-    private static IncrementalHash StartHash(string type, long bytes)
+    /// <summary>Starts the id of an object of that size. The caller appends the content.</summary>
+    public static IncrementalHash StartHash(string type, long bytes)
     {
         var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA1);
         hash.AppendData(CreateHeader(type, bytes));

@@ -1,4 +1,7 @@
+using WeightSwarm.Core.Content.Formats;
 using WeightSwarm.Node.Import.Add;
+using WeightSwarm.Node.Import.Add.Formats;
+using WeightSwarm.Node.Import.Add.Scanning;
 using WeightSwarm.Node.Import.Downloads;
 using WeightSwarm.V1;
 
@@ -31,18 +34,36 @@ internal static class AddModelPreviewMapper
         Alike = plan.Known is { } known ? $"{known.Model}@{known.Revision}" : "",
         Largest = { MapLargest(plan.Model.Files.Select(file => (file.Path, file.Bytes))) },
         Notes = { plan.Notes },
+        LeftOut = { Map(plan.Skipped) },
     };
 
-    public static PreviewInfo Map(TorrentAddPlan plan) => new()
+    public static PreviewInfo Map(TorrentAddPlan plan)
     {
-        Path = plan.Magnet,
-        Name = plan.Name.ToString(),
-        Licence = plan.Licence,
-        Files = (uint)plan.Files.Length,
-        Bytes = (ulong)plan.Bytes,
-        Alike = plan.Preserved is { } known ? $"{known.Model}@{known.Revision}" : "",
-        Largest = { MapLargest(plan.Files.Select(file => (file.Path, file.Bytes))) },
-    };
+        var (files, skipped) = ModelFolderScanner.Select(plan.Files.Select(file => (file.Path, file.Bytes)));
+        var inspection = ModelInspectionResult.Combine(
+            [.. files.Select(file => ModelInspector.InspectRemote(file.Path, file.Bytes))]);
+        // An index cannot be read before the download, and it overrides the numbers in the shards' names.
+        var hasIndex = files.Any(file => ModelFileClassifier.Classify(file.Path, []) == ModelFileKind.ShardIndex);
+        return new PreviewInfo
+        {
+            Path = plan.Magnet,
+            Name = plan.Name.ToString(),
+            Licence = plan.Licence,
+            Files = (uint)files.Length,
+            Bytes = (ulong)files.Sum(file => file.Bytes),
+            Alike = plan.Preserved is { } known ? $"{known.Model}@{known.Revision}" : "",
+            Largest = { MapLargest(files) },
+            LeftOut = { Map(skipped) },
+            Notes =
+            {
+                ExcludedFileMessages.Format(skipped),
+                hasIndex ? [] : ModelFileProblemFormatter.FormatMissing(inspection),
+            },
+        };
+    }
+
+    private static IEnumerable<LeftOutInfo> Map(ImmutableArray<SkippedPath> skipped) => skipped.Take(MaxLeftOut)
+        .Select(item => new LeftOutInfo { Path = item.Path, Reason = item.Kind.ToString().ToLowerInvariant() });
 
     private static IEnumerable<PreviewFile> MapLargest(IEnumerable<(string Path, long Bytes)> files) =>
         files.OrderByDescending(file => file.Bytes).Take(MaxFiles)
@@ -64,6 +85,7 @@ internal static class AddModelPreviewMapper
                 ExitCode = (uint)problem.Exit,
             };
         if (preview.Plan is { } plan) Fill(info, plan);
+        if (preview.Inspection is { } inspection) info.Notes.AddRange(ModelFileProblemFormatter.Format(inspection));
         return info;
     }
 
@@ -74,13 +96,14 @@ internal static class AddModelPreviewMapper
         info.Licence = plan.Licence;
         info.Files = (uint)plan.Scan.Files.Length;
         info.Bytes = (ulong)plan.Scan.Bytes;
-        info.Largest.AddRange(MapLargest(plan.Scan.Files.Select(file => (file.Path, file.Bytes))));
+        var files = plan.Scan.Files.Select(file => (file.Path, file.Bytes)).ToList();
+        info.Largest.AddRange(MapLargest(files));
         info.Notes.AddRange(ExcludedFileMessages.Format(plan.Scan.SkippedPaths));
         info.Notes.AddRange(plan.Notes);
-        info.LeftOut.AddRange(plan.Scan.SkippedPaths.Take(MaxLeftOut).Select(item => new LeftOutInfo
-        {
-            Path = item.Path,
-            Reason = item.Kind.ToString().ToLowerInvariant(),
-        }));
+        info.LeftOut.AddRange(Map(plan.Scan.SkippedPaths));
+        if (info.Held) return;
+        info.Notes.AddRange(ExcludedFileMessages.DescribeDuplicates(files));
+        info.NameGuessed = plan.IsNameGuessed;
+        if (plan.IsNameGuessed) info.Notes.Add(GuessedNameMessages.Warn(info.Name));
     }
 }

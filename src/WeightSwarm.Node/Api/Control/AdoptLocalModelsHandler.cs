@@ -34,6 +34,8 @@ internal sealed class AdoptLocalModelsHandler(
         reply.Models.AddRange(
             statuses.Select(
                 (status, i) => MapStatus(status, ExplainUnreadable(sandbox, request.Models[i]), access[i])));
+        var names = catalogue.Select(listed => listed.Entry.Model).ToHashSet();
+        foreach (var (model, status) in models.Zip(reply.Models)) status.NameConfirmed |= names.Contains(model.Name);
         return reply;
 
         // Files that differ from their catalogued commit may be damaged, and a licence would make them a new revision.
@@ -82,6 +84,7 @@ internal sealed class AdoptLocalModelsHandler(
         {
             Store = new ToolCacheFolder("", model.Store),
             Name = model.Name,
+            IsNameGuessed = model.CheckName,
             Revision = model.Revision,
             Licence = model.Licence,
             OllamaName = model.Source,
@@ -104,6 +107,7 @@ internal sealed class AdoptLocalModelsHandler(
         {
             PrivateReason = access.PrivateReason,
             Licence = access.Licence,
+            NameConfirmed = access.Exists,
             Standing = status.Sharing.ToString().ToLowerInvariant(),
             Copies = (uint)status.Copies,
             TargetCopies = (uint)status.Target,

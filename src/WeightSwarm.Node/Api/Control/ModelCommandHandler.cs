@@ -53,7 +53,12 @@ internal sealed class ModelCommandHandler(
         return new AddModelRequest(
             request.Path, request.Name, request.Licence, request.Revision, (int)request.Copies, request.Force,
             request.Origin)
-        { Include = request.Include, Exclude = request.Exclude, Caller = caller };
+        {
+            Include = request.Include,
+            Exclude = request.Exclude,
+            Caller = caller,
+            IsNameUnconfirmed = request.NameUnconfirmed,
+        };
     }
 
     public async Task<ListReply> ListAsync(CancellationToken cancellation)

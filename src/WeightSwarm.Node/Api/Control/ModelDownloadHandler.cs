@@ -26,6 +26,7 @@ internal sealed class ModelDownloadHandler(
                 ? await PreviewAsync(ToHubRequest(request), cancellation)
                 : AddModelPreviewMapper.Map(await jobs.PlanAsync(ToTorrentRequest(request), cancellation)),
         },
+        HubExclude = true,
         PrivateNetwork = await inbox.GetCharterAsync(cancellation) is { Policy.IsPrivate: true },
     };
 
@@ -155,6 +156,7 @@ internal sealed class ModelDownloadHandler(
             UrlPasswordRedactor.Mask(source.Model), request.Revision, source.Hub, source.Endpoint, source.Files,
             request.Licence, (int)request.Copies, request.Force, source.Token)
         {
+            Exclude = request.Exclude,
             Proxy = source.Proxy is { } proxy
                 ? new ProxyEnvironmentVariables(proxy.Https, proxy.Http, proxy.NoProxy)
                 : ProxyEnvironmentVariables.None,

@@ -10,15 +10,17 @@ internal static class ModelMetadataReplyMapper
     public static ModelFactsInfo Map(ModelInspectionResult facts) => Map(facts.WeightMetadata, facts.MissingShards);
 
     /// <summary>
-    /// Maps the model metadata in a catalogue entry; null if the model was never inspected. Missing weight shards are
-    /// inferred from the other file names.
+    /// Maps the model metadata in a catalogue entry; null if the model was never inspected. An entry names only the
+    /// first missing files, so further shards are inferred from the other file names.
     /// </summary>
-    public static ModelFactsInfo? Map(CatalogueEntry entry, IEnumerable<string> paths) =>
-        entry.WeightMetadata is { } facts
-            ? Map(facts, WeightShardFileInventory.FromPaths(
-            paths.Where(path => ModelFileClassifier.IsWeights(ModelFileClassifier.Classify(path, [])))).Missing
-            .Concat(facts.Missing).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal))
-        : null;
+    public static ModelFactsInfo? Map(CatalogueEntry entry, IEnumerable<string> paths)
+    {
+        if (entry.WeightMetadata is not { } facts) return null;
+        var inferred = WeightShardFileInventory.FromPaths(
+            paths.Where(path => ModelFileClassifier.IsWeights(ModelFileClassifier.Classify(path, [])))).Missing;
+        var count = facts.ShardsExpected - facts.ShardsPresent;
+        return Map(facts, facts.Missing.Union(inferred).Take(count).Order(StringComparer.Ordinal));
+    }
 
     /// <summary>Maps the weight files that a catalogue entry reports as missing; null if there are none.</summary>
     public static MissingFiles? MapMissingFiles(CatalogueEntry entry) =>

@@ -35,7 +35,7 @@ internal sealed class GitCommitFetcher(Clock clock)
         GitRemote remote, string commit, IReadOnlyList<string> paths, string folder, TimeSpan stallTimeout,
         CancellationToken cancellation)
     {
-        using var repository = new ScratchGitRepository(folder, clock.Time);
+        using var repository = new ScratchGitRepository(folder);
         await using var proxy = remote.Connector is { } connector
             ? new GitLoopbackProxy(remote, connector) : null;
         await repository.RunAsync(
@@ -44,19 +44,18 @@ internal sealed class GitCommitFetcher(Clock clock)
                 "--no-auto-maintenance", "--no-recurse-submodules", remote.Repository.AbsoluteUri, commit,
             ],
             GetSettings(remote, proxy?.Url ?? "", stallTimeout), stallTimeout * TimeoutFactor, MaxFetchedBytes,
-            cancellation);
+            clock.Time, cancellation);
         // Hugging Face serves a symbolic link as the blob that git stores for it.
         return await Task.Run(() => Gather(repository, commit, paths, followsLinks: false), cancellation);
     }
 
     /// <summary>Reads a commit (40 hex digits) from a clone's objects folder, ignoring its configuration.</summary>
     /// <exception cref="GitException">The commit cannot be read.</exception>
-    public async Task<GitCommitProof> ReadAsync(
-        string objects, string commit, IReadOnlyList<string> paths, CancellationToken cancellation)
+    public static GitCommitProof Read(string objects, string commit, IReadOnlyList<string> paths)
     {
         var folder = Directory.CreateTempSubdirectory("weightswarm-git-").FullName;
-        using var repository = new ScratchGitRepository(folder, clock.Time) { Objects = objects };
-        return await Task.Run(() => Gather(repository, commit, paths, followsLinks: true), cancellation);
+        using var repository = new ScratchGitRepository(folder) { Objects = objects };
+        return Gather(repository, commit, paths, followsLinks: true);
     }
 
     private static GitCommitProof Gather(

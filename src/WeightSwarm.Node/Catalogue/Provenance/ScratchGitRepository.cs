@@ -19,11 +19,10 @@ internal sealed class ScratchGitRepository : IDisposable
     private static readonly TimeSpan _pollInterval = TimeSpan.FromMilliseconds(200);
 
     private readonly string _folder;
-    private readonly TimeProvider _time;
 
-    public ScratchGitRepository(string folder, TimeProvider time)
+    public ScratchGitRepository(string folder)
     {
-        (_folder, _time) = (folder, time);
+        _folder = folder;
         Dispose();
         Directory.CreateDirectory(Path.Combine(folder, "objects"));
         Directory.CreateDirectory(Path.Combine(folder, "refs"));
@@ -69,7 +68,7 @@ internal sealed class ScratchGitRepository : IDisposable
     /// <exception cref="GitException">Git failed, timed out or exceeded the size limit.</exception>
     public async Task RunAsync(
         IEnumerable<string> arguments, IEnumerable<(string Name, string Value)> settings, TimeSpan timeout,
-        long maxBytes, CancellationToken cancellation)
+        long maxBytes, TimeProvider time, CancellationToken cancellation)
     {
         using var git = Start(arguments, settings);
         try
@@ -78,11 +77,11 @@ internal sealed class ScratchGitRepository : IDisposable
             var (output, errors) = (git.StandardOutput.ReadToEndAsync(cancellation), git.StandardError.ReadToEndAsync(
                 cancellation));
             var exited = git.WaitForExitAsync(cancellation);
-            var started = _time.GetTimestamp();
-            while (await Task.WhenAny(exited, Task.Delay(_pollInterval, _time, cancellation)) != exited)
+            var started = time.GetTimestamp();
+            while (await Task.WhenAny(exited, Task.Delay(_pollInterval, time, cancellation)) != exited)
             {
                 cancellation.ThrowIfCancellationRequested();
-                if (_time.GetElapsedTime(started) > timeout)
+                if (time.GetElapsedTime(started) > timeout)
                     throw new GitException($"git timed out after {timeout.TotalSeconds:0} s");
                 if (GetSize() > maxBytes)
                     throw new GitException($"git received more than {maxBytes >> 20} MiB for one commit")

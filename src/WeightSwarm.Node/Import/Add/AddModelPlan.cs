@@ -1,5 +1,7 @@
+using WeightSwarm.Core.Content.Formats;
 using WeightSwarm.Core.Content.Metadata;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Node.Import.Add.Scanning;
 using WeightSwarm.Node.Platform.Runtime;
 
@@ -33,6 +35,12 @@ internal sealed record AddModelPlan(
     /// <summary>The name inferred from the path, possibly without an organisation; empty if there is none.</summary>
     public string PartialName { get; init; } = "";
 
+    /// <summary>Whether the organisation is only the name of the parent folder, so it needs confirmation.</summary>
+    public bool IsNameGuessed { get; init; }
+
+    /// <summary>The files of an older entry that lacks only this folder's hidden files; usually null.</summary>
+    public Manifest? Completes { get; init; }
+
     /// <summary>Why the model card's licence was not used; empty if it was used or the card has none.</summary>
     public string CardProblem { get; init; } = "";
 
@@ -43,7 +51,7 @@ internal sealed record AddModelPlan(
         _ = ParseLicence(request.Licence);
         if (request.Revision.Length > 0 &&
             ModelName.ValidateRevision(request.Revision) is { } bad) throw CommandException.Usage("bad-revision", bad);
-        _ = CreateFilter(request);
+        _ = CreateFilter(request.Include, request.Exclude);
     }
 
     /// <summary>Builds the plan by scanning the path; reads no weights.</summary>
@@ -53,13 +61,17 @@ internal sealed record AddModelPlan(
         var sources = ModelLocation.FindAll(request.Path, request.Revision);
         if (sources.Length > 1) throw CreateSeveralModelsError(request.Path, sources);
         var source = sources[0];
-        var filter = CreateFilter(request);
+        var released = request.Released ?? ReleasedFiles.Read(source.Path);
+        var filter = released.ApplyTo(
+            CreateFilter(request.Include, request.Exclude) with { IsPublished = request.HubModel is not null });
         var scan = ModelFolderScanner.Run(source.Path, filter, cancellation);
         if (scan.Outcome != FolderScanOutcome.Complete) throw CreateScanError(scan);
-        var name = request.Name.Length > 0 ? ParseName(request.Name) : ModelName.Parse(source.Name, out _);
+        var name = request.Name.Length > 0 ? ParseName(request.Name)
+            : source.IsNameGuessed && request.IsNameUnconfirmed ? null : ModelName.Parse(source.Name, out _);
         List<string> notes =
             [.. FileFilterPatternCheck.Run(request, scan), .. RelatedModelsScanner.WarnOfMalformedConfigs(scan)];
         notes.AddRange(ExcludedFileMessages.WarnOfKeptSecrets(scan));
+        if (request.HubModel is null) notes.AddRange(ExcludedFileMessages.ListUnexpected(scan));
         // The daemon's own downloads are in a donated folder, and were verified when they finished.
         if (request.Donation is null) notes.AddRange(IncompleteModelFileCheck.Run(scan, request.Force));
         var card = ReadCardLicence(scan.Root);
@@ -68,7 +80,11 @@ internal sealed record AddModelPlan(
                 $"warning: the model card says {other}, but --licence says {given}; the catalogue uses --licence");
         var licence = given.Length > 0 ? given
             : (card is null ? LicenceDetector.Detect(scan, cancellation) : card.Licence) ?? "";
-        var (revision, extent) = ChooseRevision(request, source, scan);
+        var (revision, extent) = ChooseRevision(request, source, scan, released);
+        // Edited files are not the commit, and edited weights are not the publisher's model.
+        var (isCommit, isSameName) = (GitCommitProofVerifier.GetCommitId(revision) != null, $"{name}" == source.Name);
+        scan = RecordedChecksums.AddTo(
+            scan, released, filter, path => isCommit || isSameName && ModelFileClassifier.IsWeightsName(path));
         return new AddModelPlan(name, revision, licence, scan, notes)
         {
             Extent = extent,
@@ -78,6 +94,7 @@ internal sealed record AddModelPlan(
             Filter = filter,
             CardProblem = card?.Reason ?? "",
             PartialName = source.Name,
+            IsNameGuessed = request.Name.Length == 0 && source.IsNameGuessed,
         };
     }
 
@@ -86,7 +103,8 @@ internal sealed record AddModelPlan(
 
     public CommandException CreateNoNameError() => CommandException.Usage(
         "no-name",
-        PartialName.Length == 0
+        IsNameGuessed ? GuessedNameMessages.Reject(PartialName, Revision, Path)
+        : PartialName.Length == 0
             ? $"cannot tell which model '{Path}' is: give its name with --name ORG/MODEL"
             : $"'{Path}' gives only the name '{PartialName}', without an organisation: give the full name with " +
                 $"--name ORG/{PartialName}");
@@ -107,19 +125,25 @@ internal sealed record AddModelPlan(
     /// if the model's name was also detected and the files are unchanged.
     /// </summary>
     private static (string Revision, ModelFileSetCompleteness Extent) ChooseRevision(
-        AddModelRequest request, ModelLocation source, FolderScanResult scan)
+        AddModelRequest request, ModelLocation source, FolderScanResult scan, ReleasedFiles released)
     {
+        var detected = DetectRevision(source, scan, released);
         if (request.Revision.Length > 0 && !source.IsChosen)
-            return (request.Revision, ModelFileSetCompleteness.Unknown);
-        if (request.Name.Length > 0)
-            return (request.Revision.Length > 0 ? source.Commit : "", ModelFileSetCompleteness.Unknown);
-        var commit = source.Commit.Length > 0
-            ? source.Commit : HuggingFaceDownloadMetadata.FindCommit(scan) ?? GitCloneReader.FindCommit(scan);
+            return detected.Revision == request.Revision && request.Donation is null
+                ? detected : (request.Revision, ModelFileSetCompleteness.Unknown);
+        return request.Name.Length == 0 ? detected
+            : (request.Revision.Length > 0 ? source.Commit : "", ModelFileSetCompleteness.Unknown);
+    }
+
+    private static (string Revision, ModelFileSetCompleteness Extent) DetectRevision(
+        ModelLocation source, FolderScanResult scan, ReleasedFiles released)
+    {
+        var commit = source.Commit.Length > 0 ? source.Commit : released.FindCommit(scan);
         if (commit is null) return ("", ModelFileSetCompleteness.Unknown);
         if (HuggingFaceCommitFileList.Load(source.Path, commit)?.GetRevision(scan) is { } revision)
             return (revision,
                 revision == commit ? ModelFileSetCompleteness.Commit : ModelFileSetCompleteness.Selection);
-        return (commit, GitCloneReader.ListFiles(scan.Root) is not { } paths ? ModelFileSetCompleteness.Unconfirmed
+        return (commit, released.CommitPaths is not { } paths ? ModelFileSetCompleteness.Unconfirmed
             : scan.HasAll(paths) ? ModelFileSetCompleteness.Commit : ModelFileSetCompleteness.Selection);
     }
 
@@ -139,11 +163,12 @@ internal sealed record AddModelPlan(
     public static bool IsSameLicence(string left, string right) =>
         left.Replace("-only", "", StringComparison.Ordinal) == right.Replace("-only", "", StringComparison.Ordinal);
 
-    private static ModelFileFilter CreateFilter(AddModelRequest request)
+    /// <exception cref="CommandException">A pattern is invalid.</exception>
+    public static ModelFileFilter CreateFilter(IReadOnlyCollection<string> include, IReadOnlyCollection<string> exclude)
     {
         try
         {
-            return new ModelFileFilter(request.Include, request.Exclude) { IsPublished = request.HubModel is not null };
+            return new ModelFileFilter(include, exclude);
         }
         catch (ArgumentException e)
         {

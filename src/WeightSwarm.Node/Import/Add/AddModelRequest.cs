@@ -23,6 +23,9 @@ internal sealed record AddModelRequest(
     /// <summary>Patterns of files to leave out.</summary>
     public IReadOnlyCollection<string> Exclude { get; init; } = [];
 
+    /// <summary>Whether a name that is guessed from the path must be ignored, because nobody confirmed it.</summary>
+    public bool IsNameUnconfirmed { get; init; }
+
     /// <summary>The requesting user, who must be able to read the files; null for a download.</summary>
     public UnixUser? Caller { get; init; }
 
@@ -39,6 +42,9 @@ internal sealed record AddModelRequest(
 
     /// <inheritdoc cref="CatalogueEntry.OllamaLayers"/>
     public ImmutableArray<V1.OllamaLayer> OllamaLayers { get; init; } = [];
+
+    /// <summary>The publisher's files, if they cannot be read from <see cref="Path"/> itself; otherwise null.</summary>
+    public ReleasedFiles? Released { get; init; }
 
     /// <summary>The model's name in another registry, such as Ollama's; empty for a Hugging Face model.</summary>
     public string Source { get; init; } = "";

@@ -4,7 +4,7 @@ using WeightSwarm.Node.Import.Add.Scanning;
 
 namespace WeightSwarm.Node.Import.Add;
 
-/// <summary>Formats notes for the owner about files that were left out of a model.</summary>
+/// <summary>Formats notes for the owner about the files that a model includes and leaves out.</summary>
 internal static class ExcludedFileMessages
 {
     private const int MaxListed = 6, MaxSecretsListed = 30;
@@ -27,10 +27,9 @@ internal static class ExcludedFileMessages
     }
 
     /// <summary>Warns if a catalogued model has files that look like secrets, which <c>add</c> excludes.</summary>
-    public static IEnumerable<string> WarnOfPublishedSecrets(CatalogueEntry entry, IEnumerable<string> paths)
+    public static IEnumerable<string> WarnOfPublishedSecrets(CatalogueEntry entry, FolderScanResult scan)
     {
-        var secrets = paths.Where(ModelFileFilter.IsSecret).Select(path => new SkippedPath(path, FileSkipReason.Secret))
-            .ToList();
+        var secrets = Select(scan, file => !file.IsReleased && ModelFileFilter.IsSecret(file.Path, file.Bytes));
         if (secrets.Count > 0)
             yield return $"warning: {entry.Model}@{entry.Revision} was catalogued with files that look like keys or " +
                 $"access tokens: {FormatNames(secrets, MaxSecretsListed)}; revoke them, because others have copies";
@@ -46,6 +45,31 @@ internal static class ExcludedFileMessages
                 "Hugging Face has already published them: " +
                 $"{FormatNames(secrets, MaxSecretsListed)}; ask the model's author to revoke these secrets";
     }
+
+    /// <summary>Names the published files that the owner may not expect, because they are easy to overlook.</summary>
+    public static IEnumerable<string> ListUnexpected(FolderScanResult scan)
+    {
+        if (Select(scan, file => file.IsReleased && ModelFileFilter.IsSecret(file.Path, file.Bytes)) is [_, ..] named)
+            yield return "warning: kept files that are named like secrets, because they are in the publisher's " +
+                $"commit: {FormatNames(named, MaxSecretsListed)}; use --exclude GLOB to leave them out";
+        if (Select(scan, file => !file.IsReleased && !file.IsIncluded && ModelFileFilter.IsHidden(file.Path))
+            is [_, ..] hidden)
+            yield return $"includes hidden files: {FormatNames(hidden, MaxSecretsListed)}; use --exclude GLOB to " +
+                "leave them out";
+    }
+
+    /// <summary>Reports how much of a model repeats its weights in other formats, and how to leave that out.</summary>
+    public static IEnumerable<string> DescribeDuplicates(IReadOnlyCollection<(string Path, long Bytes)> files)
+    {
+        if (DuplicateFormatFinder.Find(files).ToList() is not [_, ..] found) yield break;
+        var (bytes, total) = (found.Sum(format => format.Bytes), Math.Max(1, files.Sum(file => file.Bytes)));
+        yield return $"{ByteSize.Format(bytes)} of {ByteSize.Format(total)} ({100.0 * bytes / total:0} %) appear to " +
+            "be duplicate formats of the same weights; to leave them out, use " +
+            $"`{string.Join(' ', found.Select(format => $"--exclude '{format.Pattern}'"))}`";
+    }
+
+    private static List<SkippedPath> Select(FolderScanResult scan, Func<ScannedFile, bool> predicate) =>
+        [.. scan.Files.Where(predicate).Select(file => new SkippedPath(file.Path, FileSkipReason.Secret))];
 
     private static string FormatNames(List<SkippedPath> items, int max)
     {

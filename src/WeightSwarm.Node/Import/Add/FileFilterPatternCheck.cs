@@ -10,17 +10,17 @@ namespace WeightSwarm.Node.Import.Add;
 /// </summary>
 internal static class FileFilterPatternCheck
 {
+    /// <summary>Returns a warning for each exclude pattern that matches none of the skipped paths.</summary>
+    public static IEnumerable<string> WarnOfUnused(IEnumerable<string> exclude, ImmutableArray<SkippedPath> skipped) =>
+        exclude.Where(pattern => !skipped.Select(item => item.Path).Any(new ModelFileFilter([], [pattern]).IsExcluded))
+            .Select(pattern => $"warning: --exclude '{pattern}' matches no files");
+
     /// <summary>Returns a warning for each pattern that matches no files.</summary>
     /// <exception cref="CommandException">An <c>--include</c> pattern matches some, but not all, of the files that are
     /// added anyway, and no others. The user probably expected it to leave out the rest.</exception>
     public static IEnumerable<string> Run(AddModelRequest request, FolderScanResult scan)
     {
-        foreach (var pattern in request.Exclude)
-        {
-            var filter = new ModelFileFilter([], [pattern]);
-            if (!scan.SkippedPaths.Any(item => filter.IsExcluded(item.Path)))
-                yield return $"warning: --exclude '{pattern}' matches no files";
-        }
+        foreach (var warning in WarnOfUnused(request.Exclude, scan.SkippedPaths)) yield return warning;
         foreach (var pattern in request.Include)
         {
             var filter = new ModelFileFilter([pattern], []);

@@ -1,15 +1,32 @@
 using System.Buffers.Binary;
+using WeightSwarm.Core.Content.Formats;
+using WeightSwarm.Core.Content.Provenance;
+using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Import.Add.Scanning;
+using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Import.Add;
 
 /// <summary>
-/// Reads a Git clone's remote URL, and checks whether its files still match the commit, by parsing the .git folder
-/// instead of running git. See gitformat-index(5) and gitrepository-layout(5).
+/// Reads a Git clone's remote URL and file list. Parses the .git folder, because running git there would apply the
+/// clone's configuration. See gitformat-index(5) and gitrepository-layout(5).
 /// </summary>
 internal static class GitCloneReader
 {
     private const int FixedBytes = 62;
+
+    private static readonly string[] _publicHosts = ["huggingface.co", "hf.co", "modelscope.cn", "hf-mirror.com"];
+
+    internal sealed record IndexEntry(uint Bytes, uint ModifiedSeconds, string Id, bool IsFile);
+
+    public static bool IsPublicHost(string host) => Array.Exists(_publicHosts, known =>
+        host.Equals(known, StringComparison.OrdinalIgnoreCase)
+            || host.EndsWith($".{known}", StringComparison.OrdinalIgnoreCase));
+
+    /// <summary>Returns the host of a remote, which is a URL or has git's user@host:path form.</summary>
+    public static string GetHost(string remote) =>
+        remote.Contains("://", StringComparison.Ordinal) && Uri.TryCreate(remote, UriKind.Absolute, out var url)
+            ? url.Host : remote.Split(':')[0].Split('@')[^1];
 
     public static string? ReadRemote(string folder)
     {
@@ -23,21 +40,62 @@ internal static class GitCloneReader
         return null;
     }
 
-    /// <summary>Returns the checked-out commit if the scanned files are unmodified, otherwise null.</summary>
-    public static string? FindCommit(FolderScanResult scan)
+    /// <summary>Lists the files in the index and the commit, present or not; null if there is no clone.</summary>
+    public static List<ReleasedFile>? ListFiles(string folder)
     {
-        if (FindGitFolder(scan.Root) is not { } git || ReadHead(git) is not { } commit) return null;
-        var index = ReadIndex(Path.Combine(git, "index"));
-        return index is not null && scan.Files.All(file =>
-            index.TryGetValue(file.Path, out var seen) && seen.Bytes == (uint)file.Bytes &&
-            seen.ModifiedSeconds == (uint)(file.Stamp.ModifiedNs / 1_000_000_000))
-            ? commit
-            : null;
+        if (FindGitFolder(folder) is not { } git || ReadHead(git) is not { } commit
+            || ParseIndex(SmallFileReader.ReadBytes(Path.Combine(git, "index"))) is not { } index) return null;
+        // The index also has staged changes.
+        var listing = ReadListing(GetCommonFolder(git), commit, [.. index.Keys]);
+        var isPublished = listing is not null && IsFromHub(folder, GetCommonFolder(git), commit);
+        var removed = listing?.ListOthers(index.Keys).Select(path => new ReleasedFile(path) { MayBePrivate = true });
+        return [.. index.Select(file => Describe(file.Key, file.Value)), .. removed ?? []];
+
+        ReleasedFile Describe(string path, IndexEntry entry)
+        {
+            var isUnchanged = listing?.Has(path, entry.Id) != false
+                && FileChangeStamp.Read(Path.Combine(folder, path)) is { } stamp && entry.Bytes == (uint)stamp.Bytes
+                && entry.ModifiedSeconds == (uint)(stamp.ModifiedNs / 1_000_000_000);
+            return new ReleasedFile(path, isUnchanged ? commit : "")
+            {
+                MayBePrivate = !isPublished || !isUnchanged,
+                Checksum = !entry.IsFile ? null : new FileChecksum(entry.Id, "git's index")
+                {
+                    IsGitId = true,
+                    // Git may convert the line endings of text on checkout.
+                    IsAdvisory = !isUnchanged || !ModelFileClassifier.IsWeightsName(path),
+                },
+            };
+        }
     }
 
-    /// <summary>Lists the paths in the Git index, checked out or not; null if the folder is not a clone.</summary>
-    public static IEnumerable<string>? ListFiles(string folder) =>
-        FindGitFolder(folder) is { } git ? ReadIndex(Path.Combine(git, "index"))?.Keys : null;
+    /// <summary>
+    /// Whether a commit is a branch head of a public hub or of a mirror on this machine. People commit secrets to their
+    /// own repositories.
+    /// </summary>
+    private static bool IsFromHub(string folder, string git, string commit)
+    {
+        var (host, branches) = (GetHost(ReadRemote(folder) ?? ""), Path.Combine(git, "refs/remotes/origin"));
+        return (IsPublicHost(host) || host is "localhost" or "127.0.0.1")
+            && SmallFileReader.ListTree(branches).Select(name => Path.Combine(branches, name))
+                .Append(Path.Combine(git, "packed-refs")).SelectMany(path => SmallFileReader.ReadLines(path)).Any(
+                    line => line == commit
+                        || line.StartsWith($"{commit} refs/remotes/origin/", StringComparison.Ordinal));
+    }
+
+    private static CommitFileListing? ReadListing(string git, string commit, IReadOnlyList<string> paths)
+    {
+        try
+        {
+            var proof = GitCommitFetcher.Read(Path.Combine(git, "objects"), commit, paths);
+            return GitCommit.Parse(proof.Commit.Span) is { } parsed ? new(parsed.Tree, proof.Trees) : null;
+        }
+        catch (Exception e) when (e is GitException or IOException or UnauthorizedAccessException)
+        {
+            // Building the commit proof fails in the same way, and reports why.
+            return null;
+        }
+    }
 
     /// <summary>Returns the clone's objects folder; null if the folder is not a clone.</summary>
     public static string? FindObjectsFolder(string folder) =>
@@ -73,15 +131,12 @@ internal static class GitCloneReader
 
     private static string? ParseCommit(string text) => ModelName.IsCommit(text.Trim()) ? text.Trim() : null;
 
-    /// <summary>Reads each file's size and modification time from the index; null for an unsupported format.</summary>
-    private static Dictionary<string, (uint Bytes, uint ModifiedSeconds)>? ReadIndex(string path) =>
-        ParseIndex(SmallFileReader.ReadBytes(path));
-
-    internal static Dictionary<string, (uint Bytes, uint ModifiedSeconds)>? ParseIndex(byte[] bytes)
+    /// <summary>Returns the entries of an index by path; null for an unsupported format.</summary>
+    internal static Dictionary<string, IndexEntry>? ParseIndex(byte[] bytes)
     {
         if (bytes.Length < 12 || !bytes.AsSpan(0, 4).SequenceEqual("DIRC"u8) || ReadUInt32(bytes, 4) is not (2 or 3))
             return null;
-        var files = new Dictionary<string, (uint, uint)>(StringComparer.Ordinal);
+        var files = new Dictionary<string, IndexEntry>(StringComparer.Ordinal);
         var at = 12;
         for (var left = ReadUInt32(bytes, 8); left > 0; left--)
         {
@@ -90,8 +145,9 @@ internal static class GitCloneReader
             var name = at + FixedBytes + (isExtended ? 2 : 0);
             var length = bytes.AsSpan(name).IndexOf((byte)0);
             if (length < 0) return null;
-            files[Encoding.UTF8.GetString(bytes, name, length)] =
-                (ReadUInt32(bytes, at + 36), ReadUInt32(bytes, at + 8));
+            files[Encoding.UTF8.GetString(bytes, name, length)] = new IndexEntry(
+                ReadUInt32(bytes, at + 36), ReadUInt32(bytes, at + 8), Convert.ToHexStringLower(bytes, at + 40, 20),
+                IsFile: ReadUInt32(bytes, at + 24) >> 12 == 8);
             // Each entry is padded with one to eight zeros.
             at += (name - at + length) / 8 * 8 + 8;
         }

@@ -1,7 +1,6 @@
 using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Import.Add.Hashing;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Import.Add;
@@ -10,10 +9,8 @@ namespace WeightSwarm.Node.Import.Add;
 /// Builds the proof that a model's files belong to the commit named as its revision. If no proof is available, the
 /// model is added without one.
 /// </summary>
-internal sealed class GitCommitProofBuilder(ContentAddressedStore store, Clock clock)
+internal sealed class GitCommitProofBuilder(ContentAddressedStore store)
 {
-    private readonly GitCommitFetcher _source = new(clock);
-
     /// <summary>
     /// Builds and stores the proof that the files in <paramref name="root"/> match their Git commit. Returns an empty
     /// result if the revision is not a Git commit.
@@ -41,13 +38,13 @@ internal sealed class GitCommitProofBuilder(ContentAddressedStore store, Clock c
         }
     }
 
-    private async Task<GitCommitProof?> GatherAsync(
+    private static async Task<GitCommitProof?> GatherAsync(
         AddModelRequest request, string root, string commit, HashedModel model, CancellationToken cancellation)
     {
         string[] paths = [.. model.Files.Select(file => file.Path)];
         if (request.FetchProof is { } fetch) return await fetch(commit, paths, cancellation);
         return GitCloneReader.FindObjectsFolder(root) is { } objects
-            ? await _source.ReadAsync(objects, commit, paths, cancellation)
+            ? await Task.Run(() => GitCommitFetcher.Read(objects, commit, paths), cancellation)
             : null;
     }
 }

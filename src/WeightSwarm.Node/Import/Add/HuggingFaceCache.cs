@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Content.Formats;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Import.Add.Scanning;
 using WeightSwarm.Node.Platform.Runtime;
@@ -54,6 +55,23 @@ internal static class HuggingFaceCache
         // In a subfolder, relative paths differ from those in the commit.
         var isTop = inside.Length == 2 || (inside.Length == 3 && !Directory.Exists(path));
         return new ModelLocation(path, name, isTop && ModelName.IsCommit(commit) ? commit : "");
+    }
+
+    /// <summary>
+    /// Lists the downloaded files in a snapshot or its subfolder: links to blobs and, for a cache without links, the
+    /// files in the commit's list. Any other folder yields nothing.
+    /// </summary>
+    public static IEnumerable<ReleasedFile> ListFiles(string folder)
+    {
+        if (FindRepository(folder) is null) yield break;
+        var tree = HuggingFaceCommitFileList.Load(folder, Path.GetFileName(folder));
+        var listed = tree?.Files.ToDictionary(file => file.Path, file => file.Blob) ?? [];
+        foreach (var path in SmallFileReader.ListTree(folder))
+            if (RecordedChecksums.FromBlobName(Path.Combine(folder, path)) is { } checksum)
+                yield return new ReleasedFile(path, Checksum: checksum);
+            else if (FileChecksum.FromEtag(listed.GetValueOrDefault(path, ""), "the cache's file list") is { } other)
+                // The user may have replaced the link with an edited file.
+                yield return new ReleasedFile(path, Checksum: other with { IsAdvisory = true });
     }
 
     /// <summary>Lists a repository's snapshots: main first, then newest first.</summary>
@@ -133,7 +151,7 @@ internal static class HuggingFaceCache
         return path;
     }
 
-    private static bool IsRepository(string folder) =>
+    public static bool IsRepository(string folder) =>
         Path.GetFileName(folder).StartsWith(Prefix, StringComparison.Ordinal) &&
         Directory.Exists(Path.Combine(folder, Snapshots));
 

@@ -35,8 +35,8 @@ internal sealed record HuggingFaceCommitFileList(string Commit, ImmutableArray<H
     public string? FindPath(string blob) => Files.FirstOrDefault(file => file.Blob == blob)?.Path;
 
     /// <summary>
-    /// Returns the commit id if the scanned folder holds the complete commit, apart from files that <c>add</c> always
-    /// skips. Otherwise returns a revision name that identifies this subset of files.
+    /// Returns the commit id if the scanned folder holds the complete commit, apart from files that contain
+    /// secrets. Otherwise returns a revision name that identifies this subset of files.
     /// </summary>
     public string GetRevision(FolderScanResult scan) => scan.HasAll(Files.Select(file => file.Path))
         ? Commit : CommitSubsetRevisionName.GetRevision(Commit, scan.Files.Select(file => file.Path));

@@ -1,4 +1,6 @@
+using WeightSwarm.Core.Content.Formats;
 using WeightSwarm.Node.Import.Add.Scanning;
+using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Import.Add;
 
@@ -8,31 +10,42 @@ namespace WeightSwarm.Node.Import.Add;
 /// </summary>
 internal static class HuggingFaceDownloadMetadata
 {
+    private const string Suffix = ".metadata";
+
     private static readonly string[] _folders = [".cache/huggingface/download", ".huggingface/download"];
 
     /// <summary>Whether the Hugging Face client has downloaded into a folder.</summary>
     public static bool ExistsIn(string folder) => _folders.Any(name => Directory.Exists(Path.Combine(folder, name)));
 
-    /// <summary>Returns the commit that all scanned files come from; null if none, or if any was modified.</summary>
-    public static string? FindCommit(FolderScanResult scan)
+    /// <summary>Lists the downloaded files in a folder, which may be a subfolder of the download.</summary>
+    public static IEnumerable<ReleasedFile> List(string folder)
     {
-        var folder = _folders.Select(name => Path.Combine(scan.Root, name)).FirstOrDefault(Directory.Exists);
-        if (folder is null) return null;
-        string? commit = null;
-        foreach (var file in scan.Files)
+        for (var top = folder; top is not null; top = Path.GetDirectoryName(top))
         {
-            if (ReadCommit(Path.Combine(folder, file.Path + ".metadata"), file) is not { } recorded) return null;
-            if ((commit ??= recorded) != recorded) return null;
+            var records = _folders.Select(name => Path.Combine(top, name, Path.GetRelativePath(top, folder)))
+                .FirstOrDefault(Directory.Exists);
+            if (records is null) continue;
+            var files = SmallFileReader.ListTree(records).Where(path => Path.GetExtension(path) == Suffix)
+                .Select(path => Read(folder, records, path[..^Suffix.Length])).OfType<ReleasedFile>();
+            // In a subfolder, relative paths differ from those in the commit.
+            return top == folder ? files : files.Select(file => file with { Commit = "" });
         }
-        return commit;
+        return [];
     }
 
-    private static string? ReadCommit(string path, ScannedFile file)
+    private static ReleasedFile? Read(string folder, string records, string path)
     {
-        if (SmallFileReader.ReadLines(path) is not [var commit, _, var time, ..]) return null;
+        var record = Path.GetFullPath(Path.Combine(records, path + Suffix));
+        if (SmallFileReader.ReadLines(record) is not [var commit, var etag, var time, ..]
+            || FileChangeStamp.Read(Path.Combine(folder, path)) is not { } stamp) return null;
         // The Hugging Face client also allows one second of file system clock skew.
         var isUnchanged = double.TryParse(time, NumberStyles.Float, CultureInfo.InvariantCulture, out var seconds)
-            && file.Stamp.ModifiedNs / 1e9 <= seconds + 1;
-        return isUnchanged && ModelName.IsCommit(commit) ? commit : null;
+            && stamp.ModifiedNs / 1e9 <= seconds + 1;
+        var checksum = FileChecksum.FromEtag(etag, $"'{record}'");
+        return new ReleasedFile(path, isUnchanged && ModelName.IsCommit(commit) ? commit : "")
+        {
+            Checksum = checksum is null ? null : checksum with { IsAdvisory = !isUnchanged },
+            MayBePrivate = !isUnchanged,
+        };
     }
 }

@@ -61,7 +61,7 @@ internal sealed class ModelAdder(
         // A folder that differs from the catalogued model of that name is more likely a damaged copy than a new
         // revision, unless the user signals a new revision by giving a licence.
         var mayBeNew = plan.Name is not null && (request.Licence.Length > 0 || candidates.Named.IsEmpty);
-        var licence = mayBeNew ? plan.Licence : "";
+        var licence = mayBeNew || plan.Completes is not null ? plan.Licence : "";
         using var key = licence.Length > 0 ? await keys.FindForModelAsync(add.Request.Name, cancellation) : null;
         var mayAdd = key is not null || licence.Length > 0 && candidates.Named.IsEmpty;
         if (candidates.SameSize.IsEmpty) await CheckNewModelAsync(add, mayAdd, key, cancellation);
@@ -69,6 +69,10 @@ internal sealed class ModelAdder(
         var (inspection, model) = await InspectAndHashAsync(add, cancellation);
         if (await _matcher.FindExactAsync(model, cancellation) is { } existing)
             return await JoinExistingAsync(add, existing, inspection, model, cancellation);
+        // The files that a completed model shares with its older entry must not have changed.
+        if (!mayBeNew && plan.Completes is { } older)
+            mayAdd &= !older.Files
+                .ExceptBy(model.Manifest.Files.Select(f => (f.Path, f.Sha256)), f => (f.Path, f.Sha256)).Any();
         if (mayAdd) return await AddNewAsync(add, key, licence, inspection, model, cancellation);
         throw plan.Name is null ? plan.CreateNoNameError() : await _matcher.CreateMismatchErrorAsync(
             add.Request, plan.CardProblem, candidates.Named,
@@ -147,12 +151,14 @@ internal sealed class ModelAdder(
         PendingModelAdd add, CatalogueSigningKey? key, string licence, ModelInspectionResult inspection,
         HashedModel model, CancellationToken cancellation)
     {
-        var (request, scan, notes) = (add.Request, add.Scan, BuildNotes(add, inspection, model));
+        var (request, scan) = (add.Request, add.Scan);
         WeightFileValidator.ThrowIfBroken(inspection, request.Force);
+        inspection = RecordedChecksums.Check(inspection, model, request.Force);
+        var notes = BuildNotes(add, inspection, model);
         if (request is { Donation: null, Force: false }) IncompleteModelFileCheck.CheckHashes(scan.Root, model);
         var (entry, entryNotes) = await _publisher.PublishAsync(add, key, licence, inspection, model, cancellation);
         notes.AddRange(entryNotes);
-        if (await _matcher.DescribeClosestAsync(
+        if (add.Plan.Completes is null && await _matcher.DescribeClosestAsync(
             add.Candidates.Named, manifest => ModelFolderComparer.Compare(manifest, model.Manifest),
             cancellation) is { } other)
             notes.Add($"added as a new revision, because it differs from {other}");
@@ -181,6 +187,9 @@ internal sealed class ModelAdder(
                 var match = served?.Entry ?? candidates.SameSize.FirstOrDefault();
                 previews.Add(new AddModelPreview(one.Path, plan, served is not null, match, null)
                 {
+                    Inspection = served is not null ? null : await Task.Run(
+                        () => WeightFileValidator.Run(plan.Scan, request.Force || match is not null, cancellation),
+                        cancellation),
                     Related = RelatedModelsScanner.Read(plan.Scan, plan.Name?.ToString() ?? match?.Model ?? ""),
                 });
             }
@@ -210,9 +219,34 @@ internal sealed class ModelAdder(
         {
             var plan = AddModelPlan.Create(request, cancellation);
             guard.Check(plan.Scan, request.Caller);
-            return plan;
+            return request.HubModel is null ? CompareWithOlderEntryAsync(plan, cancellation) : Task.FromResult(plan);
         },
         cancellation);
+
+    /// <summary>
+    /// Adapts a plan to an entry that lacks the folder's hidden files. A node that may catalogue the model completes
+    /// it. Any other node becomes a holder of the entry as it is.
+    /// </summary>
+    private async Task<AddModelPlan> CompareWithOlderEntryAsync(AddModelPlan plan, CancellationToken cancellation)
+    {
+        if (await _matcher.FindPredecessorAsync(plan, cancellation) is not var (entry, manifest)) return plan;
+        var paths = manifest.Files.Select(file => file.Path).ToHashSet();
+        var lacks = $"{ModelReferenceResolver.FormatShortName(entry)} was catalogued without " +
+            ModelFolderComparer.Format([.. GetPaths(plan.Scan).Except(paths).Select(path => $"'{path}'")]);
+        using var key = plan.Name is null ? null : await keys.FindForModelAsync(entry.Model, cancellation);
+        return key is null
+            ? plan with
+            {
+                Scan = plan.Scan.WithFiles(paths),
+                Notes = [.. plan.Notes, $"{lacks}; a curator completes it by adding it with its name"],
+            }
+            : plan with
+            {
+                Completes = manifest,
+                Licence = plan.Licence.Length > 0 ? plan.Licence : entry.Licence,
+                Notes = [.. plan.Notes, $"{lacks}; the complete model is added as a separate entry"],
+            };
+    }
 
     // Guesses the name of an unnamed folder by size; hashing confirms or refutes the guess.
     private static ModelName? GuessName(CandidateCatalogueEntries candidates) =>
@@ -229,7 +263,7 @@ internal sealed class ModelAdder(
         entry, true,
         [
             .. ExcludedFileMessages.Format(scan.SkippedPaths), .. plan.Notes,
-            .. ExcludedFileMessages.WarnOfPublishedSecrets(entry, GetPaths(scan)),
+            .. ExcludedFileMessages.WarnOfPublishedSecrets(entry, scan),
             .. IgnoredOptionMessages.Format(
                 entry, charter.Policy.Copies, request.Copies, origin, GetExplicitLicence(request, plan)),
         ],

@@ -12,6 +12,9 @@ internal sealed record ModelLocation(string Path, string Name, string Commit)
     /// <summary>Whether the path named no commit, so one was chosen from the Hugging Face cache.</summary>
     public bool IsChosen { get; init; }
 
+    /// <summary>Whether the organisation is only the name of the parent folder.</summary>
+    public bool IsNameGuessed { get; init; }
+
     /// <summary>
     /// Finds the model at an absolute path, or every model if the path is a Hugging Face cache. The revision may be
     /// empty.
@@ -23,7 +26,7 @@ internal sealed record ModelLocation(string Path, string Name, string Commit)
         if (HuggingFaceCache.Find(real, revision) is { } snapshot) return [snapshot];
         var repositories = HuggingFaceCache.ListRepositories(real);
         return repositories.IsEmpty
-            ? [new ModelLocation(real, DetectName(real, path), "")]
+            ? [Detect(real, path)]
             : [.. repositories.Select(repository => HuggingFaceCache.Find(repository, revision)!)];
     }
 
@@ -48,13 +51,13 @@ internal sealed record ModelLocation(string Path, string Name, string Commit)
     }
 
     /// <summary>Detects the model's name from the symlink-resolved path, or else from the path as given.</summary>
-    private static string DetectName(string real, string path)
+    public static ModelLocation Detect(string real, string path)
     {
         path = System.IO.Path.TrimEndingDirectorySeparator(System.IO.Path.GetFullPath(path));
-        var isFolder = Directory.Exists(real);
-        var name = ModelNameDetector.Detect(isFolder ? real : GetParentFolder(real));
-        return name.Length > 0 || path == real
-            ? name : ModelNameDetector.Detect(isFolder ? path : GetParentFolder(path));
+        string[] folders = Directory.Exists(real) ? [real, path] : [GetParentFolder(real), GetParentFolder(path)];
+        var name = folders.Distinct().Select(ModelNameDetector.Detect).FirstOrDefault(found => found is not null);
+        var guess = folders.Select(ModelNameDetector.Guess).FirstOrDefault(found => found is not null);
+        return new ModelLocation(real, name ?? guess ?? "", "") { IsNameGuessed = name is null && guess is not null };
     }
 
     private static string GetParentFolder(string path) => System.IO.Path.GetDirectoryName(path) ?? "/";

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using WeightSwarm.Core.Content.Metadata;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Import.Add.Scanning;
 
@@ -21,8 +22,8 @@ internal static partial class ModelNameDetector
         "snapshots", "output", "outputs", "loras", "lora", "diffusers", "unet", "vae", "disk", "backup", "storage",
     ];
 
-    /// <summary>Returns ORG/MODEL, or an empty string if it cannot be detected.</summary>
-    public static string Detect(string folder)
+    /// <summary>Returns ORG/MODEL, or null if nothing in the folder or its location states it.</summary>
+    public static string? Detect(string folder)
     {
         if (ModelScopeHubCache.FindName(folder) is { } cached) return cached;
         if (GitCloneReader.ReadRemote(folder) is { } remote
@@ -31,7 +32,7 @@ internal static partial class ModelNameDetector
         if (FromWebUiMetadata(folder) is { } written) return written;
         var folderName = Path.GetFileName(folder);
         if (ValidateName(folderName.Replace("--", "/", StringComparison.Ordinal)) is { } split) return split;
-        return FromCard(folder, folderName) ?? FromDownloadPath(folder, folderName) ?? "";
+        return FromCard(folder, folderName) ?? (LmStudioRegex().IsMatch(folder) ? FromPath(folder) : null);
     }
 
     private static string? FromWebUiMetadata(string folder)
@@ -48,27 +49,37 @@ internal static partial class ModelNameDetector
         if (card is null || folderName.Length < 3) return null;
         var mention = new Regex(
             $@"(?<![\w.-])[A-Za-z0-9][\w.-]{{0,95}}/{Regex.Escape(folderName)}(?![\w-]|\.\w)", RegexOptions.IgnoreCase);
-        var names = SmallFileReader.ReadLines(card, MaxCardBytes).SelectMany(line => mention.Matches(line))
-            .Select(match => ValidateName(match.Value)).OfType<string>().Distinct(StringComparer.OrdinalIgnoreCase)
-            .ToList();
+        // Cards also mention the folder to download to, as in "--local-dir pretrained_models/MODEL".
+        var byLocal = SmallFileReader.ReadLines(card, MaxCardBytes)
+            .SelectMany(line => mention.Matches(line).Select(match => (match.Value, IsLocal:
+                LocalPathRegex().IsMatch(line.AsSpan(0, match.Index))
+                || HuggingFaceNameParser.Parse(match.Value) is null)))
+            .ToLookup(found => found.IsLocal, found => ValidateName(found.Value));
+        var names = byLocal[false].Except(byLocal[true], StringComparer.OrdinalIgnoreCase).OfType<string>().ToList();
         return names is [var only] ? only : null;
     }
 
-    /// <summary>Takes ORG/MODEL from the path, if a Hugging Face client or LM Studio downloaded to it.</summary>
-    private static string? FromDownloadPath(string folder, string folderName)
+    /// <summary>
+    /// Guesses ORG/MODEL from the path that a Hugging Face client downloaded to; else null. The client does not record
+    /// the name, and its user can choose any folder.
+    /// </summary>
+    public static string? Guess(string folder) => Directory.Exists(Path.Combine(folder, ".cache", "huggingface"))
+        || Directory.Exists(Path.Combine(folder, ".huggingface")) ? FromPath(folder) : null;
+
+    private static string? FromPath(string folder)
     {
-        var isDownload = Directory.Exists(Path.Combine(folder, ".cache", "huggingface"))
-            || Directory.Exists(Path.Combine(folder, ".huggingface"))
-            || LmStudioRegex().IsMatch(folder);
         var parent = Path.GetFileName(Path.GetDirectoryName(folder)) ?? "";
         var isHome = Path.GetFileName(Path.GetDirectoryName(Path.GetDirectoryName(folder))) == "home";
-        return isDownload && !isHome && !_commonFolders.Contains(parent, StringComparer.OrdinalIgnoreCase)
-            ? ValidateName($"{parent}/{folderName}")
+        return !isHome && !_commonFolders.Contains(parent, StringComparer.OrdinalIgnoreCase)
+            ? ValidateName($"{parent}/{Path.GetFileName(folder)}")
             : null;
     }
 
     private static string? ValidateName(string name) =>
         ModelName.Parse(name, out _) is { Organisation: not ("datasets" or "spaces") } valid ? valid.ToString() : null;
+
+    [GeneratedRegex("""([.~]/|dir[ ="']{1,4}|\.git )$""", RegexOptions.RightToLeft)]
+    private static partial Regex LocalPathRegex();
 
     [GeneratedRegex(@"/\.?lm-?studio/(hub/)?models/[^/]+/[^/]+$", RegexOptions.IgnoreCase)]
     private static partial Regex LmStudioRegex();

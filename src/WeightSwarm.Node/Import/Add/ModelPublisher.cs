@@ -23,7 +23,7 @@ internal sealed class ModelPublisher(
     ModelMetadataProvider contents, SigningKeySelector keys, CatalogueService catalogue,
     ModelProposalService proposals, Clock clock)
 {
-    private readonly GitCommitProofBuilder _proofs = new(store.Content, clock);
+    private readonly GitCommitProofBuilder _proofs = new(store.Content);
     private readonly ModelAliasRecorder _aliases = new(keys, catalogue, inbox);
 
     /// <summary>
@@ -176,6 +176,7 @@ internal sealed class ModelPublisher(
             PiecesPerSlice = layout.PiecesPerSlice,
             Bytes = model.Bytes,
             Files = model.Files.Length,
+            KeepsHiddenFiles = true,
             Licence = licence,
             Source = request.Source,
             OllamaLayers = request.OllamaLayers,

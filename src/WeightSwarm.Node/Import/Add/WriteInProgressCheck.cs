@@ -34,7 +34,7 @@ internal sealed class WriteInProgressCheck(Clock clock)
         if (now.Outcome != FolderScanOutcome.Complete)
             throw CreateChangedError($"'{scan.Root}' changed while it was being read: {now.Reason}");
         var before = scan.Files.ToDictionary(file => file.Path, StringComparer.Ordinal);
-        foreach (var file in now.Files)
+        foreach (var file in now.Files.ExceptBy(scan.Spare.Select(file => file.Path), file => file.Path))
         {
             if (!before.Remove(file.Path, out var old))
                 throw CreateChangedError($"'{file.FullPath}' appeared while the folder was being read");

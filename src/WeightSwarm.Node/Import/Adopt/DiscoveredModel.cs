@@ -34,6 +34,9 @@ public sealed record DiscoveredModel
     /// <summary>The model's name as ORG/MODEL; empty if unknown.</summary>
     public required string Name { get; init; }
 
+    /// <summary>Whether the organisation is only the name of the parent folder, so it needs confirmation.</summary>
+    public bool IsNameGuessed { get; init; }
+
     /// <summary>The revision to catalogue; empty to derive it from the content.</summary>
     public string Revision { get; init; } = "";
 

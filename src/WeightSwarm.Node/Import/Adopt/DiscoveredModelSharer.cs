@@ -50,7 +50,7 @@ internal sealed class DiscoveredModelSharer(
                 coverage, model.IsPlain ? model.Path : "DIR", caller, progress, phase, cancellation);
         if (coverage is not null && !MatchesCataloguedLayout(coverage, model))
             return await AddViaLinksAsync(
-                MapPaths(coverage),
+                model, MapPaths(coverage),
                 new AddModelRequest("", coverage.Entry.Model, "", coverage.Entry.Revision, 0) { Caller = caller },
                 progress, phase, cancellation);
         // A commit's folder that differs from the catalogued one is damaged. A folder without a commit has its own
@@ -80,6 +80,7 @@ internal sealed class DiscoveredModelSharer(
             Caller = caller,
         };
         return await AddViaLinksAsync(
+            model,
             model.Files.ToImmutableSortedDictionary(file => file.Path, file => file.FullPath, StringComparer.Ordinal),
             request, progress, phase, cancellation);
     }
@@ -103,9 +104,15 @@ internal sealed class DiscoveredModelSharer(
 
     /// <summary>Adds the model through a folder of links, which gives each file the path it has in the model.</summary>
     private async Task<AddModelResult> AddViaLinksAsync(
-        ImmutableSortedDictionary<string, string> files, AddModelRequest request, IProgress<FileHashProgress> progress,
-        Action<string> phase, CancellationToken cancellation)
+        DiscoveredModel model, ImmutableSortedDictionary<string, string> files, AddModelRequest request,
+        IProgress<FileHashProgress> progress, Action<string> phase, CancellationToken cancellation)
     {
+        // These files have already been chosen, and their checksums are recorded beside the originals.
+        var original = await Task.Run(() => ReleasedFiles.Read(model.Path), cancellation);
+        request = request with
+        {
+            Released = new(files.Keys.Select(path => new ReleasedFile(path, Checksum: original.Find(path)?.Checksum))),
+        };
         var folder = ModelSymlinkFolders.Create(state, files);
         try
         {

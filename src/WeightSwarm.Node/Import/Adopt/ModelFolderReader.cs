@@ -25,7 +25,12 @@ internal static class ModelFolderReader
             var fromModelScope = ModelScopeHubCache.FindName(source.Path);
             var name = fromModelScope ?? ModelName.Parse(source.Name, out _)?.ToString()
                 ?? LmStudioFolders.FindName(store.LmStudioRoot, source.Path) ?? "";
-            found = found with { Name = name, Revision = source.Commit };
+            found = found with
+            {
+                Name = name,
+                Revision = source.Commit,
+                IsNameGuessed = source.IsNameGuessed && name != LmStudioFolders.FindName(store.LmStudioRoot, path),
+            };
             if (fromModelScope is not null
                 && ModelScopeHubCache.ListUnfinished(source.Path).ToList() is [_, ..] partial)
                 return found with { Missing = [.. partial], HasWeights = true };
@@ -39,7 +44,7 @@ internal static class ModelFolderReader
                 IsCompleteCommit = plan.Extent == ModelFileSetCompleteness.Commit,
                 PrivateReason = PrivateModelDetector.Explain(plan),
                 Licence = plan.Licence,
-                Files = ListFiles(plan.Scan, source.Commit),
+                Files = [.. plan.Scan.Files.Select(Describe)],
                 Missing =
                     [.. inspection.MissingShards.Union(
                         HuggingFaceCache.ListUnfinished(source.Path).Select(DescribeUnfinished))],
@@ -58,27 +63,10 @@ internal static class ModelFolderReader
         }
     }
 
-    private static ImmutableArray<DiscoveredModelFile> ListFiles(FolderScanResult scan, string commit)
-    {
-        var known = HuggingFaceCommitFileList.Load(scan.Root, commit)?.Files.ToDictionary(
-            file => file.Path, file => file.Sha256) ?? [];
-        return
-        [
-            .. scan.Files.Select(file => new DiscoveredModelFile(
-                file.Path, file.FullPath, file.Bytes, file.Bytes <= MaxHashedBytes
-                    ? Hash256.Compute(SmallFileReader.ReadBytes(file.FullPath)).ToString()
-                    : known.GetValueOrDefault(file.Path) ?? GetBlobHash(file.FullPath))),
-        ];
-    }
-
-    /// <summary>
-    /// Returns the SHA-256 of a file in a Hugging Face cache, taken from the name of the blob it links to. Follows only
-    /// one link, because the blob may itself link to a differently named file.
-    /// </summary>
-    private static string GetBlobHash(string path) =>
-        new FileInfo(path).LinkTarget is { } target && Hash256.TryParseHex(Path.GetFileName(target), out _)
-            ? Path.GetFileName(target)
-            : "";
+    private static DiscoveredModelFile Describe(ScannedFile file) => new(
+        file.Path, file.FullPath, file.Bytes, file.Bytes <= MaxHashedBytes
+            ? Hash256.Compute(SmallFileReader.ReadBytes(file.FullPath)).ToString()
+            : file.Checksums is [{ IsAdvisory: false, Hex.Length: 2 * Hash256.Size } known, ..] ? known.Hex : "");
 
     private static ImmutableArray<string> ListBrokenLinks(string path) => !Directory.Exists(path) ? [] :
     [

@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
+using WeightSwarm.Node.Import.Add;
 using WeightSwarm.Node.Networking.HuggingFace;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.Platform.Runtime;
@@ -11,7 +12,11 @@ namespace WeightSwarm.Node.Import.Adopt;
 /// <summary>Whether a local model is known not to be public, and its licence on Hugging Face.</summary>
 /// <param name="PrivateReason">Why the model is not public, as a phrase to follow its name; may be empty.</param>
 /// <param name="Licence">The SPDX identifier that Hugging Face gives for the model's commit; may be empty.</param>
-internal sealed record ModelVisibilityAndLicence(string PrivateReason = "", string Licence = "");
+internal sealed record ModelVisibilityAndLicence(string PrivateReason = "", string Licence = "")
+{
+    /// <summary>Whether Hugging Face has a repository of that name, with the model's commit if that is known.</summary>
+    public bool Exists { get; init; }
+}
 
 /// <summary>
 /// Finds the local models that are known not to be public: those from a private WeightSwarm network that this node
@@ -26,8 +31,8 @@ internal sealed class ModelVisibilityChecker(
 
     /// <summary>
     /// Checks whether each model is private; null models are skipped. Without an access token, only the models that
-    /// need a licence are looked up, because Hugging Face then does not distinguish private repositories from deleted
-    /// ones.
+    /// need a licence or have a guessed name are looked up, because Hugging Face then does not distinguish private
+    /// repositories from deleted ones.
     /// </summary>
     public async Task<ModelVisibilityAndLicence[]> CheckAsync(
         IReadOnlyList<DiscoveredModel?> models, Func<DiscoveredModel, bool> needsLicence, SurveyRequest request,
@@ -49,11 +54,13 @@ internal sealed class ModelVisibilityChecker(
             {
                 if (results[i].PrivateReason.Length > 0 || models[i] is not { Name.Length: > 0 } model
                     || !IsFromHub(model)) return;
-                var commit = needsLicence(model) ? GitCommitProofVerifier.GetCommitId(model.Revision) : null;
-                if (request.Token.Length == 0 && commit is null) return;
+                var commit = needsLicence(model) || model.IsNameGuessed
+                    ? GitCommitProofVerifier.GetCommitId(model.Revision) : null;
+                if (request.Token.Length == 0 && commit is null && !model.IsNameGuessed) return;
                 using var own = new CancellationTokenSource(_timeout, clock.Time);
                 var timeout = request.Token.Length == 0 ? licenceTimeout : own;
                 results[i] = await QueryHubAsync(model.Name, commit, request, timeout.Token, stop);
+                if (!needsLicence(model)) results[i] = results[i] with { Licence = "" };
             });
         return results;
     }
@@ -63,7 +70,7 @@ internal sealed class ModelVisibilityChecker(
             || entry.Bytes == model.Bytes && entry.Files == model.Files.Length;
 
     private static bool IsFromHub(DiscoveredModel model) =>
-        model.OllamaName.Length == 0 || PrivateModelDetector.IsPublicHost(model.OllamaName.Split('/')[0]);
+        model.OllamaName.Length == 0 || GitCloneReader.IsPublicHost(model.OllamaName.Split('/')[0]);
 
     private async Task<ModelVisibilityAndLicence> QueryHubAsync(
         string name, string? commit, SurveyRequest request, CancellationToken timeout, CancellationToken cancellation)
@@ -83,9 +90,9 @@ internal sealed class ModelVisibilityChecker(
                 };
             var model = await ReadAsync("");
             if (model.IsGated) access = new ModelVisibilityAndLicence("is gated on Hugging Face");
-            if (commit is null) return access;
             // The licence may have changed since the cached commit.
-            if (model.Commit != commit) model = await ReadAsync(commit);
+            if (commit is not null && model.Commit != commit) model = await ReadAsync(commit);
+            access = access with { Exists = commit is null || model.Commit == commit };
             if (model.Commit != commit || model.Licences.IsEmpty) return access;
             var card = LicenceNameParser.ParseCard(model.Licences, model.LicenceName);
             return access with { Licence = card.Licence ?? "" };

@@ -1,3 +1,5 @@
+using WeightSwarm.Node.Import.Add;
+
 namespace WeightSwarm.Node.Import.Adopt;
 
 /// <summary>Ollama's full name for a model: HOST/NAMESPACE/MODEL:TAG.</summary>
@@ -13,7 +15,7 @@ internal sealed record OllamaModelName(string Host, string Namespace, string Mod
     public bool IsInDefaultRegistry => Host == DefaultRegistry;
 
     /// <summary>Whether the host is Ollama's own registry or a known public hub.</summary>
-    public bool IsPublic => IsInDefaultRegistry || PrivateModelDetector.IsPublicHost(Host);
+    public bool IsPublic => IsInDefaultRegistry || GitCloneReader.IsPublicHost(Host);
 
     /// <summary>The name as Ollama lists it, without the default host and namespace.</summary>
     public string ShortName =>

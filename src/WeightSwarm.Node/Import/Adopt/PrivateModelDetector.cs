@@ -8,8 +8,6 @@ namespace WeightSwarm.Node.Import.Adopt;
 /// </summary>
 internal static class PrivateModelDetector
 {
-    private static readonly string[] _publicHosts = ["huggingface.co", "hf.co", "modelscope.cn", "hf-mirror.com"];
-
     private static readonly string[] _trainingFiles =
         ["trainer_state.json", "training_args.bin", "optimizer.pt", "optimizer.bin", "scheduler.pt"];
 
@@ -17,7 +15,8 @@ internal static class PrivateModelDetector
     public static string Explain(AddModelPlan plan)
     {
         var (root, files) = (plan.Scan.Root, plan.Scan.Files);
-        if (GitCloneReader.ReadRemote(root) is { } remote && !IsPublic(remote))
+        if (GitCloneReader.ReadRemote(root) is { } remote
+            && !GitCloneReader.IsPublicHost(GitCloneReader.GetHost(remote)))
             return "was cloned from a server that may be private";
         if (plan.Revision.Length > 0)
         {
@@ -30,13 +29,4 @@ internal static class PrivateModelDetector
         if (files.Any(file => _trainingFiles.Contains(Path.GetFileName(file.Path)))) return "was trained here";
         return root.Contains("/imported-models/", StringComparison.Ordinal) ? "was imported into LM Studio" : "";
     }
-
-    public static bool IsPublicHost(string host) => Array.Exists(_publicHosts, known =>
-        host.Equals(known, StringComparison.OrdinalIgnoreCase)
-            || host.EndsWith($".{known}", StringComparison.OrdinalIgnoreCase));
-
-    // A remote is a URL or has git's user@host:path form.
-    private static bool IsPublic(string remote) => IsPublicHost(
-        remote.Contains("://", StringComparison.Ordinal) && Uri.TryCreate(remote, UriKind.Absolute, out var url)
-            ? url.Host : remote.Split(':')[0].Split('@')[^1]);
 }

@@ -61,7 +61,8 @@ internal sealed class GitCommitCatalogueMatcher(
     {
         foreach (var entry in plan.Partial) await RecordAsync(entry, ModelFileSetCompleteness.Selection, cancellation);
         if (plan is { IsPreserved: true, Known: { } known }
-            && known.Completeness is ModelFileSetCompleteness.Unknown or ModelFileSetCompleteness.Unconfirmed)
+            && (known.Completeness is ModelFileSetCompleteness.Unknown or ModelFileSetCompleteness.Unconfirmed
+                || known.Completeness == ModelFileSetCompleteness.Commit && plan.IsCompleteCommit))
         {
             var extent = plan.IsCompleteCommit ? ModelFileSetCompleteness.Commit : ModelFileSetCompleteness.Selection;
             plan = plan with { Known = await RecordAsync(known, extent, cancellation) };
@@ -80,6 +81,9 @@ internal sealed class GitCommitCatalogueMatcher(
     internal async Task RecordAliasesAsync(
         HuggingFaceAddPlan plan, CancellationToken cancellation, CatalogueEntry? added = null)
     {
+        // The download can turn out to equal an older entry, if the files that it lacked contain secrets.
+        if (added is not null && plan.Partial.Any(older => older.ModelId == added.ModelId))
+            added = await RecordAsync(added, ModelFileSetCompleteness.Commit, cancellation);
         var entry = added ?? await FindAsync(plan, plan.Revision, cancellation);
         if (plan.Model.Aliases is { } seen && entry?.Model == plan.Model.Name)
             await _aliases.RecordSameFilesAsync(entry, plan.Model.Commit, seen, cancellation);
@@ -111,13 +115,14 @@ internal sealed class GitCommitCatalogueMatcher(
     private async Task<CatalogueEntry> RecordAsync(
         CatalogueEntry entry, ModelFileSetCompleteness extent, CancellationToken cancellation)
     {
-        if (entry.Completeness == extent) return entry;
+        var updated = entry with { Completeness = extent };
+        if (extent == ModelFileSetCompleteness.Commit) updated = updated with { KeepsHiddenFiles = true };
+        if (updated == entry) return entry;
         using var key = await keys.FindForModelAsync(entry.Model, cancellation);
         if (key is null || !(await catalogue.GetAuthorsAsync(entry, cancellation)).Contains(key.Author.Id))
             return entry;
-        entry = entry with { Completeness = extent };
-        await catalogue.WriteAsync(key, entry, cancellation);
-        return entry;
+        await catalogue.WriteAsync(key, updated, cancellation);
+        return updated;
     }
 
     private static bool HasSameSize(CatalogueEntry entry, HuggingFaceModel model) =>
@@ -133,6 +138,7 @@ internal sealed class GitCommitCatalogueMatcher(
         return wanted.All(file => listed.TryGetValue(file.Path, out var listedFile)
             ? listedFile.Bytes == file.Bytes && (file.Sha256.Length == 0 || file.Sha256 == listedFile.Sha256.ToString())
             : wasCompared && entry.Files < wanted.Length && file.Bytes <= SecretScanner.MaxSearchedBytes
-                && !SecretScanner.IsEssential(file.Path));
+                && !SecretScanner.IsEssential(file.Path)
+                && (entry.KeepsHiddenFiles || !ModelFileFilter.WasSkippedByName(file.Path)));
     }
 }

@@ -2,6 +2,7 @@ using WeightSwarm.Core.Content.Formats;
 using WeightSwarm.Core.Content.Metadata;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Import.Add;
+using WeightSwarm.Node.Import.Add.Scanning;
 using WeightSwarm.Node.Networking.HuggingFace;
 using WeightSwarm.Node.Platform.Runtime;
 
@@ -38,24 +39,37 @@ internal sealed record HuggingFaceAddPlan(
     /// <summary>Whether the plan downloads every file of the commit.</summary>
     public bool IsCompleteCommit => Revision == Model.Commit;
 
-    /// <summary>Selects the files and determines the name and licence.</summary>
+    /// <summary>The selected files that are not downloaded.</summary>
+    public ImmutableArray<SkippedPath> Skipped { get; init; } = [];
+
+    /// <summary>
+    /// Selects the files and determines the name and licence. <paramref name="required"/> lists the files without which
+    /// the file in the URL does not load.
+    /// </summary>
     /// <exception cref="CommandException">No files are selected, or the licence is invalid.</exception>
     public static HuggingFaceAddPlan Create(
-        HuggingFaceAddRequest request, HuggingFaceModelReference choice, HuggingFaceModel model)
+        HuggingFaceAddRequest request, HuggingFaceModelReference choice, HuggingFaceModel model,
+        IEnumerable<string>? required = null)
     {
-        var notes = new List<string>();
-        // Leave out the same files as `add` does for a folder, so that a commit gives the same model either way.
-        var modelFiles = model.Files.Where(file => !ModelFileFilter.IsSkippedByDefault(file.Path)).ToImmutableArray();
-        if (modelFiles.Length < model.Files.Length)
-            notes.Add("files left out by default: " + FormatNames(model.Files.Except(modelFiles)));
-        var wanted = SelectFiles(request, choice, modelFiles);
+        var selected = SelectFiles(request, choice, model.Files, required ?? []);
+        var (kept, skipped) = ModelFolderScanner.Select(
+            selected.Select(file => (file.Path, file.Bytes)),
+            AddModelPlan.CreateFilter([], request.Exclude).WithReleased(selected.Select(file => file.Path)));
+        var keptPaths = kept.Select(file => file.Path).ToHashSet();
+        var wanted = selected.RemoveAll(file => !keptPaths.Contains(file.Path));
+        List<string> notes =
+        [
+            .. ExcludedFileMessages.Format(skipped), .. FileFilterPatternCheck.WarnOfUnused(request.Exclude, skipped),
+            .. ExcludedFileMessages.DescribeDuplicates(kept),
+        ];
         var paths = new PathCollisionDetector();
         foreach (var file in wanted.OrderBy(file => file.Path, Comparer<string>.Create(ModelPath.Compare)))
             if (paths.Add(file.Path) is { } collision)
                 throw CommandException.Usage(
                     "unsuitable", $"{model.Name} has conflicting paths: {collision}; choose one with --files");
         if (wanted.Sum(file => file.Bytes) == 0)
-            throw CommandException.Usage("empty", $"{model.Name} has no data to preserve");
+            throw CommandException.Usage(
+                "empty", string.Join("; ", notes.Prepend($"{model.Name} has no data to preserve")));
         var (listed, licenceProblem) = GetLicence(model);
         var given = AddModelPlan.ParseLicence(request.Licence);
         if (given.Length > 0 && listed.Length > 0 && !AddModelPlan.IsSameLicence(given, listed))
@@ -68,15 +82,15 @@ internal sealed record HuggingFaceAddPlan(
             notes.Add(
                 "Hugging Face serves this model only to those who accept its terms; once it is in the network, " +
                 "anyone can download it");
-        if (request.Files.Count == 0 && wanted.Length < modelFiles.Length)
+        if (request.Files.Count == 0 && selected.Length < model.Files.Length)
             notes.Add(
-                $"the {(choice.Tag.Length > 0 ? "quantisation" : "URL")} selects {wanted.Length} of " +
-                $"{modelFiles.Length} files; to get them all, run 'add' with just {model.Name}");
-        var revision = wanted.Length == modelFiles.Length ? model.Commit
+                $"the {(choice.Tag.Length > 0 ? "quantisation" : "URL")} selects {selected.Length} of " +
+                $"{model.Files.Length} files; to get them all, run 'add' with just {model.Name}");
+        var revision = wanted.Length == model.Files.Length ? model.Commit
             : CommitSubsetRevisionName.GetRevision(model.Commit, wanted.Select(file => file.Path));
         return new HuggingFaceAddPlan(
             choice, model with { Files = wanted }, revision, given.Length > 0 ? given : listed, [.. notes])
-        { LicenceProblem = licenceProblem };
+        { LicenceProblem = licenceProblem, Skipped = skipped };
     }
 
     private static (string Licence, string Problem) GetLicence(HuggingFaceModel model)
@@ -87,13 +101,15 @@ internal sealed record HuggingFaceAddPlan(
     }
 
     private static ImmutableArray<HuggingFaceFile> SelectFiles(
-        HuggingFaceAddRequest request, HuggingFaceModelReference choice, ImmutableArray<HuggingFaceFile> files)
+        HuggingFaceAddRequest request, HuggingFaceModelReference choice, ImmutableArray<HuggingFaceFile> files,
+        IEnumerable<string> required)
     {
         List<string> paths = [.. files.Select(file => file.Path)];
         var selected = new HashSet<string>(StringComparer.Ordinal);
         if (request.Files.Count > 0) selected.UnionWith(SelectByPatterns(request, files).Select(file => file.Path));
         if (choice.Tag.Length > 0) selected.UnionWith(SelectByTag(choice, paths));
-        if (selected.Count == 0) selected.UnionWith(CompanionFileFinder.SelectPath(paths, choice.Path));
+        if (selected.Count == 0)
+            selected.UnionWith(CompanionFileFinder.SelectPath(paths, choice.Path).Concat(required));
         return selected.Count > 0 || choice.Path.Length == 0 ? files.RemoveAll(file => !selected.Contains(file.Path))
             : throw CommandException.Usage(
                 "no-such-file",

@@ -45,7 +45,10 @@ internal sealed class HuggingFaceAddPlanner(
         var reader = new HuggingFaceModelReader(client, choice, access.Token.Length > 0) { RefsClient = refsClient };
         var model = await reader.ReadAsync(cancellation);
         if (model.IsGated && client.IsTokenRejected) throw HuggingFaceErrors.GatedWithRejectedToken(choice);
-        var plan = HuggingFaceAddPlan.Create(request, choice, model);
+        var inspector = new HuggingFaceModelInspector(client, choice, model);
+        var plan = HuggingFaceAddPlan.Create(request, choice, model, await inspector.ListRequiredAsync(cancellation));
+        if (!request.Force && request.Files.Count + choice.Path.Length == 0)
+            await inspector.CheckHasWeightsAsync(reader, cancellation);
         if (model.IsGated) await CheckTermsAcceptedAsync(client, plan, cancellation);
         plan = await commits.CompareAsync(plan, cancellation);
         if (plan.Known is null)
@@ -55,12 +58,24 @@ internal sealed class HuggingFaceAddPlanner(
             access with { Token = "" });
     }
 
-    /// <summary>Asks Hugging Face or its mirror which other models the model being added depends on.</summary>
-    public async Task<RelatedModels> GetRelatedAsync(HuggingFaceLookupResult found, CancellationToken cancellation)
+    /// <summary>Adds notes about missing files to a plan, and finds the other models that it depends on.</summary>
+    public async Task<(HuggingFaceAddPlan Plan, RelatedModels Related)> PreviewAsync(
+        HuggingFaceLookupResult found, CancellationToken cancellation)
     {
-        using var client = CreateClient(found.Plan.Choice, found.Access, waitForRateLimit: null);
-        return await new HuggingFaceDependencyReader(client, found.Plan.Choice.Hub, clock)
-            .ReadAsync(found.Plan.Model, cancellation);
+        var plan = found.Plan;
+        using var client = CreateClient(plan.Choice, found.Access, waitForRateLimit: null);
+        var related = await new HuggingFaceDependencyReader(client, plan.Choice.Hub, clock)
+            .ReadAsync(plan.Model, cancellation);
+        try
+        {
+            var missing = await new HuggingFaceModelInspector(client, plan.Choice, plan.Model)
+                .DescribeMissingAsync(cancellation);
+            return (plan with { Notes = plan.Notes.AddRange(missing) }, related);
+        }
+        catch (CommandException e)
+        {
+            return (plan with { Notes = plan.Notes.Add($"not checked for missing files: {e.Message}") }, related);
+        }
     }
 
     /// <summary>

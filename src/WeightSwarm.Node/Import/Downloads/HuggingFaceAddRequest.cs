@@ -16,6 +16,9 @@ internal sealed record HuggingFaceAddRequest(
     string Model, string Revision, string Hub, string Endpoint, IReadOnlyCollection<string> Files, string Licence,
     int Copies, bool Force, string Token)
 {
+    /// <summary>Patterns of files to leave out, even if <see cref="Files"/> selects them.</summary>
+    public IReadOnlyCollection<string> Exclude { get; init; } = [];
+
     /// <summary>The proxy environment variables (such as HTTPS_PROXY) of the user's <c>add</c> command.</summary>
     public ProxyEnvironmentVariables Proxy { get; init; } = ProxyEnvironmentVariables.None;
 

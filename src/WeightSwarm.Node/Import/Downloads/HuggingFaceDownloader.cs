@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Content.Formats;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Import.Add;
@@ -39,6 +40,8 @@ internal sealed class HuggingFaceDownloader(
         {
             Origin = model.IsGated || !IsAllowedOrigin(filesUrl) ? "" : filesUrl,
             HubModel = model,
+            Released = new(model.Files.Select(file => new ReleasedFile(file.Path, model.Commit, FileChecksum.FromEtag(
+                file.Sha256.Length > 0 ? file.Sha256 : file.GitId, "the server's file list")))),
             Extent = stored.Revision == model.Commit
                 ? ModelFileSetCompleteness.Commit : ModelFileSetCompleteness.Selection,
             FetchProof = (commit, paths, ended) => _commits.FetchAsync(

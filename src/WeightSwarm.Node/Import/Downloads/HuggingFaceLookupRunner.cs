@@ -37,7 +37,7 @@ internal sealed class HuggingFaceLookupRunner(
                 jobs.Forget(job);
             }
         }
-        return (found.Plan, await planner.GetRelatedAsync(found, cancellation));
+        return await planner.PreviewAsync(found, cancellation);
     }
 
     /// <summary>
@@ -67,7 +67,7 @@ internal sealed class HuggingFaceLookupRunner(
     private static Task ThrowRateLimit(TimeSpan wait, CancellationToken _) => throw new RateLimitedException(wait);
 
     private static StoredHuggingFaceLookup ToStoredLookup(HuggingFaceAddRequest request) =>
-        new(request.Model, request.Revision, [.. request.Files]);
+        new(request.Model, request.Revision, [.. request.Files]) { Exclude = [.. request.Exclude] };
 
     private static StoredDownloadJob CreateStoredJob(HuggingFaceAddPlan plan, HuggingFaceAddRequest request) => new(
         0, plan.Name.ToString(), plan.Revision, plan.Choice.Hub.ToString(), plan.Licence, request.Copies, request.Force,
@@ -131,7 +131,7 @@ internal sealed class HuggingFaceLookupRunner(
         var request = new HuggingFaceAddRequest(
             lookup.Model, lookup.Revision, stored.Hub, Endpoint: "", lookup.Files, stored.Licence, stored.Copies,
             stored.Force, Token: "")
-        { Proxy = job.Access.Proxy };
+        { Proxy = job.Access.Proxy, Exclude = lookup.Exclude ?? [] };
         return RunLookupAsync(job, request, TimeSpan.Zero, cancellation);
     }
 

@@ -76,6 +76,10 @@ internal sealed record StoredDownloadJob(
 /// <param name="Files">Patterns of the files to download; empty for all files.</param>
 internal sealed record StoredHuggingFaceLookup(string Model, string Revision, IReadOnlyList<string> Files)
 {
+    /// <summary>Patterns of files to leave out; null in a job that an older version saved.</summary>
+    public IReadOnlyList<string>? Exclude { get; init; }
+
     public bool IsSame(StoredHuggingFaceLookup? other) =>
-        other is not null && Model == other.Model && Revision == other.Revision && Files.SequenceEqual(other.Files);
+        other is not null && Model == other.Model && Revision == other.Revision && Files.SequenceEqual(other.Files)
+        && (Exclude ?? []).SequenceEqual(other.Exclude ?? []);
 }

@@ -31,6 +31,8 @@ internal sealed class ModelFileInspector(
             Path = path,
             Bytes = bytes.Length,
             Kind = kind,
+            Listed = kind != ModelFileKind.Other || !ChecksumListParser.IsList(path) ? []
+                : [.. ChecksumListParser.Parse(path, bytes.Read(0, ChecksumListParser.MaxBytes)).Select(l => l.Path)],
             Hazards = [.. _hazards, .. finding.Hazards],
         };
     }
@@ -122,6 +124,8 @@ internal sealed class ModelFileInspector(
         {
             Architecture = parser.Architecture,
             Quantisation = parser.Quantisation,
+            Components =
+                Path.GetFileName(path) == "model_index.json" ? [.. parser.Components.Select(GetSiblingPath)] : [],
             Note = parser.Error is { } fault ? $"cannot be read: offset {fault.Offset}: {fault.Message}" : "",
         };
     }
@@ -199,7 +203,7 @@ internal sealed class ModelFileInspector(
         return response is null ? null : $"it contains {response} instead; download the actual file";
     }
 
-    private string GetSiblingPath(string name) => path[..(path.LastIndexOf('/') + 1)] + name;
+    private string GetSiblingPath(string name) => ModelPath.GetFolder(path) + name;
 
     private void Run(StreamingFileParser parser) =>
         StreamingParserRunner.Run(bytes, parser, bytes.Length, cancellation);

@@ -10,12 +10,16 @@ internal static class ModelFileProblemFormatter
     public static IEnumerable<string> Format(ModelInspectionResult inspection) =>
     [
         .. Truncate(inspection.Errors.Select(f => $"broken file, added as it is: {f}")),
-        .. Truncate(inspection.MissingShards.Select(path => $"missing: '{path}'")),
+        .. FormatMissing(inspection),
         .. Truncate(inspection.Hazards.Where(h => h.Label != ModelSafetyLabels.ContainsPickle)
             .Concat(inspection.Hazards.Where(h => h.Label == ModelSafetyLabels.ContainsPickle))
             .DistinctBy(h => h.File).Select(h => $"{h.Label}: '{h.File}' {h.Reason}")),
         .. Truncate(inspection.Notes),
     ];
+
+    public static IEnumerable<string> FormatMissing(ModelInspectionResult inspection) =>
+        Truncate(inspection.MissingShards.Select(path => $"missing: '{path}'"))
+            .Concat(inspection.LacksWeights ? ["warning: there are no weights among these files"] : []);
 
     private static List<string> Truncate(IEnumerable<string> notes)
     {

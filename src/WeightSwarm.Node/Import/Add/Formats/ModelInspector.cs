@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Content.Formats;
+using WeightSwarm.Core.Content.Metadata;
 using WeightSwarm.Node.Import.Add.Scanning;
 
 namespace WeightSwarm.Node.Import.Add.Formats;
@@ -25,8 +26,26 @@ internal static class ModelInspector
             if (!findings.ContainsKey(file.Path))
                 findings[file.Path] = Inspect(file.Path, [file], GetQuantisation(file.Path, findings), cancellation);
         return ModelInspectionResult.Combine(
-            [.. scan.Files.Select(file => findings[file.Path])], ListSiblingNames(scan));
+            [.. scan.Files.Select(file => file.IsReleased ? MarkReleased(findings[file.Path]) : findings[file.Path])],
+            ListSiblingNames(scan));
     }
+
+    /// <summary>
+    /// Inspects a file before its model is downloaded. Without <paramref name="content"/>, only the name is used.
+    /// </summary>
+    public static FileInspectionResult InspectRemote(string path, long bytes, ReadOnlyMemory<byte>? content = null)
+    {
+        if (content is not { } data)
+            return MarkReleased(new() { Path = path, Bytes = bytes, Kind = ModelFileClassifier.Classify(path, []) });
+        using var reader = FileRangeReader.FromMemory(data);
+        return MarkReleased(new ModelFileInspector(path, reader, new QuantisationConfig(), 0, default).Inspect());
+    }
+
+    // Junk in a commit is preserved, but macOS's "._model.safetensors" is not a broken weight file.
+    private static FileInspectionResult MarkReleased(FileInspectionResult file) =>
+        ModelFileFilter.Default.GetSkipReason(file.Path, file.Bytes) == FileSkipReason.Junk
+            ? new() { Path = file.Path, Bytes = file.Bytes, Hazards = file.Hazards, IsReleased = true }
+            : file with { IsReleased = true };
 
     /// <summary>Parses a GGUF file's header; null if the file cannot be read.</summary>
     public static GgufParser? ReadGgufHeader(ScannedFile file, CancellationToken cancellation)
@@ -63,7 +82,7 @@ internal static class ModelInspector
     private static QuantisationConfig GetQuantisation(
         string path, SortedDictionary<string, FileInspectionResult> findings)
     {
-        var folder = path[..(path.LastIndexOf('/') + 1)];
+        var folder = ModelPath.GetFolder(path);
         return findings.GetValueOrDefault(folder + "config.json")?.Quantisation
             ?? findings.GetValueOrDefault("config.json")?.Quantisation ?? new QuantisationConfig();
     }

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Microsoft.Win32.SafeHandles;
+using WeightSwarm.Core.Content.Formats;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Import.Add.Scanning;
 using WeightSwarm.Node.State.Store;
@@ -15,6 +16,7 @@ internal sealed class FileHashState(ScannedFile file, long pieceLength, Memory<b
 {
     private readonly int _pieces = (int)PieceLength.CountPieces(file.Bytes, pieceLength);
     private IncrementalHash? _fileHash;
+    private ChecksumVerifier? _verifier;
     private byte[] _layer = [];
     private Hash256 _root;
     private int _pendingHashes;
@@ -28,20 +30,29 @@ internal sealed class FileHashState(ScannedFile file, long pieceLength, Memory<b
     /// <summary>SHA-256 of the file; valid once it has been read.</summary>
     public Hash256 Sha256 { get; private set; }
 
+    /// <summary>The recorded checksums that the file does not match; valid once it has been read.</summary>
+    public ImmutableArray<FileChecksum> Mismatches { get; private set; } = [];
+
     public void Start(SafeFileHandle handle)
     {
         Handle = handle;
         _fileHash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        _verifier = new ChecksumVerifier(file);
         if (_pieces > 1) _layer = new byte[_pieces * Hash256.Size];
         _pendingHashes = _pieces + 1;
     }
 
-    public void AppendToFileHash(ReadOnlySpan<byte> block) => _fileHash!.AppendData(block);
+    public void AppendToFileHash(ReadOnlySpan<byte> block)
+    {
+        _fileHash!.AppendData(block);
+        _verifier!.Append(block);
+    }
 
     /// <summary>Finishes the file's SHA-256; true if all of the file's hashes are now known.</summary>
     public bool FinishFileHash()
     {
         Sha256 = new Hash256(_fileHash!.GetHashAndReset());
+        Mismatches = _verifier!.Finish(Sha256);
         IsRead = true;
         Dispose();
         return Interlocked.Decrement(ref _pendingHashes) == 0;
@@ -62,12 +73,14 @@ internal sealed class FileHashState(ScannedFile file, long pieceLength, Memory<b
         v1.ToArray(), _layer);
 
     /// <summary>
-    /// Loads cached hashes, so the file need not be read. False if they cover another number of pieces.
+    /// Loads cached hashes, so the file need not be read. False if they cover another number of pieces, or do not
+    /// confirm all recorded checksums.
     /// </summary>
     public bool TryRestore(CachedFileHashes saved)
     {
         var layer = _pieces > 1 ? _pieces * Hash256.Size : 0;
         if (saved.PiecesV1.Length != v1.Length || saved.Layer.Length != layer) return false;
+        if (!ChecksumVerifier.ListUnconfirmed(file, saved.Sha256).IsEmpty) return false;
         saved.PiecesV1.CopyTo(v1);
         (Sha256, _root, _layer, IsRead) = (saved.Sha256, saved.Root, saved.Layer, true);
         return true;
@@ -83,7 +96,8 @@ internal sealed class FileHashState(ScannedFile file, long pieceLength, Memory<b
     public void Dispose()
     {
         _fileHash?.Dispose();
+        _verifier?.Dispose();
         Handle?.Dispose();
-        (_fileHash, Handle) = (null, null);
+        (_fileHash, _verifier, Handle) = (null, null, null);
     }
 }

@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Content.Formats;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Import.Add.Scanning;
@@ -15,6 +16,9 @@ internal sealed record HashedModel(
 
     /// <summary>Number of bytes already hashed by an earlier run.</summary>
     public long ReusedBytes { get; init; }
+
+    /// <summary>The recorded checksums that the files do not match.</summary>
+    public ImmutableArray<(string Path, FileChecksum Checksum)> Mismatches { get; init; } = [];
 
     /// <summary>Each file's Merkle root and piece layer (BEP 52).</summary>
     internal IReadOnlyList<HashedFile> HashedFiles { get; init; } = [];

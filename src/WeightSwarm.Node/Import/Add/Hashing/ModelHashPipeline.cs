@@ -1,4 +1,5 @@
 using System.Buffers;
+using WeightSwarm.Core.Content.Formats;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Import.Add.Scanning;
 using WeightSwarm.Node.Platform.Linux;
@@ -76,6 +77,9 @@ internal sealed class ModelHashPipeline
     public IReadOnlyList<HashedFile> GetHashedFiles() => [.. _files.Select(file => file.ToHashedFile())];
 
     public IReadOnlyList<Hash256> GetSha256Hashes() => [.. _files.Select(file => file.Sha256)];
+
+    public IEnumerable<(string Path, FileChecksum Checksum)> GetMismatches() =>
+        _files.SelectMany(file => file.Mismatches.Select(checksum => (file.File.Path, checksum)));
 
     public IEnumerable<CachedFileHashes> GetJournalEntries() => _files.Select(file => file.ToJournalEntry());
 

@@ -79,6 +79,7 @@ internal sealed class ModelHasher
         return new ModelHashResult(ModelHashStatus.Complete, "", new HashedModel(bytes, built.Metainfo, manifest, files)
         {
             ReusedBytes = pipeline.ReusedBytes,
+            Mismatches = [.. pipeline.GetMismatches()],
             HashedFiles = hashed,
             PiecesV1 = pipeline.PiecesV1,
         });

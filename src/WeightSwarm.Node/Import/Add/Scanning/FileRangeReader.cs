@@ -16,7 +16,7 @@ internal sealed class FileRangeReader : IDisposable
     private FileRangeReader(IEnumerable<FileSegment> segments, CachedFileHandle open) =>
         (_segments, _open) = ([.. segments], open);
 
-    private readonly record struct FileSegment(string Path, long Offset, long Bytes);
+    private readonly record struct FileSegment(string Path, long Offset, long Bytes, ReadOnlyMemory<byte>? Data = null);
 
     public long Length => _segments.Sum(segment => segment.Bytes);
 
@@ -30,6 +30,10 @@ internal sealed class FileRangeReader : IDisposable
         foreach (var segment in reader._segments) reader._open.SwitchTo(segment.Path);
         return reader;
     }
+
+    /// <summary>Returns a view of a file that was downloaded into memory.</summary>
+    public static FileRangeReader FromMemory(ReadOnlyMemory<byte> data) =>
+        new([new FileSegment("", 0, data.Length, data)], new CachedFileHandle());
 
     /// <summary>Returns a view of a range, truncated at the end of the data.</summary>
     public FileRangeReader Slice(long offset, long bytes)
@@ -54,7 +58,10 @@ internal sealed class FileRangeReader : IDisposable
             if (offset < segment.Bytes)
             {
                 var count = (int)Math.Min(buffer.Length, segment.Bytes - offset);
-                return RandomAccess.Read(_open.SwitchTo(segment.Path), buffer[..count], segment.Offset + offset);
+                if (segment.Data is not { } data)
+                    return RandomAccess.Read(_open.SwitchTo(segment.Path), buffer[..count], segment.Offset + offset);
+                data.Span.Slice((int)(segment.Offset + offset), count).CopyTo(buffer);
+                return count;
             }
             offset -= segment.Bytes;
         }

@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Content.Formats;
 using WeightSwarm.Core.Content.Metadata;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Store;
@@ -12,6 +13,12 @@ internal sealed record ScannedFile(string Path, string FullPath, FileChangeStamp
 {
     /// <summary>Whether the file is in the model only because the owner included it explicitly.</summary>
     public bool IsIncluded { get; init; }
+
+    /// <summary>Whether the file is known to be in the publisher's commit.</summary>
+    public bool IsReleased { get; init; }
+
+    /// <summary>The checksums to verify while the file is hashed.</summary>
+    public ImmutableArray<FileChecksum> Checksums { get; init; } = [];
 
     /// <summary>
     /// A description of a credential found in this file; usually null. Such a file stays in the model only if the model
@@ -63,16 +70,13 @@ internal sealed record FolderScanResult(
     public ImmutableArray<ScannedFile> Spare { get; init; } = [];
 
     /// <summary>
-    /// Whether the scan found all the given files. Files that scans skip by default, and files skipped for containing
-    /// credentials, count as found.
+    /// Whether the scan found all the given files. A file that was skipped for containing credentials counts as found,
+    /// unless the model needs it.
     /// </summary>
-    internal bool HasAll(IEnumerable<string> paths)
-    {
-        var present = Files.Select(file => file.Path)
-            .Concat(SkippedPaths.Where(item => item.Kind == FileSkipReason.Secret).Select(item => item.Path))
-            .ToHashSet();
-        return paths.All(path => present.Contains(path) || ModelFileFilter.IsSkippedByDefault(path));
-    }
+    internal bool HasAll(IEnumerable<string> paths) => SkippedPaths
+        .Where(item => item is { Kind: FileSkipReason.Secret, Content.Length: > 0 }).Select(item => item.Path)
+        .Where(path => !SecretScanner.IsEssential(path)).Concat(Files.Select(file => file.Path)).ToHashSet()
+        .IsSupersetOf(paths);
 
     /// <summary>Returns a copy of the scan that selects only the given paths, where they exist.</summary>
     internal FolderScanResult WithFiles(IReadOnlySet<string> paths)

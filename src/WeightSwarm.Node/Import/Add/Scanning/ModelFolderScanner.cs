@@ -42,6 +42,16 @@ internal sealed class ModelFolderScanner(string root, ModelFileFilter filter)
         return scan.BuildResult(cancellation);
     }
 
+    /// <summary>Selects from the file list of a hub or torrent what a scan of the download would, by name.</summary>
+    public static (ImmutableArray<(string Path, long Bytes)> Files, ImmutableArray<SkippedPath> Skipped) Select(
+        IEnumerable<(string Path, long Bytes)> files, ModelFileFilter? filter = null)
+    {
+        var byReason = files.ToLookup(file => (filter ?? ModelFileFilter.Default).GetSkipReason(file.Path, file.Bytes));
+        var skipped = byReason.Where(same => same.Key is not null)
+            .SelectMany(same => same.Select(file => new SkippedPath(file.Path, same.Key!.Value)));
+        return ([.. byReason[null]], [.. skipped]);
+    }
+
     private FolderScanResult ScanFolder(CancellationToken cancellation)
     {
         var waiting = new Stack<PendingFolder>([new PendingFolder("", false)]);
@@ -83,7 +93,10 @@ internal sealed class ModelFolderScanner(string root, ModelFileFilter filter)
     /// <summary>Processes a directory entry; returns it if it is a folder to list.</summary>
     private PendingFolder? VisitEntry(string full, string path)
     {
-        if (filter.GetSkipReason(path) is { } kind)
+        // An excluded path is not touched, because it may be a link to a hung mount.
+        long? bytes = !filter.IsExcluded(path) && FileChangeStamp.Read(full) is { Kind: not FileKind.Folder } file
+            ? file.Bytes : null;
+        if (filter.GetSkipReason(path, bytes) is { } kind)
         {
             _leftOut.Add(new SkippedPath(path, kind));
             return kind == FileSkipReason.Excluded ? null : VisitLeftOut(full, path);
@@ -144,7 +157,7 @@ internal sealed class ModelFolderScanner(string root, ModelFileFilter filter)
         if (_files.Count == Metainfo.MaxFiles)
             return FailAsUnsuitable(
                 $"'{root}' has more than {Metainfo.MaxFiles} files; pack some of them into an archive");
-        _files.Add(new ScannedFile(path, full, stamp));
+        _files.Add(new ScannedFile(path, full, stamp) { IsReleased = filter.IsReleased(path) });
         return null;
     }
 
@@ -164,7 +177,7 @@ internal sealed class ModelFolderScanner(string root, ModelFileFilter filter)
                 var isIncluded = filter.IsIncluded(file.Path);
                 if (secret is null || isIncluded)
                 {
-                    var isForeign = isIncluded && (secret is not null || ModelFileFilter.IsSkippedByDefault(file.Path));
+                    var isForeign = isIncluded && (secret is not null || ModelFileFilter.WasSkippedByName(file.Path));
                     _files[kept++] = isForeign ? file with { IsIncluded = true } : file;
                     continue;
                 }
@@ -190,6 +203,10 @@ internal sealed class ModelFolderScanner(string root, ModelFileFilter filter)
     private FolderScanResult BuildResult(CancellationToken cancellation)
     {
         RemoveSecrets(cancellation);
+        var stray = filter.ListStray(_files.ConvertAll(file => file.Path)).ToHashSet();
+        _leftOut.AddRange(stray.Select(path => new SkippedPath(path, FileSkipReason.Junk)));
+        _spare.AddRange(_files.Where(file => stray.Contains(file.Path)));
+        _files.RemoveAll(file => stray.Contains(file.Path));
         _files.Sort((a, b) => ModelPath.Compare(a.Path, b.Path));
         _spare.Sort((a, b) => ModelPath.Compare(a.Path, b.Path));
         _leftOut.Sort((a, b) => ModelPath.Compare(a.Path, b.Path));

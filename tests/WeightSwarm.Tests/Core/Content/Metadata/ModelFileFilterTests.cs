@@ -9,17 +9,37 @@ public sealed class ModelFileFilterTests
     [InlineData(".env.local")]
     [InlineData(".netrc")]
     [InlineData(".ssh")]
-    [InlineData("server.pem")]
+    [InlineData("server.p12")]
     [InlineData("TLS.KEY")]
     [InlineData("id_rsa")]
     [InlineData("id_ed25519.pub")]
-    [InlineData("id_work")]
+    [InlineData(".bash_history")]
+    [InlineData(".openai_key")]
+    [InlineData(".npmrc")]
+    [InlineData(".git-credentials")]
     [InlineData("credentials.json")]
     public void SecretFile_IsSkippedAtAnyDepth(string name)
     {
         Assert.Equal(FileSkipReason.Secret, ModelFileFilter.Default.GetSkipReason(name));
         Assert.Equal(FileSkipReason.Secret, ModelFileFilter.Default.GetSkipReason($"a/b/{name}"));
-        Assert.True(ModelFileFilter.IsSecret($"a/{name}/b"));
+    }
+
+    [Theory]
+    [InlineData(".ssh/config", 10, true)]
+    [InlineData("a/.aws/b", 1 << 20, true)]
+    [InlineData(".cache/tls.key", 10, true)]
+    [InlineData("attention.key", 1 << 20, false)]
+    [InlineData("attention.key/0.0", 10, false)]
+    public void Secret_DependsOnFoldersAndSize(string path, long bytes, bool isSecret) =>
+        Assert.Equal(isSecret, ModelFileFilter.IsSecret(path, bytes));
+
+    [Fact]
+    public void ReleasedFile_IsKeptWhateverItsName_ButItsNeighboursAreNot()
+    {
+        var filter = new ModelFileFilter([], ["*.pyc"]).WithReleased([".env", ".github/a", "a.pyc", "a/.GIT/config"]);
+
+        Assert.All([".env", ".github", ".github/a"], path => Assert.Null(filter.GetSkipReason(path)));
+        Assert.All([".github/b", "a/.env", "a.pyc", "a/.GIT/config"], p => Assert.NotNull(filter.GetSkipReason(p)));
     }
 
     [Theory]
@@ -27,6 +47,7 @@ public sealed class ModelFileFilterTests
     [InlineData("._model.safetensors")]
     [InlineData(".git")]
     [InlineData(".gitignore")]
+    [InlineData(".model.safetensors.a1B2c3")]
     [InlineData(".cache")]
     [InlineData(".huggingface")]
     [InlineData("Thumbs.db")]
@@ -52,6 +73,11 @@ public sealed class ModelFileFilterTests
     [InlineData(".gitattributes")]
     [InlineData("model-00001-of-00002.safetensors")]
     [InlineData("id_to_label.json")]
+    [InlineData("weights/.metadata")]
+    [InlineData("layer.0/.zarray")]
+    [InlineData(".zmetadata")]
+    [InlineData("id/id_ID/voice.onnx")]
+    [InlineData("cacert.pem")]
     [InlineData("tokens.txt")]
     [InlineData("tokenizer.json")]
     [InlineData("README.md")]
@@ -82,7 +108,7 @@ public sealed class ModelFileFilterTests
         Assert.NotNull(new ModelFileFilter([pattern], []).GetSkipReason(path));
 
     [Theory]
-    [InlineData("*.pem", "a/server.pem")]
+    [InlineData("*.key", "a/server.key")]
     [InlineData("id_*", "id_rsa")]
     [InlineData(".*", ".env")]
     [InlineData("a/.e*", "a/.env")]

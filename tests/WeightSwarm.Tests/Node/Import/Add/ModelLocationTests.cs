@@ -102,14 +102,14 @@ public sealed class ModelLocationTests : IDisposable
         RunGit("add", ".");
         RunGit("-c", "user.name=a", "-c", "user.email=a@example.org", "commit", "-qm", "first");
         Assert.Equal("org/Cloned", ModelLocation.FindAll(_folder.Path("clone"), "")[0].Name);
-        Assert.Equal(40, GitCloneReader.FindCommit(ModelFolderScanner.Run(_folder.Path("clone")))?.Length);
+        Assert.Equal(40, FindCommit("clone")?.Length);
         RunGit("worktree", "add", "-q", _folder.Path("second"), "HEAD");
         Assert.Equal("org/Cloned", ModelLocation.FindAll(_folder.Path("second"), "")[0].Name);
-        Assert.Equal(40, GitCloneReader.FindCommit(ModelFolderScanner.Run(_folder.Path("second")))?.Length);
+        Assert.Equal(40, FindCommit("second")?.Length);
         RunGit("remote", "set-url", "origin", "file:///srv/git/m.git");
         Assert.Equal("", ModelLocation.FindAll(_folder.Path("clone"), "")[0].Name);
         File.WriteAllBytes(file, [1, 2, 3, 4]);
-        Assert.Null(GitCloneReader.FindCommit(ModelFolderScanner.Run(_folder.Path("clone"))));
+        Assert.Null(FindCommit("clone"));
     }
 
     [Fact]
@@ -119,9 +119,9 @@ public sealed class ModelLocationTests : IDisposable
         _folder.Write("org/m/.cache/huggingface/download/w.bin.metadata", [.. System.Text.Encoding.ASCII.GetBytes(
             $"{Commit}\nabcd\n{DateTimeOffset.UnixEpoch.AddYears(99).ToUnixTimeSeconds()}.25\n")]);
         Assert.Equal("org/m", ModelLocation.FindAll(_folder.Path("org/m"), "")[0].Name);
-        Assert.Equal(Commit, HuggingFaceDownloadMetadata.FindCommit(ModelFolderScanner.Run(_folder.Path("org/m"))));
+        Assert.Equal(Commit, FindCommit("org/m"));
         File.SetLastWriteTimeUtc(file, DateTime.UnixEpoch.AddYears(100));
-        Assert.Null(HuggingFaceDownloadMetadata.FindCommit(ModelFolderScanner.Run(_folder.Path("org/m"))));
+        Assert.Null(FindCommit("org/m"));
     }
 
     [Theory]
@@ -130,12 +130,17 @@ public sealed class ModelLocationTests : IDisposable
     [InlineData("anywhere/Tiny-8B", "acme/Tiny-8B-GGUF and other/Small", "")]
     [InlineData("anywhere/Tiny-8B", "acme/Tiny-8B or mirror/Tiny-8B", "")]
     [InlineData("org/m", "", "")]
+    [InlineData("voices/Tiny-8B", "hf download acme/Tiny-8B --local-dir voices/Tiny-8B", "acme/Tiny-8B")]
+    [InlineData("pretrained_models/Tiny-8B", "load('pretrained_models/Tiny-8B')", "")]
     public void FindAll_OrdinaryFolder_InfersOnlyAnUnambiguousName(string path, string card, string name)
     {
         _folder.Write($"{path}/w.bin", [1]);
         _folder.Write($"{path}/README.md", System.Text.Encoding.UTF8.GetBytes(card));
         Assert.Equal(name, ModelLocation.FindAll(_folder.Path(path), "")[0].Name);
     }
+
+    private string? FindCommit(string path) =>
+        ReleasedFiles.Read(_folder.Path(path)).FindCommit(ModelFolderScanner.Run(_folder.Path(path)));
 
     private void WriteSnapshot(string repository, string commit)
     {

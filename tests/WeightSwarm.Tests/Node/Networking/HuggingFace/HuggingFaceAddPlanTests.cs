@@ -11,12 +11,12 @@ public class HuggingFaceAddPlanTests
     private const string Commit = "5fa94bdc1dc1f1b2c0e8d1c8e4a0e5a7d8b1c2d3";
 
     [Fact]
-    public void Commit_IsFilteredLikeAFolder()
+    public void Commit_KeepsEveryFile()
     {
         var plan = CreatePlan([]);
         Assert.Equal(Commit, plan.Revision);
-        Assert.Equal([".gitattributes", "README.md", "a/m-Q4.gguf", "a/m-Q8.gguf"], GetPaths(plan));
-        Assert.Contains(plan.Notes, note => note.Contains(".env", StringComparison.Ordinal));
+        Assert.Equal([".env", ".gitattributes", "README.md", "a/m-Q4.gguf", "a/m-Q8.gguf"], GetPaths(plan));
+        Assert.Empty(plan.Notes);
     }
 
     [Fact]
