@@ -171,6 +171,7 @@ internal static class DaemonServices
         .AddSingleton<IDiagnosticSource, VersionDiagnostics>()
         .AddSingleton<IDiagnosticSource, AuditDiagnostics>()
         .AddSingleton<IDiagnosticSource, ModelDiagnostics>()
+        .AddSingleton<IDiagnosticSource, OmittedFileDiagnostics>()
         .AddSingleton<IDiagnosticSource, SettingDiagnostics>()
         .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<DonatedFolderConfigApplier>())
         .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<StartupNetworkJoiner>())
