@@ -28,11 +28,6 @@ public static partial class GgufQuantisationSelector
         return found is null ? [] : [.. found];
     }
 
-    /// <summary>Returns all shards of the GGUF file at a path, in order; empty if it is not a GGUF file.</summary>
-    public static ImmutableArray<string> SelectShards(IEnumerable<string> paths, string path) => IsGguf(path)
-        ? [.. paths.Where(other => IsGguf(other) && GetStem(other) == GetStem(path)).Order(StringComparer.Ordinal)]
-        : [];
-
     /// <summary>
     /// Returns the vision projector to use with a quantisation: that of the same precision, or else the 16-bit one, or
     /// else the first. Returns null if the repository has none.

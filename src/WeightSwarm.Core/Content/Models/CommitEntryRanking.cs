@@ -9,7 +9,11 @@ public static class CommitEntryRanking
     public static ImmutableArray<CatalogueEntry> SelectBest(ImmutableArray<CatalogueEntry> entries)
     {
         var byCommit = entries.ToLookup(GetKey);
-        return entries.RemoveAll(entry => byCommit[GetKey(entry)].Any(other => Supersedes(other, entry)));
+        // Outside a commit, an entry gives way only to the one that adds its hidden files.
+        var completed = entries.Where(entry => entry.KeepsHiddenFiles && !ModelName.IsCommit(GetKey(entry).Revision))
+            .ToLookup(entry => (entry.Model, entry.Revision));
+        return entries.RemoveAll(entry => byCommit[GetKey(entry)].Any(other => Supersedes(other, entry))
+            || !entry.KeepsHiddenFiles && completed[(entry.Model, entry.Revision)].Any(one => one.Files > entry.Files));
     }
 
     /// <summary>

@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Content.Formats;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Import.Add.Formats;
 using WeightSwarm.Node.Import.Add.Hashing;
@@ -139,7 +140,7 @@ internal sealed class ModelAdder(
         PendingModelAdd add, CatalogueEntry entry, ModelInspectionResult inspection, HashedModel model,
         CancellationToken cancellation)
     {
-        var notes = BuildNotes(add, inspection, model);
+        var notes = BuildNotes(add, RecordedChecksums.Check(inspection, model, force: true), model);
         entry = await _publisher.JoinAsync(add, entry, model, cancellation, notes);
         notes.AddRange(IgnoredOptionMessages.Format(
             entry, add.Charter.Policy.Copies, add.Request.Copies, add.Origin,
@@ -243,6 +244,9 @@ internal sealed class ModelAdder(
             : plan with
             {
                 Completes = manifest,
+                // Under the same revision, the complete model takes over the older entry's name.
+                Revision = plan.Revision.Length == 0 && GitCommitProofVerifier.GetCommitId(entry.Revision) is null
+                    ? entry.Revision : plan.Revision,
                 Licence = plan.Licence.Length > 0 ? plan.Licence : entry.Licence,
                 Notes = [.. plan.Notes, $"{lacks}; the complete model is added as a separate entry"],
             };

@@ -53,7 +53,6 @@ internal sealed class OmittedFileDiagnostics(SwarmCoreWorkQueue inbox, NodeStore
             $"The founder or a curator completes it with `weightswarm add {omission.Arguments}`");
     }
 
-    // A revision that is derived from the content changes when files are added.
     private static bool Completes(CatalogueEntry other, CatalogueEntry entry) =>
         other.KeepsHiddenFiles && other.Files > entry.Files && other.Bytes >= entry.Bytes
         && (other.ProofHash is not null || entry.ProofHash is null)
@@ -88,11 +87,10 @@ internal sealed class OmittedFileDiagnostics(SwarmCoreWorkQueue inbox, NodeStore
         if (folder is null || !SmallFileReader.ListTree(folder).Except(paths).All(ModelFileFilter.WasSkippedByName))
             return null;
         var scan = ModelFolderScanner.Run(folder, ReleasedFiles.Read(folder).ApplyTo(ModelFileFilter.Default));
-        var isDerived = entry.ManifestHash.ToString().StartsWith(entry.Revision, StringComparison.Ordinal);
         return Create(
             scan.Files.Select(file => file.Path).Except(paths),
-            $"{ShellQuoting.Quote(folder)} --name {ShellQuoting.Quote(entry.Model)}"
-                + (isDerived ? "" : $" --revision {ShellQuoting.Quote(entry.Revision)}"));
+            $"{ShellQuoting.Quote(folder)} --name {ShellQuoting.Quote(entry.Model)} " +
+            $"--revision {ShellQuoting.Quote(entry.Revision)}");
     }
 
     private static Omission? Create(IEnumerable<string> paths, string arguments) =>
