@@ -11,7 +11,7 @@ public sealed class FileSelectionTests
     [Fact]
     public async Task Hub_ReportsDuplicatesAndGaps_AndSelectsWhatAFileNeeds()
     {
-        await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
+        await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1, timings: "real");
         var folder = swarm.At("hub");
         foreach (var path in new[] { "model-a.safetensors", "model-b.safetensors", "original/m.safetensors" })
             GeneratedRepository.WriteWeights(folder, path, new Random(1));
@@ -40,7 +40,7 @@ public sealed class FileSelectionTests
     [Fact]
     public async Task Hub_CommitWithoutWeights_IsRejected_UnlessOtherModelsCanUseIt()
     {
-        await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
+        await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1, timings: "real");
         GeneratedRepository.Write(swarm.At("empty"), "measurement.json", "{}");
         GeneratedRepository.Write(swarm.At("words"), "tokenizer.json", "{}");
         await using var hub = await HubUnderTest.StartAsync(
@@ -51,12 +51,15 @@ public sealed class FileSelectionTests
 
         Assert.Equal("measurement.json", await AddAsync(swarm, "add", "org/empty", "--hub", hub.Url, "--force"));
         Assert.Equal("tokenizer.json", await AddAsync(swarm, "add", "org/words", "--hub", hub.Url));
+
+        hub.Branches["4_0bpw"] = GeneratedRepository.Create("org/words", swarm.At("branch"), new Random(1));
+        (await swarm[0].RunAsync("add", "org/words", "--hub", hub.Url)).Failed(2, "no-weights", "add org/words@4_0bpw");
     }
 
     [Fact]
     public async Task NameOfAParentFolder_IsPublishedOnlyIfConfirmed()
     {
-        await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
+        await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1, timings: "real");
         var repository = GeneratedRepository.Create("org/m", swarm.At("hub"), new Random(1));
         await using var hub = await HubUnderTest.StartAsync(repository);
         var wrong = GeneratedRepository.WaitUntilClosed(repository.ToLocalFolder(swarm.At("voices", "m")));
@@ -103,7 +106,7 @@ public sealed class FileSelectionTests
     [Fact]
     public async Task FailedChecksum_IsRejectedEachTime_AndMarkedAsBrokenIfForced()
     {
-        await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
+        await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1, timings: "real");
         GeneratedRepository.WriteWeights(swarm.At("m"), "m.safetensors", new Random(1));
         GeneratedRepository.Write(swarm.At("m"), "checklist.chk", $"{new string('0', 32)}  m.safetensors\n");
         string[] add = ["add", GeneratedRepository.WaitUntilClosed(swarm.At("m")), "--name", "o/m", "--licence", "MIT"];

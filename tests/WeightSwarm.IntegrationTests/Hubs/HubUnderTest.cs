@@ -76,6 +76,9 @@ internal sealed class HubUnderTest : IAsyncDisposable
     /// <summary>Maps the old names of renamed models to their current names.</summary>
     public ConcurrentDictionary<string, string> Renamed { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>Branches other than main, by name. Only their metadata is served.</summary>
+    public ConcurrentDictionary<string, HubRepository> Branches { get; } = new(StringComparer.Ordinal);
+
     /// <summary>The token that unlocks gated models.</summary>
     public string Token { get; set; } = "hf_open";
 
@@ -107,6 +110,12 @@ internal sealed class HubUnderTest : IAsyncDisposable
         var parts = target.Trim('/').Split('/').Select(Uri.UnescapeDataString).ToArray();
         var task = parts switch
         {
+            ["api", "models", _, _, "refs"] when !Branches.IsEmpty => context.Response.WriteAsJsonAsync(
+                new { branches = Branches.Select(one => new { name = one.Key, targetCommit = one.Value.Commit }) }),
+            ["api", "models", _, _, "revision", var at] when Branches.TryGetValue(at, out var branch) =>
+                context.Response.WriteAsJsonAsync(branch.GetInfo()),
+            ["api", "models", _, _, "tree", var at] when Branches.Values.FirstOrDefault(one => one.Commit == at) is
+                HubRepository branch => context.Response.WriteAsJsonAsync(branch.Paths.Select(branch.GetEntry)),
             ["api", "models", var org, var model, "tree", ..] => ServeTreeAsync(context, $"{org}/{model}"),
             ["api", "models", var org, var model] => ServeInfoAsync(context, $"{org}/{model}", "main"),
             ["api", "models", var org, var model, "revision", var at] => ServeInfoAsync(context, $"{org}/{model}", at),
