@@ -4,7 +4,7 @@ using WeightSwarm.IntegrationTests.Daemon.Support;
 
 namespace WeightSwarm.IntegrationTests.Loading;
 
-/// <summary>What the endpoint tells huggingface_hub about a model that has no commit proof.</summary>
+/// <summary>Tests the replies to huggingface_hub for a model that has no commit proof.</summary>
 public sealed class ModelDescriptionTests
 {
     [Fact]

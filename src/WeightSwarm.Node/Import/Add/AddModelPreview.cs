@@ -17,6 +17,6 @@ internal sealed record AddModelPreview(
     /// <summary>The models that the model card and configuration refer to; null if <c>Problem</c> is set.</summary>
     public RelatedModels? Related { get; init; }
 
-    /// <summary>What <c>add</c> would find in the files; null if the model is held or cannot be added.</summary>
+    /// <summary>The result of inspecting the files; null if the model is held or cannot be added.</summary>
     public ModelInspectionResult? Inspection { get; init; }
 }

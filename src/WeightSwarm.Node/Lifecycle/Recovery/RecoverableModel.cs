@@ -17,7 +17,7 @@ internal sealed record RecoverableModel(Hash256 Id, IReadOnlyList<string> Folder
 {
     private static readonly EcdsaVerifier _verifier = new();
 
-    /// <summary>What shows that a copy of a catalogue entry is undamaged, from weakest to strongest.</summary>
+    /// <summary>Evidence that a copy of a catalogue entry is undamaged, from weakest to strongest.</summary>
     private enum Evidence { None, Readme, Signature }
 
     /// <summary>The usable copies of this model's catalogue entry, the most reliable first; may be empty.</summary>
