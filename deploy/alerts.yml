@@ -1,5 +1,5 @@
-# Rules for Prometheus: it tells you when the node is down, which no node can do itself. The job is called weightswarm;
-# docs/reference/metrics.md shows the lines for prometheus.yml.
+# Prometheus alerting rules. Unlike a node's own notifications, they can report that the node is down. They expect the
+# job name weightswarm; docs/reference/metrics.md shows the lines for prometheus.yml.
 groups:
   - name: weightswarm
     rules:

@@ -17,7 +17,7 @@ as_root() {
   fi
 }
 
-# The .NET SDK that global.json asks for, or a message that says how to get it.
+# Checks for the .NET SDK that global.json requires, and fails with installation advice if it is missing.
 need_dotnet() {
   export DOTNET_NOLOGO=1 DOTNET_CLI_TELEMETRY_OPTOUT=1
   local wanted
@@ -28,7 +28,7 @@ need_dotnet() {
     fail "the .NET SDK here ($(cd / && dotnet --version)) does not satisfy $root/global.json: install version $wanted"
 }
 
-# Bytes for people, in SI units: 1.5 MB.
+# Formats a byte count in SI units, such as 1.5 MB.
 human_bytes() {
   awk -v bytes="$1" 'BEGIN {
     split("B kB MB GB TB PB", unit); i = 1

@@ -3,7 +3,7 @@
 
 out=$root/out
 
-# The version of Directory.Build.props, and the time of a commit that is no release: the newer one is an upgrade.
+# Sets $version from Directory.Build.props. An untagged commit appends its time, so that a later one is an upgrade.
 read_version() {
   version=$(sed -n 's/.*<Version>\(.*\)<.*/\1/p' "$root/Directory.Build.props")
   [ -n "$version" ] || fail "Directory.Build.props names no version"
@@ -54,7 +54,7 @@ install_program() {
 make_deb() {
   stage_program
   local tree=$scratch/deb share=$scratch/deb/usr/share shell file libraries
-  # Debian requires an address. The project has none, and .invalid is reserved for saying so.
+  # Debian requires an address. The project has none, so the default uses the reserved domain .invalid.
   local maintainer="The WeightSwarm contributors <${DEBEMAIL:-maintainers@weightswarm.invalid}>"
   [[ ${DEBEMAIL:-} != *'<'* ]] || maintainer=$DEBEMAIL
   install_program "$tree"
@@ -120,7 +120,7 @@ make_image() {
   "$root/deploy/packages" --image
   stage_program
   local name=localhost/weightswarm tag=${version/+/-} base=$scratch/image/base added=$scratch/image/weightswarm
-  # Its own storage, so that the build leaves nothing in the caller's. podman limits the length of the runroot.
+  # Use separate storage, so that the build leaves nothing in the caller's. podman limits the length of the runroot.
   runroot=$(mktemp --directory)
   trap 'rm -rf "$runroot"; chmod --recursive u+w "$scratch"; rm -rf "$scratch"' EXIT
   local podman=(podman --root "$scratch/storage" --runroot "$runroot" --tmpdir "$runroot/tmp" --storage-driver vfs
@@ -128,7 +128,7 @@ make_image() {
   umask 022
   say "Downloading Debian's libraries for the image"
   extract_debian "$base" "$architecture" libssl3 libstdc++6 zlib1g ca-certificates tzdata git dash coreutils
-  # What the packages' scripts would have done.
+  # Stand in for the packages' maintainer scripts, which did not run.
   cat "$base"/usr/share/ca-certificates/mozilla/*.crt >"$base/etc/ssl/certs/ca-certificates.crt"
   printf '%s\n' root:x:0:0::/:/bin/sh weightswarm:x:1000:1000::/state:/bin/sh >"$base/etc/passwd"
   printf '%s\n' root:x:0: weightswarm:x:1000: >"$base/etc/group"

@@ -10,10 +10,10 @@ seen=            # the counts that watch_health printed last
 
 title() { printf '\n== %s\n' "$*"; }
 
-# Milliseconds of the clock; whatever the locale puts between seconds and their fraction.
+# Prints Unix time in milliseconds, whatever the locale's decimal separator.
 now_ms() { local time=${EPOCHREALTIME//[!0-9]/}; echo $((time / 1000)); }
 
-# Milliseconds as seconds: 12.3 s.
+# Formats milliseconds as seconds, such as 12.3 s.
 seconds() { printf '%d.%d s' $(($1 / 1000)) $(($1 % 1000 / 100)); }
 since() { seconds $(($(now_ms) - $1)); }
 started=$(now_ms)
@@ -26,7 +26,7 @@ cli() { local node=$1; shift; "$program" --state "$(state_of "$node")" --json "$
 # A field of a JSON document on stdin; an absent field is an error.
 field() { jq --exit-status --raw-output "$1"; }
 
-# until_true SECONDS WHAT COMMAND...: repeats COMMAND until it succeeds; says what was waited for when it does not.
+# until_true SECONDS WHAT COMMAND...: repeats COMMAND until it succeeds, or fails with WHAT after the timeout.
 until_true() {
   local deadline=$((SECONDS + $1)) what=$2; shift 2
   until "$@"; do
@@ -60,7 +60,7 @@ prepare_model() {
   patience=$((60 + bytes / 10000000))
 }
 
-# Two copies beside the one in place, the repaired and the restored one; the killed holder's bytes stay until the end.
+# Space is needed for two replicas, the repaired one and the restored files. The killed holder's data is not freed.
 # A volume keeps a reserve of 2 %, at most 5 GiB, that no donation uses.
 check_room() {
   local free size reserve needed
@@ -109,7 +109,7 @@ donate_everywhere() {
 
 add_model() {
   title "Adding the model on node 1, in place"
-  # --force: whatever folder is given is preserved; the notes say which of its weight files are broken.
+  # --force accepts any folder; the notes list its broken weight files.
   cli 1 add "$folder" --name $model --licence LicenseRef-try --force >"$temporary/added.json"
   added=$(now_ms)
   jq --raw-output '(.model | "\(.name) \(.info_hash_v2[0:12]): \(.files) files"), .notes[]' \
@@ -208,7 +208,7 @@ restore_on_the_bystander() {
   echo "$restored, after $time_to_restore"
 }
 
-# The SHA-256 and the path of every file below a folder, in one order for all.
+# Prints the SHA-256 and path of every file below a folder, in a locale-independent order.
 fingerprints() { (cd "$1" && find -L . -type f -print0 | LC_ALL=C sort -z | xargs -0 sha256sum --zero | tr '\0' '\n'); }
 
 compare_files() {

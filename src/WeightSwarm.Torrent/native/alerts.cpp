@@ -43,7 +43,7 @@ public:
     }
 
 private:
-    // Things that go wrong, and things of the session.
+    // Converts errors and session-level alerts.
     void trouble(lt::alert* alert)
     {
         using namespace lt;
@@ -122,14 +122,14 @@ private:
 
     void port_mapped(lt::portmap_alert const& alert)
     {
-        // Over IPv6 a router opens ports and changes none.
+        // Over IPv6, a router only opens ports and does not translate them.
         if (alert.map_protocol == lt::portmap_protocol::tcp && alert.local_address.is_v4())
             port(WS_ALERT_PORT_MAPPED, alert).b = alert.external_port;
     }
 
     void resume_data(lt::save_resume_data_alert const& alert)
     {
-        // The trees hold 32 bytes for every 16 KiB; what is needed of them is in the metainfo's piece layers.
+        // The Merkle trees take 32 bytes per 16 KiB, and the metainfo's piece layers already have the needed hashes.
         auto params = alert.params;
         params.merkle_trees.clear();
         params.merkle_tree_mask.clear();
@@ -189,8 +189,8 @@ void report_removed(ws_session& session)
     }
 }
 
-// Returns when to look again whether libtorrent has let go of the removed torrents; zero if there are none. The
-// interval grows, because a torrent on a hung volume may stay for days.
+// Returns the delay until the next check of whether libtorrent has released the removed torrents, or zero if there are
+// none. The interval grows, because a torrent on a hung volume may stay for days.
 std::chrono::milliseconds get_removal_poll(ws_session& session)
 {
     using namespace std::chrono;

@@ -1,5 +1,5 @@
-// See cut_files.hpp. libtorrent's storage is given another list of files than the torrent has: the same bytes in the
-// same order, cut at the ends of slices. Errors name a file by its number, which is put right on the way back.
+// See cut_files.hpp. libtorrent's storage gets a different file list from the torrent's: the same bytes in the same
+// order, split at slice boundaries. File indexes in errors are mapped back to the torrent's files.
 #include "cut_files.hpp"
 #include "read_ahead.hpp"
 
@@ -20,7 +20,7 @@ using priorities = lt::aux::vector<lt::download_priority_t, lt::file_index_t>;
 
 struct cut_layout {
     lt::file_storage files;
-    // For each of these files, the torrent's own that it is a part of.
+    // For each stored file, the index of the torrent's file that contains it.
     std::vector<lt::file_index_t> whole;
 
     lt::storage_error of_whole(lt::storage_error error) const
@@ -31,7 +31,7 @@ struct cut_layout {
         return error;
     }
 
-    // A torrent may have fewer priorities than files: the others have the usual one.
+    // A torrent may have fewer priorities than files; the remaining files get the default.
     priorities of_parts(priorities const& of_files) const
     {
         priorities parts;
@@ -71,7 +71,7 @@ std::shared_ptr<cut_layout const> cut(lt::file_storage const& files, int pieces_
     auto layout = std::make_shared<cut_layout>();
     layout->files.set_piece_length(files.piece_length());
     for (auto const file : files.file_range()) {
-        // Between the files of a torrent without pad files there may be room that belongs to none.
+        // A torrent without pad files may have gaps between its files.
         auto const gap = files.file_offset(file) - layout->files.total_size();
         if (gap > 0)
             add(*layout, file, files.name() + "/.pad/" + std::to_string(gap), gap, lt::file_storage::flag_pad_file);
@@ -81,7 +81,7 @@ std::shared_ptr<cut_layout const> cut(lt::file_storage const& files, int pieces_
     return layout;
 }
 
-// All calls come from libtorrent's network thread, and so do the answers.
+// All calls and all handlers run on libtorrent's network thread.
 class cutting_disk final : public lt::disk_interface {
 public:
     cutting_disk(std::unique_ptr<lt::disk_interface> inner, std::shared_ptr<ws::cut_folders const> folders)
@@ -162,7 +162,7 @@ public:
         std::function<void(lt::status_t, lt::storage_error const&)> handler) override
     {
         if (auto const layout = layout_of(storage)) {
-            // Only whole files could be links to those of another torrent.
+            // Only unsplit files can be linked to those of another torrent.
             links.clear();
             handler = [layout, then = std::move(handler)](lt::status_t status, lt::storage_error const& e) {
                 then(status, layout->of_whole(e));
@@ -186,7 +186,7 @@ public:
             });
     }
 
-    // This library moves, renames and deletes no files by way of libtorrent.
+    // This library never moves, renames or deletes files through libtorrent.
     void async_move_storage(lt::storage_index_t storage, std::string p, lt::move_flags_t flags,
         std::function<void(lt::status_t, std::string const&, lt::storage_error const&)> handler) override
     {

@@ -1,6 +1,6 @@
-// Files that lie in parts on the disk. Some file systems (exFAT, FAT) give a file all of its length at once, however
-// little of it is written. There a file that belongs to several slices becomes a folder of its name, with one file for
-// each slice: path/slice-00012. libtorrent goes on to see whole files.
+// Storage for file systems without sparse files (exFAT, FAT), which allocate a file's full length however little is
+// written. A file that spans several slices is stored as a folder of the same name, with one file per slice:
+// path/slice-00012. libtorrent still sees whole files.
 #pragma once
 
 #include <cstdint>
@@ -13,10 +13,10 @@
 
 namespace ws {
 
-// Which save folders hold cut files, and how many pieces a slice has there. May be used from any thread.
+// The save folders that store split files, with the number of pieces per slice in each. Thread-safe.
 class cut_folders {
 public:
-    // Zero pieces: the files there are whole.
+    // Zero pieces means that the folder's files are not split.
     void set(std::string const& save_folder, int pieces_per_slice);
     int pieces_per_slice(std::string const& save_folder) const;
 
@@ -25,7 +25,7 @@ private:
     std::map<std::string, int> pieces_;
 };
 
-// libtorrent's own storage, with cut files in those folders.
+// Wraps libtorrent's default storage so that it splits the files in those folders.
 lt::disk_io_constructor_type with_cut_files(std::shared_ptr<cut_folders const> folders);
 
 } // namespace ws

@@ -1,4 +1,4 @@
-// Exceptions become ws_error here, and buffers are handed out and freed.
+// Converts exceptions to ws_error, and allocates and frees the buffers returned to the caller.
 #include "internal.hpp"
 
 #include <cstdlib>

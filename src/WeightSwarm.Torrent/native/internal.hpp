@@ -1,4 +1,4 @@
-// What the files of this library share. Nothing here crosses the ABI.
+// Declarations shared within this library. None of them is part of the ABI.
 #pragma once
 
 #include "cut_files.hpp"
@@ -28,7 +28,7 @@
 #include <libtorrent/torrent_handle.hpp>
 #include <libtorrent/torrent_info.hpp>
 
-// Never defined: a torrent's userdata is its tag, dressed as a pointer to this.
+// Never defined: a torrent's userdata is its tag, cast to a pointer to this type.
 struct ws_tag;
 
 namespace ws {
@@ -58,7 +58,7 @@ struct ws_session {
     std::condition_variable alerts_ready;
     bool signalled = false;
 
-    // What the last pop handed out. Only the thread that pops touches these.
+    // The results of the last ws_pop_alerts. Only the thread that pops alerts may access them.
     std::vector<lt::alert*> popped;
     std::vector<ws_alert> alerts;
     std::deque<std::vector<char>> storage;
@@ -70,14 +70,14 @@ constexpr auto alert_categories = lt::alert_category::error | lt::alert_category
     | lt::alert_category::storage | lt::alert_category::piece_progress | lt::alert_category::port_mapping
     | lt::alert_category::dht_operation | lt::alert_category::peer | lt::alert_category::connect;
 
-// An error of this library itself; its message is the whole story.
+// An error raised by this library rather than by libtorrent. It has only a message.
 struct failure : std::runtime_error {
     using std::runtime_error::runtime_error;
 };
 
 void fill_error(ws_error* out, std::exception_ptr cause) noexcept;
 
-// Runs body; turns an exception into an error. The body answers a value of zero or more.
+// Runs body, which must return zero or more, and converts any exception to a ws_error.
 template <typename Body>
 std::int32_t guarded(ws_error* error, Body&& body) noexcept
 {
@@ -116,10 +116,10 @@ lt::settings_pack parse_settings(std::string_view lines);
 // Adds a torrent under a tag. May be called on the network thread.
 void add(ws_session& session, std::uint64_t tag, lt::add_torrent_params params);
 
-// The torrent, or a failure that names the tag.
+// Returns the torrent with this tag. Throws ws::failure if there is none.
 lt::torrent_handle find(ws_session* session, std::uint64_t tag);
 
-// Reads a metainfo as this library wants it: info and piece layers only, and nothing in it that harms 2.0.8.
+// Loads only a metainfo's info dictionary and piece layers. Rejects input that is unsafe for libtorrent 2.0.8.
 std::shared_ptr<lt::torrent_info> load_metainfo(ws_span metainfo);
 
 } // namespace ws

@@ -1,4 +1,4 @@
-// Torrents of others: what a magnet link leaves out, and the trackers that they name.
+// Third-party torrents: fetching the metainfo of a magnet link, and adding trackers.
 #include "internal.hpp"
 
 #include <libtorrent/add_torrent_params.hpp>
@@ -13,7 +13,7 @@ int32_t ws_magnet_add(ws_session* session, uint64_t tag, ws_span magnet, ws_erro
     return ws::guarded(error, [&] {
         auto const text = ws::text_of(magnet);
         auto params = lt::parse_magnet_uri(lt::string_view(text.data(), text.size()));
-        // Nothing of the files is wanted, and below that path nothing can be made.
+        // No file data is requested, and nothing can be created below the save path.
         params.flags = lt::torrent_flags::default_dont_download | lt::torrent_flags::duplicate_is_error;
         params.save_path = "/dev/null";
         ws::add(*session, tag, std::move(params));

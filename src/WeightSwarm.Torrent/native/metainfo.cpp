@@ -1,5 +1,5 @@
-// Metainfo coming in. The engine sees the info dictionary and the piece layers, and nothing else of a .torrent: no
-// trackers, no web seeds, no DHT nodes.
+// Metainfo parsing. The engine sees only a .torrent's info dictionary and piece layers, never its trackers, web seeds
+// or DHT nodes.
 #include "internal.hpp"
 
 #include <libtorrent/bdecode.hpp>

@@ -1,4 +1,4 @@
-// A hybrid metainfo as libtorrent itself builds it, from hashes that the caller has computed.
+// Builds a hybrid metainfo with libtorrent, from hashes that the caller has computed.
 #include "internal.hpp"
 
 #include <libtorrent/bencode.hpp>
@@ -19,7 +19,7 @@ void set_v1_hashes(lt::create_torrent& torrent, ws_span hashes)
     }
 }
 
-// libtorrent puts files in its own order and adds pad files: hashes are found again by path.
+// libtorrent reorders the files and adds pad files, so hashes are looked up by path.
 void set_v2_hashes(lt::create_torrent& torrent, std::map<std::string, ws_span> const& by_path)
 {
     auto const& files = torrent.files();

@@ -18,15 +18,15 @@ struct file_range {
     std::int64_t bytes;
 };
 
-// So much is read at once: long beside a jump of the head. Larger pieces are read part by part.
+// The maximum size of one read-ahead, large enough to amortise a seek. Larger pieces are read in several parts.
 constexpr std::int64_t part_bytes = 4 << 20;
-// The system takes no more in one call than it would read ahead by itself, which is this much on most disks.
+// The kernel limits each request to its own read-ahead window, which has this size on most disks.
 constexpr std::int64_t step = 128 << 10;
 constexpr std::size_t most_recent = 16, most_waiting = 256;
 // Each volume has its own thread, which ends after this long without work.
 constexpr auto idle_lifetime = std::chrono::seconds(60);
 
-// A file that cannot be opened is the reader's to report.
+// Ignores a file that cannot be opened; the actual read reports the error.
 void ask_system(file_range const& range)
 {
     int const file = ::open(range.path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
@@ -86,7 +86,7 @@ void read_ahead::asked(lt::storage_index_t storage, lt::peer_request const& requ
     auto const piece = static_cast<int>(request.piece) * std::int64_t(files->piece_length());
     auto begin = piece + request.start;
     auto end = std::min(begin + part_bytes, piece + files->piece_size(request.piece));
-    // Who fetches a second small piece of the same part goes on to the others there.
+    // A second request for a small piece in the same part suggests that the rest of the part will follow.
     auto const part = begin / part_bytes;
     if (std::find(recent.begin(), recent.end(), part) != recent.end()) {
         begin = part * part_bytes;
@@ -97,14 +97,14 @@ void read_ahead::asked(lt::storage_index_t storage, lt::peer_request const& requ
             recent.pop_front();
     }
     std::lock_guard<std::mutex> lock(queue_->mutex);
-    // Where the disk does not keep up, reading ahead is left out.
+    // Skip read-ahead if the disk cannot keep up.
     if (queue_->waiting.size() >= most_waiting)
         return;
     for (auto const& slice : files->map_block(lt::piece_index_t(0), begin, end - begin))
         if (!files->pad_file_at(slice.file_index))
             queue_->waiting.push_back({files->file_path(slice.file_index, folder), slice.offset, slice.size});
     queue_->changed.notify_one();
-    // The thread is not waited for: it may hang with its disk.
+    // The thread is never joined, because it may block on a hung disk.
     if (!queue_->running)
         std::thread([queue = queue_] { queue->run(); }).detach();
     queue_->running = true;

@@ -1,5 +1,5 @@
-// libtorrent reads 16 KiB at a time, and keeps the system from reading on. On a hard disk that serves several peers the
-// head would then jump for each 16 KiB. So whoever asks for the beginning of a piece has all of it read from the disk.
+// libtorrent reads 16 KiB at a time and disables the kernel's read-ahead, so a hard disk that serves several peers
+// would seek for every block. A request for the start of a piece therefore prefetches the piece.
 #pragma once
 
 #include <cstdint>
@@ -14,8 +14,8 @@
 
 namespace ws {
 
-// Asks the system for bytes that will be read soon, on a thread of its own, since a disk may hang. All calls come from
-// libtorrent's network thread, and return at once.
+// Prefetches data into the page cache on a separate thread, because a disk may hang. All calls come from libtorrent's
+// network thread and return immediately.
 class read_ahead {
 public:
     read_ahead();
@@ -23,18 +23,18 @@ public:
     read_ahead(read_ahead const&) = delete;
     read_ahead& operator=(read_ahead const&) = delete;
 
-    // The list of files must live until the storage is removed.
+    // The file list must stay valid until the storage is removed.
     void add(lt::storage_index_t storage, lt::file_storage const& files, std::string const& folder);
     void remove(lt::storage_index_t storage);
 
-    // A peer will be sent these bytes.
+    // Called when a peer requests a block.
     void asked(lt::storage_index_t storage, lt::peer_request const& request);
 
 private:
     struct source {
         lt::file_storage const* files;
         std::string folder;
-        // Parts of the torrent that were begun last.
+        // The indexes of the most recently requested parts of the torrent.
         std::deque<std::int64_t> recent;
     };
     struct queue;

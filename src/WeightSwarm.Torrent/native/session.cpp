@@ -1,4 +1,4 @@
-// The session: its life, its settings, its ports and its counters.
+// The session's lifetime, settings, ports and counters.
 #include "internal.hpp"
 #include "linger.hpp"
 
@@ -13,7 +13,7 @@
 
 namespace {
 
-// By default libtorrent exempts peers on local networks from the session's limits. The owner's limits hold for all.
+// By default, libtorrent exempts local peers from the session's rate limits. The owner's limits apply to all peers.
 void apply_limits_to_all_peers(lt::session& session)
 {
     auto const global = std::uint32_t(1) << static_cast<std::uint32_t>(lt::session::global_peer_class_id);
@@ -23,18 +23,18 @@ void apply_limits_to_all_peers(lt::session& session)
     session.set_peer_class_filter(filter);
 }
 
-// Not smart_ban: of several peers behind one address it bans the first, whoever sent the wrong block. Those who shared
-// a wrong piece are asked for whole pieces afterwards, which finds the right one.
+// smart_ban is omitted because it bans the first of several peers at one address, whichever sent the bad block. Peers
+// that contributed to a corrupt piece are asked for whole pieces afterwards, which identifies the sender.
 void add_extensions(lt::session& session, bool plain_peers)
 {
-    // Magnet links work wherever peers do.
+    // Always enabled, because magnet links need it.
     session.add_extension(&lt::create_ut_metadata_plugin);
     session.add_extension(&ws::create_linger_plugin);
     if (!plain_peers)
         session.add_extension(&lt::create_ut_pex_plugin);
 }
 
-// What cannot be read is worth no more than nothing: the DHT is then entered as if for the first time.
+// Unreadable state is ignored, and the DHT then bootstraps from scratch.
 lt::session_params read_state(ws_span state)
 {
     if (state.length == 0)
@@ -142,7 +142,7 @@ void ws_session_destroy(ws_session* session) noexcept
 {
     if (session == nullptr)
         return;
-    // The notifier uses the session; libtorrent's threads end before the rest of it goes.
+    // The notifier uses ws_session, so libtorrent's threads must stop before its other members are destroyed.
     ws::guarded(nullptr, [&] {
         session->session->set_alert_notify([] {});
         session->session.reset();

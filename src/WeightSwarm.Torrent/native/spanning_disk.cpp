@@ -315,7 +315,7 @@ public:
 private:
     using storage_call = void (lt::disk_interface::*)(lt::storage_index_t, std::function<void()>);
 
-    // A volume is kept for good. An idle one costs little, because libtorrent ends threads that have had no work.
+    // Volumes are never closed. An idle one costs little, because libtorrent stops idle threads.
     volume& open_volume(std::uint64_t id)
     {
         if (auto const found = volumes_.find(id); found != volumes_.end())

@@ -1,4 +1,4 @@
-// Calls on one torrent that only ask; what comes of them arrives as alerts, if at all.
+// Asynchronous requests on one torrent. Any results arrive as alerts.
 #include "internal.hpp"
 
 #include <libtorrent/torrent_flags.hpp>
@@ -21,8 +21,8 @@ extern "C" {
 int32_t ws_torrent_connect(ws_session* session, uint64_t tag, ws_endpoint const* peer, ws_error* error) noexcept
 {
     return on_torrent(session, tag, error, [&](auto const& torrent) {
-        // Without pex_utp: that flag says again, at every call, that the peer speaks uTP, whatever came of trying it;
-        // libtorrent supposes so of a new peer anyhow, and goes over to TCP when it was wrong.
+        // pex_utp is omitted because it would mark the peer as supporting uTP at every call, even after uTP has failed.
+        // libtorrent assumes uTP for a new peer anyway, and falls back to TCP.
         torrent.connect_peer(ws::from_endpoint(*peer), {}, lt::pex_encryption);
     });
 }

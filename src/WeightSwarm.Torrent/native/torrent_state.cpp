@@ -1,4 +1,4 @@
-// Reading and steering one torrent's pieces.
+// Reads a torrent's state, and controls which pieces it fetches.
 #include "internal.hpp"
 
 #include <algorithm>

@@ -1,11 +1,11 @@
-/* A C ABI over libtorrent-rasterbar 2.0, shaped for callers that cannot see C++.
+/* A C ABI for libtorrent-rasterbar 2.0, for callers that cannot use C++.
  *
  * Rules
  *   - Every function returns a value below zero when it fails, and then fills in the ws_error (which may be NULL).
- *     No exception crosses.
+ *     No exception crosses the ABI.
  *   - A torrent is named by a 64-bit tag, chosen by the caller, not 0, and never used twice in one session.
  *   - Pointers passed in are read during the call only.
- *   - A ws_buffer handed out belongs to the caller, who frees it with ws_buffer_free.
+ *   - A returned ws_buffer belongs to the caller, who frees it with ws_buffer_free.
  *   - Alerts belong to the session until the next ws_pop_alerts. One thread waits for and pops alerts; all other
  *     functions may be called from any thread, until ws_session_destroy.
  *   - Structs have fixed sizes and no padding that differs between compilers; WS_ABI_VERSION changes with any of them.
@@ -27,7 +27,7 @@ extern "C" {
 
 typedef struct ws_session ws_session;
 
-/* What went wrong. category and message end with a zero byte. */
+/* An error. category and message are null-terminated. */
 typedef struct ws_error {
     int32_t code;
     char category[28];
@@ -52,7 +52,7 @@ typedef struct ws_endpoint {
     uint32_t reserved;
 } ws_endpoint;
 
-/* Alerts: the meaning of the members by type. Members that are not named are zero. */
+/* Alert types, each with the members of ws_alert that it sets. All other members are zero. */
 enum ws_alert_type {
     WS_ALERT_PIECE_VERIFIED = 1,     /* tag, a = piece */
     WS_ALERT_PIECE_FAILED = 2,       /* tag, a = piece */
@@ -65,9 +65,9 @@ enum ws_alert_type {
     WS_ALERT_FLUSHED = 9,            /* tag */
     WS_ALERT_RESUME_DATA = 10,       /* tag, data */
     WS_ALERT_RESUME_DATA_FAILED = 11,/* tag, code, message */
-    WS_ALERT_DHT_PEERS = 12,         /* data = 20 bytes of key, then ws_endpoint after ws_endpoint */
-    WS_ALERT_PORT_MAPPED = 13,       /* of TCP over IPv4; tag = 0 NAT-PMP, 1 UPnP; text = this machine's address there,
-                                        a = mapping (a number of that protocol and address), b = outside port */
+    WS_ALERT_DHT_PEERS = 12,         /* data = the 20-byte key, then an array of ws_endpoint */
+    WS_ALERT_PORT_MAPPED = 13,       /* TCP over IPv4 only; tag = 0 NAT-PMP, 1 UPnP; text = local address,
+                                        a = mapping index for that protocol and address, b = external port */
     WS_ALERT_PORT_NOT_MAPPED = 14,   /* tag, text, a as above; code, message */
     WS_ALERT_COUNTERS = 15,          /* data = int64_t per counter, in the order of ws_counter_names */
     WS_ALERT_LISTENING = 16,         /* a = port, b = 0 TCP, 1 UDP */
@@ -92,7 +92,7 @@ typedef struct ws_alert {
 enum ws_add_flags {
     WS_ADD_READ_ONLY = 1, /* never request a piece, never create or write a file */
     WS_ADD_PRIVATE = 2, /* no DHT, no peer exchange, no local discovery */
-    WS_ADD_NO_CHECK = 4 /* trust the have-bitmap without looking at the files; peers are accepted at once */
+    WS_ADD_NO_CHECK = 4 /* trust the have-bitmap without checking the files; peers are accepted immediately */
 };
 
 /* One of the save folders of a torrent that spans several (spanning_disk.hpp). */
@@ -109,19 +109,19 @@ typedef struct ws_add {
     ws_span save_folder;
     ws_span resume_data;
     ws_span priorities;  /* one byte per piece, 0 to 7; empty: all 4 */
-    ws_span have;        /* one byte per piece, 0 or 1: pieces that the caller vouches for; empty: none given */
+    ws_span have;        /* one byte per piece: 1 if the caller has verified it, otherwise 0; may be empty */
     int32_t flags;       /* ws_add_flags */
     int32_t upload_limit;   /* bytes per second; 0: none */
     int32_t download_limit; /* bytes per second; 0: none */
-    int32_t max_connections; /* 0: no limit but the session's */
-    int32_t slice_pieces; /* files are cut where a multiple of so many pieces ends (cut_files.hpp); 0: whole files */
+    int32_t max_connections; /* 0: only the session's limit applies */
+    int32_t slice_pieces; /* pieces per slice, to split files at slice boundaries (cut_files.hpp); 0: no splitting */
     int32_t folder_count;     /* 0: every piece is in save_folder */
     ws_folder const* folders; /* the first is save_folder */
     ws_span piece_folders;    /* one byte per piece: an index into folders */
-    uint64_t volume;          /* of save_folder: folders with the same number share disk threads and a write queue */
+    uint64_t volume;          /* save_folder's volume; folders on one volume share disk threads and a write queue */
 } ws_add;
 
-/* What a metainfo says of itself. */
+/* The result of ws_metainfo_describe. */
 typedef struct ws_metainfo {
     uint8_t v1[20];
     uint8_t v2[32];
@@ -135,7 +135,7 @@ typedef struct ws_metainfo {
 enum ws_torrent_state { WS_STATE_CHECKING = 0, WS_STATE_DOWNLOADING = 1, WS_STATE_FINISHED = 2, WS_STATE_SEEDING = 3 };
 
 enum ws_stopped {
-    WS_STOPPED = 1,    /* takes no part in the swarm */
+    WS_STOPPED = 1,    /* exchanges no data with peers */
     WS_UPLOAD_ONLY = 2 /* requests no piece: added read-only, or a write failed */
 };
 
@@ -164,7 +164,7 @@ typedef struct ws_peer {
 
 /* One file of ws_metainfo_create. */
 typedef struct ws_new_file {
-    ws_span path;         /* below the torrent's folder, with '/' */
+    ws_span path;         /* relative to the torrent's folder, with '/' separators */
     int64_t length;
     ws_span piece_hashes; /* 32 bytes per piece of the file: its piece layer, or its root when it has one piece */
 } ws_new_file;
@@ -172,8 +172,8 @@ typedef struct ws_new_file {
 WS_API int32_t ws_abi_version(void) WS_NOEXCEPT;
 WS_API void ws_buffer_free(ws_buffer* buffer) WS_NOEXCEPT;
 
-/* Session. settings: lines of name=value, named as in libtorrent's own table. state: of ws_session_save_state; empty
- * or unreadable: none. plain_peers != 0: no peer exchange. */
+/* Session. settings: lines of name=value, with libtorrent's names. state: from ws_session_save_state; ignored if
+ * empty or unreadable. A non-zero plain_peers disables peer exchange. */
 WS_API int32_t ws_session_create(ws_span settings, ws_span state, int32_t plain_peers, ws_session** out,
     ws_error* error) WS_NOEXCEPT;
 WS_API int32_t ws_session_apply(ws_session* session, ws_span settings, ws_error* error) WS_NOEXCEPT;
@@ -202,7 +202,7 @@ WS_API int32_t ws_placeholder_add(ws_session* session, uint64_t tag, ws_span v1,
 /* Returns the process's freed heap memory to the system. */
 WS_API void ws_trim_memory(void) WS_NOEXCEPT;
 
-/* Alerts. Wait answers 1 when there are alerts, 0 after ms milliseconds (below zero: no limit) or ws_wake. */
+/* Alerts. Returns 1 if alerts are pending, or 0 after ws_wake or ms milliseconds. A negative ms means no timeout. */
 WS_API int32_t ws_wait_alerts(ws_session* session, int32_t ms, ws_error* error) WS_NOEXCEPT;
 WS_API int32_t ws_pop_alerts(ws_session* session, const ws_alert** alerts, ws_error* error) WS_NOEXCEPT;
 WS_API int32_t ws_wake(ws_session* session, ws_error* error) WS_NOEXCEPT;
@@ -214,13 +214,13 @@ WS_API int32_t ws_stalled_volumes(ws_session* session, int32_t ms, ws_buffer* ou
 WS_API int32_t ws_counter_names(ws_buffer* out, ws_error* error) WS_NOEXCEPT;
 WS_API int32_t ws_post_counters(ws_session* session, ws_error* error) WS_NOEXCEPT;
 
-/* Ports on the router (UPnP, NAT-PMP): answers how many mappings were asked for, and writes at most room of them. */
+/* Port mapping (UPnP, NAT-PMP). Returns the number of mappings requested. room is the capacity of mappings. */
 WS_API int32_t ws_map_port(ws_session* session, int32_t port, int32_t* mappings, int32_t room,
     ws_error* error) WS_NOEXCEPT;
 WS_API int32_t ws_unmap_port(ws_session* session, int32_t mapping, ws_error* error) WS_NOEXCEPT;
 
-/* DHT. key: 20 bytes. The peers found come as WS_ALERT_DHT_PEERS. Announcing port 0 names the session's own UDP port;
- * seed != 0 says that this peer has the whole torrent. */
+/* DHT. key: 20 bytes. Results arrive as WS_ALERT_DHT_PEERS. Port 0 announces the session's own UDP port.
+ * A non-zero seed announces that this peer has the whole torrent. */
 WS_API int32_t ws_dht_add_node(ws_session* session, const ws_endpoint* node, ws_error* error) WS_NOEXCEPT;
 WS_API int32_t ws_dht_announce(ws_session* session, const uint8_t* key, int32_t port, int32_t seed,
     ws_error* error) WS_NOEXCEPT;
@@ -231,7 +231,7 @@ WS_API int32_t ws_metainfo_describe(ws_span metainfo, ws_metainfo* out, ws_error
 WS_API int32_t ws_metainfo_create(ws_span name, int64_t piece_length, const ws_new_file* files, int64_t file_count,
     ws_span v1_hashes, ws_buffer* out, ws_error* error) WS_NOEXCEPT;
 
-/* Magnet links. Nothing of the files is fetched; ws_magnet_metainfo answers nothing until a peer has told it. */
+/* Magnet links. No file data is fetched. ws_magnet_metainfo returns an empty buffer until a peer sends the metainfo. */
 WS_API int32_t ws_magnet_add(ws_session* session, uint64_t tag, ws_span magnet, ws_error* error) WS_NOEXCEPT;
 WS_API int32_t ws_magnet_metainfo(ws_session* session, uint64_t tag, ws_buffer* out, ws_error* error) WS_NOEXCEPT;
 
@@ -249,7 +249,7 @@ WS_API int32_t ws_torrent_deadline(ws_session* session, uint64_t tag, int32_t pi
     ws_error* error) WS_NOEXCEPT;
 WS_API int32_t ws_torrent_connect(ws_session* session, uint64_t tag, const ws_endpoint* peer,
     ws_error* error) WS_NOEXCEPT;
-/* Announces the torrent in the DHT, and connects to the peers that are named there. */
+/* Announces the torrent in the DHT, and connects to the peers found there. */
 /* A port above 0 is announced in addition to the one on which the session listens. */
 WS_API int32_t ws_torrent_announce(ws_session* session, uint64_t tag, int32_t port, ws_error* error) WS_NOEXCEPT;
 WS_API int32_t ws_torrent_peers(ws_session* session, uint64_t tag, ws_buffer* out, ws_error* error) WS_NOEXCEPT;
@@ -260,7 +260,7 @@ WS_API int32_t ws_torrent_remove_web_seed(ws_session* session, uint64_t tag, ws_
     ws_error* error) WS_NOEXCEPT;
 WS_API int32_t ws_torrent_add_tracker(ws_session* session, uint64_t tag, ws_span url, ws_error* error) WS_NOEXCEPT;
 WS_API int32_t ws_torrent_stop(ws_session* session, uint64_t tag, ws_error* error) WS_NOEXCEPT;
-/* Hashes all files anew, and starts the torrent again if an error had stopped it. */
+/* Rehashes all files, and restarts the torrent if an error had stopped it. */
 WS_API int32_t ws_torrent_recheck(ws_session* session, uint64_t tag, int32_t read_only, ws_error* error) WS_NOEXCEPT;
 WS_API int32_t ws_torrent_flush(ws_session* session, uint64_t tag, ws_error* error) WS_NOEXCEPT;
 WS_API int32_t ws_torrent_save_resume_data(ws_session* session, uint64_t tag, ws_error* error) WS_NOEXCEPT;
