@@ -70,7 +70,7 @@ internal static class LibtorrentSettingsBuilder
     public static string GetBootstrapNodes(TorrentEngineOptions options) => !options.UsesInternet ? ""
         : options.DhtNodes.Count > 0 ? string.Join(',', options.DhtNodes) : BootstrapNodes;
 
-    // The values were chosen with `tests/bench engine`; see docs/measurements/engine-settings.md. With models of
+    // The values were chosen with `tests/bench engine`; see docs/measurements/speed.md. With models of
     // several GiB the kernel blocks writers, and spare threads keep reading and hashing going.
     private static void AddDisk(StringBuilder text, TorrentEngineOptions options)
     {
