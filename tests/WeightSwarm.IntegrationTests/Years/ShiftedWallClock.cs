@@ -10,15 +10,17 @@ internal sealed class ShiftedWallClock : IDisposable
 
     public ShiftedWallClock(int days = 0) => Shift(days);
 
+    /// <summary>The NAME=VALUE pairs that load libfaketime, without the time to report.</summary>
+    public static string[] Variables =>
+    [
+        $"LD_PRELOAD={FindLibrary()}", "FAKETIME_CACHE_DURATION=1", "FAKETIME_DONT_FAKE_MONOTONIC=1",
+        "FAKETIME_FORCE_MONOTONIC_FIX=0", "FAKETIME_DISABLE_SHM=1", "NO_FAKE_STAT=1",
+    ];
+
     /// <summary>Start options for a daemon that uses this clock.</summary>
     public DaemonStart Start => new()
     {
-        Wrapper =
-        [
-            "env", $"LD_PRELOAD={FindLibrary()}", $"FAKETIME_TIMESTAMP_FILE={_folder.At("offset")}",
-            "FAKETIME_CACHE_DURATION=1", "FAKETIME_DONT_FAKE_MONOTONIC=1", "FAKETIME_FORCE_MONOTONIC_FIX=0",
-            "FAKETIME_DISABLE_SHM=1", "NO_FAKE_STAT=1",
-        ],
+        Wrapper = ["env", .. Variables, $"FAKETIME_TIMESTAMP_FILE={_folder.At("offset")}"],
     };
 
     /// <summary>Sets the offset from the real date. Running daemons follow within two seconds.</summary>

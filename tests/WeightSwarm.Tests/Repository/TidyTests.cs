@@ -19,7 +19,8 @@ public class TidyTests
     private static IEnumerable<string> Texts =>
         RepositoryFiles.All.Where(path => !_binary.Contains(Path.GetExtension(path)));
 
-    private static IEnumerable<string> OurTexts => Texts.Where(path => !_notOurs.Contains(Path.GetFileName(path)));
+    private static IEnumerable<string> OurTexts =>
+        Texts.Where(path => !_notOurs.Contains(Path.GetFileName(path)) && Path.GetExtension(path) != ".golden");
 
     private static IEnumerable<string> TestSources => RepositoryFiles.Below("tests", ".cs");
 

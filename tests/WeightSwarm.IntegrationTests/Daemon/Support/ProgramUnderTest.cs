@@ -9,6 +9,9 @@ internal static class ProgramUnderTest
     public static string Path { get; } = Environment.GetEnvironmentVariable("PROGRAM_UNDER_TEST")
         ?? System.IO.Path.Combine(AppContext.BaseDirectory, "weightswarm");
 
+    /// <summary>Whether PROGRAM_UNDER_TEST is set.</summary>
+    public static bool IsNamed => Environment.GetEnvironmentVariable("PROGRAM_UNDER_TEST") is not null;
+
     /// <summary>
     /// Creates start info for any program, with redirected streams and no inherited systemd or WeightSwarm settings.
     /// </summary>
