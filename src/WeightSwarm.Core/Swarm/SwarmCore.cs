@@ -214,38 +214,16 @@ public sealed class SwarmCore
 
     // The remaining members are read-only queries for the driver and for display.
 
-    /// <summary>
-    /// The current <see cref="View"/>, <see cref="Held"/>, <see cref="Pinned"/> and <see cref="Plan"/>, for use on any
-    /// thread. No data is copied.
-    /// </summary>
-    public SwarmSnapshot Snapshot => new(View, Held, Pinned, Plan);
+    /// <summary>The cheap facts, for use on any thread.</summary>
+    public SwarmStatus Status => new(this);
 
-    /// <summary>
-    /// Returns which nodes are online and reachable, for reports; null until the network rules have been received. A
-    /// node without peers cannot tell whose fault that is, but must not show a node that has fallen silent as online.
-    /// </summary>
-    public PeerReachability? GetReachability(Instant now)
-    {
-        if (View is not { } view) return null;
-        var silenceMs = view.Policy.Timings.ProbeMs * view.Policy.Timings.ProbeMisses;
-        var awakeMs = now.MonotonicMs - _parts.Health.AwakeSinceMs;
-        if (!Peers.Any() && awakeMs > silenceMs)
-            view = view with
-            {
-                Nodes = view.Nodes.SetItems(view.Nodes.Values
-                    .Where(node => node.Id != Self && node.AbsentSinceMs is null)
-                    .Select(node => node with
-                    {
-                        AbsentSinceMs = Math.Max(GetUnheardSinceMs(node.Id), _parts.Health.AwakeSinceMs),
-                    })
-                    .Where(node => node.GetAbsentMs(now) > silenceMs)
-                    .Select(node => KeyValuePair.Create(node.Id, node))),
-            };
-        return new PeerReachability(view, new NodeConnectivity(view, Nodes, Peers.Select(peer => peer.Peer)), now)
-        {
-            AwakeMs = awakeMs,
-        };
-    }
+    /// <summary>The status and the view, for use on any thread. The catalogue is not copied.</summary>
+    public SwarmSnapshot Snapshot => new(this);
+
+    /// <inheritdoc cref="SwarmSnapshot.GetReachability"/>
+    public PeerReachability? GetReachability(Instant now) => Snapshot.GetReachability(now);
+
+    internal long AwakeSinceMs => _parts.Health.AwakeSinceMs;
 
     /// <summary>This node's id.</summary>
     public NodeId Self => _parts.Self;
@@ -334,7 +312,7 @@ public sealed class SwarmCore
     /// <summary>The models that each curator (a key allowed to add models) has added, and its quota left.</summary>
     public CuratorStorageBudgetChecker Curation => _parts.Views.Curation;
     /// <summary>Each known node's published description of itself, by node id.</summary>
-    public IReadOnlyDictionary<NodeId, V1.Node> Nodes => _parts.Views.Members.Nodes;
+    public ImmutableSortedDictionary<NodeId, V1.Node> Nodes => _parts.Views.Members.FrozenNodes;
     /// <summary>Returns a node's public key as SubjectPublicKeyInfo (DER), or empty if it has no record here.</summary>
     public ImmutableArray<byte> GetPublicKey(NodeId node) =>
         _parts.Records.FindByAuthor(node) is { } record ? [.. record.PublicKey] : [];

@@ -11,15 +11,15 @@ namespace WeightSwarm.Node.Hosting;
 /// a wrong clock cannot cause early deletions. Also records when the machine was off or asleep.
 /// </summary>
 internal sealed partial class ClockAgreementMonitor(
-    NodeStore store, SwarmCoreWorkQueue inbox, NetworkMembershipService network, Clock clock,
-    BackgroundFailureHandler failure, ILogger<ClockAgreementMonitor> log)
-    : BackgroundLoop(failure)
+    NodeStore store, SwarmHandle swarm, NetworkMembershipService network, Clock clock,
+    ILogger<ClockAgreementMonitor> log)
+    : BackgroundLoop
 {
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {
         while (true)
         {
-            var (timings, confirmedMs) = await inbox.QueryAsync(
+            var (timings, confirmedMs) = await swarm.QueryAsync(
                 core => (core?.Charter?.Policy.Timings, core is { IsCaughtUp: true } ? core.Now.UnixMs : (long?)null),
                 stopping);
             var usualMs = store.Absences.UsualMs;

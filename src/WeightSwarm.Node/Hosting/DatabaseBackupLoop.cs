@@ -9,9 +9,9 @@ namespace WeightSwarm.Node.Hosting;
 /// expires the <c>database-rescued</c> problem, which is reported after a damaged database was replaced.
 /// </summary>
 internal sealed partial class DatabaseBackupLoop(
-    NodeStore store, SwarmCoreWorkQueue inbox, Clock clock, BackgroundFailureHandler failure,
+    NodeStore store, SwarmHandle swarm, Clock clock,
     ILogger<DatabaseBackupLoop> log)
-    : BackgroundLoop(failure)
+    : BackgroundLoop
 {
     // Limits backups of a large database to about a twentieth of the time.
     private const int IdleFactor = 20;
@@ -50,7 +50,7 @@ internal sealed partial class DatabaseBackupLoop(
     private async Task<TimeSpan> ExpireRecoveryNoticeAsync(CancellationToken stopping)
     {
         if (store.LastRecovery is not { } rescue) return _maxInterval;
-        var timings = await inbox.GetTimingsAsync(stopping);
+        var timings = swarm.Timings;
         var remaining = TimeSpan.FromMilliseconds(rescue.AtMs + timings.TrashMs - clock.Now.UnixMs);
         if (remaining > TimeSpan.Zero) return remaining < _maxInterval ? remaining : _maxInterval;
         store.ClearLastRecovery();

@@ -22,7 +22,7 @@ internal static class NetworkingServices
         .AddSingleton(s =>
             SelfSignedCertificate.Create(s.GetRequiredService<NodeKey>(), s.GetRequiredService<TimeProvider>()))
         .AddSingleton(
-            s => new ModelCatalogueStatusLookup(s.GetRequiredService<SwarmCoreWorkQueue>(), ModelCatalogueStatus.Find))
+            s => new ModelCatalogueStatusLookup(s.GetRequiredService<SwarmHandle>(), ModelCatalogueStatus.Find))
         .AddSingleton<ReachabilityTracker>()
         .AddSingleton<AdvertisedEndpoints>()
         .AddSingleton<InviteBuilder>()

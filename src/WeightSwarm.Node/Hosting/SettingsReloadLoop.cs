@@ -8,8 +8,8 @@ namespace WeightSwarm.Node.Hosting;
 
 /// <summary>Reloads the settings on SIGHUP, or stops the daemon if the signal is from a closed terminal.</summary>
 internal sealed class SettingsReloadLoop(
-    LiveSettings settings, IHostApplicationLifetime lifetime, BackgroundFailureHandler failure)
-    : BackgroundLoop(failure)
+    LiveSettings settings, IHostApplicationLifetime lifetime)
+    : BackgroundLoop
 {
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {

@@ -1,3 +1,4 @@
+using WeightSwarm.Node.State.Diagnostics;
 using Grpc.Core;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Cli.Service;

@@ -15,19 +15,19 @@ internal static class SyntheticCatalogue
     /// <summary>Catalogues models and tells the core that it holds them. They have no files.</summary>
     public static async Task HoldModelsAsync(InProcessDaemon node, int first, int end)
     {
-        var inbox = await node.GetInboxAsync();
-        var network = await inbox.QueryNetworkAsync(core => core.Network, CancellationToken.None);
+        var swarm = await node.GetInboxAsync();
+        var network = await swarm.QueryNetworkAsync(core => core.Network, CancellationToken.None);
         using var founder = NodeKey.Load(Directory.EnumerateFiles(node.State, "founder-*.key").Single());
         var nowMs = TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds();
         for (var number = first; number < end; number++)
         {
             var entry = CreateEntry(number);
-            inbox.Post(new CoreInput.RecordPublishRequested(RecordEnvelopeCodec.Write(
+            swarm.Post(new CoreInput.RecordPublishRequested(RecordEnvelopeCodec.Write(
                 founder, network, RecordKind.Entry, entry.ModelId.ToArray(), RecordBodyCodec.MapEntry(entry), 1, nowMs,
                 GossipRecordSet.CatalogueTtlMs)));
-            inbox.Post(new CoreInput.HeldSlicesReported(entry.ModelId, SliceSet.All(Slices), InPlace: false));
+            swarm.Post(new CoreInput.HeldSlicesReported(entry.ModelId, SliceSet.All(Slices), InPlace: false));
         }
-        await inbox.QueryAsync(_ => true, CancellationToken.None);
+        await swarm.QueryAsync(_ => true, CancellationToken.None);
     }
 
     private static CatalogueEntry CreateEntry(int number)

@@ -1,5 +1,5 @@
 using System.Reflection;
-using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.Node.State.Diagnostics;
 
 namespace WeightSwarm.IntegrationTests.Remedies;
 

@@ -14,7 +14,8 @@ namespace WeightSwarm.Core.Cluster.Views;
 /// </summary>
 internal sealed class MemberTable(NodeId self, ulong salt)
 {
-    private readonly SortedDictionary<NodeId, V1.Node> _nodes = [];
+    private readonly ImmutableSortedDictionary<NodeId, V1.Node>.Builder _nodes =
+        ImmutableSortedDictionary.CreateBuilder<NodeId, V1.Node>();
     private readonly List<MemberArrival> _arrivals = [];
     // The same nodes indexed for lookup, each with the view that it has while online.
     private readonly FlatHashMap<NodeId, (V1.Node Body, NetworkMemberSnapshot View)> _known = new(salt);
@@ -28,6 +29,9 @@ internal sealed class MemberTable(NodeId self, ulong salt)
 
     /// <summary>The node records by author, as last accepted.</summary>
     public IReadOnlyDictionary<NodeId, V1.Node> Nodes => _nodes;
+
+    /// <summary>The nodes for use on another thread. Shares its structure with the table.</summary>
+    public ImmutableSortedDictionary<NodeId, V1.Node> FrozenNodes => _nodes.ToImmutable();
 
     /// <summary>The admitted members that can be dialled, and so can monitor other nodes' liveness.</summary>
     public IReadOnlyCollection<NodeId> Reachable => _reachable;

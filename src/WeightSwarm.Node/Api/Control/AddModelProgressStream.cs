@@ -14,7 +14,7 @@ internal static class AddModelProgressStream
     public delegate Task<AddModelResult> AddModelOperation(IProgress<FileHashProgress> progress, Action<string> phase);
 
     public static async Task RunAsync(
-        IServerStreamWriter<AddEvent> client, SwarmCoreWorkQueue inbox, DownloadJobManager jobs, Clock clock,
+        IServerStreamWriter<AddEvent> client, SwarmHandle swarm, DownloadJobManager jobs, Clock clock,
         AddModelOperation work, CancellationToken cancellation)
     {
         var phase = "scanning";
@@ -22,7 +22,7 @@ internal static class AddModelProgressStream
         var progress = new SynchronousHashProgress(p =>
             stream.Offer(new AddEvent { Progress = MapProgress(phase, p) }));
         var outcome = await work(progress, next => phase = next);
-        var result = await AddModelReplyMapper.MapAsync(inbox, outcome, jobs.Fetching, clock.Now, cancellation);
+        var result = await AddModelReplyMapper.MapAsync(swarm, outcome, jobs.Fetching, clock.Now, cancellation);
         await stream.FinishAsync(new AddEvent { Result = result });
     }
 

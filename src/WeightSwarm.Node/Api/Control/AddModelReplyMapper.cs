@@ -10,10 +10,10 @@ namespace WeightSwarm.Node.Api.Control;
 internal static class AddModelReplyMapper
 {
     public static async Task<AddResult> MapAsync(
-        SwarmCoreWorkQueue inbox, AddModelResult outcome, IEnumerable<string> fetching, Instant now,
+        SwarmHandle swarm, AddModelResult outcome, IEnumerable<string> fetching, Instant now,
         CancellationToken cancellation)
     {
-        var (result, view) = await inbox.QueryNetworkAsync(
+        var (result, view) = await swarm.QueryNetworkAsync(
             core => (Map(core, outcome, fetching, now), core.View), cancellation);
         if (view is not null)
             result.SpaceNeededBytes = (ulong)SpaceShortfallCalculator.Compute(view, now, outcome.Entry.ModelId);
@@ -23,7 +23,7 @@ internal static class AddModelReplyMapper
     private static AddResult Map(SwarmCore core, AddModelResult outcome, IEnumerable<string> fetching, Instant now)
     {
         var entry = outcome.Entry;
-        var others = ModelSourceFinder.GetCompleteHolders(core, entry.ModelId).Count;
+        var others = ModelSourceFinder.GetCompleteHolders(core.Snapshot, entry.ModelId).Count;
         var related = (outcome.Inspection?.WeightMetadata ?? entry.WeightMetadata)?.Related;
         return new AddResult
         {

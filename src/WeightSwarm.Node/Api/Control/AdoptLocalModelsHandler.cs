@@ -15,11 +15,11 @@ namespace WeightSwarm.Node.Api.Control;
 /// </summary>
 internal sealed class AdoptLocalModelsHandler(
     LocalModelCatalogueMatcher survey, DiscoveredModelSharer adopter, ModelVisibilityChecker privacy,
-    SwarmCoreWorkQueue inbox, DownloadJobManager jobs, StateFolder state, Clock clock)
+    SwarmHandle swarm, DownloadJobManager jobs, StateFolder state, Clock clock)
 {
     public async Task<SurveyReply> SurveyAsync(SurveyRequest request, CancellationToken cancellation)
     {
-        var catalogue = ModelLookup.RequireModels(await inbox.GetSnapshotAsync(cancellation));
+        var catalogue = ModelLookup.RequireModels(await swarm.GetSnapshotAsync(cancellation));
         var models = request.Models.Select(ToFoundModel).ToList();
         var statuses = await survey.RunAsync(models, cancellation);
         // The command skips models that are already shared, so their Ollama settings must be saved here.
@@ -30,7 +30,7 @@ internal sealed class AdoptLocalModelsHandler(
             [.. models.Zip(statuses, (model, status) => status.Entry is null ? model : null)], NeedsLicence,
             request, cancellation);
         var sandbox = ServiceSandbox.Detect();
-        var reply = new SurveyReply { PrivateNetwork = await inbox.IsPrivateAsync(cancellation) };
+        var reply = new SurveyReply { PrivateNetwork = swarm.IsPrivate };
         reply.Models.AddRange(
             statuses.Select(
                 (status, i) => MapStatus(status, ExplainUnreadable(sandbox, request.Models[i]), access[i])));
@@ -53,7 +53,7 @@ internal sealed class AdoptLocalModelsHandler(
         if (ExplainUnreadable(ServiceSandbox.Detect(), request.Model) is { } reason)
             throw CommandException.NotReadable(reason);
         await AddModelProgressStream.RunAsync(
-            responseStream, inbox, jobs, clock,
+            responseStream, swarm, jobs, clock,
             async (progress, phase) =>
             {
                 var result = await adopter.AdoptAsync(model, request.Licence, caller, progress, phase, cancellation);

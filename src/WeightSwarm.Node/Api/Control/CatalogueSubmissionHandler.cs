@@ -16,7 +16,7 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>Handles <c>network offer</c>, which submits local models to the network's catalogue.</summary>
 internal sealed class CatalogueSubmissionHandler(
     NetworkMembershipService network, CatalogueSubmissionQueue queue, ReplicaWorkQueue replica,
-    SwarmCoreWorkQueue inbox, NodeStore store, ReplicaTable table, Clock clock)
+    SwarmHandle swarm, NodeStore store, ReplicaTable table, Clock clock)
 {
     /// <summary>
     /// Queues the selected local models for submission to the network's catalogue. The reply lists them, and the other
@@ -32,7 +32,7 @@ internal sealed class CatalogueSubmissionHandler(
         // A refused model is offered again only if it is named explicitly.
         var others = CatalogueSubmissionSelector.SelectAll(models, selection)
             .Where(entry => !offers.ContainsKey(entry.ModelId)).Except(named).ToList();
-        var added = await inbox.QueryNetworkAsync(core => CreateOffers(core, named, others), cancellation);
+        var added = await swarm.QueryNetworkAsync(core => CreateOffers(core, named, others), cancellation);
         if (added.Count > 0)
         {
             await queue.AddAsync(added, cancellation);
@@ -41,8 +41,8 @@ internal sealed class CatalogueSubmissionHandler(
         }
         var (selected, isFounder) = (added.Select(offer => offer.Entry.ModelId).ToHashSet(), network.IsFounder);
         // HasReconciled depends on the core's time, which does not advance while the core is idle.
-        inbox.Post(new CoreInput.Tick());
-        return await inbox.QueryNetworkAsync(core => new OffersReply
+        swarm.Post(new CoreInput.Tick());
+        return await swarm.QueryNetworkAsync(core => new OffersReply
         {
             CaughtUp = core.Charter is not null && (core.HasReconciled || isFounder),
             Models =

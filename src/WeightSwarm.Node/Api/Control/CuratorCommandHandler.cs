@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>network curator</c> (who may add models), <c>proposals</c> and <c>withdraw</c>.</summary>
 internal sealed class CuratorCommandHandler(
-    SwarmCoreWorkQueue inbox, Clock clock, NetworkMembershipService network, CatalogueService catalogue,
+    SwarmHandle swarm, Clock clock, NetworkMembershipService network, CatalogueService catalogue,
     CuratorPermissionService curators, ModelProposalService proposals, NodeStore store)
 {
     public Task<CuratorsReply> ListCuratorsAsync(CancellationToken cancellation) =>
@@ -53,14 +53,14 @@ internal sealed class CuratorCommandHandler(
 
     public async Task<WithdrawReply> WithdrawAsync(WithdrawRequest request, CancellationToken cancellation)
     {
-        var entry = await inbox.QueryAsync(core => ModelLookup.FindWithdrawable(core, request.Model), cancellation);
+        var entry = await swarm.QueryAsync(core => ModelLookup.FindWithdrawable(core, request.Model), cancellation);
         var (withdrawn, others) = await catalogue.WithdrawAsync(entry, cancellation);
         return new WithdrawReply { Name = withdrawn.Model, Revision = withdrawn.Revision, Others = (uint)others };
     }
 
     private Task<CuratorsReply> BuildCuratorsReplyAsync(
         CuratorRemovalResult removal, CancellationToken cancellation) =>
-        inbox.QueryNetworkAsync(core => new CuratorsReply
+        swarm.QueryNetworkAsync(core => new CuratorsReply
         {
             TakenOver = (uint)removal.TakenOver,
             Dropped = (uint)removal.Dropped,
@@ -70,7 +70,7 @@ internal sealed class CuratorCommandHandler(
     public Task<ProposalsReply> ListProposalsAsync(CancellationToken cancellation)
     {
         var offers = store.Offers.List();
-        return inbox.QueryNetworkAsync(
+        return swarm.QueryNetworkAsync(
             core => new ProposalsReply { Proposals = { CuratorReplyMapper.ListProposals(core, offers) } },
             cancellation);
     }

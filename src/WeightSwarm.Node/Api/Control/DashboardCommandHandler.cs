@@ -8,7 +8,7 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>Handles <c>open</c> and <c>dashboard</c>, which give access to the daemon from a browser.</summary>
 internal sealed class DashboardCommandHandler(
     DaemonOptions options, DashboardAuthenticator auth, DashboardCredentials credentials, DashboardSessions sessions,
-    SignInThrottle throttle, ExternalUrlFinder addresses, HttpServerPorts port, SwarmCoreWorkQueue inbox)
+    SignInThrottle throttle, ExternalUrlFinder addresses, HttpServerPorts port, SwarmHandle swarm)
 {
     public Task<OpenWebReply> OpenAsync(OpenWebRequest request)
     {
@@ -27,7 +27,7 @@ internal sealed class DashboardCommandHandler(
     {
         var reply = Describe(request.User);
         reply.EndpointUrl = addresses.FindEndpointUrl(request.User ?? new UserLocation());
-        reply.EndpointPrivate = options.LanPort is not null && await inbox.IsPrivateAsync(cancellation);
+        reply.EndpointPrivate = options.LanPort is not null && swarm.IsPrivate;
         return reply;
     }
 

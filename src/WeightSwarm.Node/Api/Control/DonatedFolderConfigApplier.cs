@@ -1,3 +1,4 @@
+using WeightSwarm.Node.State.Diagnostics;
 using System.Collections.Concurrent;
 using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.Platform.Linux;
@@ -16,8 +17,8 @@ namespace WeightSwarm.Node.Api.Control;
 /// </summary>
 internal sealed partial class DonatedFolderConfigApplier(
     LiveSettings settings, DonatedSpaceHandler donations, DonationLedger ledger, NodeStore store,
-    BackgroundFailureHandler failure, ILogger<DonatedFolderConfigApplier> log)
-    : BackgroundLoop(failure), IDiagnosticSource
+    ILogger<DonatedFolderConfigApplier> log)
+    : BackgroundLoop, IDiagnosticSource
 {
     // A disk may be plugged in, or a folder made accessible to the service, later on.
     private static readonly TimeSpan _retryInterval = TimeSpan.FromMinutes(5);

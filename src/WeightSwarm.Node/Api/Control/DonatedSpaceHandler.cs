@@ -13,7 +13,7 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>donate</c>, <c>donations</c> and <c>drain</c>.</summary>
 internal sealed class DonatedSpaceHandler(
-    SwarmCoreWorkQueue inbox, Clock clock, NetworkMembershipService network, DonationLedger ledger, ReplicaTable table,
+    SwarmHandle swarm, Clock clock, NetworkMembershipService network, DonationLedger ledger, ReplicaTable table,
     NodeStore store, ReplicaWorkQueue replica, OrphanedDonatedFolderImporter takeOver, ReplicaStatePoller poller)
 {
     private const ulong MaxDeadlineS = 10L * 365 * 86_400;
@@ -43,7 +43,7 @@ internal sealed class DonatedSpaceHandler(
                 reply.Notes.Add(
                     $"{result.Message}. Its parts count as copies once they are verified: see `weightswarm ls`");
             if (result.Outcome is DonateOutcome.Forgotten or DonateOutcome.Moved) reply.Notes.Add(result.Message);
-            if (bytes > 0) reply.Notes.AddRange(FailureDomainWarnings.Build(await inbox.GetViewAsync(cancellation)));
+            if (bytes > 0) reply.Notes.AddRange(FailureDomainWarnings.Build(await swarm.GetViewAsync(cancellation)));
             return reply;
         }
         // A folder that the sandbox hides causes misleading errors: too small, wrong owner or missing.
@@ -56,7 +56,7 @@ internal sealed class DonatedSpaceHandler(
 
     public async Task<DrainReply> DrainAsync(DrainRequest request, CancellationToken cancellation)
     {
-        if (network.Network is null) throw SwarmCoreWorkQueue.NoNetwork();
+        if (network.Network is null) throw SwarmHandle.NoNetwork();
         var known = store.Drain.Get();
         if (request.Action == DrainAction.Start)
             network.SetDrain(
@@ -126,7 +126,7 @@ internal sealed class DonatedSpaceHandler(
     {
         var reply = new DonationsReply();
         reply.Donations.AddRange(ListDonations());
-        var (releases, view) = await inbox.QueryAsync(core => (core?.Releases ?? [], core?.View), cancellation);
+        var (releases, view) = await swarm.QueryAsync(core => (core?.Releases ?? [], core?.View), cancellation);
         reply.Releases.AddRange(ReplicaDeletionReplyMapper.Map(releases, view));
         reply.Advice.AddRange(
             BlockedDrainExplainer.Build(view, releases, reply.Donations, network.IsFounder, clock.Now));
@@ -150,13 +150,13 @@ internal sealed class DonatedSpaceHandler(
             Donations = { donations.Donations },
             Releases = { donations.Releases },
             Trash = { donations.Trash },
-            Advice = { BlockedDrainExplainer.Build(await inbox.GetViewAsync(cancellation), isFounder, clock.Now) },
+            Advice = { BlockedDrainExplainer.Build(await swarm.GetViewAsync(cancellation), isFounder, clock.Now) },
         };
     }
 
     private async Task<IEnumerable<TrashInfo>> ListTrashAsync(CancellationToken cancellation)
     {
-        var trashMs = (await inbox.GetTimingsAsync(cancellation)).TrashMs;
+        var trashMs = swarm.Timings.TrashMs;
         return store.Trash.List()
             .Select(item => item with { TrashedMs = store.Deadlines.ToUnixMs(item.TrashedMs)!.Value })
             .GroupBy(item => (item.Key, item.Reason))

@@ -12,7 +12,7 @@ using ModelHealth = WeightSwarm.Core.Replication.Planning.Counting.ModelHealth;
 namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>find</c>, which searches the network for a model, a revision or a single file.</summary>
-internal sealed class FindModelHandler(SwarmCoreWorkQueue inbox, ManifestFileSearcher files, Clock clock)
+internal sealed class FindModelHandler(SwarmHandle swarm, ManifestFileSearcher files, Clock clock)
 {
     private const string ByFile = "file";
 
@@ -22,16 +22,16 @@ internal sealed class FindModelHandler(SwarmCoreWorkQueue inbox, ManifestFileSea
     {
         if (request.Text.Length == 0 == (request.Sha256.Length == 0))
             throw CommandException.Usage("bad-find", "give either text to search for or the SHA-256 of a file");
-        var swarm = await inbox.GetSnapshotAsync(cancellation);
-        var index = GetIndex(ModelLookup.RequireModels(swarm));
+        var snapshot = await swarm.GetSnapshotAsync(cancellation);
+        var index = GetIndex(ModelLookup.RequireModels(snapshot));
         var named = index.Find(request.Text, out var by);
         if (!named.IsEmpty)
-            return BuildReply(swarm!, FormatFoundBy(by), [.. named.Select(entry => (entry, NoFiles))], 0);
+            return BuildReply(snapshot!, FormatFoundBy(by), [.. named.Select(entry => (entry, NoFiles))], 0);
         if (CreateFileQuery(request) is not { } query) throw CreateNotFoundError(request, index.Entries, 0);
         var found = await files.FindAsync(index.Entries, query, cancellation);
         return found.Models.IsEmpty
             ? throw CreateNotFoundError(request, index.Entries, found.Unread)
-            : BuildReply(swarm!, ByFile, found.Models, found.Unread);
+            : BuildReply(snapshot!, ByFile, found.Models, found.Unread);
     }
 
     private static ImmutableArray<ManifestFile> NoFiles => [];
@@ -68,17 +68,19 @@ internal sealed class FindModelHandler(SwarmCoreWorkQueue inbox, ManifestFileSea
     }
 
     private FindReply BuildReply(
-        SwarmSnapshot swarm, string by,
+        SwarmSnapshot snapshot, string by,
         ImmutableArray<(CatalogueEntry Entry, ImmutableArray<ManifestFile> Files)> found, int unread)
     {
-        var models = found.Select(item => swarm.View!.Find(item.Entry.ModelId)!).OrderBy(model => model.Entry.ModelId);
-        var healths = ModelHealthReport.FromView(swarm.View! with { Models = [.. models] }, clock.Now).Models
+        var models = found.Select(item => snapshot.View!.Find(item.Entry.ModelId)!)
+            .OrderBy(model => model.Entry.ModelId);
+        var healths = ModelHealthReport.FromView(snapshot.View! with { Models = [.. models] }, clock.Now).Models
             .ToDictionary(health => health.Entry.ModelId);
         var reply = new FindReply { By = by, Unread = (uint)unread };
-        var byName = swarm.View!.Models.Select(model => model.Entry).ToLookup(entry => (entry.Model, entry.Revision));
+        var byName = snapshot.View!.Models.Select(model => model.Entry)
+            .ToLookup(entry => (entry.Model, entry.Revision));
         reply.Found.AddRange(found
             .Select(item => MapFound(
-                swarm, item.Entry, item.Files, healths.GetValueOrDefault(item.Entry.ModelId),
+                snapshot, item.Entry, item.Files, healths.GetValueOrDefault(item.Entry.ModelId),
                 [.. byName[(item.Entry.Model, item.Entry.Revision)]]))
             .OrderBy(item => item.Superseded).ThenByDescending(item => item.Copies)
             .ThenBy(item => item.Model.Name, StringComparer.Ordinal));
@@ -86,10 +88,10 @@ internal sealed class FindModelHandler(SwarmCoreWorkQueue inbox, ManifestFileSea
     }
 
     private static FoundInfo MapFound(
-        SwarmSnapshot swarm, CatalogueEntry entry, ImmutableArray<ManifestFile> files, ModelHealth? health,
+        SwarmSnapshot snapshot, CatalogueEntry entry, ImmutableArray<ManifestFile> files, ModelHealth? health,
         ImmutableArray<CatalogueEntry> sameRevision) => new()
         {
-            Model = ModelReplyMapper.MapCatalogued(swarm, entry),
+            Model = ModelReplyMapper.MapCatalogued(snapshot, entry),
             Copies = (uint)(health?.Counted ?? 0),
             Online = (uint)(health?.Online ?? 0),
             Superseded = !CommitEntryRanking.SelectBest(sameRevision).Contains(entry),

@@ -3,8 +3,8 @@ using WeightSwarm.Core.Swarm;
 using WeightSwarm.Core.Swarm.Migration;
 using WeightSwarm.Node.Import.Downloads;
 using WeightSwarm.Node.Lifecycle.Networks;
-using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.V1;
@@ -13,7 +13,7 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>network leave</c>, and previews the consequences of any command that leaves a network.</summary>
 internal sealed class LeaveNetworkHandler(
-    NetworkMembershipService network, NetworkMembershipManager membership, SwarmCoreWorkQueue inbox, NodeStore store,
+    NetworkMembershipService network, NetworkMembershipManager membership, SwarmHandle swarm, NodeStore store,
     InviteBuilder invites, DownloadJobManager jobs)
 {
     public async Task<NetworkReply> LeaveAsync(CancellationToken cancellation)
@@ -25,7 +25,7 @@ internal sealed class LeaveNetworkHandler(
     public async Task<LeavePreview> PreviewAsync(CancellationToken cancellation)
     {
         var isFounder = network.IsFounder;
-        var preview = await inbox.QueryNetworkAsync(core => new LeavePreview
+        var preview = await swarm.QueryNetworkAsync(core => new LeavePreview
         {
             NetworkId = core.Network.ToString(),
             Name = core.Charter?.Name ?? "",

@@ -15,7 +15,7 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Locates a model's files on disk, so that <c>export</c> can link them for other programs.</summary>
 internal sealed class LocateModelFilesHandler(
-    SwarmCoreWorkQueue inbox, ReplicaTable replica, ServedModelLibrary library,
+    SwarmHandle swarm, ReplicaTable replica, ServedModelLibrary library,
     IStoredModelSource held, ModelFileLookup lookup, StateFolder state)
 {
     public async Task<LocateReply> LocateAsync(LocateRequest request, CancellationToken cancellation)
@@ -23,7 +23,7 @@ internal sealed class LocateModelFilesHandler(
         // An empty or overlong pattern cannot match any file, which the command reports.
         var patterns = request.Files.Where(glob => glob.Length is > 0 and <= ModelPath.MaxPathBytes);
         var (entry, globs) = await lookup.FindAsync(request.Model, patterns, cancellation);
-        var reply = new LocateReply { Model = await inbox.DescribeModelAsync(entry, replica, cancellation) };
+        var reply = new LocateReply { Model = await swarm.DescribeModelAsync(entry, replica, cancellation) };
         // Programs will ask their cache for the commit that the user named.
         var alias = ModelReferenceResolver.FindCommitAlias(
             entry, ModelReference.Parse(request.Model).SplitTag().Reference);
@@ -41,7 +41,7 @@ internal sealed class LocateModelFilesHandler(
             CommandExitCode.Incomplete, "not-here",
             $"this node has no part of {entry.Model}: `weightswarm restore {ShellQuoting.Quote(entry.Model)} DIR` " +
             "downloads it to a folder that programs can load it from");
-        var holders = await inbox.GetHoldersAsync(entry.ModelId, cancellation);
+        var holders = await swarm.GetHoldersAsync(entry.ModelId, cancellation);
         var getPath = LocalModelFileLocator.CreatePathResolver(held, entry.ModelId);
         var isDonated = replica.Models.GetValueOrDefault(entry.ModelId) is { InPlace: false };
         var files = await library.GetFilesAsync(content, holders, cancellation);

@@ -17,7 +17,7 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>add</c> for local files, <c>ls</c> and <c>show</c>.</summary>
 internal sealed class ModelCommandHandler(
-    SwarmCoreWorkQueue inbox, Clock clock, ModelAdder adder, ModelMetadataProvider contents, IStoredModelSource held,
+    SwarmHandle swarm, Clock clock, ModelAdder adder, ModelMetadataProvider contents, IStoredModelSource held,
     ScrubProgressTracker scrub, TorrentLinkBuilder links, DownloadJobManager jobs, CommitProofProvider proofs,
     NodeStore store, ReplicaTable table, ModelFileLookup lookup)
 {
@@ -27,20 +27,20 @@ internal sealed class ModelCommandHandler(
     {
         var addRequest = ToAddModelRequest(request, caller);
         return AddModelProgressStream.RunAsync(
-            responseStream, inbox, jobs, clock,
+            responseStream, swarm, jobs, clock,
             (progress, phase) => adder.AddAsync(addRequest, progress, phase, cancellation), cancellation);
     }
 
     public async Task<PreviewReply> PreviewAsync(AddRequest request, UnixUser caller, CancellationToken cancellation)
     {
         var previews = await adder.PreviewAsync(ToAddModelRequest(request, caller), cancellation);
-        var reply = await inbox.QueryAsync(
+        var reply = await swarm.QueryAsync(
             core => AddModelPreviewMapper.Map(
                 previews,
                 new ModelDependencyMapper(
                     core!, jobs.Fetching, clock.Now, previews.Select(preview => preview.Related))),
             cancellation);
-        reply.PrivateNetwork = await inbox.IsPrivateAsync(cancellation);
+        reply.PrivateNetwork = swarm.IsPrivate;
         return reply;
     }
 
@@ -63,11 +63,12 @@ internal sealed class ModelCommandHandler(
 
     public async Task<ListReply> ListAsync(CancellationToken cancellation)
     {
-        var swarm = await inbox.GetSnapshotAsync(cancellation);
-        var unlisted = await ModelReplyMapper.DescribeUnlistedAsync(inbox, swarm, store, table, cancellation);
-        if (swarm is null && unlisted.Count == 0) throw SwarmCoreWorkQueue.NoNetwork();
+        var snapshot = await swarm.GetSnapshotAsync(cancellation);
+        var unlisted = await ModelReplyMapper.DescribeUnlistedAsync(swarm, snapshot, store, table, cancellation);
+        if (snapshot is null && unlisted.Count == 0) throw SwarmHandle.NoNetwork();
         var reply = new ListReply();
-        reply.Models.AddRange((swarm?.View?.Models ?? []).Select(m => ModelReplyMapper.MapCatalogued(swarm!, m.Entry))
+        reply.Models.AddRange(
+            (snapshot?.View?.Models ?? []).Select(m => ModelReplyMapper.MapCatalogued(snapshot!, m.Entry))
             .Concat(unlisted).OrderBy(m => m.Name, StringComparer.Ordinal));
         return reply;
     }
@@ -75,9 +76,10 @@ internal sealed class ModelCommandHandler(
     public async Task<ShowReply> ShowAsync(ShowRequest request, CancellationToken cancellation)
     {
         var (entry, _) = await lookup.FindAsync(request.Model, [], cancellation);
-        var (model, holders, report) = await inbox.QueryAsync(
+        var (model, holders, report) = await swarm.QueryAsync(
             core => (
-                ModelReplyMapper.Describe(core, entry, table), ModelSourceFinder.GetHolders(core, entry.ModelId),
+                ModelReplyMapper.Describe(core, entry, table),
+                ModelSourceFinder.GetHolders(core?.Snapshot, entry.ModelId),
                 ModelReportSnapshot.FromCore(core, entry.ModelId, clock.Now)),
             cancellation);
         var reply = new ShowReply { Model = model };

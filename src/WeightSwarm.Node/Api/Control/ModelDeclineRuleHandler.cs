@@ -8,7 +8,7 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>decline</c>, <c>declined</c> and <c>accept</c>: which models this node will not store.</summary>
-internal sealed class ModelDeclineRuleHandler(SwarmCoreWorkQueue inbox, ModelDeclineRuleService rules, NodeStore store)
+internal sealed class ModelDeclineRuleHandler(SwarmHandle swarm, ModelDeclineRuleService rules, NodeStore store)
 {
     public Task<DeclinedReply> DeclineAsync(DeclineRequest request, CancellationToken cancellation) =>
         ListDeclinedAsync(
@@ -35,7 +35,7 @@ internal sealed class ModelDeclineRuleHandler(SwarmCoreWorkQueue inbox, ModelDec
     private Task<DeclinedReply> ListDeclinedAsync(int number, CancellationToken cancellation)
     {
         var (published, local) = (rules.Rules, store.Unshared.ListLocalRules());
-        return inbox.QueryAsync(core =>
+        return swarm.QueryAsync(core =>
         {
             var reply = new DeclinedReply { Number = (uint)number };
             reply.Rules.AddRange(published.Select(stored => MapRule(core, stored)));

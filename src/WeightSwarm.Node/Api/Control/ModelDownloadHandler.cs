@@ -14,7 +14,7 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>Handles <c>jobs</c>, and <c>add</c> for models downloaded from Hugging Face or a torrent.</summary>
 internal sealed class ModelDownloadHandler(
     DownloadJobManager jobs, GitCommitCatalogueMatcher entries, GitCommitProofBackfiller proofs,
-    SwarmCoreWorkQueue inbox, Clock clock)
+    SwarmHandle swarm, Clock clock)
 {
     private static readonly TimeSpan _pollInterval = TimeSpan.FromMilliseconds(200);
 
@@ -27,14 +27,14 @@ internal sealed class ModelDownloadHandler(
                 : AddModelPreviewMapper.Map(await jobs.PlanAsync(ToTorrentRequest(request), cancellation)),
         },
         HubExclude = true,
-        PrivateNetwork = await inbox.GetCharterAsync(cancellation) is { Policy.IsPrivate: true },
+        PrivateNetwork = swarm.Charter is { Policy.IsPrivate: true },
     };
 
     private async Task<PreviewInfo> PreviewAsync(HuggingFaceAddRequest hubRequest, CancellationToken cancellation)
     {
         var (plan, related) = await jobs.Lookups.PreviewAsync(hubRequest, cancellation);
         var info = AddModelPreviewMapper.Map(plan);
-        info.Needed.AddRange(await inbox.QueryNetworkAsync(
+        info.Needed.AddRange(await swarm.QueryNetworkAsync(
             core => new ModelDependencyMapper(core, jobs.Fetching, clock.Now, related).Map(related).ToList(),
             cancellation));
         return info;
@@ -99,13 +99,13 @@ internal sealed class ModelDownloadHandler(
         await WatchAsync(job, responseStream, cancellation);
         await job.Done;
         var outcome = job.Added!;
-        var added = await AddModelReplyMapper.MapAsync(inbox, outcome, jobs.Fetching, clock.Now, cancellation);
+        var added = await AddModelReplyMapper.MapAsync(swarm, outcome, jobs.Fetching, clock.Now, cancellation);
         added.Notes.AddRange(
             job.IsTokenRejected ? notes.Union([HuggingFaceErrors.FormatRejectedTokenNote(job.Stored.Hub)]) : notes);
         // An earlier command may have started the job with a different number of copies.
         if (job.Stored.Copies != request.Copies)
             added.Notes.AddRange(
-                await inbox.QueryNetworkAsync(core => GetCopiesNotes(core, request, outcome.Entry), cancellation));
+                await swarm.QueryNetworkAsync(core => GetCopiesNotes(core, request, outcome.Entry), cancellation));
         await responseStream.WriteAsync(new AddEvent { Result = added }, cancellation);
     }
 
@@ -126,7 +126,7 @@ internal sealed class ModelDownloadHandler(
         IServerStreamWriter<AddEvent> responseStream, CancellationToken cancellation)
     {
         var related = entry.WeightMetadata?.Related;
-        var result = await inbox.QueryNetworkAsync(core =>
+        var result = await swarm.QueryNetworkAsync(core =>
         {
             var isHeld = core.Held.GetValueOrDefault(entry.ModelId)?.Count == entry.Slices;
             return new AddResult
@@ -135,7 +135,8 @@ internal sealed class ModelDownloadHandler(
                 Existing = true,
                 Preserved = true,
                 Held = isHeld,
-                Holders = (uint)(ModelSourceFinder.GetCompleteHolders(core, entry.ModelId).Count + (isHeld ? 1 : 0)),
+                Holders = (uint)(ModelSourceFinder.GetCompleteHolders(core.Snapshot, entry.ModelId)
+                    .Count + (isHeld ? 1 : 0)),
                 Facts = ModelMetadataReplyMapper.Map(entry, []),
                 Notes = { notes, GetCopiesNotes(core, request, entry) },
                 Needed = { new ModelDependencyMapper(core, jobs.Fetching, clock.Now, related).Map(related) },

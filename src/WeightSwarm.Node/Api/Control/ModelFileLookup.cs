@@ -17,7 +17,7 @@ namespace WeightSwarm.Node.Api.Control;
 /// which does not guess.
 /// </summary>
 internal sealed class ModelFileLookup(
-    SwarmCoreWorkQueue inbox, NodeStore store, ModelMetadataProvider contents, ServedModelLibrary library)
+    SwarmHandle swarm, NodeStore store, ModelMetadataProvider contents, ServedModelLibrary library)
 {
     /// <summary>
     /// Returns the model's catalogue entry and the globs of the files to read (empty for all). Without
@@ -27,17 +27,17 @@ internal sealed class ModelFileLookup(
     public async Task<(CatalogueEntry Entry, ImmutableArray<FileGlob> Globs)> FindAsync(
         string name, IEnumerable<string> patterns, CancellationToken cancellation)
     {
-        var swarm = await inbox.GetSnapshotAsync(cancellation);
+        var snapshot = await swarm.GetSnapshotAsync(cancellation);
         ImmutableArray<FileGlob> globs = [.. patterns.Select(pattern => new FileGlob(pattern))];
         var (reference, tag) = ModelReference.Parse(name).SplitTag();
-        var found = ModelLookup.FindAll(swarm, store, name);
+        var found = ModelLookup.FindAll(snapshot, store, name);
         var isOllamaTag = tag.Length > 0 && !found.IsEmpty;
-        if (found.IsEmpty && tag.Length > 0) found = ModelLookup.FindAll(swarm, store, reference.Format());
-        if (found.IsEmpty) return (ModelLookup.FindEntry(swarm, store, name), globs);
+        if (found.IsEmpty && tag.Length > 0) found = ModelLookup.FindAll(snapshot, store, reference.Format());
+        if (found.IsEmpty) return (ModelLookup.FindEntry(snapshot, store, name), globs);
 
         var isMain = GitRef.Shorten(reference.Revision) == GitRef.Main;
         var preferred = isMain || reference.Revision.Length == 0
-            ? PreferMain(swarm, found, orLatest: isMain || isOllamaTag) : found;
+            ? PreferMain(snapshot, found, orLatest: isMain || isOllamaTag) : found;
         // Ollama stores several tags with the same content as one model.
         if (isOllamaTag || tag == GgufQuantisationSelector.DefaultTag && found.All(entry => entry.Source.Length > 0))
             tag = "";
@@ -47,7 +47,7 @@ internal sealed class ModelFileLookup(
 
         // Quantisations that were added one by one may belong to different commits of the main branch.
         var earlier = ListFormerMains(reference.Revision.Length == 0 ? found.RemoveRange(preferred)
-            : isMain ? ModelLookup.FindAll(swarm, store, reference.Name)
+            : isMain ? ModelLookup.FindAll(snapshot, store, reference.Name)
                 .RemoveAll(entry => preferred.Contains(entry) || entry.Aliases.FindRef(GitRef.Main) is null)
             : []);
         if (tag.Length == 0 && preferred is [var only] && earlier.Count == 0) return (only, globs);
@@ -113,16 +113,16 @@ internal sealed class ModelFileLookup(
     /// recently added revision when <c>orLatest</c> is set, and otherwise all entries.
     /// </summary>
     private static ImmutableArray<CatalogueEntry> PreferMain(
-        SwarmSnapshot? swarm, ImmutableArray<CatalogueEntry> found, bool orLatest)
+        SwarmSnapshot? snapshot, ImmutableArray<CatalogueEntry> found, bool orLatest)
     {
         if (found.Any(entry => entry.Model != found[0].Model)) return found;
         // The branch may be recorded only on another entry, which has a subset of the same commit's files.
-        List<CatalogueEntry> revisions = [.. (swarm?.View?.Models ?? []).Select(model => model.Entry).Concat(found)
+        List<CatalogueEntry> revisions = [.. (snapshot?.View?.Models ?? []).Select(model => model.Entry).Concat(found)
             .Where(entry => entry.Model == found[0].Model)];
         ImmutableArray<CatalogueEntry> main =
             [.. found.Intersect(ModelReferenceResolver.FindByRef(revisions, GitRef.Main))];
         return !main.IsEmpty ? main : !orLatest ? found : ModelReferenceResolver.SelectSameRevision(
-            found, found.MaxBy(entry => swarm?.View?.Find(entry.ModelId)?.AddedMs ?? 0)!);
+            found, found.MaxBy(entry => snapshot?.View?.Find(entry.ModelId)?.AddedMs ?? 0)!);
     }
 
     /// <summary>Chooses an entry with all requested files: by rank, then one stored here, then the smallest.</summary>
@@ -153,7 +153,7 @@ internal sealed class ModelFileLookup(
         var (files, reason) = (new List<(Hash256 Model, string Path)>(), "");
         foreach (var entry in entries)
         {
-            var holders = await inbox.GetHoldersAsync(entry.ModelId, cancellation);
+            var holders = await swarm.GetHoldersAsync(entry.ModelId, cancellation);
             var (content, problem) = await contents.GetAsync(entry, holders, cancellation);
             if (content is null) reason = problem;
             else files.AddRange(content.Manifest.Files.Select(file => (entry.ModelId, file.Path)));

@@ -1,3 +1,4 @@
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Replication.Planning.Alerts;
 using WeightSwarm.Core.Replication.Planning.Counting;
@@ -19,7 +20,7 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>health</c>: each model's replica count and yearly loss risk, with explanations.</summary>
 internal sealed class ModelHealthHandler(
-    SwarmCoreWorkQueue inbox, Clock clock, DaemonRuntimeInfo daemon, NodeStore store, TestRestoreHistoryStore drills,
+    SwarmHandle swarm, Clock clock, DaemonRuntimeInfo daemon, NodeStore store, TestRestoreHistoryStore drills,
     DownloadJobManager jobs, NetworkMembershipService network, PortForwardingAdvice ports)
 {
     private const string Basis =
@@ -32,7 +33,7 @@ internal sealed class ModelHealthHandler(
     public async Task<HealthReply> ReadAsync(HealthRequest request, CancellationToken cancellation)
     {
         var only = request.Model.Length > 0 ? await FindCataloguedAsync(request.Model, cancellation) : (Hash256?)null;
-        var (report, hasPeers) = await inbox.QueryNetworkAsync(
+        var (report, hasPeers) = await swarm.QueryNetworkAsync(
             core => (ModelReportSnapshot.FromCore(core, only, clock.Now), core.Peers.Any()), cancellation);
         var reply = report is not null ? Read(report, only) : new HealthReply { Basis = Basis, CutOff = !hasPeers };
         var causes = FindCauses(reply, report?.Reach, only, network.IsFounder, ports.Text);
@@ -43,8 +44,8 @@ internal sealed class ModelHealthHandler(
 
     private async Task<Hash256> FindCataloguedAsync(string name, CancellationToken cancellation)
     {
-        var entry = ModelLookup.FindEntry(await inbox.GetSnapshotAsync(cancellation), store, name);
-        var state = await inbox.QueryAsync(core => ModelCatalogueStatus.Find(core, entry.ModelId).State, cancellation);
+        var entry = ModelLookup.FindEntry(await swarm.GetSnapshotAsync(cancellation), store, name);
+        var state = await swarm.QueryAsync(core => ModelCatalogueStatus.Find(core, entry.ModelId).State, cancellation);
         return state == ModelCatalogueState.Catalogued ? entry.ModelId : throw new CommandException(
             CommandExitCode.NotFound, "no-such-model",
             $"{entry.Model} is not in the catalogue ({ModelReplyMapper.FormatState(state)}), so its copies are " +

@@ -13,36 +13,36 @@ namespace WeightSwarm.Node.Api.Control;
 internal static class ModelLookup
 {
     /// <summary>Finds the one catalogued model that matches a name; see <see cref="ModelReferenceResolver"/>.</summary>
-    public static ModelReplicationSnapshot Find(SwarmSnapshot? swarm, string name)
+    public static ModelReplicationSnapshot Find(SwarmSnapshot? snapshot, string name)
     {
-        var entries = RequireModels(swarm).Select(m => m.Entry).ToList();
+        var entries = RequireModels(snapshot).Select(m => m.Entry).ToList();
         var found = CommitEntryRanking.SelectBest(ModelReferenceResolver.Find(name, entries));
-        return swarm!.View!.Find(GetSingle(name, found, entries).ModelId)!;
+        return snapshot!.View!.Find(GetSingle(name, found, entries).ModelId)!;
     }
 
     /// <summary>
-    /// Finds a model by name, in the catalogue or on this node. <paramref name="swarm"/> is null if the node has no
+    /// Finds a model by name, in the catalogue or on this node. <paramref name="snapshot"/> is null if the node has no
     /// network. If several models match and <paramref name="prefersCatalogue"/> is set, catalogued models take priority
     /// over local ones, and <see cref="CommitEntryRanking"/> decides between the entries of one commit.
     /// </summary>
     public static CatalogueEntry FindEntry(
-        SwarmSnapshot? swarm, NodeStore store, string name, bool prefersCatalogue = true)
+        SwarmSnapshot? snapshot, NodeStore store, string name, bool prefersCatalogue = true)
     {
-        var found = FindAll(swarm, store, name, prefersCatalogue);
+        var found = FindAll(snapshot, store, name, prefersCatalogue);
         if (prefersCatalogue) found = CommitEntryRanking.SelectBest(found);
         if (found is [var only]) return only;
-        var entries = ListAll(swarm, store);
+        var entries = ListAll(snapshot, store);
         // A missing network or charter explains more than "no such model".
-        if (found.IsEmpty && (swarm is not null || entries.Count == 0)) _ = RequireModels(swarm);
+        if (found.IsEmpty && (snapshot is not null || entries.Count == 0)) _ = RequireModels(snapshot);
         return GetSingle(name, found, entries);
     }
 
     /// <summary>Returns the models that match a name, including superseded entries of a commit.</summary>
     public static ImmutableArray<CatalogueEntry> FindAll(
-        SwarmSnapshot? swarm, NodeStore store, string name, bool prefersCatalogue = true)
+        SwarmSnapshot? snapshot, NodeStore store, string name, bool prefersCatalogue = true)
     {
-        var found = ModelReferenceResolver.Find(name, ListAll(swarm, store));
-        var catalogued = found.RemoveAll(entry => swarm?.View?.Find(entry.ModelId) is null);
+        var found = ModelReferenceResolver.Find(name, ListAll(snapshot, store));
+        var catalogued = found.RemoveAll(entry => snapshot?.View?.Find(entry.ModelId) is null);
         return prefersCatalogue && !catalogued.IsEmpty ? catalogued : found;
     }
 
@@ -62,16 +62,16 @@ internal static class ModelLookup
     }
 
     /// <summary>Lists the local models that are not in the catalogue, sorted by name.</summary>
-    public static IEnumerable<CatalogueEntry> ListUnlisted(SwarmSnapshot? swarm, NodeStore store) =>
-        store.Entries.Snapshot.Values.Where(entry => swarm?.View?.Find(entry.ModelId) is null)
+    public static IEnumerable<CatalogueEntry> ListUnlisted(SwarmSnapshot? snapshot, NodeStore store) =>
+        store.Entries.Snapshot.Values.Where(entry => snapshot?.View?.Find(entry.ModelId) is null)
             .OrderBy(entry => entry.Model, StringComparer.Ordinal).ThenBy(entry => entry.ModelId);
 
     // Nobody vouches for the aliases of an unlisted model, so they must not divert a name from the catalogue.
-    private static List<CatalogueEntry> ListAll(SwarmSnapshot? swarm, NodeStore store) =>
+    private static List<CatalogueEntry> ListAll(SwarmSnapshot? snapshot, NodeStore store) =>
     [
-        .. (swarm?.View?.Models ?? []).Select(m => m.Entry),
-        .. ListUnlisted(swarm, store)
-            .Select(entry => swarm is null ? entry : entry with { Aliases = ModelAliases.None }),
+        .. (snapshot?.View?.Models ?? []).Select(m => m.Entry),
+        .. ListUnlisted(snapshot, store)
+            .Select(entry => snapshot is null ? entry : entry with { Aliases = ModelAliases.None }),
     ];
 
     /// <summary>Returns the only match. Otherwise throws an error that lists the matches or suggests names.</summary>
@@ -96,10 +96,10 @@ internal static class ModelLookup
     }
 
     /// <summary>Returns all catalogued models; throws if the node has no network or no network rules yet.</summary>
-    public static ImmutableArray<ModelReplicationSnapshot> RequireModels(SwarmSnapshot? swarm)
+    public static ImmutableArray<ModelReplicationSnapshot> RequireModels(SwarmSnapshot? snapshot)
     {
-        if (swarm is null) throw SwarmCoreWorkQueue.NoNetwork();
-        return swarm.View?.Models ?? throw new CommandException(
+        if (snapshot is null) throw SwarmHandle.NoNetwork();
+        return snapshot.View?.Models ?? throw new CommandException(
             CommandExitCode.Incomplete, "no-charter",
             "this node has not received the network rules yet, so it knows no models: check `weightswarm peers`, and " +
             "try again once it has connected to another node");

@@ -30,7 +30,7 @@ internal static class ModelReplyMapper
     }
 
     public static Task<ModelInfo> DescribeModelAsync(
-        this SwarmCoreWorkQueue queue, CatalogueEntry entry, ReplicaTable table,
+        this SwarmHandle queue, CatalogueEntry entry, ReplicaTable table,
         CancellationToken cancellation) => queue.QueryAsync(core => Describe(core, entry, table), cancellation);
 
     public static string FormatState(ModelCatalogueState state) => state switch
@@ -53,11 +53,11 @@ internal static class ModelReplyMapper
 
     /// <summary>Describes the models that are on this node but not in the catalogue, sorted by name.</summary>
     public static Task<List<ModelInfo>> DescribeUnlistedAsync(
-        SwarmCoreWorkQueue inbox, SwarmSnapshot? swarm, NodeStore store, ReplicaTable table,
+        SwarmHandle swarm, SwarmSnapshot? snapshot, NodeStore store, ReplicaTable table,
         CancellationToken cancellation)
     {
-        var unlisted = ModelLookup.ListUnlisted(swarm, store).ToList();
-        return inbox.QueryAsync(core => unlisted.ConvertAll(entry => Describe(core, entry, table)), cancellation);
+        var unlisted = ModelLookup.ListUnlisted(snapshot, store).ToList();
+        return swarm.QueryAsync(core => unlisted.ConvertAll(entry => Describe(core, entry, table)), cancellation);
     }
 
     /// <summary>Describes a model, catalogued or not. Must run on the event loop of <see cref="SwarmCore"/>.</summary>
@@ -69,14 +69,15 @@ internal static class ModelReplyMapper
         return info;
     }
 
-    public static ModelInfo MapCatalogued(SwarmSnapshot swarm, CatalogueEntry entry) => Map(
-        swarm, entry, new ModelCatalogueStatus(ModelCatalogueState.Catalogued, entry, swarm.View!.Policy.IsPrivate));
+    public static ModelInfo MapCatalogued(SwarmSnapshot snapshot, CatalogueEntry entry) => Map(
+        snapshot, entry,
+        new ModelCatalogueStatus(ModelCatalogueState.Catalogued, entry, snapshot.View!.Policy.IsPrivate));
 
-    private static ModelInfo Map(SwarmSnapshot? swarm, CatalogueEntry entry, ModelCatalogueStatus listing)
+    private static ModelInfo Map(SwarmSnapshot? snapshot, CatalogueEntry entry, ModelCatalogueStatus listing)
     {
         // Just after the slice size changes, the core still has the old slice numbers.
-        var held = SliceSet.FromBitmap(swarm?.Held.GetValueOrDefault(entry.ModelId)?.ToBitmap(), entry.Slices);
-        var view = swarm?.View?.Find(entry.ModelId);
+        var held = SliceSet.FromBitmap(snapshot?.Held.GetValueOrDefault(entry.ModelId)?.ToBitmap(), entry.Slices);
+        var view = snapshot?.View?.Find(entry.ModelId);
         return new ModelInfo
         {
             Name = entry.Model,
@@ -91,17 +92,17 @@ internal static class ModelReplyMapper
             Licence = entry.Licence,
             Source = entry.Source,
             Origin = entry.Origin,
-            TargetCopies = (uint)(view?.GetTarget(swarm!.View!.Policy)
-                ?? (entry.Copies > 0 ? entry.Copies : swarm?.View?.Policy.Copies ?? 0)),
+            TargetCopies = (uint)(view?.GetTarget(snapshot!.View!.Policy)
+                ?? (entry.Copies > 0 ? entry.Copies : snapshot?.View?.Policy.Copies ?? 0)),
             State = FormatState(listing.State),
             Seeded = listing.IsSeeded,
             SlicesHeld = (uint)held.Count,
             BytesHeld = (ulong)held.Slices.Sum(entry.GetSliceBytes),
-            InPlace = view?.Holders.Any(h => h.Node == swarm!.View!.Self && h.InPlace) ?? false,
+            InPlace = view?.Holders.Any(h => h.Node == snapshot!.View!.Self && h.InPlace) ?? false,
             AddedMs = (ulong)(view?.AddedMs ?? 0),
             Missing = ModelMetadataReplyMapper.MapMissingFiles(entry),
             Extent = FormatExtent(entry),
-            Pinned = swarm?.Pinned.Contains(entry.ModelId) ?? false,
+            Pinned = snapshot?.Pinned.Contains(entry.ModelId) ?? false,
         };
     }
 

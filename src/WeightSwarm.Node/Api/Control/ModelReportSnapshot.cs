@@ -20,5 +20,5 @@ internal sealed record ModelReportSnapshot(
     /// </summary>
     public static ModelReportSnapshot? FromCore(SwarmCore? core, Hash256? model, Instant now) =>
         core?.GetReachability(now) is not { } reach ? null : new ModelReportSnapshot(
-            core.Snapshot with { View = reach.View }, reach, new AuditSnapshot(core, model), core.Proposals);
+            new SwarmSnapshot(core) { View = reach.View }, reach, new AuditSnapshot(core, model), core.Proposals);
 }

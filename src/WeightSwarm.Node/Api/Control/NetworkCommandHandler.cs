@@ -1,8 +1,8 @@
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Node.Lifecycle.Networks;
-using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.V1;
@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>network</c> (create, join, set, show) and <c>invite</c>.</summary>
 internal sealed class NetworkCommandHandler(
-    SwarmCoreWorkQueue inbox, Clock clock, NodeKey key, NodeStore store, NetworkMembershipService network,
+    SwarmHandle swarm, Clock clock, NodeKey key, NodeStore store, NetworkMembershipService network,
     NetworkMembershipManager membership, NetworkRuleEditor rules, CatalogueSubmissionHandler offers,
     InviteBuilder invites, JoinConnectivityProbe probe)
 {
@@ -48,7 +48,7 @@ internal sealed class NetworkCommandHandler(
         if (reply.Network.Copies < before.Copies) reply.Notes.Add(DescribeSurplusDeletion(before.Timings.SurplusMs));
         if (request.Rescue && !reply.Network.MakeRoom)
             reply.Notes.Add("--rescue has no effect until you run `weightswarm network set --make-room on`");
-        var exceptions = await inbox.QueryNetworkAsync(
+        var exceptions = await swarm.QueryNetworkAsync(
             core => (core.Snapshot.View?.Models ?? []).Where(m => m.Entry.Copies > 0).Select(m => m.Entry.Model)
                 .ToList(),
             cancellation);
@@ -65,7 +65,7 @@ internal sealed class NetworkCommandHandler(
         var copies = CheckCopies(request.Copies);
         var before = await rules.SetCopiesAsync(
             core => ModelLookup.Find(core.Snapshot, request.Model), copies, cancellation);
-        var (after, policy) = await inbox.QueryNetworkAsync(
+        var (after, policy) = await swarm.QueryNetworkAsync(
             core => (ModelLookup.Find(core.Snapshot, before.Entry.ModelId.ToString()), core.View!.Policy),
             cancellation);
         var reply = new ModelCopiesReply
@@ -96,7 +96,7 @@ internal sealed class NetworkCommandHandler(
         return new InviteReply
         {
             Invite = invite.ToString(),
-            Secret = await inbox.IsPrivateAsync(cancellation),
+            Secret = swarm.IsPrivate,
             Addresses = { invite.Addresses.Select(address => address.ToString()) },
             At = at?.ToString() ?? "",
             Warning = warning,
@@ -149,15 +149,15 @@ internal sealed class NetworkCommandHandler(
 
     public async Task<NetworkReply> ShowNetworkAsync(CancellationToken cancellation) => new()
     {
-        Network = await GetInfoAsync(cancellation) ?? throw SwarmCoreWorkQueue.NoNetwork(),
-        Notes = { FailureDomainWarnings.Build(await inbox.GetViewAsync(cancellation)) },
+        Network = await GetInfoAsync(cancellation) ?? throw SwarmHandle.NoNetwork(),
+        Notes = { FailureDomainWarnings.Build(await swarm.GetViewAsync(cancellation)) },
     };
 
     /// <summary>Describes this node's network; null if it has none.</summary>
     public async Task<NetworkInfo?> GetInfoAsync(CancellationToken cancellation)
     {
         if (network.Network is not { } id) return null;
-        var charter = await inbox.GetCharterAsync(cancellation);
+        var charter = swarm.Charter;
         var info = new NetworkInfo
         {
             NetworkId = id.ToString(),

@@ -9,7 +9,7 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>labels</c> and <c>labels set</c>.</summary>
-internal sealed class NodeLabelHandler(SwarmCoreWorkQueue inbox, NodeStore store, NetworkMembershipService network)
+internal sealed class NodeLabelHandler(SwarmHandle swarm, NodeStore store, NetworkMembershipService network)
 {
     private const int MaxLabelLength = 64;
 
@@ -27,7 +27,7 @@ internal sealed class NodeLabelHandler(SwarmCoreWorkQueue inbox, NodeStore store
     public Task<LabelsReply> ShowLabelsAsync(CancellationToken cancellation)
     {
         var labels = store.Labels.Get();
-        return inbox.QueryAsync(core => BuildReply(core, labels), cancellation);
+        return swarm.QueryAsync(core => BuildReply(core, labels), cancellation);
     }
 
     private static LabelsReply BuildReply(SwarmCore? core, FailureDomainLabels labels)

@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>pause</c> and <c>resume</c>.</summary>
 internal sealed class PauseHandler(
-    ManualPauseCondition owner, WorkPauseGate gate, PauseConditionMonitor loop, SwarmCoreWorkQueue inbox, Clock clock)
+    ManualPauseCondition owner, WorkPauseGate gate, PauseConditionMonitor loop, SwarmHandle swarm, Clock clock)
 {
     private const ulong MaxSeconds = 366 * 86_400;
 
@@ -39,8 +39,8 @@ internal sealed class PauseHandler(
         owner.Set(pause);
         await loop.ApplyAsync(cancellation);
         var reply = new PauseReply { Reasons = { ListReasons() } };
-        if (gate.IsPaused && await inbox.GetSnapshotAsync(cancellation) is { View: { } view } swarm)
-            reply.ModelsOnlyHere = (uint)view.FindLastCopies(swarm.Held).Count();
+        if (gate.IsPaused && await swarm.GetSnapshotAsync(cancellation) is { View: { } view } snapshot)
+            reply.ModelsOnlyHere = (uint)view.FindLastCopies(snapshot.Held).Count();
         return reply;
     }
 }

@@ -13,7 +13,7 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>pin</c> and <c>unpin</c>, which choose the models that this node keeps whole.</summary>
 internal sealed class PinHandler(
-    SwarmCoreWorkQueue inbox, NodeStore store, DonationLedger ledger, ReplicaTable table, ReplicaWorkQueue replicas)
+    SwarmHandle swarm, NodeStore store, DonationLedger ledger, ReplicaTable table, ReplicaWorkQueue replicas)
 {
     private const long Megabyte = 1_000_000;
 
@@ -25,7 +25,7 @@ internal sealed class PinHandler(
     {
         if (request.Model.Length == 0) return await ListAsync(changed: null, cancellation);
         var freeBytes = await replicas.InvokeAsync(_ => Task.FromResult(GetFreeBytes())).WaitAsync(cancellation);
-        var entry = await inbox.QueryNetworkAsync(core => Check(core, request.Model, freeBytes), cancellation);
+        var entry = await swarm.QueryNetworkAsync(core => Check(core, request.Model, freeBytes), cancellation);
         Set(entry.ModelId, isPinned: true);
         return await ListAsync(entry, cancellation);
     }
@@ -34,7 +34,7 @@ internal sealed class PinHandler(
     /// <exception cref="CommandException">The model is unknown.</exception>
     public async Task<PinsReply> UnpinAsync(PinRequest request, CancellationToken cancellation)
     {
-        var entry = await inbox.QueryAsync(
+        var entry = await swarm.QueryAsync(
             core => ModelReferenceResolver.Find(request.Model, [.. ListPinned(core)]) is [var pinned] ? pinned
                 : ModelLookup.FindEntry(core?.Snapshot, store, request.Model), cancellation);
         Set(entry.ModelId, isPinned: false);
@@ -47,11 +47,11 @@ internal sealed class PinHandler(
         lock (_lock)
         {
             store.Pins.Set(model, isPinned);
-            inbox.Post(new CoreInput.PinsChanged(store.Pins.List()));
+            swarm.Post(new CoreInput.PinsChanged(store.Pins.List()));
         }
     }
 
-    private Task<PinsReply> ListAsync(CatalogueEntry? changed, CancellationToken cancellation) => inbox.QueryAsync(
+    private Task<PinsReply> ListAsync(CatalogueEntry? changed, CancellationToken cancellation) => swarm.QueryAsync(
         core => new PinsReply
         {
             Model = changed is null ? null : ModelReplyMapper.Map(core, changed),

@@ -12,11 +12,11 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>plan</c> and <c>why</c>: the planner's decisions and their reasons.</summary>
 internal sealed class ReplicationPlanHandler(
-    SwarmCoreWorkQueue inbox, Clock clock, WebSeedRegistry origins, PortForwardingAdvice ports)
+    SwarmHandle swarm, Clock clock, WebSeedRegistry origins, PortForwardingAdvice ports)
 {
     public async Task<PlanReply> PlanAsync(CancellationToken cancellation)
     {
-        var (plan, reach, releases) = await inbox.QueryNetworkAsync(
+        var (plan, reach, releases) = await swarm.QueryNetworkAsync(
             core => (core.Plan, core.GetReachability(clock.Now), core.Releases), cancellation);
         var reply = new PlanReply { ViewVersion = (ulong)plan.ViewVersion };
         var unwanted = reach is null ? null : new UnplaceableSliceFinder(reach.View, clock.Now, reach.Connectivity);
@@ -34,8 +34,8 @@ internal sealed class ReplicationPlanHandler(
 
     public async Task<WhyReply> WhyAsync(WhyRequest request, CancellationToken cancellation)
     {
-        var id = ModelLookup.Find(await inbox.GetSnapshotAsync(cancellation), request.Model).Entry.ModelId;
-        var (report, untracked) = await inbox.QueryNetworkAsync(
+        var id = ModelLookup.Find(await swarm.GetSnapshotAsync(cancellation), request.Model).Entry.ModelId;
+        var (report, untracked) = await swarm.QueryNetworkAsync(
             core => (ModelReportSnapshot.FromCore(core, id, clock.Now), core.ExplainUntracked(id)), cancellation);
         // The second lookup fails with the usual error if the model has left the catalogue since the first.
         var model = report?.View.Find(id) ?? ModelLookup.Find(report?.Swarm, id.ToString());
@@ -57,11 +57,11 @@ internal sealed class ReplicationPlanHandler(
     {
         var question = WhatIfScenario.Parse(request.Question) ?? throw CommandException.Usage(
             "bad-what-if", $"'{request.Question}' is not a supported scenario: use {WhatIfScenario.Forms}");
-        var swarm = await inbox.GetSnapshotAsync(cancellation);
-        _ = ModelLookup.RequireModels(swarm);
+        var snapshot = await swarm.GetSnapshotAsync(cancellation);
+        _ = ModelLookup.RequireModels(snapshot);
         // Views are immutable, so the core keeps running during the computation.
         return await Task.Run(
-            () => WhatIfReplyMapper.Map(swarm!.View!, question, request.Seed, clock.Now), cancellation);
+            () => WhatIfReplyMapper.Map(snapshot!.View!, question, request.Seed, clock.Now), cancellation);
     }
 
     private static V1.PlanLine MapLine(ReleaseInfo release) => new()

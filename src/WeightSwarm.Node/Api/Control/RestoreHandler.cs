@@ -18,7 +18,7 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>restore</c>, including <c>--verify</c> and <c>--drill</c>.</summary>
 internal sealed class RestoreHandler(
-    SwarmCoreWorkQueue inbox, Clock clock, ModelRestorer restorer, TestRestoreService drill,
+    SwarmHandle swarm, Clock clock, ModelRestorer restorer, TestRestoreService drill,
     ReplicaTable table, MonthlyTrafficCounter traffic, ModelFileLookup lookup)
 {
     private const int MaxGlobs = 1024;
@@ -39,7 +39,7 @@ internal sealed class RestoreHandler(
             : await RestoreOrVerifyAsync(
                 new RestoreJob(entry, Path.GetFullPath(request.Folder), globs), request.Verify, Report, cancellation);
         result.Milliseconds = (ulong)clock.Now.Since(started);
-        result.Model = await inbox.DescribeModelAsync(entry, table, cancellation);
+        result.Model = await swarm.DescribeModelAsync(entry, table, cancellation);
         await stream.FinishAsync(new RestoreEvent { Result = result });
     }
 
@@ -55,7 +55,7 @@ internal sealed class RestoreHandler(
         CheckGlobs(requests.Current.Files);
         var (entry, globs) = await lookup.FindAsync(requests.Current.Model, requests.Current.Files, cancellation);
         var (content, proof) = await restorer.DescribeAsync(entry, cancellation);
-        var (model, isCatalogued) = await inbox.QueryAsync(
+        var (model, isCatalogued) = await swarm.QueryAsync(
             core => (ModelReplyMapper.Describe(core, entry, table), core?.View?.Find(entry.ModelId) is not null),
             cancellation);
         await responseStream.WriteAsync(new TransferEvent
@@ -125,7 +125,7 @@ internal sealed class RestoreHandler(
     {
         if (!request.Drill || request.Model.Length > 0)
             return await lookup.FindAsync(request.Model, request.Files, cancellation);
-        var models = ModelLookup.RequireModels(await inbox.GetSnapshotAsync(cancellation));
+        var models = ModelLookup.RequireModels(await swarm.GetSnapshotAsync(cancellation));
         return (drill.PickRandom([.. models.Select(m => m.Entry)], request.Folder), []);
     }
 

@@ -14,7 +14,7 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>status</c>, <c>ping</c> and <c>peers</c>.</summary>
 internal sealed class StatusHandler(
-    SwarmCoreWorkQueue inbox, Clock clock, DaemonRuntimeInfo daemon, DiagnosticCollector diagnostics,
+    SwarmHandle swarm, Clock clock, DaemonRuntimeInfo daemon, DiagnosticCollector diagnostics,
     NetworkCommandHandler network,
     DonatedSpaceHandler donations, BandwidthLimitHandler limits, PauseHandler pausing, IStoredModelSource held,
     ScrubProgressTracker scrub, TransferStatusMapper transfers, NodeStore store, ReplicaTable table)
@@ -32,13 +32,14 @@ internal sealed class StatusHandler(
         reply.Reads.AddRange(ScrubStatusMapper.MapAll(held, scrub));
         reply.Network = await network.GetInfoAsync(cancellation);
         await transfers.AddToAsync(reply, cancellation);
-        var (swarm, reach) = await inbox.QueryAsync(
+        var (snapshot, reach) = await swarm.QueryAsync(
             core => (AddCoreState(core, reply), core?.GetReachability(clock.Now)), cancellation);
-        reply.Unlisted.AddRange(await ModelReplyMapper.DescribeUnlistedAsync(inbox, swarm, store, table, cancellation));
-        if (swarm is null || reach is null) return reply;
-        AddCounts(reply, reach.View, swarm.Held);
-        reply.ModelsOnlyHere = (uint)reach.View.FindLastCopies(swarm.Held).Count();
-        reply.ModelsLastCopies = (uint)reach.View.FindLastCopies(swarm.Held, others: 1).Count();
+        reply.Unlisted.AddRange(
+            await ModelReplyMapper.DescribeUnlistedAsync(swarm, snapshot, store, table, cancellation));
+        if (snapshot is null || reach is null) return reply;
+        AddCounts(reply, reach.View, snapshot.Held);
+        reply.ModelsOnlyHere = (uint)reach.View.FindLastCopies(snapshot.Held).Count();
+        reply.ModelsLastCopies = (uint)reach.View.FindLastCopies(snapshot.Held, others: 1).Count();
         if (reply.Reach is not null)
         {
             reply.Reach.UnreachableHolders.AddRange(reach.ListHoldersWithoutPath().Select(node => node.ToString()));
@@ -49,10 +50,10 @@ internal sealed class StatusHandler(
 
     /// <summary>Reads no disk, so that frequent health checks let disks sleep.</summary>
     public Task<PingReply> PingAsync(CancellationToken cancellation) =>
-        inbox.QueryAsync(_ => new PingReply(), cancellation);
+        swarm.QueryAsync(_ => new PingReply(), cancellation);
 
     public Task<PeersReply> PeersAsync(CancellationToken cancellation) =>
-        inbox.QueryNetworkAsync(core => PeerReplyMapper.Map(core, clock.Now), cancellation);
+        swarm.QueryNetworkAsync(core => PeerReplyMapper.Map(core, clock.Now), cancellation);
 
     /// <summary>
     /// Fills in the fields that must be read from <see cref="SwarmCore"/> on its event loop. Returns a snapshot from

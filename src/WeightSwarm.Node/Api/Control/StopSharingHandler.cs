@@ -14,7 +14,7 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>unshare</c>, which stops this node from sharing a model.</summary>
 internal sealed class StopSharingHandler(
-    SwarmCoreWorkQueue inbox, ModelDeclineRuleService rules, NodeStore store, StateFolder state,
+    SwarmHandle swarm, ModelDeclineRuleService rules, NodeStore store, StateFolder state,
     ReplicaWorkQueue replica, DonationLedger ledger, PinHandler pins)
 {
     /// <summary>The reason stored in the decline rule that <c>unshare</c> adds. Rules are found by this text.</summary>
@@ -23,7 +23,7 @@ internal sealed class StopSharingHandler(
     public async Task<UnshareReply> UnshareAsync(UnshareRequest request, CancellationToken cancellation)
     {
         await replica.ReconcileAsync().WaitAsync(cancellation);
-        var (entry, listing, view) = await inbox.QueryAsync(core =>
+        var (entry, listing, view) = await swarm.QueryAsync(core =>
         {
             var found = ModelLookup.FindEntry(core?.Snapshot, store, request.Model, prefersCatalogue: false);
             return (found, ModelCatalogueStatus.Find(core, found.ModelId), core?.View);

@@ -8,7 +8,7 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Builds a model's magnet link and trackerless peer hints for standard BitTorrent clients.</summary>
-internal sealed class TorrentLinkBuilder(DaemonOptions options, SwarmCoreWorkQueue inbox, WebSeedRegistry origins)
+internal sealed class TorrentLinkBuilder(DaemonOptions options, SwarmHandle swarm, WebSeedRegistry origins)
 {
     // One reachable peer is enough, and a link must stay short enough to share.
     private const int MaxPeers = 4, MaxDhtNodes = 16;
@@ -16,10 +16,10 @@ internal sealed class TorrentLinkBuilder(DaemonOptions options, SwarmCoreWorkQue
     /// <summary>Returns hints that help a BitTorrent client find the nodes that currently hold the model.</summary>
     public async Task<TorrentSourceHints> GetHintsAsync(ValidatedModelMetadata content, CancellationToken cancellation)
     {
-        var holders = await inbox.QueryAsync(
-            core => ModelSourceFinder.GetHolderAddresses(core, content.Entry.ModelId), cancellation);
+        var holders = await swarm.QueryAsync(
+            core => ModelSourceFinder.GetHolderAddresses(core?.Snapshot, content.Entry.ModelId), cancellation);
         // A loopback-only node joins no DHT, and a private network keeps its models off it.
-        var isInDht = !options.IsLoopbackOnly && !await inbox.IsPrivateAsync(cancellation);
+        var isInDht = !options.IsLoopbackOnly && !swarm.IsPrivate;
         return new TorrentSourceHints
         {
             Peers = [.. holders.Take(MaxPeers)],

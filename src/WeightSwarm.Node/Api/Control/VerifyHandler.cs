@@ -13,7 +13,7 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>verify</c>.</summary>
 internal sealed class VerifyHandler(
-    SwarmCoreWorkQueue inbox, Clock clock, OnDemandModelVerifier verifier, NodeStore store, ReplicaTable table,
+    SwarmHandle swarm, Clock clock, OnDemandModelVerifier verifier, NodeStore store, ReplicaTable table,
     ReplicaRescanRunner inspector)
 {
     public async Task VerifyAsync(
@@ -22,7 +22,7 @@ internal sealed class VerifyHandler(
         var started = clock.Now;
         var stream = new ThrottledProgressStream<VerifyEvent>(responseStream, clock.Time);
         var only = request.Model.Length == 0 ? (Hash256?)null
-            : ModelLookup.FindEntry(await inbox.GetSnapshotAsync(cancellation), store, request.Model).ModelId;
+            : ModelLookup.FindEntry(await swarm.GetSnapshotAsync(cancellation), store, request.Model).ModelId;
         await inspector.InspectAsync(only, cancellation);
         var models = await verifier.RunAsync(
             only, step => stream.Offer(new VerifyEvent { Progress = MapProgress(step) }), cancellation);
@@ -46,7 +46,7 @@ internal sealed class VerifyHandler(
         var content = holding.Model.Content;
         var result = new VerifiedModel
         {
-            Model = await inbox.DescribeModelAsync(content.Entry, table, cancellation),
+            Model = await swarm.DescribeModelAsync(content.Entry, table, cancellation),
             Folder = holding.Model.Root,
             Slices = (uint)holding.Model.Held.Count,
             SlicesDoubted = (uint)(holding.Model.Suspect.Count + holding.Model.Repairing.Count),
@@ -69,7 +69,7 @@ internal sealed class VerifyHandler(
     private async Task<VerifiedModel> MapUnreadableAsync(
         CatalogueEntry entry, UnavailableFolder folder, CancellationToken cancellation) => new()
         {
-            Model = await inbox.DescribeModelAsync(entry, table, cancellation),
+            Model = await swarm.DescribeModelAsync(entry, table, cancellation),
             Folder = folder.Key.Folder,
             Bad =
             {

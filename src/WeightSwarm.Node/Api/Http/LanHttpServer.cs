@@ -14,7 +14,7 @@ namespace WeightSwarm.Node.Api.Http;
 /// the internet, public host names (to prevent DNS rebinding) and all requests for a private network's models.
 /// </summary>
 internal sealed partial class LanHttpServer(
-    DaemonOptions options, HuggingFaceApiEndpoint endpoint, SwarmCoreWorkQueue inbox, HttpServerPorts port,
+    DaemonOptions options, HuggingFaceApiEndpoint endpoint, SwarmHandle swarm, HttpServerPorts port,
     ILogger<LanHttpServer> log) : KestrelHostedService("lan")
 {
     // Suffixes that no public name has (RFC 6762, RFC 8375 and common router defaults).
@@ -57,7 +57,7 @@ internal sealed partial class LanHttpServer(
             await RejectAsync(
                 context, StatusCodes.Status421MisdirectedRequest,
                 "this host name is not accepted: use the machine's IP address or its name on the local network");
-        else if (await inbox.IsPrivateAsync(context.RequestAborted))
+        else if (swarm.IsPrivate)
             await RejectAsync(
                 context, StatusCodes.Status403Forbidden,
                 "this node is in a private network, so it serves models only to programs on its own machine");

@@ -13,7 +13,7 @@ namespace WeightSwarm.Node.Api.Http;
 
 /// <summary>Collects the daemon's metrics for Prometheus.</summary>
 internal sealed class MetricsCollector(
-    SwarmCoreWorkQueue inbox, DonationLedger ledger, TorrentEngineHost engine, ReplicaTable replica,
+    SwarmHandle swarm, DonationLedger ledger, TorrentEngineHost engine, ReplicaTable replica,
     ScrubProgressTracker scrub, DiagnosticResultCache diagnostics, WorkPauseGate gate, BandwidthLimiter bandwidth,
     TrafficMeter traffic, RelayStatistics relay, LiveSettings settings, Clock clock)
 {
@@ -24,7 +24,7 @@ internal sealed class MetricsCollector(
         page.Add(MetricDefinitions.BuildInfo, [([DaemonVersion.Text], 1)]);
         RiskMetrics.AddDiagnostics(page, diagnostics.All);
         page.Add(MetricDefinitions.Paused, gate.IsPaused ? 1 : 0);
-        var (peers, held, fetching, reach) = await inbox.QueryAsync(
+        var (peers, held, fetching, reach) = await swarm.QueryAsync(
             core => (core?.Peers.Count() ?? 0, core?.Held, core?.Fetching, core?.GetReachability(clock.Now)),
             cancellation);
         // Counting a large catalogue is slow, so do it off the core's thread.

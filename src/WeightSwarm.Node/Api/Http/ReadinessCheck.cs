@@ -4,7 +4,7 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Api.Http;
 
 /// <summary>Checks that the daemon is responsive, not merely running.</summary>
-internal sealed class ReadinessCheck(IHostApplicationLifetime lifetime, SwarmCoreWorkQueue inbox)
+internal sealed class ReadinessCheck(IHostApplicationLifetime lifetime, SwarmHandle swarm)
 {
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(5);
 
@@ -15,7 +15,7 @@ internal sealed class ReadinessCheck(IHostApplicationLifetime lifetime, SwarmCor
         if (!lifetime.ApplicationStarted.IsCancellationRequested) return "the daemon is starting";
         try
         {
-            await inbox.FlushAsync(cancellation).WaitAsync(_timeout, cancellation);
+            await swarm.FlushAsync(cancellation).WaitAsync(_timeout, cancellation);
             return "";
         }
         catch (TimeoutException)

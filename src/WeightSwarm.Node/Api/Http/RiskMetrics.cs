@@ -1,5 +1,5 @@
 using WeightSwarm.Core.Replication.Planning.Counting;
-using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.Node.State.Diagnostics;
 
 namespace WeightSwarm.Node.Api.Http;
 

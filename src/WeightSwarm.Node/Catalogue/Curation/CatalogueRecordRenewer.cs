@@ -14,8 +14,8 @@ namespace WeightSwarm.Node.Catalogue.Curation;
 /// </summary>
 internal sealed partial class CatalogueRecordRenewer(
     NetworkMembershipService network, SigningKeySelector keys, CatalogueService catalogue,
-    CuratorPermissionService curators, SwarmCoreWorkQueue inbox,
-    Clock clock, BackgroundFailureHandler failure, ILogger<CatalogueRecordRenewer> log) : BackgroundLoop(failure)
+    CuratorPermissionService curators, SwarmHandle swarm,
+    Clock clock, ILogger<CatalogueRecordRenewer> log) : BackgroundLoop
 {
     private sealed record CatalogueSnapshot(
         NetworkId Network, NodeId Self, Charter Charter, long UnixMs, bool IsCaughtUp)
@@ -27,7 +27,7 @@ internal sealed partial class CatalogueRecordRenewer(
     {
         while (true)
         {
-            var now = await inbox.QueryAsync(
+            var now = await swarm.QueryAsync(
                 core => core?.Charter is { } charter
                     ? new CatalogueSnapshot(core.Network, core.Self, charter, core.Now.UnixMs, core.IsCaughtUp) : null,
                 stopping);
@@ -66,7 +66,7 @@ internal sealed partial class CatalogueRecordRenewer(
         NodeId author, Func<CatalogueSigningKey> loadKey, CatalogueSnapshot now, CancellationToken stopping)
     {
         var skewMs = now.Timings.ClockSkewMs;
-        var (records, unixMs) = await inbox.QueryNetworkAsync(
+        var (records, unixMs) = await swarm.QueryNetworkAsync(
             core => (ListIfAnyIsDue(core, author, skewMs), core.Now.UnixMs), stopping);
         var due = ExpiringCatalogueRecordSelector.SelectDue(records, unixMs, skewMs);
         if (due.Count == 0) return;

@@ -10,7 +10,7 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Catalogue.Curation;
 
 /// <summary>Signs and publishes catalogue entries and the network rules. Writes are durable on return.</summary>
-internal sealed class CatalogueService(SigningKeySelector keys, SwarmCoreWorkQueue inbox, Clock clock) : IDisposable
+internal sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swarm, Clock clock) : IDisposable
 {
     // Writes read the current record first, and automatic ones run concurrently with the owner's commands.
     private readonly SemaphoreSlim _writing = new(1, 1);
@@ -56,7 +56,7 @@ internal sealed class CatalogueService(SigningKeySelector keys, SwarmCoreWorkQue
     public Task ChangeCharterAsync(
         CatalogueSigningKey founder, Func<Charter, Charter> change, CancellationToken cancellation) => ReplaceAsync(
         founder, RecordKind.Charter, [],
-        core => RecordBodyCodec.MapCharter(change(core.Charter ?? throw SwarmCoreWorkQueue.NoNetwork())), cancellation);
+        core => RecordBodyCodec.MapCharter(change(core.Charter ?? throw SwarmHandle.NoNetwork())), cancellation);
 
     /// <summary>
     /// Re-signs the network rules or a catalogue entry to extend the record's lease. Does nothing if the record has
@@ -65,7 +65,7 @@ internal sealed class CatalogueService(SigningKeySelector keys, SwarmCoreWorkQue
     internal Task RenewAsync(CatalogueSigningKey key, Record record, CancellationToken cancellation) => PublishAsync(
         async () =>
         {
-            var (isDue, nowMs, timings) = await inbox.QueryNetworkAsync(
+            var (isDue, nowMs, timings) = await swarm.QueryNetworkAsync(
                 core => (core.IsCaughtUp && core.FindRecord(record.Key)?.Id == record.Id, core.Now.UnixMs,
                     core.Charter?.Policy.Timings ?? TimingProfile.Real), cancellation);
             // Distinct times keep revisions in order when only the envelope's time is available.
@@ -79,7 +79,7 @@ internal sealed class CatalogueService(SigningKeySelector keys, SwarmCoreWorkQue
         CancellationToken cancellation) => PublishAsync(
         async () =>
         {
-            var (body, current, view) = await inbox.QueryNetworkAsync(
+            var (body, current, view) = await swarm.QueryNetworkAsync(
                 core => (compose(core), core.FindRecord(RecordKey.Create(key.Author.Id, kind, subject)), core.View),
                 cancellation);
             return body is null ? null
@@ -97,7 +97,7 @@ internal sealed class CatalogueService(SigningKeySelector keys, SwarmCoreWorkQue
         await _writing.WaitAsync(cancellation);
         try
         {
-            if (await sign() is { } record) await inbox.PublishAsync(record, cancellation);
+            if (await sign() is { } record) await swarm.PublishAsync(record, cancellation);
         }
         finally
         {
@@ -134,14 +134,14 @@ internal sealed class CatalogueService(SigningKeySelector keys, SwarmCoreWorkQue
 
     /// <summary>Returns the ids of the keys whose catalogue entries currently list the model.</summary>
     public Task<IReadOnlyList<NodeId>> GetAuthorsAsync(CatalogueEntry entry, CancellationToken cancellation) =>
-        inbox.QueryNetworkAsync<IReadOnlyList<NodeId>>(
+        swarm.QueryNetworkAsync<IReadOnlyList<NodeId>>(
             core => [.. core.GetEntries(entry.ModelId).Where(e => e.Entry.Active).Select(e => e.Author)], cancellation);
 
     /// <summary>Throws if the entry would exceed the curator's budget, the total size of models it may add.</summary>
     public async Task CheckBudgetAsync(CatalogueSigningKey key, CatalogueEntry entry, CancellationToken cancellation)
     {
         if (key.Curator is not { BudgetBytes: > 0 } curator) return;
-        var used = await inbox.QueryAsync(
+        var used = await swarm.QueryAsync(
             core => core!.Curation.Accounts.GetValueOrDefault(curator.Key)?.Bytes ?? 0, cancellation);
         if (entry.Bytes <= curator.BudgetBytes - used) return;
         throw new CommandException(

@@ -16,8 +16,8 @@ namespace WeightSwarm.Node.Catalogue.Curation;
 /// </summary>
 internal sealed partial class CatalogueSubmissionQueue(
     NetworkMembershipService network, SigningKeySelector keys, CatalogueService catalogue, NodeKey own, NodeStore store,
-    SwarmCoreWorkQueue inbox, Clock clock, BackgroundFailureHandler failure, ILogger<CatalogueSubmissionQueue> log)
-    : BackgroundLoop(failure)
+    SwarmHandle swarm, Clock clock, ILogger<CatalogueSubmissionQueue> log)
+    : BackgroundLoop
 {
     // At one round per second, this stays within the rate at which peers accept records.
     private const int MaxEntriesPerRound = 32;
@@ -41,8 +41,8 @@ internal sealed partial class CatalogueSubmissionQueue(
         while (true)
         {
             await clock.WaitForPollAsync(TimeSpan.FromSeconds(1), stopping);
-            if (version == inbox.CatalogueVersion && clock.Now.MonotonicMs < Volatile.Read(ref _dueMs)) continue;
-            version = inbox.CatalogueVersion;
+            if (version == swarm.CatalogueVersion && clock.Now.MonotonicMs < Volatile.Read(ref _dueMs)) continue;
+            version = swarm.CatalogueVersion;
             await UpdateAsync(stopping);
         }
     }
@@ -52,7 +52,7 @@ internal sealed partial class CatalogueSubmissionQueue(
         using var membership = await network.LockAsync(stopping);
         ScheduleIn(TimingProfile.Real.PlanMs);
         if (store.Offers.IsEmpty) return;
-        var (timings, isCaughtUp) = await inbox.QueryAsync(
+        var (timings, isCaughtUp) = await swarm.QueryAsync(
             core => (core?.Charter?.Policy.Timings ?? TimingProfile.Real, core?.HasReconciled ?? false), stopping);
         // Until it has caught up, a node does not know what was accepted, rejected or withdrawn.
         var isReady = isCaughtUp || network.IsFounder;
@@ -74,7 +74,7 @@ internal sealed partial class CatalogueSubmissionQueue(
     {
         var (offers, isFounder) = (store.Offers.List(), network.IsFounder);
         var shared = store.Offers.ListHeld().Except(store.Unshared.List()).ToHashSet();
-        var plan = await inbox.QueryAsync(
+        var plan = await swarm.QueryAsync(
             core => core?.Charter is null
                 ? null : CatalogueSubmissionPlan.Compute(core, offers, shared, isFounder), cancellation);
         if (plan is null) return;
@@ -89,7 +89,7 @@ internal sealed partial class CatalogueSubmissionQueue(
         if (plan.Finished.Count > 0) store.Offers.Remove(plan.Finished);
     }
 
-    private Task ProposeAsync(CatalogueEntry entry, long ttlMs, CancellationToken cancellation) => inbox.PublishAsync(
+    private Task ProposeAsync(CatalogueEntry entry, long ttlMs, CancellationToken cancellation) => swarm.PublishAsync(
         new RecordSigner(own, network.Network!.Value, store.Sequence).Create(
             RecordKind.Proposal, entry.ModelId.ToArray(), RecordBodyCodec.MapProposal(entry, ""), ttlMs, clock.Now),
         cancellation);

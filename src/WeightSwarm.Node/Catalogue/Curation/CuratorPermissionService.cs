@@ -18,7 +18,7 @@ internal readonly record struct CuratorRemovalResult(int TakenOver, int Dropped)
 /// new version of the network rules.
 /// </summary>
 internal sealed class CuratorPermissionService(
-    SigningKeySelector keys, CatalogueService catalogue, SwarmCoreWorkQueue inbox, Clock clock)
+    SigningKeySelector keys, CatalogueService catalogue, SwarmHandle swarm, Clock clock)
 {
     /// <summary>
     /// Makes a node, given by id or id prefix, a curator, or changes its permissions. It may catalogue models whose
@@ -30,7 +30,7 @@ internal sealed class CuratorPermissionService(
         string node, string scope, long budgetBytes, long termMs, CancellationToken cancellation)
     {
         using var founder = keys.LoadFounder();
-        var key = await inbox.QueryNetworkAsync(
+        var key = await swarm.QueryNetworkAsync(
             core => core.GetPublicKey(NodeIdPrefixResolver.Find(node, core.Nodes.Keys, "node", "peers")), cancellation);
         var curator = new Curator(key, termMs == 0 ? 0 : clock.Now.UnixMs + termMs, scope, budgetBytes);
         await catalogue.ChangeCharterAsync(founder, charter => AddTo(charter, curator), cancellation);
@@ -56,7 +56,7 @@ internal sealed class CuratorPermissionService(
     public async Task<CuratorRemovalResult> RemoveAsync(string node, long sinceMs, CancellationToken cancellation)
     {
         using var founder = keys.LoadFounder();
-        var curator = await inbox.QueryAsync(core => FindCurator(core, node), cancellation);
+        var curator = await swarm.QueryAsync(core => FindCurator(core, node), cancellation);
         return await RemoveAsync(founder, curator, sinceMs, cancellation);
     }
 
@@ -67,7 +67,7 @@ internal sealed class CuratorPermissionService(
     internal async Task<CuratorRemovalResult> RemoveAsync(
         CatalogueSigningKey founder, Curator curator, long sinceMs, CancellationToken cancellation)
     {
-        var (records, curation) = await inbox.QueryNetworkAsync(
+        var (records, curation) = await swarm.QueryNetworkAsync(
             core => (core.ListRecords(curator.Key), core.Curation), cancellation);
         var (takenOver, dropped) = (0, 0);
         foreach (var old in records.Where(r => r.Kind == RecordKind.Entry && !RecordBodyCodec.IsMisnamed(r))
@@ -111,7 +111,7 @@ internal sealed class CuratorPermissionService(
 
     private static Curator FindCurator(SwarmCore? core, string text)
     {
-        var charter = core?.Charter ?? throw SwarmCoreWorkQueue.NoNetwork();
+        var charter = core?.Charter ?? throw SwarmHandle.NoNetwork();
         var key = NodeIdPrefixResolver.Find(
             text, charter.Curators.Select(c => c.Key), "curator", "network curator list");
         return charter.Curators.First(c => c.Key == key);

@@ -5,7 +5,7 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Catalogue.Curation;
 
 /// <summary>Adds <see cref="ModelAliases"/> to a model that is already in the catalogue.</summary>
-internal sealed class ModelAliasRecorder(SigningKeySelector keys, CatalogueService catalogue, SwarmCoreWorkQueue inbox)
+internal sealed class ModelAliasRecorder(SigningKeySelector keys, CatalogueService catalogue, SwarmHandle swarm)
 {
     /// <summary>
     /// Adds any new aliases to a catalogue entry and re-signs it. Returns the current entry, and a note if a requested
@@ -18,7 +18,7 @@ internal sealed class ModelAliasRecorder(SigningKeySelector keys, CatalogueServi
     {
         // Adding a commit again by its id must not take main from an entry that has been answering for it.
         if (seen.Refs.IsEmpty) seen = seen with { IsOffMain = false };
-        var (isNew, unknown) = await inbox.QueryNetworkAsync(core => Compare(core, entry, seen), cancellation);
+        var (isNew, unknown) = await swarm.QueryNetworkAsync(core => Compare(core, entry, seen), cancellation);
         if (!isNew) return (entry, "");
         if (!isRequested) unknown = null;
         using var key = await keys.FindForModelAsync(entry.Model, cancellation);
@@ -40,7 +40,7 @@ internal sealed class ModelAliasRecorder(SigningKeySelector keys, CatalogueServi
     public async Task<CatalogueEntry> RecordSameFilesAsync(
         CatalogueEntry entry, string commit, ModelAliases seen, CancellationToken cancellation)
     {
-        var canStandIn = await inbox.QueryNetworkAsync(
+        var canStandIn = await swarm.QueryNetworkAsync(
             core => CanStandIn(entry, commit, (core.View?.Models ?? []).Select(model => model.Entry)), cancellation);
         var aliases = ModelAliases.Create(
             canStandIn ? seen.Refs : [], seen.Names,

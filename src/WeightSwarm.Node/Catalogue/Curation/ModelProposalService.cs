@@ -14,20 +14,20 @@ namespace WeightSwarm.Node.Catalogue.Curation;
 /// </summary>
 internal sealed class ModelProposalService(
     SigningKeySelector keys, CatalogueService catalogue, CatalogueSubmissionQueue offers,
-    SwarmCoreWorkQueue inbox, ModelMetadataProvider contents, CommitProofProvider proofs, Clock clock)
+    SwarmHandle swarm, ModelMetadataProvider contents, CommitProofProvider proofs, Clock clock)
 {
     /// <summary>
     /// Queues a proposal for a local model. The caller must hold <see cref="NetworkMembershipService.LockAsync"/>.
     /// </summary>
     public async Task ProposeAsync(CatalogueEntry entry, CancellationToken cancellation) => await offers.AddAsync(
-        await inbox.QueryNetworkAsync(
+        await swarm.QueryNetworkAsync(
             core => CatalogueSubmissionPlan.CreateOverriding(core, [entry], clock.Now.UnixMs), cancellation),
         cancellation);
 
     /// <summary>Throws if this node has too many open proposals. Called before a model is downloaded or read.</summary>
     public async Task CheckProposalLimitAsync(CancellationToken cancellation)
     {
-        var open = await inbox.QueryNetworkAsync(
+        var open = await swarm.QueryNetworkAsync(
             core => core.Proposals.Count(p => p.Proposer == core.Self && p.RejectionReason is null), cancellation);
         if (open >= CatalogueProposal.MaxPerProposer)
             throw new CommandException(
@@ -76,7 +76,7 @@ internal sealed class ModelProposalService(
             var now = clock.Now;
             // A rejection applies only to earlier proposals, so date it after the proposal regardless of clock skew.
             var at = now with { UnixMs = Math.Max(now.UnixMs, proposal.ProposedMs + 1) };
-            await inbox.PublishAsync(key.Author.Create(
+            await swarm.PublishAsync(key.Author.Create(
                 RecordKind.Refusal, RecordBodyCodec.CreateRefusalSubject(entry.ModelId, proposal.Proposer),
                 new V1.Refusal { Model = entry.Model, Reason = reason }, GossipRecordSet.ProposalTtlMs, at),
                 cancellation);
@@ -85,10 +85,10 @@ internal sealed class ModelProposalService(
 
     private async Task<IReadOnlyList<CatalogueProposal>> FindAsync(string model, CancellationToken cancellation)
     {
-        var (found, near) = await inbox.QueryAsync(
+        var (found, near) = await swarm.QueryAsync(
             core =>
             {
-                var proposals = core?.Proposals ?? throw SwarmCoreWorkQueue.NoNetwork();
+                var proposals = core?.Proposals ?? throw SwarmHandle.NoNetwork();
                 List<CatalogueEntry> entries = [.. proposals.Select(p => p.Entry)];
                 var matches = ModelReferenceResolver.Find(model, entries);
                 return (proposals.Where(p => matches.Contains(p.Entry)).ToList(),

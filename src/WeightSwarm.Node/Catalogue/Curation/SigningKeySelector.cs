@@ -23,7 +23,7 @@ internal sealed record CatalogueSigningKey(RecordSigner Author, Curator? Curator
 /// own key if the network's rules allow that key to add models.
 /// </summary>
 internal sealed class SigningKeySelector(
-    NetworkMembershipService network, NodeKey own, StateFolder state, NodeStore store, SwarmCoreWorkQueue inbox,
+    NetworkMembershipService network, NodeKey own, StateFolder state, NodeStore store, SwarmHandle swarm,
     Clock clock)
 {
     /// <summary>Returns the key that may sign the named model's catalogue entry; null if this node has none.</summary>
@@ -31,7 +31,7 @@ internal sealed class SigningKeySelector(
     {
         if (network.Network is not { } id) return null;
         if (network.IsFounder) return LoadFounder();
-        var charter = await inbox.GetCharterAsync(cancellation);
+        var charter = swarm.Charter;
         return charter is not null && charter.IsCurator(own.Id, model, clock.Now.UnixMs)
             ? AsCurator(id, charter.FindCurator(own.Id)!) : null;
     }
@@ -43,7 +43,7 @@ internal sealed class SigningKeySelector(
     /// <summary>Loads the founder's key. Throws <see cref="CommandException"/> if this node does not have it.</summary>
     public CatalogueSigningKey LoadFounder()
     {
-        if (network.Network is not { } id) throw SwarmCoreWorkQueue.NoNetwork();
+        if (network.Network is not { } id) throw SwarmHandle.NoNetwork();
         if (!network.IsFounder) throw new CommandException(
             CommandExitCode.Refused, "no-founder",
             "only the network's founder can change its rules and curators, and this node does not hold the founder's " +

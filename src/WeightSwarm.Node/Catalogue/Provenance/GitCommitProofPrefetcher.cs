@@ -13,34 +13,34 @@ namespace WeightSwarm.Node.Catalogue.Provenance;
 /// if Hugging Face and the node that added the model are gone.
 /// </summary>
 internal sealed class GitCommitProofPrefetcher(
-    CommitProofProvider proofs, ModelMetadataProvider contents, ContentAddressedStore store, SwarmCoreWorkQueue inbox,
-    Clock clock, BackgroundFailureHandler failure)
-    : BackgroundLoop(failure)
+    CommitProofProvider proofs, ModelMetadataProvider contents, ContentAddressedStore store, SwarmHandle swarm,
+    Clock clock)
+    : BackgroundLoop
 {
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {
         while (true)
         {
             // Poll quickly until the network's timing profile is known.
-            var timings = (await inbox.GetCharterAsync(stopping))?.Policy.Timings ?? TimingProfile.Drill;
+            var timings = swarm.Charter?.Policy.Timings ?? TimingProfile.Drill;
             await Task.Delay(TimeSpan.FromMilliseconds(timings.ReconcileMs), clock.Time, stopping);
-            foreach (var entry in ListHeldWithProof(await inbox.GetSnapshotAsync(stopping)))
+            foreach (var entry in ListHeldWithProof(await swarm.GetSnapshotAsync(stopping)))
                 if (store.GetSize(entry.ProofHash!.Value) is null && proofs.FindRejection(entry) is null)
                     await FetchAsync(entry, stopping);
         }
     }
 
-    private static List<CatalogueEntry> ListHeldWithProof(SwarmSnapshot? swarm) =>
+    private static List<CatalogueEntry> ListHeldWithProof(SwarmSnapshot? snapshot) =>
     [
-        .. (swarm?.View?.Models.Select(model => model.Entry) ?? [])
-            .Where(entry => entry.ProofHash is not null && swarm!.Held.ContainsKey(entry.ModelId)),
+        .. (snapshot?.View?.Models.Select(model => model.Entry) ?? [])
+            .Where(entry => entry.ProofHash is not null && snapshot!.Held.ContainsKey(entry.ModelId)),
     ];
 
     private async Task FetchAsync(CatalogueEntry entry, CancellationToken stopping)
     {
         try
         {
-            var holders = await inbox.GetHoldersAsync(entry.ModelId, stopping);
+            var holders = await swarm.GetHoldersAsync(entry.ModelId, stopping);
             if (await contents.GetAsync(entry, holders, stopping) is ({ } content, _))
                 await proofs.GetAsync(content, holders, stopping);
         }

@@ -10,14 +10,14 @@ namespace WeightSwarm.Node.Export.Endpoint;
 /// </summary>
 internal sealed class ActiveRangeRead : IDisposable
 {
-    private readonly SwarmCoreWorkQueue _inbox;
+    private readonly SwarmHandle _swarm;
 
-    public ActiveRangeRead(SwarmCoreWorkQueue inbox, ServedModelFile file, ByteRange range)
+    public ActiveRangeRead(SwarmHandle swarm, ServedModelFile file, ByteRange range)
     {
-        (_inbox, File) = (inbox, file);
+        (_swarm, File) = (swarm, file);
         (FirstPiece, LastPiece) = (file.GetPieceAt(range.First), file.GetPieceAt(range.Last));
         Slices = new SliceReadRequest(Entry.ModelId, Entry.GetSliceIndex(FirstPiece), Entry.GetSliceIndex(LastPiece));
-        inbox.Post(new CoreInput.SliceReadStarted(Slices));
+        swarm.Post(new CoreInput.SliceReadStarted(Slices));
     }
 
     public ServedModelFile File { get; }
@@ -45,13 +45,13 @@ internal sealed class ActiveRangeRead : IDisposable
         var (before, first) = (Slices, Entry.GetSliceIndex(Math.Min(piece, LastPiece)));
         if (first == before.FirstSlice) return;
         Slices = before with { FirstSlice = first };
-        _inbox.Post(new CoreInput.SliceReadStarted(Slices));
-        _inbox.Post(new CoreInput.SliceReadEnded(before));
+        _swarm.Post(new CoreInput.SliceReadStarted(Slices));
+        _swarm.Post(new CoreInput.SliceReadEnded(before));
     }
 
     public void Dispose()
     {
         Interest?.Dispose();
-        _inbox.Post(new CoreInput.SliceReadEnded(Slices));
+        _swarm.Post(new CoreInput.SliceReadEnded(Slices));
     }
 }

@@ -20,7 +20,7 @@ namespace WeightSwarm.Node.Export.Endpoint;
 /// donated space, and counts as an evictable cache rather than as replicas.
 /// </summary>
 internal sealed class OnDemandFetcher(
-    ReplicaWorkQueue queue, ReplicaTable table, DonationLedger ledger, TorrentEngineHost host, SwarmCoreWorkQueue inbox,
+    ReplicaWorkQueue queue, ReplicaTable table, DonationLedger ledger, TorrentEngineHost host, SwarmHandle swarm,
     WebSeedRegistry origins, ModelSubscriptionTracker wants, WorkPauseGate gate, Clock clock) : IDisposable
 {
     // The engine postpones a piece whose deadline is more than a second away, so the steps are small.
@@ -36,7 +36,7 @@ internal sealed class OnDemandFetcher(
     /// is not allowed.</exception>
     internal async Task<ActiveRangeRead> RequestAsync(ServedModelFile file, ByteRange range, HttpContext context)
     {
-        var read = new ActiveRangeRead(inbox, file, range);
+        var read = new ActiveRangeRead(swarm, file, range);
         try
         {
             read.Interest = await FetchAsync(read, context);
@@ -136,7 +136,7 @@ internal sealed class OnDemandFetcher(
     private void RequestSlice(CatalogueEntry entry, int slice)
     {
         if (table.FindShared(entry)?[slice] is null or SliceState.Missing or SliceState.Trash)
-            inbox.Post(new CoreInput.FetchRequested(entry, slice));
+            swarm.Post(new CoreInput.FetchRequested(entry, slice));
     }
 
     /// <summary>Makes the torrent engine write a model's received pieces to their files.</summary>
@@ -193,9 +193,9 @@ internal sealed class OnDemandFetcher(
     private async Task CheckSourcesAsync(ServedModelFile file, List<int> slices, CancellationToken cancellation)
     {
         var entry = file.Content.Entry;
-        var (sourceless, isDeclined) = await inbox.QueryAsync(
+        var (sourceless, isDeclined) = await swarm.QueryAsync(
             core => (
-                ModelSourceFinder.GetSlicesWithoutSource(core, entry.ModelId),
+                ModelSourceFinder.GetSlicesWithoutSource(core?.Snapshot, entry.ModelId),
                 core?.Declines.FindMatchingRule(entry) is not null),
             cancellation);
         if (isDeclined)
@@ -223,7 +223,7 @@ internal sealed class OnDemandFetcher(
         if (GetMissingBytes() <= GetFreeBytes()) return false;
         // On the replica loop, no slice is between its reservation or deletion and the report of it to SwarmCore.
         var (cache, free, bytes) = await queue.InvokeAsync(async stopping => (
-            await inbox.QueryAsync(core => core?.GetCacheSpace(read.Slices) ?? default, stopping), GetFreeBytes(),
+            await swarm.QueryAsync(core => core?.GetCacheSpace(read.Slices) ?? default, stopping), GetFreeBytes(),
             GetMissingBytes())).WaitAsync(cancellation);
         if (bytes <= free + cache.SpareBytes + cache.BusyBytes) return bytes > free + cache.SpareBytes;
         var kept = cache.KeptBytes == 0 ? ""

@@ -15,7 +15,7 @@ namespace WeightSwarm.Node.Export.Endpoint;
 /// lists of the most recently requested ones. Thread-safe.
 /// </summary>
 internal sealed class ServedModelLibrary(
-    SwarmCoreWorkQueue inbox, ReplicaTable table, ModelMetadataProvider contents, CommitProofProvider proofs,
+    SwarmHandle swarm, ReplicaTable table, ModelMetadataProvider contents, CommitProofProvider proofs,
     HuggingFaceFallbackProxy fallback)
 {
     private const int MaxCached = 16;
@@ -27,7 +27,7 @@ internal sealed class ServedModelLibrary(
     private readonly LinkedList<ServedModelRevision> _cache = new();
 
     internal Task<ImmutableArray<ModelReplicationSnapshot>> GetCatalogueAsync(CancellationToken cancellation) =>
-        inbox.QueryAsync(core => core?.View?.Models ?? [], cancellation);
+        swarm.QueryAsync(core => core?.View?.Models ?? [], cancellation);
 
     /// <summary>Returns a model's revisions, <c>main</c> first and then newest first; never empty.</summary>
     /// <exception cref="ModelEndpointException">There is no such model.</exception>
@@ -81,7 +81,7 @@ internal sealed class ServedModelLibrary(
     private async Task<(ValidatedModelMetadata? Content, VerifiedCommitProof? Proof, string Problem)> LoadAsync(
         CatalogueEntry entry, CancellationToken cancellation)
     {
-        var holders = await inbox.GetHoldersAsync(entry.ModelId, cancellation);
+        var holders = await swarm.GetHoldersAsync(entry.ModelId, cancellation);
         var (content, problem) = table.FindShared(entry)?.Content is { } local
             ? (local, "") : await contents.GetAsync(entry, holders, cancellation);
         return (content, content is null ? null : await TryGetProofAsync(content, holders, cancellation), problem);

@@ -55,7 +55,7 @@ internal sealed record RestoreOutcome(
 /// rest, so local replicas are never modified.
 /// </summary>
 internal sealed class ModelRestorer(
-    SwarmCoreWorkQueue inbox, ModelMetadataProvider contents, ITorrentEngineFactory engines, BandwidthLimiter bandwidth,
+    SwarmHandle swarm, ModelMetadataProvider contents, ITorrentEngineFactory engines, BandwidthLimiter bandwidth,
     ModelSubscriptionTracker wants, WebSeedRegistry origins, WebSeedProxyServer shim,
     ReplicaPeerConnector holders, IVolumeInspector volumes,
     Clock clock, DaemonOptions options, CommitProofProvider proofs, NodeStore store, DonationLedger ledger,
@@ -126,8 +126,9 @@ internal sealed class ModelRestorer(
                 return await FetchAsync(
                     new FetchPlan(content, stagingFolder, source => sender.SendLocalAsync(source, token), engine =>
                     {
-                        buffer = new DownloadedPieceBuffer(content, sender, state, volumes, query => inbox.QueryAsync(
-                            core => ModelSourceFinder.GetSlicesWithoutSource(core, content.Entry.ModelId), query));
+                        buffer = new DownloadedPieceBuffer(content, sender, state, volumes, query => swarm.QueryAsync(
+                            core => ModelSourceFinder.GetSlicesWithoutSource(core?.Snapshot, content.Entry.ModelId),
+                            query));
                         return new RestoreDownloader(engine, selection, buffer.Staging, clock, _ => { })
                         {
                             Buffer = buffer,
@@ -192,7 +193,7 @@ internal sealed class ModelRestorer(
         ValidatedModelMetadata content, IEnumerable<ManifestFile> files, string folder, CancellationToken cancellation)
     {
         if (content.Entry.ProofHash is null) return null;
-        var holders = await inbox.GetHoldersAsync(content.Entry.ModelId, cancellation);
+        var holders = await swarm.GetHoldersAsync(content.Entry.ModelId, cancellation);
         var paths = files.Select(file => file.Path).ToHashSet();
         return await proofs.VerifyAsync(
             content, holders, file => paths.Contains(file.Path) ? Path.Combine(folder, file.Path) : null,
@@ -208,7 +209,7 @@ internal sealed class ModelRestorer(
         using var timer = new PeriodicTimer(_retryInterval, clock.Time);
         while (true)
         {
-            var holders = await inbox.GetHoldersAsync(entry.ModelId, cancellation);
+            var holders = await swarm.GetHoldersAsync(entry.ModelId, cancellation);
             var (content, problem) = await contents.GetAsync(entry, holders, cancellation);
             if (content is not null) return content;
             if (clock.Now.MonotonicMs >= until)
@@ -220,7 +221,7 @@ internal sealed class ModelRestorer(
         }
     }
 
-    private Task<TimeSpan> GetTimeoutAsync(CancellationToken cancellation) => inbox.QueryAsync(
+    private Task<TimeSpan> GetTimeoutAsync(CancellationToken cancellation) => swarm.QueryAsync(
         core => TimeSpan.FromMilliseconds((core?.Charter?.Policy.Timings ?? TimingProfile.Real).RestoreTimeoutMs),
         cancellation);
 
@@ -247,7 +248,7 @@ internal sealed class ModelRestorer(
     {
         var entry = plan.Content.Entry;
         var timeout = await GetTimeoutAsync(cancellation);
-        var isCatalogued = await inbox.QueryAsync(core => core?.View?.Find(entry.ModelId) is not null, cancellation);
+        var isCatalogued = await swarm.QueryAsync(core => core?.View?.Find(entry.ModelId) is not null, cancellation);
         var local = await CopyLocalAsync();
         if (local.Incomplete.Count == 0) return 0;
         if (!isCatalogued)
@@ -261,7 +262,7 @@ internal sealed class ModelRestorer(
         using var membership = await bandwidth.JoinAsync(own, cancellation);
         using var origin = new WebSeedAttacher(origins, shim, own);
         var fetch = plan.CreateDownloader(own);
-        (fetch.Origin, fetch.IsPrivate) = (plan.SwarmOnly ? null : origin, await inbox.IsPrivateAsync(cancellation));
+        (fetch.Origin, fetch.IsPrivate) = (plan.SwarmOnly ? null : origin, swarm.IsPrivate);
         if (await fetch.RunAsync(
             (key, token) => ConnectAsync(entry.ModelId, local.MissingSlices, own, key, token), timeout, cancellation))
             return fetch.FetchedBytes;
@@ -304,7 +305,8 @@ internal sealed class ModelRestorer(
         Hash256 model, SliceSet wanted, ITorrentEngine fetcher, string key, CancellationToken cancellation)
     {
         await holders.ConnectAsync(fetcher, key, model, [.. wanted.Slices], cancellation);
-        var scarce = await inbox.QueryAsync(core => ModelSourceFinder.GetScarceSlices(core, model), cancellation);
+        var scarce =
+            await swarm.QueryAsync(core => ModelSourceFinder.GetScarceSlices(core?.Snapshot, model), cancellation);
         return wanted.Slices.Any(scarce.Contains);
     }
 
@@ -326,8 +328,8 @@ internal sealed class ModelRestorer(
     private async Task<CommandException> CreateStallErrorAsync(
         CatalogueEntry entry, string staging, TimeSpan timeout, string stall, CancellationToken cancellation)
     {
-        var missing = await inbox.QueryAsync(
-            core => ModelSourceFinder.GetSlicesWithoutSource(core, entry.ModelId), cancellation);
+        var missing = await swarm.QueryAsync(
+            core => ModelSourceFinder.GetSlicesWithoutSource(core?.Snapshot, entry.ModelId), cancellation);
         var reason = missing.IsEmpty
             ? $"every part is on a node that is online, but {stall}"
             : $"no node that has part {string.Join(", ", missing.Slices.Take(20))} is online " +

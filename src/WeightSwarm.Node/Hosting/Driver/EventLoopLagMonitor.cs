@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Hosting.Driver;
 /// Detects when this node's timers or input queue run late, and tells its state machine, so that peers are not
 /// penalised for responses that this node was slow to read.
 /// </summary>
-internal sealed class EventLoopLagMonitor(Clock clock, SwarmCoreWorkQueue inbox)
+internal sealed class EventLoopLagMonitor(Clock clock, SwarmHandle swarm)
 {
     private static readonly TimeSpan _interval = TimeSpan.FromSeconds(1);
 
@@ -22,12 +22,12 @@ internal sealed class EventLoopLagMonitor(Clock clock, SwarmCoreWorkQueue inbox)
             var atMs = clock.Now.MonotonicMs;
             ReportLag(atMs - beforeMs - (long)_interval.TotalMilliseconds);
             beforeMs = atMs;
-            inbox.PostMarker(() => ReportLag(clock.Now.MonotonicMs - atMs));
+            swarm.PostMarker(() => ReportLag(clock.Now.MonotonicMs - atMs));
         }
     }
 
     private void ReportLag(long lateMs)
     {
-        if (lateMs >= TimingProfile.Real.LagMs) inbox.Post(new CoreInput.EventLoopLagged(lateMs));
+        if (lateMs >= TimingProfile.Real.LagMs) swarm.Post(new CoreInput.EventLoopLagged(lateMs));
     }
 }

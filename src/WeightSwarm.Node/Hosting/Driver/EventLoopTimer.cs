@@ -13,15 +13,15 @@ namespace WeightSwarm.Node.Hosting.Driver;
 internal sealed class EventLoopTimer : IAsyncDisposable
 {
     private readonly Clock _clock;
-    private readonly SwarmCoreWorkQueue _inbox;
+    private readonly SwarmHandle _swarm;
     private readonly CoreInput _due;
     private readonly ITimer _timer;
     private long _setMs = long.MaxValue;
     private int _isQueued;
 
-    public EventLoopTimer(Clock clock, SwarmCoreWorkQueue inbox, CoreInput due)
+    public EventLoopTimer(Clock clock, SwarmHandle swarm, CoreInput due)
     {
-        (_clock, _inbox, _due) = (clock, inbox, due);
+        (_clock, _swarm, _due) = (clock, swarm, due);
         _timer = clock.Time.CreateTimer(_ => OnFired(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
@@ -44,6 +44,6 @@ internal sealed class EventLoopTimer : IAsyncDisposable
 
     private void OnFired()
     {
-        if (Interlocked.Exchange(ref _isQueued, 1) == 0) _inbox.Post(_due, () => Volatile.Write(ref _isQueued, 0));
+        if (Interlocked.Exchange(ref _isQueued, 1) == 0) _swarm.Post(_due, () => Volatile.Write(ref _isQueued, 0));
     }
 }

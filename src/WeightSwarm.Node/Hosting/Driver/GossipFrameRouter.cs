@@ -15,7 +15,7 @@ namespace WeightSwarm.Node.Hosting.Driver;
 /// </summary>
 internal sealed class GossipFrameRouter(
     GossipStreamTable sessions, PeerMetadataServer content, AuditMessageExchange exchange,
-    PossessionProofServer possessionProofs, TunnelAcceptor tunnels, SwarmCoreWorkQueue inbox,
+    PossessionProofServer possessionProofs, TunnelAcceptor tunnels, SwarmHandle swarm,
     TimedAuditResponder timed, DownloadProofResponder progress, ReplicaWorkQueue fetches)
 {
     /// <summary>Passes a frame to its handler. An unrequested response counts as a protocol violation.</summary>
@@ -48,8 +48,9 @@ internal sealed class GossipFrameRouter(
     {
         if (call.Port is 0 or > IPEndPoint.MaxPort || !Hash256.TryRead(call.Model.Span, out var model)) return;
         // A relayed stream has no address. The caller's record is unverified, so it must not point into this LAN.
-        List<IPAddress> addresses = !stream.IsRelayed ? [stream.Remote.Address] : await inbox.QueryAsync(
-            core => PeerAddressReader.GetTorrentAddresses(core, stream.Peer).Select(endpoint => endpoint.Address)
+        List<IPAddress> addresses = !stream.IsRelayed ? [stream.Remote.Address] : await swarm.QueryAsync(
+            core =>
+                PeerAddressReader.GetTorrentAddresses(core?.Status, stream.Peer).Select(endpoint => endpoint.Address)
                 .Where(IpAddressPrefix.IsPublic).ToList(),
             CancellationToken.None);
         foreach (var address in addresses)

@@ -17,10 +17,9 @@ namespace WeightSwarm.Node.Hosting.Driver;
 /// state machine.
 /// </summary>
 internal sealed class SwarmEventLoop(
-    Clock clock, SwarmCoreWorkQueue inbox, NodeStore store, GossipStreamTable sessions, GossipFrameRouter router,
+    Clock clock, SwarmHandle swarm, NodeStore store, GossipStreamTable sessions, GossipFrameRouter router,
     ReplicaWorkQueue fetches, PreDeletionProofRequester releaseProofs, AuditChallengeSender audits,
-    TimedAuditSender timed, DownloadProofRequester progress, GossipAdmissionControl gate,
-    BackgroundFailureHandler failure) : BackgroundLoop(failure)
+    TimedAuditSender timed, DownloadProofRequester progress, GossipAdmissionControl gate) : BackgroundLoop
 {
     private const int MaxInputsPerBatch = 256;
     private const long ScoreSaveIntervalMs = 60_000;
@@ -34,16 +33,16 @@ internal sealed class SwarmEventLoop(
 
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {
-        await using var tick = new EventLoopTimer(clock, inbox, new CoreInput.Tick());
-        await using var broadcast = new EventLoopTimer(clock, inbox, new CoreInput.BroadcastDue());
-        var lagMonitor = new EventLoopLagMonitor(clock, inbox).RunAsync(stopping);
+        await using var tick = new EventLoopTimer(clock, swarm, new CoreInput.Tick());
+        await using var broadcast = new EventLoopTimer(clock, swarm, new CoreInput.BroadcastDue());
+        var lagMonitor = new EventLoopLagMonitor(clock, swarm).RunAsync(stopping);
         await await Task.WhenAny(lagMonitor, RunLoopAsync(tick, broadcast, stopping));
     }
 
     private async Task RunLoopAsync(EventLoopTimer tick, EventLoopTimer broadcast, CancellationToken stopping)
     {
         SwarmCore? core = null;
-        while (await inbox.Reader.WaitToReadAsync(stopping))
+        while (await swarm.Reader.WaitToReadAsync(stopping))
         {
             core = ProcessBatch(core);
             if (core is null) continue;
@@ -66,10 +65,12 @@ internal sealed class SwarmEventLoop(
         var gap = new CoreInput.EventLoopLagged(clock.Now.MonotonicMs - _processedMs);
         _processedMs += gap.Ms;
         if (gap.IsSleep && core is not null) outputs.AddRange(core.Handle(gap, clock.Now));
-        for (var i = 0; i < MaxInputsPerBatch && inbox.Reader.TryRead(out var work); i++)
+        for (var i = 0; i < MaxInputsPerBatch && swarm.Reader.TryRead(out var work); i++)
             core = Process(work, core, outputs, after);
         if (outputs.Count > 0) Persist(outputs);
-        if (outputs.Any(ChangesCatalogue)) inbox.CatalogueVersion++;
+        // Before any output or query completes, so that whoever it wakes sees the new state.
+        swarm.Current = core?.Status;
+        if (outputs.Any(ChangesCatalogue)) swarm.CatalogueVersion++;
         foreach (var output in outputs) Execute(output);
         foreach (var done in after) done();
         SaveScores(core);
@@ -77,14 +78,14 @@ internal sealed class SwarmEventLoop(
     }
 
     private SwarmCore? Process(
-        SwarmCoreWorkQueue.WorkItem work, SwarmCore? core, List<CoreOutput> outputs, List<Action> after)
+        SwarmHandle.WorkItem work, SwarmCore? core, List<CoreOutput> outputs, List<Action> after)
     {
         switch (work)
         {
-            case SwarmCoreWorkQueue.InputItem { Value: CoreInput.SessionOpened opened } when core is null:
+            case SwarmHandle.InputItem { Value: CoreInput.SessionOpened opened } when core is null:
                 sessions.Close(opened.Session, "this node belongs to no network");
                 break;
-            case SwarmCoreWorkQueue.InputItem input:
+            case SwarmHandle.InputItem input:
                 if (core is not null && IsChanged(input.Value)) outputs.AddRange(core.Handle(input.Value, clock.Now));
                 if (input.Value is CoreInput.Tick)
                     (_tickedMs, _hasUnpublishedHoldings) = (clock.Now.MonotonicMs, false);
@@ -95,21 +96,21 @@ internal sealed class SwarmEventLoop(
                     && input.Value is CoreInput.HeldSlicesReported or CoreInput.StartupLoadCompleted;
                 input.Handled?.Invoke();
                 break;
-            case SwarmCoreWorkQueue.CallbackItem marker:
+            case SwarmHandle.CallbackItem marker:
                 marker.Reached();
                 break;
-            case SwarmCoreWorkQueue.QueryItem question:
+            case SwarmHandle.QueryItem question:
                 if (core is not null) outputs.AddRange(CatchUp(core));
                 var seen = core;
                 after.Add(() => question.Run(seen));
                 break;
-            case SwarmCoreWorkQueue.StartStateMachineItem begin:
+            case SwarmHandle.StartStateMachineItem begin:
                 _space = null;
-                inbox.CatalogueVersion++;
                 foreach (var input in begin.First) outputs.AddRange(begin.Core.Handle(input, clock.Now));
+                after.Add(() => swarm.CatalogueVersion++);
                 after.Add(begin.Done.SetResult);
                 return begin.Core;
-            case SwarmCoreWorkQueue.StopStateMachineItem end:
+            case SwarmHandle.StopStateMachineItem end:
                 foreach (var record in core is null ? [] : end.LastRecords(core))
                     outputs.AddRange(core!.Handle(new CoreInput.RecordPublishRequested(record), clock.Now));
                 after.Add(end.Done.SetResult);

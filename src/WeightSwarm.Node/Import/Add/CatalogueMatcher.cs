@@ -17,13 +17,13 @@ internal sealed record CandidateCatalogueEntries(
     ImmutableArray<CatalogueEntry> Named, ImmutableArray<CatalogueEntry> SameSize);
 
 /// <summary>Matches a user's model folder against the catalogue and describes any differences.</summary>
-internal sealed class CatalogueMatcher(SwarmCoreWorkQueue inbox, NodeStore store, ModelMetadataProvider contents)
+internal sealed class CatalogueMatcher(SwarmHandle swarm, NodeStore store, ModelMetadataProvider contents)
 {
     // Each comparison may have to fetch a manifest from other nodes.
     private const int MaxCompared = 8;
 
     public Task<CandidateCatalogueEntries> FindCandidatesAsync(
-        ModelName? name, string revision, FolderScanResult scan, CancellationToken cancellation) => inbox.QueryAsync(
+        ModelName? name, string revision, FolderScanResult scan, CancellationToken cancellation) => swarm.QueryAsync(
         core =>
         {
             var entries = GetEntries(core).ToList();
@@ -69,7 +69,7 @@ internal sealed class CatalogueMatcher(SwarmCoreWorkQueue inbox, NodeStore store
             m.Files.Length <= all.Length && m.Files.ToHashSet() is var served &&
             served.IsSupersetOf(files) && served.IsSubsetOf(all) && ModelLocation.Resolve(m.Key.Folder) == scan.Root);
         if (local is null) return null;
-        var entry = await inbox.QueryAsync(
+        var entry = await swarm.QueryAsync(
             core => GetEntries(core).FirstOrDefault(e => e.ModelId == local.Key.Model) is { } entry
                 && local.Verified.Count == entry.Slices
                 && core!.Held.GetValueOrDefault(entry.ModelId)?.Count == entry.Slices ? entry : null,
@@ -87,7 +87,7 @@ internal sealed class CatalogueMatcher(SwarmCoreWorkQueue inbox, NodeStore store
         if (scan.Spare.IsEmpty) return null;
         var sizes = scan.Files.Concat(scan.Spare).ToDictionary(f => f.Path, f => f.Bytes, StringComparer.Ordinal);
         var maxBytes = sizes.Values.Sum();
-        var entries = await inbox.QueryAsync(
+        var entries = await swarm.QueryAsync(
             core => GetEntries(core).Where(e => e.Files > scan.Files.Length && e.Files <= sizes.Count &&
                 e.Bytes >= scan.Bytes && e.Bytes <= maxBytes).ToList(), cancellation);
         foreach (var entry in entries.OrderByDescending(e => e.Model == name.ToString()).Take(MaxCompared))
@@ -121,13 +121,13 @@ internal sealed class CatalogueMatcher(SwarmCoreWorkQueue inbox, NodeStore store
     }
 
     /// <summary>Finds the catalogue entry with the same info hash or manifest hash as a local model.</summary>
-    public Task<CatalogueEntry?> FindExactAsync(HashedModel model, CancellationToken cancellation) => inbox.QueryAsync(
+    public Task<CatalogueEntry?> FindExactAsync(HashedModel model, CancellationToken cancellation) => swarm.QueryAsync(
         core => GetEntries(core).FirstOrDefault(
             e => e.ModelId == model.Metainfo.InfoHashV2 || e.ManifestHash == model.Manifest.Hash), cancellation);
 
     private async Task<Manifest?> GetManifestAsync(CatalogueEntry entry, CancellationToken cancellation)
     {
-        var holders = await inbox.GetHoldersAsync(entry.ModelId, cancellation);
+        var holders = await swarm.GetHoldersAsync(entry.ModelId, cancellation);
         return (await contents.GetAsync(entry, holders, cancellation)).Content?.Manifest;
     }
 

@@ -22,14 +22,14 @@ namespace WeightSwarm.Node.Import.Add;
 /// The torrent engine does not hash them again.
 /// </summary>
 internal sealed class ModelAdder(
-    NetworkMembershipService network, SwarmCoreWorkQueue inbox, NodeStore store, ReplicaWorkQueue replica,
+    NetworkMembershipService network, SwarmHandle swarm, NodeStore store, ReplicaWorkQueue replica,
     ModelMetadataProvider contents, WebSeedRegistry origins, SigningKeySelector keys, CatalogueService catalogue,
     ModelProposalService proposals, FilePublishPermissionCheck guard, Clock clock)
 {
     private readonly WriteInProgressCheck _changeCheck = new(clock);
-    private readonly CatalogueMatcher _matcher = new(inbox, store, contents);
+    private readonly CatalogueMatcher _matcher = new(swarm, store, contents);
     private readonly ModelPublisher _publisher =
-        new(network, inbox, store, replica, contents, keys, catalogue, proposals, clock);
+        new(network, swarm, store, replica, contents, keys, catalogue, proposals, clock);
 
     /// <summary>Adds a model. All changes are on disk on return.</summary>
     /// <exception cref="CommandException">The input is invalid, or this node is not allowed to catalogue the model;
@@ -310,7 +310,7 @@ internal sealed class ModelAdder(
 
     private async Task<Charter> GetCharterAsync(CancellationToken cancellation)
     {
-        if (network.Network is null) throw SwarmCoreWorkQueue.NoNetwork();
-        return await inbox.GetCharterAsync(cancellation) ?? throw NetworkMembershipService.NoCharter();
+        if (network.Network is null) throw SwarmHandle.NoNetwork();
+        return swarm.Charter ?? throw NetworkMembershipService.NoCharter();
     }
 }

@@ -19,12 +19,12 @@ namespace WeightSwarm.Node.Import.Add;
 /// Makes a hashed model available to the network: starts seeding it, and creates or updates its catalogue entry.
 /// </summary>
 internal sealed class ModelPublisher(
-    NetworkMembershipService network, SwarmCoreWorkQueue inbox, NodeStore store, ReplicaWorkQueue replica,
+    NetworkMembershipService network, SwarmHandle swarm, NodeStore store, ReplicaWorkQueue replica,
     ModelMetadataProvider contents, SigningKeySelector keys, CatalogueService catalogue,
     ModelProposalService proposals, Clock clock)
 {
     private readonly GitCommitProofBuilder _proofs = new(store.Content);
-    private readonly ModelAliasRecorder _aliases = new(keys, catalogue, inbox);
+    private readonly ModelAliasRecorder _aliases = new(keys, catalogue, swarm);
 
     /// <summary>
     /// Seeds the files as a replica of the catalogue entry that they match. Returns the entry with any new aliases,
@@ -38,7 +38,7 @@ internal sealed class ModelPublisher(
         if (model.Metainfo.InfoHashV2 != entry.ModelId && ModelName.Parse(entry.Model, out _) is { } name)
             model = model.WithTorrentName(name.GetTorrentName(entry.Revision));
         StoreMetadata(model);
-        var holders = await inbox.GetHoldersAsync(entry.ModelId, cancellation);
+        var holders = await swarm.GetHoldersAsync(entry.ModelId, cancellation);
         var (content, problem) = await contents.GetAsync(entry, holders, cancellation);
         if (content is null) throw new CommandException(CommandExitCode.Incomplete, "no-metainfo", problem);
         await HoldAsync(content, add.Request, add.Scan.Root, model);

@@ -16,9 +16,9 @@ namespace WeightSwarm.Node.Import.Adopt;
 /// </summary>
 internal sealed class DiscoveredModelSharer(
     ModelAdder adder, LocalModelCatalogueMatcher matcher, LocalSliceSeeder parts, NodeStore store, StateFolder state,
-    SigningKeySelector keys, CatalogueService catalogue, SwarmCoreWorkQueue inbox, Clock clock)
+    SigningKeySelector keys, CatalogueService catalogue, SwarmHandle swarm, Clock clock)
 {
-    private readonly ModelAliasRecorder _aliases = new(keys, catalogue, inbox);
+    private readonly ModelAliasRecorder _aliases = new(keys, catalogue, swarm);
 
     /// <summary>
     /// Starts sharing a model, and saves that durably before returning. The caller must be able to read the files. A

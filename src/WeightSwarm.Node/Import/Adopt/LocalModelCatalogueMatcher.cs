@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.Import.Adopt;
 
 /// <summary>Matches the models on this machine against the catalogue without reading their weights.</summary>
 internal sealed class LocalModelCatalogueMatcher(
-    SwarmCoreWorkQueue inbox, NodeStore store, StateFolder state, ModelMetadataProvider contents,
+    SwarmHandle swarm, NodeStore store, StateFolder state, ModelMetadataProvider contents,
     ManifestFileSearcher finder, Clock clock)
 {
     // Each comparison may have to fetch a manifest from other nodes, which may not respond.
@@ -45,7 +45,7 @@ internal sealed class LocalModelCatalogueMatcher(
 
     /// <summary>Whether this node holds every slice of a catalogued model.</summary>
     public Task<bool> IsHeldAsync(CatalogueEntry entry, CancellationToken cancellation) =>
-        inbox.QueryNetworkAsync(core => CountHeldSlices(core, entry.ModelId) == entry.Slices, cancellation);
+        swarm.QueryNetworkAsync(core => CountHeldSlices(core, entry.ModelId) == entry.Slices, cancellation);
 
     /// <summary>
     /// Whether a catalogue entry with this model's name and revision is known to lack one of its files.
@@ -68,7 +68,7 @@ internal sealed class LocalModelCatalogueMatcher(
             model, catalogue, await IndexByHashAsync([model], catalogue, cancellation), cancellation);
     }
 
-    private Task<List<EntryWithHealth>> ListAsync(CancellationToken cancellation) => inbox.QueryNetworkAsync(core =>
+    private Task<List<EntryWithHealth>> ListAsync(CancellationToken cancellation) => swarm.QueryNetworkAsync(core =>
     {
         if (core.View is not { } view) return [];
         var healths = ModelHealthReport.FromView(view, clock.Now).Models.ToDictionary(health => health.Entry.ModelId);
@@ -123,7 +123,7 @@ internal sealed class LocalModelCatalogueMatcher(
     private async Task<LocallyAvailableModelFiles?> CompareAsync(
         CatalogueEntry entry, DiscoveredModel model, CancellationToken cancellation)
     {
-        var holders = await inbox.GetHoldersAsync(entry.ModelId, cancellation);
+        var holders = await swarm.GetHoldersAsync(entry.ModelId, cancellation);
         var (content, _) = await contents.GetAsync(entry, holders, cancellation);
         return content is null ? null : LocallyAvailableModelFiles.Compute(content, model);
     }

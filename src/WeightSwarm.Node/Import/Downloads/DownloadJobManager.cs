@@ -41,7 +41,7 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
     private readonly DownloadStorageSelector _donations;
     private readonly ModelAdder _adder;
     private readonly TorrentDownloader _torrents;
-    private readonly SwarmCoreWorkQueue _inbox;
+    private readonly SwarmHandle _swarm;
     private readonly WorkPauseGate _gate;
     private readonly Clock _clock;
     private readonly ILogger _log;
@@ -49,17 +49,16 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
 
     public DownloadJobManager(
         DaemonOptions options, StateFolder state, NodeStore store, DonationLedger ledger, WebSeedRegistry origins,
-        ModelAdder adder, SwarmCoreWorkQueue inbox, TorrentDownloader torrents, IdenticalFileFinder identical,
+        ModelAdder adder, SwarmHandle swarm, TorrentDownloader torrents, IdenticalFileFinder identical,
         WorkPauseGate gate, BandwidthLimiter bandwidth, TrafficMeter traffic, HttpServerPorts web,
-        GitCommitCatalogueMatcher commits, Clock clock, BackgroundFailureHandler failure, ILoggerFactory logs)
-        : base(failure)
+        GitCommitCatalogueMatcher commits, Clock clock, ILoggerFactory logs)
     {
-        (_adder, _inbox, _clock, _torrents, _gate) = (adder, inbox, clock, torrents, gate);
+        (_adder, _swarm, _clock, _torrents, _gate) = (adder, swarm, clock, torrents, gate);
         _log = logs.CreateLogger<DownloadJobManager>();
         _store = new DownloadJobStore(state, logs.CreateLogger<DownloadJobStore>());
         _donations = new DownloadStorageSelector(ledger, identical);
         var planner = new HuggingFaceAddPlanner(options, web, origins, commits, adder, clock);
-        Lookups = new HuggingFaceLookupRunner(this, planner, _donations, commits, inbox, clock);
+        Lookups = new HuggingFaceLookupRunner(this, planner, _donations, commits, swarm, clock);
         var huggingFace = new HuggingFaceDownloader(
             options, store, ledger, origins, identical, bandwidth, traffic, clock);
         _runner = new DownloadJobRunner(huggingFace, torrents, ledger, origins, adder, clock);
@@ -88,7 +87,7 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
             { Stored: var done })
             plan = plan with
             {
-                Preserved = await _inbox.QueryNetworkAsync(core => FindPreserved(core, done), cancellation),
+                Preserved = await _swarm.QueryNetworkAsync(core => FindPreserved(core, done), cancellation),
             };
         if (plan.Preserved is not null) return plan;
         // Otherwise the licence comes from the model card, once it has been downloaded.
@@ -242,7 +241,7 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
     {
         var known = core.View?.Models.Select(m => m.Entry).FirstOrDefault(
             entry => entry.Active && entry.Model == done.Model && entry.Revision == done.Revision);
-        return known is not null && ModelSourceFinder.GetSlicesWithoutSource(core, known.ModelId).IsEmpty
+        return known is not null && ModelSourceFinder.GetSlicesWithoutSource(core?.Snapshot, known.ModelId).IsEmpty
             ? known : null;
     }
 

@@ -15,24 +15,24 @@ namespace WeightSwarm.Node.Import.Downloads;
 /// commit as its revision and still have only some of its files.
 /// </summary>
 internal sealed class GitCommitCatalogueMatcher(
-    SwarmCoreWorkQueue inbox, ModelMetadataProvider contents, SigningKeySelector keys, CatalogueService catalogue)
+    SwarmHandle swarm, ModelMetadataProvider contents, SigningKeySelector keys, CatalogueService catalogue)
 {
-    private readonly ModelAliasRecorder _aliases = new(keys, catalogue, inbox);
+    private readonly ModelAliasRecorder _aliases = new(keys, catalogue, swarm);
 
     /// <summary>Adds to a download plan the catalogue entries that already have all or some of its files.</summary>
     /// <exception cref="CommandException">This node has no network.</exception>
     internal async Task<HuggingFaceAddPlan> CompareAsync(HuggingFaceAddPlan plan, CancellationToken cancellation)
     {
-        var seenMs = await inbox.QueryNetworkAsync(core => GetSeenMs(core, plan), cancellation);
+        var seenMs = await swarm.QueryNetworkAsync(core => GetSeenMs(core, plan), cancellation);
         plan = plan with { Model = plan.Model with { Aliases = plan.Model.Aliases?.WithTimes(_ => seenMs) } };
-        var entries = await inbox.QueryNetworkAsync(
+        var entries = await swarm.QueryNetworkAsync(
             core => (core.View?.Models ?? []).Select(model => model.Entry)
                 .Where(entry => entry.Active && entry.Model == plan.Name.ToString()
                     && GitCommitProofVerifier.GetCommitId(entry.Revision) == plan.Model.Commit
                     && (entry.Revision == plan.Revision || HasSameSize(entry, plan.Model)))
                 .Select(entry => (
-                    Entry: entry, Holders: ModelSourceFinder.GetHolders(core, entry.ModelId),
-                    IsAvailable: ModelSourceFinder.GetSlicesWithoutSource(core, entry.ModelId).IsEmpty))
+                    Entry: entry, Holders: ModelSourceFinder.GetHolders(core?.Snapshot, entry.ModelId),
+                    IsAvailable: ModelSourceFinder.GetSlicesWithoutSource(core?.Snapshot, entry.ModelId).IsEmpty))
                 .OrderByDescending(found => found.IsAvailable).ToList(),
             cancellation);
         foreach (var (entry, holders, isAvailable) in entries)
@@ -94,13 +94,13 @@ internal sealed class GitCommitCatalogueMatcher(
     {
         if (plan.Model.MainCommit is not { } commit || commit == plan.Model.Commit || !ModelName.IsCommit(commit)
             || await FindAsync(plan, commit, cancellation) is not { } entry) return;
-        var seenMs = await inbox.QueryNetworkAsync(core => GetSeenMs(core, plan), cancellation);
+        var seenMs = await swarm.QueryNetworkAsync(core => GetSeenMs(core, plan), cancellation);
         await _aliases.RecordAsync(
             entry, ModelAliases.Create([new GitRef(GitRef.Main, false, seenMs)], []), isRequested: false, cancellation);
     }
 
     private Task<CatalogueEntry?> FindAsync(HuggingFaceAddPlan plan, string revision, CancellationToken cancellation) =>
-        inbox.QueryNetworkAsync(
+        swarm.QueryNetworkAsync(
             core => ListEntries(core, plan)
                 .FirstOrDefault(entry => entry.Revision.StartsWith(revision, StringComparison.Ordinal)),
             cancellation);

@@ -16,7 +16,7 @@ namespace WeightSwarm.Node.Import.Downloads;
 /// </summary>
 internal sealed class GitCommitProofBackfiller(
     DaemonOptions options, WebSeedRegistry origins, SigningKeySelector keys, CatalogueService catalogue,
-    ModelMetadataProvider contents, IStoredModelSource held, ContentAddressedStore store, SwarmCoreWorkQueue inbox,
+    ModelMetadataProvider contents, IStoredModelSource held, ContentAddressedStore store, SwarmHandle swarm,
     Clock clock)
 {
     private readonly CommitFetcher _commits = new(options, origins, clock);
@@ -32,7 +32,7 @@ internal sealed class GitCommitProofBackfiller(
             GitCommitProofVerifier.GetCommitId(entry.Revision) is not { } commit) return "";
         using var key = await keys.FindForModelAsync(entry.Model, cancellation);
         if (key is null || !(await catalogue.GetAuthorsAsync(entry, cancellation)).Contains(key.Author.Id)) return "";
-        var holders = await inbox.GetHoldersAsync(entry.ModelId, cancellation);
+        var holders = await swarm.GetHoldersAsync(entry.ModelId, cancellation);
         var (content, problem) = await contents.GetAsync(entry, holders, cancellation);
         if (content is null) return CommitProofCreationResult.None(problem).Note;
         var folder = Directory.CreateTempSubdirectory("weightswarm-git-").FullName;

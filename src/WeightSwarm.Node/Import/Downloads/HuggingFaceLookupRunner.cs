@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.Import.Downloads;
 /// </summary>
 internal sealed class HuggingFaceLookupRunner(
     DownloadJobManager jobs, HuggingFaceAddPlanner planner, DownloadStorageSelector donations,
-    GitCommitCatalogueMatcher commits, SwarmCoreWorkQueue inbox, Clock clock)
+    GitCommitCatalogueMatcher commits, SwarmHandle swarm, Clock clock)
 {
     /// <summary>Fetches a model's metadata only. Cancellation also stops the background lookup job, if any.</summary>
     /// <exception cref="CommandException">The model is unavailable or may not be added.</exception>
@@ -141,7 +141,7 @@ internal sealed class HuggingFaceLookupRunner(
         job.Progress.Set("resolving", 0, 0);
         if (firstWait > TimeSpan.Zero) await WaitAsync(firstWait, cancellation);
         // After a start, it takes a while to receive the network rules from another node.
-        while (job.Access.IsRestored && !await inbox.QueryAsync(core => core?.Charter is not null, cancellation))
+        while (job.Access.IsRestored && !await swarm.QueryAsync(core => core?.Charter is not null, cancellation))
         {
             job.Progress.SetWaiting("this node has not received its network's rules yet");
             await Task.Delay(TimeSpan.FromSeconds(1), clock.Time, cancellation);

@@ -16,7 +16,7 @@ internal sealed record InviteWithNotes(NetworkInvite Invite, HostAndPort? At, st
 
 /// <summary>Creates invites with addresses of this node and of other members.</summary>
 internal sealed class InviteBuilder(
-    DaemonOptions options, SwarmCoreWorkQueue inbox, AdvertisedEndpoints endpoints, HostNameResolver names, Clock clock)
+    DaemonOptions options, SwarmHandle swarm, AdvertisedEndpoints endpoints, HostNameResolver names, Clock clock)
 {
     private const int MaxAddresses = 4;
 
@@ -28,7 +28,7 @@ internal sealed class InviteBuilder(
         await ResolveAnnouncedHostAsync(cancellation);
         var (announced, interfaces) =
             (endpoints.GetAnnouncedGossipAddresses().ToList(), endpoints.GetInterfaceGossipAddresses().ToList());
-        var (invite, observed) = await inbox.QueryNetworkAsync(
+        var (invite, observed) = await swarm.QueryNetworkAsync(
             core => (new NetworkInvite(core.Network, Select(core, announced, interfaces)), core.PublicIPv4),
             cancellation);
         return new InviteWithNotes(invite, endpoints.AnnouncedName, GetWarning(invite, observed));
@@ -57,10 +57,10 @@ internal sealed class InviteBuilder(
         // A member's private address is of no use elsewhere if it also has a public one, which its record lists first.
         var members = core.Nodes.Keys.Where(node => node != core.Self)
             .OrderBy(node => core.GetAbsentSinceMs(node) is not null)
-            .SelectMany(node => PeerAddressReader.GetGossipAddresses(core, node).Take(1)).ToList();
+            .SelectMany(node => PeerAddressReader.GetGossipAddresses(core.Status, node).Take(1)).ToList();
         // Leave out an address at which peers have failed to connect, unless there is no other.
         var working = interfaces.Where(a => !core.IsBehindNat || !a.Address.Equals(core.PublicIPv4));
-        var selected = Combine([.. announced, .. PeerAddressReader.GetGossipAddresses(core, core.Self)
+        var selected = Combine([.. announced, .. PeerAddressReader.GetGossipAddresses(core.Status, core.Self)
             .Where(a => announced.Count == 0 && IsPublic(a)), .. working], members);
         return selected.IsEmpty ? Combine(interfaces, []) : selected;
     }

@@ -12,7 +12,7 @@ internal sealed record BootstrapTargets(
 
 /// <summary>Dials the addresses given to <c>network join</c>, and reports whether any member is connected.</summary>
 internal sealed class JoinConnectivityProbe(
-    DaemonOptions options, SwarmCoreWorkQueue inbox, HostNameResolver names, AdvertisedEndpoints endpoints, Clock clock)
+    DaemonOptions options, SwarmHandle swarm, HostNameResolver names, AdvertisedEndpoints endpoints, Clock clock)
 {
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(5), _pollInterval = TimeSpan.FromMilliseconds(20);
 
@@ -20,14 +20,14 @@ internal sealed class JoinConnectivityProbe(
     public async Task<JoinOutcome> RunAsync(BootstrapTargets targets, CancellationToken cancellation)
     {
         var started = clock.Time.GetTimestamp();
-        inbox.Post(new CoreInput.BootstrapRequested(targets.Addresses) { DialNow = true });
+        swarm.Post(new CoreInput.BootstrapRequested(targets.Addresses) { DialNow = true });
         var lookups = targets.Names.ToDictionary(
             name => name, name => names.DialAsync(targets.Network, name, cancellation));
         while (true)
         {
             var isResolving = lookups.Values.Any(lookup => !lookup.IsCompleted);
             List<IPEndPoint> addresses = [.. targets.Addresses, .. lookups.Values.SelectMany(GetAddresses)];
-            var (reached, isDialling) = await inbox.QueryAsync(
+            var (reached, isDialling) = await swarm.QueryAsync(
                 core => core is null ? (false, false) : (core.Peers.Any(), addresses.Exists(core.IsDialling)),
                 cancellation);
             if (reached || !isResolving && !isDialling || clock.Time.GetElapsedTime(started) >= _timeout)

@@ -19,7 +19,7 @@ namespace WeightSwarm.Node.Lifecycle.Networks;
 /// <see cref="CommandException"/> is thrown before anything has changed.
 /// </summary>
 internal sealed class NetworkMembershipManager(
-    NetworkMembershipService network, SwarmCoreWorkQueue inbox, NodeStore store, StateFolder state,
+    NetworkMembershipService network, SwarmHandle swarm, NodeStore store, StateFolder state,
     ReplicaWorkQueue replica, DownloadJobManager jobs, ReplicaTable table, HostNameResolver names, Clock clock)
 {
     /// <summary>Creates a network with a new key.</summary>
@@ -33,7 +33,7 @@ internal sealed class NetworkMembershipManager(
     {
         using var membership = await network.LockAsync(cancellation);
         var (policy, entries) = fromCurrent
-            ? await inbox.QueryNetworkAsync(CopyNetwork, cancellation) : (ReplicationPolicy.Default, []);
+            ? await swarm.QueryNetworkAsync(CopyNetwork, cancellation) : (ReplicationPolicy.Default, []);
         var charter = new UnsignedRecord(
             RecordKind.Charter, default, RecordBodyCodec.MapCharter(name, adjust(policy)),
             GossipRecordSet.CatalogueTtlMs);
@@ -76,7 +76,7 @@ internal sealed class NetworkMembershipManager(
     public async Task LeaveAsync(CancellationToken cancellation)
     {
         using var membership = await network.LockAsync(cancellation);
-        if (network.Network is null) throw SwarmCoreWorkQueue.NoNetwork();
+        if (network.Network is null) throw SwarmHandle.NoNetwork();
         await SwitchAsync(new NetworkMembershipChange(Network: null), offer: null, cancellation);
     }
 
@@ -84,7 +84,7 @@ internal sealed class NetworkMembershipManager(
         NetworkMembershipChange change, OfferSelection? offer, CancellationToken cancellation)
     {
         var stored = CatalogueSubmissionSelector.Load(store, table);
-        var models = await inbox.QueryAsync(
+        var models = await swarm.QueryAsync(
             core => CatalogueSubmissionSelector.ApplyDeparture(stored, core), cancellation);
         var offered = offer is null
             ? [] : CatalogueSubmissionSelector.SelectNamed(models, offer)
@@ -102,7 +102,7 @@ internal sealed class NetworkMembershipManager(
         }
         finally
         {
-            inbox.Post(new CoreInput.StartupLoadCompleted());
+            swarm.Post(new CoreInput.StartupLoadCompleted());
         }
     }
 

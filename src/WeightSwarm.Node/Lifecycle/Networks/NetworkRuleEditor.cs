@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.Lifecycle.Networks;
 
 /// <summary>Changes the network's policy and the replica targets of individual models.</summary>
 internal sealed class NetworkRuleEditor(
-    NetworkMembershipService network, SigningKeySelector keys, CatalogueService catalogue, SwarmCoreWorkQueue inbox)
+    NetworkMembershipService network, SigningKeySelector keys, CatalogueService catalogue, SwarmHandle swarm)
 {
     /// <summary>Applies a change to the network rules and signs them. Returns the previous rules.</summary>
     /// <exception cref="CommandException">This node does not have the founder's key.</exception>
@@ -19,7 +19,7 @@ internal sealed class NetworkRuleEditor(
         Func<ReplicationPolicy, ReplicationPolicy> change, CancellationToken cancellation)
     {
         using var membership = await network.LockAsync(cancellation);
-        var before = await inbox.QueryNetworkAsync(
+        var before = await swarm.QueryNetworkAsync(
             core => core.Charter?.Policy ?? throw NetworkMembershipService.NoCharter(), cancellation);
         using var founder = keys.LoadFounder();
         var after = change(before);
@@ -37,12 +37,12 @@ internal sealed class NetworkRuleEditor(
         Func<SwarmCore, ModelReplicationSnapshot> find, int copies, CancellationToken cancellation)
     {
         using var membership = await network.LockAsync(cancellation);
-        var model = await inbox.QueryNetworkAsync(find, cancellation);
+        var model = await swarm.QueryNetworkAsync(find, cancellation);
         var name = model.Entry.Model;
         using var key = await keys.FindForModelAsync(name, cancellation)
             ?? throw CatalogueService.CreateNoCuratorError(name);
         var entry = key.Curator is null
-            ? model.Entry : await inbox.QueryNetworkAsync(core => GetOwnEntry(core, model), cancellation);
+            ? model.Entry : await swarm.QueryNetworkAsync(core => GetOwnEntry(core, model), cancellation);
         if (entry.Copies != copies) await catalogue.WriteAsync(key, entry with { Copies = copies }, cancellation);
         return model;
     }

@@ -1,3 +1,4 @@
+using WeightSwarm.Node.State.Diagnostics;
 using Microsoft.Extensions.Hosting;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Node.Monitoring.Diagnostics;
@@ -13,7 +14,7 @@ namespace WeightSwarm.Node.Lifecycle.Networks;
 /// rejoin one that the user has left. No member needs to be online, because the node keeps trying to connect.
 /// </summary>
 internal sealed partial class StartupNetworkJoiner(
-    NodeSettings settings, NetworkMembershipManager membership, NodeStore store, SwarmCoreWorkQueue inbox,
+    NodeSettings settings, NetworkMembershipManager membership, NodeStore store, SwarmHandle swarm,
     ILogger<StartupNetworkJoiner> log)
     : IHostedService, IDiagnosticSource
 {
@@ -57,7 +58,7 @@ internal sealed partial class StartupNetworkJoiner(
             store.Membership.SetConfigured(invite.Network);
             if (changed) LogJoined(source);
             // A newer invite to the same network may have new addresses.
-            else inbox.Post(new CoreInput.BootstrapRequested(targets.Addresses));
+            else swarm.Post(new CoreInput.BootstrapRequested(targets.Addresses));
         }
         catch (CommandException e) when (e.Code == "bad-address")
         {

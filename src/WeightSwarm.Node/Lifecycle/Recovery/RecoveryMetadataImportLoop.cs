@@ -12,8 +12,8 @@ namespace WeightSwarm.Node.Lifecycle.Recovery;
 /// </summary>
 internal sealed partial class RecoveryMetadataImportLoop(
     RecoveryMetadataImporter importer, RecoveryMetadataWriter writer, DonationLedger ledger, ReplicaTable table,
-    NodeStore store, Clock clock, BackgroundFailureHandler failure, ILogger<RecoveryMetadataImportLoop> log)
-    : BackgroundLoop(failure)
+    NodeStore store, Clock clock, ILogger<RecoveryMetadataImportLoop> log)
+    : BackgroundLoop
 {
     private const long RetryMs = 600_000;
 

@@ -1,3 +1,4 @@
+using WeightSwarm.Node.State.Diagnostics;
 using System.Collections.Concurrent;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Swarm;
@@ -18,8 +19,8 @@ namespace WeightSwarm.Node.Lifecycle.Recovery;
 /// detect damage.
 /// </summary>
 internal sealed class RecoveryMetadataUpdateLoop(
-    RecoveryMetadataWriter writer, ReplicaTable table, DonationLedger ledger, NodeStore store, SwarmCoreWorkQueue inbox,
-    Clock clock, BackgroundFailureHandler failure) : BackgroundLoop(failure), IModelFolderObserver, IDiagnosticSource
+    RecoveryMetadataWriter writer, ReplicaTable table, DonationLedger ledger, NodeStore store, SwarmHandle swarm,
+    Clock clock) : BackgroundLoop, IModelFolderObserver, IDiagnosticSource
 {
     // A pass looks at every model, so the interval grows with their number, up to one planning interval.
     private const long MinIntervalMs = 5000, IntervalMsPerModel = 30;
@@ -45,7 +46,7 @@ internal sealed class RecoveryMetadataUpdateLoop(
     public async Task OnCreatedAsync(
         ValidatedModelMetadata content, Guid donation, string saveFolder, CancellationToken stopping)
     {
-        var signed = await inbox.QueryAsync(core => FindSigned(core, content.Entry.ModelId), stopping);
+        var signed = await swarm.QueryAsync(core => FindSigned(core, content.Entry.ModelId), stopping);
         // The next pass retries and reports a failure.
         await RunLockedAsync(donation, () => writer.Write(content, donation, saveFolder, signed), stopping);
     }
@@ -88,7 +89,7 @@ internal sealed class RecoveryMetadataUpdateLoop(
     private async Task<TimingProfile> UpdateAsync(CancellationToken cancellation)
     {
         var models = table.Models.Values.Where(replica => !replica.InPlace).ToList();
-        var (timings, signed) = await inbox.QueryAsync(
+        var (timings, signed) = await swarm.QueryAsync(
             core => (core?.Charter?.Policy.Timings ?? TimingProfile.Real,
                 models.ToDictionary(replica => replica, replica => FindSigned(core, replica.Entry.ModelId))),
             cancellation);

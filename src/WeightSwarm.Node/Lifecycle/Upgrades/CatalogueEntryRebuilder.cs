@@ -15,14 +15,14 @@ namespace WeightSwarm.Node.Lifecycle.Upgrades;
 /// <c>network offer</c>.
 /// </summary>
 internal sealed partial class CatalogueEntryRebuilder(
-    NodeStore store, StateFolder state, SwarmCoreWorkQueue inbox, ReplicaWorkQueue replica, ILoggerFactory logs,
+    NodeStore store, StateFolder state, SwarmHandle swarm, ReplicaWorkQueue replica, ILoggerFactory logs,
     ILogger<CatalogueEntryRebuilder> log) : IHostedService
 {
     public async Task StartAsync(CancellationToken cancellationToken)
     {
         var missing = store.Models.ListIds().Where(model => store.Entries.Get(model) is null).ToHashSet();
         if (missing.Count == 0) return;
-        var policy = (await inbox.GetCharterAsync(cancellationToken))?.Policy;
+        var policy = swarm.Charter?.Policy;
         var jobs = new DownloadJobStore(state, logs.CreateLogger<DownloadJobStore>()).List();
         var manifests = ReadContent().Select(content => Manifest.Parse(content.Bytes).Manifest).OfType<Manifest>()
             .ToLookup(manifest => manifest.Bytes);

@@ -1,3 +1,4 @@
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Protocol.Proofs;
 using WeightSwarm.Node.State.Swarm;
@@ -5,11 +6,11 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
 /// <summary>Reports copies on other nodes that failed an audit.</summary>
-internal sealed class AuditDiagnostics(SwarmCoreWorkQueue inbox) : IDiagnosticSource
+internal sealed class AuditDiagnostics(SwarmHandle swarm) : IDiagnosticSource
 {
     public async Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation)
     {
-        var (view, copies) = await inbox.QueryAsync(core => (core?.View, core?.Audits.Failed), cancellation);
+        var (view, copies) = await swarm.QueryAsync(core => (core?.View, core?.Audits.Failed), cancellation);
         var failed = view is null ? 0 : GetFailedCopies(copies!.Keys, view).Count;
         return failed == 0 ? [] : [new Diagnostic(
             DiagnosticKinds.AuditsFailed, "",

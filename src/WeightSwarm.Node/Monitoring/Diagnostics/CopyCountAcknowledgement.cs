@@ -1,3 +1,4 @@
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Core.Replication.Planning.Alerts;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Node.Networking.Gossip;
@@ -44,7 +45,7 @@ internal sealed record AcceptedCopies(int? Nodes, int SingleCopyModels = 0, stri
 /// alone. This only turns the warnings about it into a note; replication and risk levels are unaffected. Thread-safe.
 /// </summary>
 internal sealed class CopyCountAcknowledgement(
-    NodeStore store, NetworkMembershipService network, SwarmCoreWorkQueue inbox, DonationLedger ledger, Clock clock)
+    NodeStore store, NetworkMembershipService network, SwarmHandle swarm, DonationLedger ledger, Clock clock)
 {
     public const string FewCopiesCommand = "weightswarm acknowledge few-copies";
 
@@ -155,7 +156,7 @@ internal sealed class CopyCountAcknowledgement(
     private async Task<(NetworkId, PeerReachability?)> ReadAsync(CancellationToken cancellation)
     {
         var (id, reach) =
-            await inbox.QueryNetworkAsync(core => (core.Network, core.GetReachability(clock.Now)), cancellation);
+            await swarm.QueryNetworkAsync(core => (core.Network, core.GetReachability(clock.Now)), cancellation);
         return (id, reach?.WithView(NetworkDiagnostics.WithCurrentDonations(reach.View, ledger)));
     }
 

@@ -1,3 +1,4 @@
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
@@ -10,9 +11,9 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 /// publishes the results.
 /// </summary>
 internal sealed partial class DiagnosticMonitor(
-    DiagnosticCollector diagnostics, DiagnosticResultCache latest, SwarmCoreWorkQueue inbox, Clock clock,
-    BackgroundFailureHandler failure, ILogger<DiagnosticMonitor> log)
-    : BackgroundLoop(failure)
+    DiagnosticCollector diagnostics, DiagnosticResultCache latest, SwarmHandle swarm, Clock clock,
+    ILogger<DiagnosticMonitor> log)
+    : BackgroundLoop
 {
     private static readonly TimeSpan _step = TimeSpan.FromSeconds(1);
 
@@ -50,9 +51,9 @@ internal sealed partial class DiagnosticMonitor(
         do
         {
             await clock.WaitForPollAsync(_step, stopping);
-            if (version == inbox.CatalogueVersion) continue;
-            version = inbox.CatalogueVersion;
-            timings = await inbox.GetTimingsAsync(stopping);
+            if (version == swarm.CatalogueVersion) continue;
+            version = swarm.CatalogueVersion;
+            timings = swarm.Timings;
         }
         while (clock.Now.Since(started) < timings.ProbeMs);
     }

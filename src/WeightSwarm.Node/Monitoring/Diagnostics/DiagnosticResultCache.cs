@@ -1,3 +1,5 @@
+using WeightSwarm.Node.State.Diagnostics;
+
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
 /// <summary>Holds the node's problems as found by the latest background health check. Thread-safe.</summary>

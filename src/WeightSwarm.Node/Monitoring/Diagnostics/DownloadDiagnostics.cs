@@ -1,3 +1,4 @@
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.Import.Downloads;
 using WeightSwarm.Node.Networking.Origins;
 

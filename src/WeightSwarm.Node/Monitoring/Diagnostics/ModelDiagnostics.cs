@@ -1,3 +1,4 @@
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.Planning.Alerts;
@@ -15,13 +16,13 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 /// Reports models that are down to one copy or none, are missing files, or have changed at their download origin.
 /// </summary>
 internal sealed class ModelDiagnostics(
-    SwarmCoreWorkQueue inbox, DonationLedger ledger, NetworkMembershipService network, PortForwardingAdvice ports,
+    SwarmHandle swarm, DonationLedger ledger, NetworkMembershipService network, PortForwardingAdvice ports,
     CopyCountAcknowledgement acknowledgement, NodeStore store, Clock clock) : IDiagnosticSource
 {
     public async Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation)
     {
         // Counting a large catalogue is slow, so do it off the core's thread.
-        if (await inbox.QueryAsync(core => core?.GetReachability(clock.Now), cancellation) is not { } reach) return [];
+        if (await swarm.QueryAsync(core => core?.GetReachability(clock.Now), cancellation) is not { } reach) return [];
         reach = reach.WithView(NetworkDiagnostics.WithCurrentDonations(reach.View, ledger));
         return CheckModels(
             reach, network.IsFounder, ports.Text, acknowledgement.Find(reach),

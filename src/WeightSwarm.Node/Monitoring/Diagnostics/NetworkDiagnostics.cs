@@ -1,3 +1,4 @@
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Replication.Planning.Alerts;
@@ -11,14 +12,14 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
 /// <summary>Reports when this node has no network, cannot reach other nodes, or has too few of them.</summary>
 internal sealed class NetworkDiagnostics(
-    SwarmCoreWorkQueue inbox, DonationLedger ledger, NetworkMembershipService network, PortForwardingAdvice ports,
+    SwarmHandle swarm, DonationLedger ledger, NetworkMembershipService network, PortForwardingAdvice ports,
     CopyCountAcknowledgement acknowledgement, Clock clock) : IDiagnosticSource
 {
     private const string InviteRemedy = "Invite someone at another location: `weightswarm invite`";
 
     public async Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation)
     {
-        var (isMember, reach) = await inbox.QueryAsync(
+        var (isMember, reach) = await swarm.QueryAsync(
             core => (core is not null, core?.GetReachability(clock.Now)), cancellation);
         if (!isMember) return [NoNetwork];
         if (reach is null) return [CreateNotJoined(ports.Text)];

@@ -1,3 +1,4 @@
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Swarm;
@@ -8,10 +9,10 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 /// Reports conditions that make this node's view of the network unreliable: a wrong clock, another node with the same
 /// node key, overload or a mass outage.
 /// </summary>
-internal sealed class NodeSelfCheckDiagnostics(SwarmCoreWorkQueue inbox) : IDiagnosticSource
+internal sealed class NodeSelfCheckDiagnostics(SwarmHandle swarm) : IDiagnosticSource
 {
     public Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation) =>
-        inbox.QueryAsync<IEnumerable<Diagnostic>>(core => core is null ? [] : [.. CheckCore(core)], cancellation);
+        swarm.QueryAsync<IEnumerable<Diagnostic>>(core => core is null ? [] : [.. CheckCore(core)], cancellation);
 
     internal static IEnumerable<Diagnostic> CheckCore(SwarmCore core)
     {

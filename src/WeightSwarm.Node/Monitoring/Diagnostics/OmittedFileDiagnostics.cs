@@ -1,3 +1,4 @@
+using WeightSwarm.Node.State.Diagnostics;
 using System.Collections.Concurrent;
 using WeightSwarm.Core.Content.Metadata;
 using WeightSwarm.Core.Content.Models;
@@ -17,7 +18,7 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 /// folder that the model is served from, or else its commit proof. Each entry is examined once after a start, in the
 /// background, so that sleeping disks stay asleep and a hung one delays no other check.
 /// </summary>
-internal sealed class OmittedFileDiagnostics(SwarmCoreWorkQueue inbox, NodeStore store, Clock clock) : IDiagnosticSource
+internal sealed class OmittedFileDiagnostics(SwarmHandle swarm, NodeStore store, Clock clock) : IDiagnosticSource
 {
     private const int MaxReported = 20;
 
@@ -30,7 +31,7 @@ internal sealed class OmittedFileDiagnostics(SwarmCoreWorkQueue inbox, NodeStore
 
     public async Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation)
     {
-        var all = ((await inbox.GetSnapshotAsync(cancellation))?.View?.Models.Select(model => model.Entry) ?? [])
+        var all = ((await swarm.GetSnapshotAsync(cancellation))?.View?.Models.Select(model => model.Entry) ?? [])
             .Where(entry => entry.Active).ToLookup(entry => entry.Model);
         var older = all.SelectMany(same => same.Where(
             entry => !entry.KeepsHiddenFiles && !same.Any(other => Completes(other, entry)))).ToList();

@@ -1,3 +1,4 @@
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Swarm;
@@ -5,11 +6,11 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
 /// <summary>Reports when other nodes cannot connect to this one.</summary>
-internal sealed class PortDiagnostics(SwarmCoreWorkQueue inbox, AdvertisedEndpoints endpoints) : IDiagnosticSource
+internal sealed class PortDiagnostics(SwarmHandle swarm, AdvertisedEndpoints endpoints) : IDiagnosticSource
 {
     public async Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation)
     {
-        var (isBehindNat, isRelayed) = await inbox.QueryAsync(
+        var (isBehindNat, isRelayed) = await swarm.QueryAsync(
             core => core?.IsBehindNat == true
                 ? (true, core.GetReachability(core.Now)?.IsRelayAvailable == true) : (false, false),
             cancellation);

@@ -1,3 +1,4 @@
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Platform.Linux;
@@ -6,13 +7,13 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
 /// <summary>Reports models that other nodes have proposed and that this node's owner may accept.</summary>
-internal sealed class ProposedModelDiagnostics(SwarmCoreWorkQueue inbox, NetworkMembershipService network)
+internal sealed class ProposedModelDiagnostics(SwarmHandle swarm, NetworkMembershipService network)
     : IDiagnosticSource
 {
     public Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation)
     {
         var isFounder = network.IsFounder;
-        return inbox.QueryAsync<IEnumerable<Diagnostic>>(
+        return swarm.QueryAsync<IEnumerable<Diagnostic>>(
             core => core is null ? [] : [.. CheckProposals(core, isFounder)], cancellation);
     }
 

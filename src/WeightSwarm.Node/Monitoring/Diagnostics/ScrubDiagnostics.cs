@@ -1,3 +1,4 @@
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
@@ -7,7 +8,7 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
 /// <summary>Reports local slices that are overdue for a scrub.</summary>
 internal sealed class ScrubDiagnostics(
-    IStoredModelSource held, ScrubProgressTracker scrub, SwarmCoreWorkQueue inbox, Clock clock)
+    IStoredModelSource held, ScrubProgressTracker scrub, SwarmHandle swarm, Clock clock)
     : IDiagnosticSource
 {
     private const int DayMs = 86_400_000;
@@ -22,7 +23,7 @@ internal sealed class ScrubDiagnostics(
 
     public async Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation)
     {
-        var timings = await inbox.GetTimingsAsync(cancellation);
+        var timings = swarm.Timings;
         var (stored, now) = (held.List(), clock.Now);
         var slices = stored.Sum(model => model.Held.Count);
         // Read times only advance, so there is no need to load one per slice while the oldest is not overdue.

@@ -1,3 +1,4 @@
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Settings;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;

@@ -1,3 +1,4 @@
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Core.Replication.Planning.Alerts;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Replication.Planning.Selection;
@@ -10,11 +11,11 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 /// Reports models that cannot be restored or copied because nodes cannot connect to each other. An unreachable node is
 /// not reported if its models can still be restored and copied.
 /// </summary>
-internal sealed class UnreachableHolderDiagnostics(SwarmCoreWorkQueue inbox, PortForwardingAdvice ports, Clock clock)
+internal sealed class UnreachableHolderDiagnostics(SwarmHandle swarm, PortForwardingAdvice ports, Clock clock)
     : IDiagnosticSource
 {
     public async Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation) =>
-        await inbox.QueryAsync(core => core?.GetReachability(clock.Now), cancellation) is { } reach
+        await swarm.QueryAsync(core => core?.GetReachability(clock.Now), cancellation) is { } reach
         && Check(reach, ports.Text) is { } diagnostic ? [diagnostic] : [];
 
     /// <summary>

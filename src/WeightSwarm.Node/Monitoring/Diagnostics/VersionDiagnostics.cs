@@ -1,3 +1,4 @@
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
@@ -6,10 +7,10 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
 /// <summary>Reports version differences between the nodes of a network.</summary>
-internal sealed class VersionDiagnostics(SwarmCoreWorkQueue inbox) : IDiagnosticSource
+internal sealed class VersionDiagnostics(SwarmHandle swarm) : IDiagnosticSource
 {
     public Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation) =>
-        inbox.QueryAsync<IEnumerable<Diagnostic>>(core => core is null ? [] : [.. CheckVersions(core)], cancellation);
+        swarm.QueryAsync<IEnumerable<Diagnostic>>(core => core is null ? [] : [.. CheckVersions(core)], cancellation);
 
     private static IEnumerable<Diagnostic> CheckVersions(SwarmCore core)
     {

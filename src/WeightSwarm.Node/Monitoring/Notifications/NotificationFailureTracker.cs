@@ -1,3 +1,4 @@
+using WeightSwarm.Node.State.Diagnostics;
 using System.Collections.Concurrent;
 using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.State.Store;

@@ -1,3 +1,4 @@
+using WeightSwarm.Node.State.Diagnostics;
 using System.Threading.Channels;
 using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.Platform.Runtime;
@@ -9,8 +10,8 @@ namespace WeightSwarm.Node.Monitoring.Notifications;
 /// <summary>Notifies each receiver of new and resolved problems after every diagnostic check.</summary>
 internal sealed partial class NotificationLoop(
     DiagnosticResultCache latest, NotificationReceivers receivers, NotificationSender sender,
-    NotificationFailureTracker deliveries, NodeStore store, SwarmCoreWorkQueue inbox, Clock clock,
-    BackgroundFailureHandler failure, ILogger<NotificationLoop> log) : BackgroundLoop(failure)
+    NotificationFailureTracker deliveries, NodeStore store, SwarmHandle swarm, Clock clock,
+    ILogger<NotificationLoop> log) : BackgroundLoop
 {
     private readonly ChannelReader<IReadOnlyList<Diagnostic>> _results = Subscribe(latest);
     private readonly AlertTracker _seen = new();
@@ -20,7 +21,7 @@ internal sealed partial class NotificationLoop(
     {
         await foreach (var diagnostics in _results.ReadAllAsync(stopping))
         {
-            var timings = await inbox.GetTimingsAsync(stopping);
+            var timings = swarm.Timings;
             var (times, alerts) = (NotificationTimings.FromTimings(timings), Alert.FromDiagnostics(diagnostics));
             var now = clock.Now;
             _seen.Record(alerts, now.MonotonicMs, times.GapMs);

@@ -23,9 +23,9 @@ internal readonly record struct UpstreamProbeResult(DownloadOriginState State, s
 /// one result per <c>PlanMs</c> (a minute), the rate at which some daemon versions forward them.
 /// </summary>
 internal sealed partial class DownloadOriginMonitor(
-    SwarmCoreWorkQueue inbox, ReplicaTable held, HuggingFaceUpstreamProbe hubs, DownloadUrlChecker web,
+    SwarmHandle swarm, ReplicaTable held, HuggingFaceUpstreamProbe hubs, DownloadUrlChecker web,
     LiveSettings settings, WorkPauseGate gate,
-    Clock clock, BackgroundFailureHandler failure, ILogger<DownloadOriginMonitor> log) : BackgroundLoop(failure)
+    Clock clock, ILogger<DownloadOriginMonitor> log) : BackgroundLoop
 {
     // A very slow server must not prevent the other reports from being renewed.
     private const int MaxPeriodsPerProbe = 15;
@@ -36,7 +36,7 @@ internal sealed partial class DownloadOriginMonitor(
     {
         while (true)
         {
-            var view = await inbox.GetViewAsync(stopping);
+            var view = await swarm.GetViewAsync(stopping);
             if (view is not null && settings.Latest.Get<bool>(SettingTable.WatchOrigins))
                 await RunNextTaskAsync(view, stopping);
             // Poll quickly until the network's timing profile is known.
@@ -55,7 +55,7 @@ internal sealed partial class DownloadOriginMonitor(
         if (finding is null) return;
         if (finding.State != (task.Own?.State ?? DownloadOriginState.There))
             LogChanged(entry.Model, task.Place.Files.Host, finding.State, finding.Detail);
-        inbox.Post(new CoreInput.DownloadOriginChecked(entry.ModelId, finding));
+        swarm.Post(new CoreInput.DownloadOriginChecked(entry.ModelId, finding));
     }
 
     /// <summary>Checks a model's download URL; null if this node lacks the hashes to verify the response.</summary>

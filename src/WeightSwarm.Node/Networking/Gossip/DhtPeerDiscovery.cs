@@ -13,9 +13,9 @@ namespace WeightSwarm.Node.Networking.Gossip;
 /// anything, so an address is only a dial candidate until a member key responds there. Disabled on loopback.
 /// </summary>
 internal sealed partial class DhtPeerDiscovery(
-    DaemonOptions options, TorrentEngineHost engine, SwarmCoreWorkQueue inbox, AdvertisedEndpoints endpoints,
-    ReachabilityTracker reach, Clock clock, BackgroundFailureHandler failure, ILogger<DhtPeerDiscovery> log)
-    : BackgroundLoop(failure)
+    DaemonOptions options, TorrentEngineHost engine, SwarmHandle swarm, AdvertisedEndpoints endpoints,
+    ReachabilityTracker reach, Clock clock, ILogger<DhtPeerDiscovery> log)
+    : BackgroundLoop
 {
     private const int MaxAddressesPerRound = 32, MaxRemembered = 4096;
     private const string NodesCounter = "dht.dht_nodes";
@@ -54,7 +54,7 @@ internal sealed partial class DhtPeerDiscovery(
     {
         while (true)
         {
-            var (network, alone) = await inbox.QueryAsync(
+            var (network, alone) = await swarm.QueryAsync(
                 core => (core?.Network, core is not null && !core.Peers.Any()), stopping);
             if (network != _network)
             {
@@ -79,9 +79,9 @@ internal sealed partial class DhtPeerDiscovery(
         _justBootstrapped = false;
         await engine.Engine.DhtAnnounceAsync(key, port, stopping);
         var results = await engine.Engine.DhtLookupAsync(key, _lookupTimeout, stopping);
-        if (await inbox.GetNetworkAsync(stopping) != _network) return;
+        if (swarm.Network != _network) return;
         var usable = results.Where(IsUsable).Take(MaxAddressesPerRound).ToList();
-        if (usable.Count > 0) inbox.Post(new CoreInput.AddressesDiscovered(usable));
+        if (usable.Count > 0) swarm.Post(new CoreInput.AddressesDiscovered(usable));
         foreach (var address in usable.Where(_ => _found.Count < MaxRemembered)) _found.Add(address);
         nodes = await CountDhtNodesAsync(stopping);
         reach.SetDht(nodes, _found.Count);

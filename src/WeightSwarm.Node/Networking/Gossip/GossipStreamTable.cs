@@ -12,7 +12,7 @@ namespace WeightSwarm.Node.Networking.Gossip;
 /// and routes frames.
 /// </summary>
 internal sealed partial class GossipStreamTable(
-    SwarmCoreWorkQueue inbox, GossipDialer dialer, ILogger<GossipStreamTable> log) : IHostedService, IDisposable
+    SwarmHandle swarm, GossipDialer dialer, ILogger<GossipStreamTable> log) : IHostedService, IDisposable
 {
     private readonly ConcurrentDictionary<SessionId, GossipStream> _streams = new();
     private readonly CancellationTokenSource _stopping = new();
@@ -45,15 +45,15 @@ internal sealed partial class GossipStreamTable(
         try
         {
             LogOpened(outbound ? "to" : "from", peer.ShortId, remote);
-            inbox.Post(opened);
+            swarm.Post(opened);
             await stream.RunAsync(new GossipStreamCallbacks(
-                (frame, handled) => inbox.Post(new CoreInput.FrameArrived(id, frame), handled),
+                (frame, handled) => swarm.Post(new CoreInput.FrameArrived(id, frame), handled),
                 (violation, detail) => ReportViolation(stream, violation, detail)), _stopping.Token);
         }
         finally
         {
             _streams.TryRemove(id, out _);
-            inbox.Post(new CoreInput.SessionClosed(id));
+            swarm.Post(new CoreInput.SessionClosed(id));
             LogClosed(outbound ? "to" : "from", peer.ShortId);
         }
     }
@@ -95,7 +95,7 @@ internal sealed partial class GossipStreamTable(
     internal GossipStream? Find(SessionId session) => _streams.GetValueOrDefault(session);
 
     internal void ReportViolation(GossipStream stream, ProtocolViolation violation, string detail) =>
-        inbox.Post(
+        swarm.Post(
             new CoreInput.ProtocolViolationDetected(stream.Id, stream.Peer, stream.Remote.Address, violation, detail));
 
     /// <summary>Sends a frame to a peer; false if the peer has no established stream.</summary>
@@ -124,7 +124,7 @@ internal sealed partial class GossipStreamTable(
         try
         {
             await using var call = await dialer.DialAsync(dialBack.Address, dialBack.Peer, _stopping.Token);
-            inbox.Post(new CoreInput.DialBackEnded(dialBack.Session, call is not null));
+            swarm.Post(new CoreInput.DialBackEnded(dialBack.Session, call is not null));
         }
         catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
         {
@@ -140,7 +140,7 @@ internal sealed partial class GossipStreamTable(
             await using var call = await dialer.DialAsync(address, expected, _stopping.Token);
             // The handshake would give the new network's id to a member of the old one.
             if (generation != Generation) return;
-            if (call is null) inbox.Post(new CoreInput.DialFailed(address));
+            if (call is null) swarm.Post(new CoreInput.DialFailed(address));
             else await RunAsync(
                 new CoreInput.SessionOpened(NextId(), call.Peer, Outbound: true, address)
                 {
@@ -151,7 +151,7 @@ internal sealed partial class GossipStreamTable(
         catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
         {
             // The daemon is stopping; nothing is waiting for this dial.
-            inbox.Post(new CoreInput.DialFailed(address));
+            swarm.Post(new CoreInput.DialFailed(address));
         }
     }
 

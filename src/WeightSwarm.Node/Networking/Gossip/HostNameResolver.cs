@@ -14,10 +14,10 @@ namespace WeightSwarm.Node.Networking.Gossip;
 /// those advertised by members. A member's name is resolved only while that member is not connected.
 /// </summary>
 internal sealed partial class HostNameResolver(
-    DaemonOptions options, NodeStore store, SwarmCoreWorkQueue inbox, AdvertisedEndpoints endpoints,
+    DaemonOptions options, NodeStore store, SwarmHandle swarm, AdvertisedEndpoints endpoints,
     NetworkMembershipService membership, InterfaceBoundConnector connector, Clock clock,
-    BackgroundFailureHandler failure, ILogger<HostNameResolver> log)
-    : BackgroundLoop(failure)
+    ILogger<HostNameResolver> log)
+    : BackgroundLoop
 {
     /// <summary>Maximum number of stored host names of each kind: user-entered and advertised by members.</summary>
     public const int MaxNames = 8;
@@ -63,7 +63,7 @@ internal sealed partial class HostNameResolver(
         var (resolvedMs, previous) = (0L, (ResolverInputs?)null);
         for (; ; await clock.WaitForPollAsync(_pollInterval, stopping))
         {
-            if (await inbox.QueryAsync(TakeSnapshot, stopping) is not { } now) continue;
+            if (await swarm.QueryAsync(TakeSnapshot, stopping) is not { } now) continue;
             if (now.Network != previous?.Network) _addresses.Clear();
             if (now.Network != previous?.Network || !now.Peers.SequenceEqual(previous.Peers)) LearnNames(now);
             var isDue = now.Network != previous?.Network || !Equals(now.Observed, previous.Observed) ||
@@ -119,10 +119,10 @@ internal sealed partial class HostNameResolver(
         // Take half of the addresses from each of IPv4 and IPv6, because this node may support only one.
         IPEndPoint[] found = [.. resolved.GroupBy(a => a.AddressFamily).SelectMany(a => a.Take(MaxAddressesPerName / 2))
             .Select(address => new IPEndPoint(address, member.Name.Port))];
-        if (found.Length == 0 || await inbox.GetNetworkAsync(cancellation) != network) return [];
+        if (found.Length == 0 || swarm.Network != network) return [];
         var before = _addresses.GetValueOrDefault(member.Name, []);
         _addresses[member.Name] = found;
-        inbox.Post(new CoreInput.BootstrapRequested(found)
+        swarm.Post(new CoreInput.BootstrapRequested(found)
         {
             DialNow = dialNow || found.Except(before).Any(),
             Replaced = [.. before.Except(found)],

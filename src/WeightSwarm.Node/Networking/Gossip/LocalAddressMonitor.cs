@@ -14,9 +14,9 @@ namespace WeightSwarm.Node.Networking.Gossip;
 /// IPv6 connections. libtorrent itself detects only new IPv4 addresses.
 /// </summary>
 internal sealed partial class LocalAddressMonitor(
-    DaemonOptions options, TorrentEngineHost engine, NetworkMembershipService network, SwarmCoreWorkQueue inbox,
-    Clock clock, BackgroundFailureHandler failure, ILogger<LocalAddressMonitor> log)
-    : BackgroundLoop(failure)
+    DaemonOptions options, TorrentEngineHost engine, NetworkMembershipService network, SwarmHandle swarm,
+    Clock clock, ILogger<LocalAddressMonitor> log)
+    : BackgroundLoop
 {
     private static readonly TimeSpan _pollInterval = TimeSpan.FromSeconds(10),
         _boundPollInterval = TimeSpan.FromSeconds(2);
@@ -58,7 +58,7 @@ internal sealed partial class LocalAddressMonitor(
             else LogUp(now.Name, now.Addresses);
             await engine.Engine.ListenAgainAsync(stopping);
             network.RefreshDescription();
-            inbox.Post(new CoreInput.NetworkInterfaceChanged());
+            swarm.Post(new CoreInput.NetworkInterfaceChanged());
         }
     }
 

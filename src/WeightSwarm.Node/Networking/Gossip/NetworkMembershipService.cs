@@ -15,7 +15,7 @@ namespace WeightSwarm.Node.Networking.Gossip;
 /// because it needs their ports.
 /// </summary>
 internal sealed class NetworkMembershipService(
-    StateFolder state, NodeKey key, NodeStore store, Clock clock, SwarmCoreWorkQueue inbox,
+    StateFolder state, NodeKey key, NodeStore store, Clock clock, SwarmHandle swarm,
     AdvertisedEndpoints endpoints, GossipStreamTable sessions, GossipAdmissionControl gate, RelayPolicy relay)
     : IHostedService, IDisposable
 {
@@ -54,7 +54,7 @@ internal sealed class NetworkMembershipService(
     /// </summary>
     internal async Task ReplaceAsync(NetworkMembershipChange change)
     {
-        await inbox.StopCoreAsync(core => UnsignedRecord.SignAll(
+        await swarm.StopCoreAsync(core => UnsignedRecord.SignAll(
             LeaveNetworkPlanner.DraftRetractions(core), key, core.Network,
             store.Sequence.Next(core.ClockSuspectReason is null ? clock.Now.UnixMs : 0), clock.Now.UnixMs));
         try
@@ -87,7 +87,7 @@ internal sealed class NetworkMembershipService(
     }
 
     /// <summary>Republishes this node's addresses, labels and other details to its peers.</summary>
-    public void RefreshDescription() => inbox.Post(new CoreInput.NodeDescriptionChanged(BuildDescription()));
+    public void RefreshDescription() => swarm.Post(new CoreInput.NodeDescriptionChanged(BuildDescription()));
 
     /// <summary>Creates the error for a command that needs the network rules before they have arrived.</summary>
     public static CommandException NoCharter() => new(
@@ -112,7 +112,7 @@ internal sealed class NetworkMembershipService(
             },
             clock.Now);
         var known = store.Peers.Load(64).Where(p => p.Node != key.Id).Select(p => p.EndPoint);
-        return inbox.StartCoreAsync(core,
+        return swarm.StartCoreAsync(core,
         [
             new CoreInput.NodeDescriptionChanged(BuildDescription()),
             new CoreInput.ReplicaSearchStateChanged(IsPending: true),

@@ -14,7 +14,7 @@ namespace WeightSwarm.Node.Networking.Gossip;
 /// Transfers manifests and .torrent files by hash, in chunks over the gossip streams. Serves peers' requests, and
 /// passes incoming chunks to the tasks waiting for them.
 /// </summary>
-internal sealed class PeerMetadataServer(NodeStore store, SwarmCoreWorkQueue inbox)
+internal sealed class PeerMetadataServer(NodeStore store, SwarmHandle swarm)
 {
     /// <summary>Chunk size in bytes.</summary>
     public const int PartBytes = 128 * 1024;
@@ -35,7 +35,7 @@ internal sealed class PeerMetadataServer(NodeStore store, SwarmCoreWorkQueue inb
         {
             var entries = store.Entries.Snapshot.Values;
             var isOffered = store.Content.GetSize(hash) is not null
-                && await inbox.QueryAsync(core => IsOffered(core, entries, hash), CancellationToken.None);
+                && await swarm.QueryAsync(core => IsOffered(core, entries, hash), CancellationToken.None);
             send(new Frame { ContentPart = CreatePart(hash, (long)Math.Min(get.Offset, long.MaxValue), isOffered) });
         });
     }

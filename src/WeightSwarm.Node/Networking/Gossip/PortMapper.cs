@@ -11,9 +11,9 @@ namespace WeightSwarm.Node.Networking.Gossip;
 /// </summary>
 internal sealed partial class PortMapper(
     DaemonOptions options, TorrentEngineHost engine, GossipServer server, NetworkMembershipService network,
-    SwarmCoreWorkQueue inbox, ReachabilityTracker reach, Clock clock, BackgroundFailureHandler failure,
+    SwarmHandle swarm, ReachabilityTracker reach, Clock clock,
     ILogger<PortMapper> log)
-    : BackgroundLoop(failure)
+    : BackgroundLoop
 {
     private const long RetryIntervalMs = 30 * 60_000, NewAddressRetryMs = 5 * 60_000;
 
@@ -31,7 +31,7 @@ internal sealed partial class PortMapper(
             var ports = (
                 Gossip: options.AnnouncedGossipPort ?? engine.Engine.GetExternalPort(server.Port),
                 Torrent: engine.Engine.GetExternalPort(engine.Engine.ListenPort));
-            var publicAddress = await inbox.QueryAsync(core => core?.PublicIPv4, stopping);
+            var publicAddress = await swarm.QueryAsync(core => core?.PublicIPv4, stopping);
             address ??= publicAddress;
             // A new public address means that the router restarted and lost its mappings. Some providers show each peer
             // a different address.

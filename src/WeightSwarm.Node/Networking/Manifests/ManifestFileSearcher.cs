@@ -16,7 +16,7 @@ internal sealed record ManifestSearchResult(
 /// others from peers and keeps them.
 /// </summary>
 internal sealed class ManifestFileSearcher(
-    SwarmCoreWorkQueue inbox, PeerMetadataFetcher fetcher, ContentAddressedStore store, Clock clock)
+    SwarmHandle swarm, PeerMetadataFetcher fetcher, ContentAddressedStore store, Clock clock)
 {
     private const int MaxConcurrentFetches = 4;
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(15);
@@ -62,7 +62,7 @@ internal sealed class ManifestFileSearcher(
         {
             await Parallel.ForEachAsync(entries, options, async (entry, token) =>
             {
-                var holders = await inbox.GetHoldersAsync(entry.ModelId, token);
+                var holders = await swarm.GetHoldersAsync(entry.ModelId, token);
                 var list = await fetcher.GetAsync(entry.ManifestHash, Manifest.MaxBytes, holders, token);
                 if (list is null) return;
                 Interlocked.Increment(ref read);

@@ -60,12 +60,12 @@ internal readonly record struct ModelCatalogueStatus(ModelCatalogueState State, 
 
 /// <summary>Looks up models' catalogue status, from any thread but the protocol state machine's.</summary>
 internal sealed class ModelCatalogueStatusLookup(
-    SwarmCoreWorkQueue inbox, Func<SwarmCore?, Hash256, ModelCatalogueStatus> find)
+    SwarmHandle swarm, Func<SwarmCore?, Hash256, ModelCatalogueStatus> find)
 {
     public Task<ModelCatalogueStatus> FindAsync(Hash256 model, CancellationToken cancellation) =>
-        inbox.QueryAsync(core => find(core, model), cancellation);
+        swarm.QueryAsync(core => find(core, model), cancellation);
 
     public Task<(Hash256 Model, ModelCatalogueStatus Listing)[]> FindAsync(
         IReadOnlyCollection<Hash256> models, CancellationToken cancellation) =>
-        inbox.QueryAsync(core => models.Select(model => (model, find(core, model))).ToArray(), cancellation);
+        swarm.QueryAsync(core => models.Select(model => (model, find(core, model))).ToArray(), cancellation);
 }

@@ -13,40 +13,41 @@ internal static class ModelSourceFinder
     private const int EnoughHolders = 2;
 
     /// <summary>Returns the BitTorrent addresses of other online nodes storing or fetching any of the model.</summary>
-    public static IReadOnlyList<IPEndPoint> GetSourceAddresses(SwarmCore? core, Hash256 model) =>
-        [.. GetSourceNodes(core, model).SelectMany(node => PeerAddressReader.GetTorrentAddresses(core, node))];
+    public static IReadOnlyList<IPEndPoint> GetSourceAddresses(SwarmSnapshot? snapshot, Hash256 model) =>
+        [.. GetSourceNodes(snapshot, model).SelectMany(node => PeerAddressReader.GetTorrentAddresses(snapshot, node))];
 
     /// <summary>Whether another online node that stores or fetches any of the model cannot be dialled.</summary>
-    public static bool HasSourceBehindNat(SwarmCore? core, Hash256 model) =>
-        GetSourceNodes(core, model).Any(node => PeerAddressReader.IsBehindNat(core, node));
+    public static bool HasSourceBehindNat(SwarmSnapshot? snapshot, Hash256 model) =>
+        GetSourceNodes(snapshot, model).Any(node => PeerAddressReader.IsBehindNat(snapshot, node));
 
     /// <summary>
     /// Returns the BitTorrent addresses of online, dialable nodes that store the model, for ordinary torrent clients.
     /// This node comes first, then those that store the most. Ties are broken differently for each model, so that no
     /// single node appears in every magnet link.
     /// </summary>
-    public static IReadOnlyList<IPEndPoint> GetHolderAddresses(SwarmCore? core, Hash256 model)
+    public static IReadOnlyList<IPEndPoint> GetHolderAddresses(SwarmSnapshot? snapshot, Hash256 model)
     {
-        if (core?.View?.Find(model) is not { } view) return [];
+        if (snapshot?.View?.Find(model) is not { } view) return [];
         return [.. view.Holders
-            .Where(h => h.Verified.Slices.Any(s => core.View.GetAvailability(model, h, s) >= Readable))
-            .Where(h => PeerAddressReader.GetGossipAddresses(core, h.Node).Count > 0)
-            .OrderByDescending(h => h.Node == core.Self).ThenByDescending(h => h.Verified.Count)
+            .Where(h => h.Verified.Slices.Any(s => snapshot.View.GetAvailability(model, h, s) >= Readable))
+            .Where(h => PeerAddressReader.GetGossipAddresses(snapshot, h.Node).Count > 0)
+            .OrderByDescending(h => h.Node == snapshot.Self).ThenByDescending(h => h.Verified.Count)
             .ThenBy(h => Hash256.Compute([.. model.ToArray(), .. h.Node.Hash.ToArray()]))
-            .SelectMany(h => PeerAddressReader.GetTorrentAddresses(core, h.Node))];
+            .SelectMany(h => PeerAddressReader.GetTorrentAddresses(snapshot, h.Node))];
     }
 
     /// <summary>Returns the other online nodes that can supply the model's metadata, even without its data.</summary>
-    public static IReadOnlyList<NodeId> GetHolders(SwarmCore? core, Hash256 model) =>
-        core?.View?.Find(model) is { } view ? [.. view.Holders.Select(h => h.Node).Where(n => IsPresent(core, n))] : [];
+    public static IReadOnlyList<NodeId> GetHolders(SwarmSnapshot? snapshot, Hash256 model) =>
+        snapshot?.View?.Find(model) is { } view
+            ? [.. view.Holders.Select(h => h.Node).Where(n => IsPresent(snapshot, n))] : [];
 
-    public static Task<IReadOnlyList<NodeId>> GetHoldersAsync(
-        this SwarmCoreWorkQueue queue, Hash256 model, CancellationToken cancellation) =>
-        queue.QueryAsync(core => GetHolders(core, model), cancellation);
+    public static async Task<IReadOnlyList<NodeId>> GetHoldersAsync(
+        this SwarmHandle swarm, Hash256 model, CancellationToken cancellation) =>
+        GetHolders(await swarm.GetSnapshotAsync(cancellation), model);
 
     /// <summary>Returns the other nodes from which the whole model can be read.</summary>
-    public static IReadOnlyList<NodeId> GetCompleteHolders(SwarmCore? core, Hash256 model) =>
-        core?.View is { } view && view.Find(model) is { } seen
+    public static IReadOnlyList<NodeId> GetCompleteHolders(SwarmSnapshot? snapshot, Hash256 model) =>
+        snapshot?.View is { } view && view.Find(model) is { } seen
             ? [.. seen.Holders.Where(h => h.Node != view.Self && Enumerable.Range(0, seen.Entry.Slices)
                 .All(s => view.GetAvailability(model, h, s) >= Readable)).Select(h => h.Node)]
             : [];
@@ -55,9 +56,9 @@ internal static class ModelSourceFinder
     /// Returns the other nodes to download the <paramref name="wanted"/> slices from. A replica that failed an audit is
     /// tried only if a slice has no other source: most of its pieces may be intact, and each is verified on arrival.
     /// </summary>
-    public static IEnumerable<NodeId> GetSources(SwarmCore? core, Hash256 model, IReadOnlyList<int> wanted)
+    public static IEnumerable<NodeId> GetSources(SwarmSnapshot? snapshot, Hash256 model, IReadOnlyList<int> wanted)
     {
-        if (core?.View is not { } view || view.Find(model) is not { } seen) return [];
+        if (snapshot?.View is not { } view || view.Find(model) is not { } seen) return [];
         var sourceless = view.GetSlicesWithFewerHolders(seen, 1, Fetchable);
         return view.GetOtherHolders(seen, wanted, Fetchable)
             .Concat(view.GetOtherHolders(seen, wanted.Where(sourceless.Contains), Offered))
@@ -65,40 +66,40 @@ internal static class ModelSourceFinder
     }
 
     /// <summary>Returns the model slices that neither this node nor any other node can supply now.</summary>
-    public static SliceSet GetSlicesWithoutSource(SwarmCore? core, Hash256 model)
+    public static SliceSet GetSlicesWithoutSource(SwarmSnapshot? snapshot, Hash256 model)
     {
-        if (core?.View is not { } view || view.Find(model) is not { } seen) return SliceSet.Empty;
+        if (snapshot?.View is not { } view || view.Find(model) is not { } seen) return SliceSet.Empty;
         var own = seen.Holders.FirstOrDefault(h => h.Node == view.Self);
-        var cached = core.Cached.GetValueOrDefault(model, SliceSet.Empty);
+        var cached = snapshot.Cached.GetValueOrDefault(model, SliceSet.Empty);
         return SliceSet.Create(view.GetSlicesWithFewerHolders(seen, 1, Fetchable).Slices
             .Where(s => !cached.Contains(s) && (own is null || view.GetAvailability(model, own, s) < Fetchable)));
     }
 
     /// <summary>Returns the slices that no other node has; all of them if the model is unknown.</summary>
     public static SliceSet GetSlicesNotHeldByPeers(
-        SwarmCore? core, CatalogueEntry entry, ReplicaAvailability atLeast = Readable) =>
-        core?.View is { } view && view.Find(entry.ModelId) is { } seen && seen.Entry.Slices == entry.Slices
+        SwarmSnapshot? snapshot, CatalogueEntry entry, ReplicaAvailability atLeast = Readable) =>
+        snapshot?.View is { } view && view.Find(entry.ModelId) is { } seen && seen.Entry.Slices == entry.Slices
             ? view.GetSlicesWithFewerHolders(seen, 1, atLeast) : SliceSet.All(entry.Slices);
 
     /// <summary>Returns the slices whose local data must not be erased, because no other node keeps them.</summary>
-    public static Task<SliceSet> GetSlicesNotHeldByPeersAsync(
-        this SwarmCoreWorkQueue queue, CatalogueEntry entry, CancellationToken cancellation) =>
-        queue.QueryAsync(core => GetSlicesNotHeldByPeers(core, entry, Staying), cancellation);
+    public static async Task<SliceSet> GetSlicesNotHeldByPeersAsync(
+        this SwarmHandle swarm, CatalogueEntry entry, CancellationToken cancellation) =>
+        GetSlicesNotHeldByPeers(await swarm.GetSnapshotAsync(cancellation), entry, Staying);
 
     /// <summary>
     /// Returns the slices that are readable on fewer than two other nodes. The node may fetch these from the download
     /// origin as well as from peers.
     /// </summary>
-    public static SliceSet GetScarceSlices(SwarmCore? core, Hash256 model) =>
-        core?.View is { } view && view.Find(model) is { } seen
+    public static SliceSet GetScarceSlices(SwarmSnapshot? snapshot, Hash256 model) =>
+        snapshot?.View is { } view && view.Find(model) is { } seen
             ? view.GetSlicesWithFewerHolders(seen, EnoughHolders, Readable) : SliceSet.Empty;
 
-    private static IEnumerable<NodeId> GetSourceNodes(SwarmCore? core, Hash256 model) =>
-        core?.View?.Find(model) is { } seen
-            ? GetSources(core, model, [.. Enumerable.Range(0, seen.Entry.Slices)])
-                .Union(seen.Claims.Select(c => c.Node).Where(n => IsPresent(core, n)))
+    private static IEnumerable<NodeId> GetSourceNodes(SwarmSnapshot? snapshot, Hash256 model) =>
+        snapshot?.View?.Find(model) is { } seen
+            ? GetSources(snapshot, model, [.. Enumerable.Range(0, seen.Entry.Slices)])
+                .Union(seen.Claims.Select(c => c.Node).Where(n => IsPresent(snapshot, n)))
             : [];
 
-    private static bool IsPresent(SwarmCore core, NodeId node) =>
-        node != core.Self && core.View!.Nodes.TryGetValue(node, out var seen) && seen.AbsentSinceMs is null;
+    private static bool IsPresent(SwarmSnapshot snapshot, NodeId node) =>
+        node != snapshot.Self && snapshot.View!.Nodes.TryGetValue(node, out var seen) && seen.AbsentSinceMs is null;
 }

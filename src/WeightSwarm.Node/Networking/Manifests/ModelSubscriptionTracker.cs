@@ -7,7 +7,7 @@ namespace WeightSwarm.Node.Networking.Manifests;
 /// Counts this node's subscriptions to each model. In a very large network, a node learns who stores a model only while
 /// it is subscribed to it.
 /// </summary>
-internal sealed class ModelSubscriptionTracker(SwarmCoreWorkQueue inbox)
+internal sealed class ModelSubscriptionTracker(SwarmHandle swarm)
 {
     private readonly Lock _lock = new();
     private ImmutableSortedDictionary<Hash256, int> _wanted = ImmutableSortedDictionary<Hash256, int>.Empty;
@@ -25,7 +25,7 @@ internal sealed class ModelSubscriptionTracker(SwarmCoreWorkQueue inbox)
         {
             var count = _wanted.GetValueOrDefault(model) + delta;
             _wanted = count > 0 ? _wanted.SetItem(model, count) : _wanted.Remove(model);
-            inbox.Post(new CoreInput.WantedModelsChanged([.. _wanted.Keys]));
+            swarm.Post(new CoreInput.WantedModelsChanged([.. _wanted.Keys]));
         }
     }
 

@@ -6,8 +6,8 @@ namespace WeightSwarm.Node.Networking.Pausing;
 /// <summary>Polls the pause conditions, and pauses or resumes BitTorrent accordingly.</summary>
 internal sealed partial class PauseConditionMonitor(
     WorkPauseGate gate, TorrentEngineHost engine, MonthlyTrafficCounter traffic, Clock clock,
-    BackgroundFailureHandler failure, ILogger<PauseConditionMonitor> log)
-    : BackgroundLoop(failure)
+    ILogger<PauseConditionMonitor> log)
+    : BackgroundLoop
 {
     private static readonly TimeSpan _interval = TimeSpan.FromSeconds(2);
 

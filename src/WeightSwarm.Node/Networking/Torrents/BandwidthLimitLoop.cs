@@ -4,8 +4,8 @@ namespace WeightSwarm.Node.Networking.Torrents;
 
 /// <summary>Applies the rate limits at startup and whenever the schedule or the set of engines changes.</summary>
 internal sealed partial class BandwidthLimitLoop(
-    BandwidthLimiter bandwidth, BackgroundFailureHandler failure, ILogger<BandwidthLimitLoop> log)
-    : BackgroundLoop(failure)
+    BandwidthLimiter bandwidth, ILogger<BandwidthLimitLoop> log)
+    : BackgroundLoop
 {
     // Poll regularly, because there is no notification when the clock is set or the machine wakes.
     private static readonly TimeSpan _maxWait = TimeSpan.FromSeconds(30);

@@ -4,9 +4,8 @@ namespace WeightSwarm.Node.Networking.Torrents;
 
 /// <summary>Saves the node's total upload and monthly traffic periodically and at shutdown.</summary>
 internal sealed class TrafficTotalsSaver(
-    TrafficMeter traffic, BandwidthLimiter bandwidth, MonthlyTrafficCounter monthly, Clock clock,
-    BackgroundFailureHandler failure)
-    : BackgroundLoop(failure)
+    TrafficMeter traffic, BandwidthLimiter bandwidth, MonthlyTrafficCounter monthly, Clock clock)
+    : BackgroundLoop
 {
     // Each save may wake a sleeping disk.
     private static readonly TimeSpan _interval = TimeSpan.FromMinutes(10);

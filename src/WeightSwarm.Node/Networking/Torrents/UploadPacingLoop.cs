@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Networking.Torrents;
 /// Makes uploads yield to the owner's traffic, by applying an <see cref="UploadPacer"/> to each of the process's TCP
 /// connections that leaves the LAN. That covers every engine, tunnel and relayed circuit, whichever side dialled.
 /// </summary>
-internal sealed class UploadPacingLoop(Clock clock, BackgroundFailureHandler failure) : BackgroundLoop(failure)
+internal sealed class UploadPacingLoop(Clock clock) : BackgroundLoop
 {
     private const long MaxLanRttUs = 3_000, LingerMs = 10_000;
 

@@ -11,7 +11,7 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Networking.Tunnels;
 
 /// <summary>Asks peers behind NAT, over gossip, to open the BitTorrent connection themselves.</summary>
-internal sealed class NatConnectBackRequester(SwarmCoreWorkQueue inbox, GossipStreamTable sessions, Clock clock)
+internal sealed class NatConnectBackRequester(SwarmHandle swarm, GossipStreamTable sessions, Clock clock)
 {
     // Stays far below a peer's rate limit, however many models are being fetched.
     private const long RepeatIntervalMs = 10_000, MinGapMs = 400;
@@ -26,8 +26,9 @@ internal sealed class NatConnectBackRequester(SwarmCoreWorkQueue inbox, GossipSt
     /// </summary>
     public async Task RequestAsync(Hash256 model, ITorrentEngine engine, CancellationToken cancellation)
     {
-        var behindNat = await inbox.QueryAsync(
-            core => ModelSourceFinder.GetHolders(core, model).Where(n => PeerAddressReader.IsBehindNat(core, n))
+        var behindNat = await swarm.QueryAsync(
+            core => ModelSourceFinder.GetHolders(core?.Snapshot, model)
+                .Where(n => PeerAddressReader.IsBehindNat(core?.Status, n))
                 .ToList(),
             cancellation);
         var modelId = ByteString.CopyFrom(model.ToArray());

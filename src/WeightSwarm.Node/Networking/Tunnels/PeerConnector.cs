@@ -8,7 +8,7 @@ namespace WeightSwarm.Node.Networking.Tunnels;
 
 /// <inheritdoc cref="IPeerConnector"/>
 internal sealed class PeerConnector(
-    SwarmCoreWorkQueue inbox, GossipStreamTable sessions, TunnelTransport transport, TunnelDialer tunnels, Clock clock,
+    SwarmHandle swarm, GossipStreamTable sessions, TunnelTransport transport, TunnelDialer tunnels, Clock clock,
     IHostApplicationLifetime lifetime) : IPeerConnector
 {
     private static readonly TimeSpan _pollInterval = TimeSpan.FromMilliseconds(50),
@@ -24,8 +24,8 @@ internal sealed class PeerConnector(
     public async Task<bool> ConnectAsync(NodeId peer, TimeSpan timeout, CancellationToken cancellation)
     {
         if (await IsConnectedAsync(peer, cancellation)) return true;
-        var (addresses, hasRelay) = await inbox.QueryAsync(
-            core => (PeerAddressReader.GetGossipAddresses(core, peer),
+        var (addresses, hasRelay) = await swarm.QueryAsync(
+            core => (PeerAddressReader.GetGossipAddresses(core?.Status, peer),
                 TunnelDialer.GetRoutes(core, peer, forData: false).Count > 0),
             cancellation);
         if (addresses.Count == 0 && !hasRelay) return false;
@@ -65,7 +65,7 @@ internal sealed class PeerConnector(
     }
 
     private Task<bool> IsConnectedAsync(NodeId peer, CancellationToken cancellation) =>
-        inbox.QueryAsync(core => core is not null && core.Peers.Any(p => p.Peer == peer), cancellation);
+        swarm.QueryAsync(core => core is not null && core.Peers.Any(p => p.Peer == peer), cancellation);
 
     private async Task RunRelayedAsync(NodeId peer)
     {

@@ -14,7 +14,7 @@ namespace WeightSwarm.Node.Networking.Tunnels;
 /// dials on another's behalf. Obeys its own rate limit and its share of the node's rate limits. Thread-safe.
 /// </summary>
 internal sealed class Relay(
-    TunnelTransport transport, TunnelRendezvous rendezvous, SwarmCoreWorkQueue inbox, GossipAdmissionControl gate,
+    TunnelTransport transport, TunnelRendezvous rendezvous, SwarmHandle swarm, GossipAdmissionControl gate,
     BandwidthLimiter bandwidth, RelayStatistics statistics, Clock clock) : IBandwidthConsumer, IDisposable
 {
     private const int MaxCircuitsPerMember = 32;
@@ -40,7 +40,7 @@ internal sealed class Relay(
     public async Task<string?> RunAsync(
         TunnelConnection caller, NodeId target, Hash256? model, CancellationToken cancellation)
     {
-        if (target == caller.Peer || !await transport.IsMemberAsync(target, cancellation))
+        if (target == caller.Peer || !transport.IsMember(target))
             return "the target is not another member";
         if (!statistics.IsOffered) return "this node does not relay";
         using var slot = _quota.TryTake(caller.Peer);
@@ -48,7 +48,7 @@ internal sealed class Relay(
         using var end = TunnelTransport.CreateSetupTimeout(cancellation);
         using var callee = await rendezvous.CallAsync(target, end.Token);
         var circuit = new Circuit(caller.Peer, target, model, end);
-        circuit.Priority = await inbox.QueryAsync(circuit.GetPriority, end.Token);
+        circuit.Priority = await swarm.QueryAsync(circuit.GetPriority, end.Token);
         await caller.Stream.WriteMessageAsync(new RelayReply(), end.Token);
         end.CancelAfter(Timeout.InfiniteTimeSpan);
         try
@@ -71,9 +71,9 @@ internal sealed class Relay(
     {
         foreach (var circuit in _circuits.Keys)
         {
-            circuit.Priority = await inbox.QueryAsync(circuit.GetPriority, cancellation);
-            if (!statistics.IsOffered || !await transport.IsMemberAsync(circuit.Caller, cancellation) ||
-                !await transport.IsMemberAsync(circuit.Target, cancellation))
+            circuit.Priority = await swarm.QueryAsync(circuit.GetPriority, cancellation);
+            if (!statistics.IsOffered || !transport.IsMember(circuit.Caller) ||
+                !transport.IsMember(circuit.Target))
                 circuit.Close();
         }
     }
@@ -137,7 +137,8 @@ internal sealed class Relay(
         public RelayPriority Priority { get; set; }
 
         public RelayPriority GetPriority(SwarmCore? core) => model is not { } id ? RelayPriority.Gossip
-            : ModelSourceFinder.GetScarceSlices(core, id).IsEmpty ? RelayPriority.Normal : RelayPriority.LastCopy;
+            : ModelSourceFinder.GetScarceSlices(core?.Snapshot, id).IsEmpty
+                ? RelayPriority.Normal : RelayPriority.LastCopy;
 
         public void Close()
         {

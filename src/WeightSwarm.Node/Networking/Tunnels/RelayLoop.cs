@@ -12,9 +12,8 @@ namespace WeightSwarm.Node.Networking.Tunnels;
 /// behind NAT, keeps it connected to the relay through which others reach it.
 /// </summary>
 internal sealed class RelayLoop(
-    RelayPolicy policy, LiveSettings settings, SwarmCoreWorkQueue inbox, Relay relay,
-    RelayStatistics statistics, NetworkMembershipService network, PeerConnector connector, Clock clock,
-    BackgroundFailureHandler failure) : BackgroundLoop(failure)
+    RelayPolicy policy, LiveSettings settings, SwarmHandle swarm, Relay relay,
+    RelayStatistics statistics, NetworkMembershipService network, PeerConnector connector, Clock clock) : BackgroundLoop
 {
     // Finding the node's own relay scans all members.
     private const int TicksPerRelayCheck = 15;
@@ -30,14 +29,14 @@ internal sealed class RelayLoop(
         var ticks = 0L;
         while (true)
         {
-            var isBehindNat = await inbox.QueryAsync(core => core?.IsBehindNat, stopping);
+            var isBehindNat = await swarm.QueryAsync(core => core?.IsBehindNat, stopping);
             relay.SetRate(settings.Latest.Get<int>(SettingTable.RelayRate));
             var offers = policy.OffersRelay;
             statistics.IsOffered = offers && isBehindNat == false;
             if (offers != _published) network.RefreshDescription();
             _published = offers;
             await relay.ReviewAsync(stopping);
-            if (isBehindNat == true && ++ticks % TicksPerRelayCheck == 0 && await inbox.QueryAsync(
+            if (isBehindNat == true && ++ticks % TicksPerRelayCheck == 0 && await swarm.QueryAsync(
                 core => core?.View is { } view ? RelaySelector.Select(view, core.Self) : [], stopping) is [var own, ..])
                 connector.ConnectInBackground(own);
             await clock.WaitForPollAsync(_interval, stopping);

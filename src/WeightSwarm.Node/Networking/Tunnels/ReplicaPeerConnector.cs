@@ -20,7 +20,7 @@ namespace WeightSwarm.Node.Networking.Tunnels;
 /// as a <see cref="SlowPathProbe"/> wants them. Thread-safe, with one caller per download.
 /// </summary>
 internal sealed class ReplicaPeerConnector(
-    DaemonOptions options, SwarmCoreWorkQueue inbox, NatConnectBackRequester connectBack, PeerConnector peers,
+    DaemonOptions options, SwarmHandle swarm, NatConnectBackRequester connectBack, PeerConnector peers,
     TunnelTransport transport, TunnelDialer dialer, BandwidthLimiter bandwidth, Clock clock,
     IHostApplicationLifetime lifetime)
 {
@@ -47,9 +47,9 @@ internal sealed class ReplicaPeerConnector(
     public async Task ConnectAsync(
         ITorrentEngine engine, string key, Hash256 model, IReadOnlyList<int> wanted, CancellationToken cancellation)
     {
-        var (addresses, holders, needsPunch, timings) = await inbox.QueryAsync(
-            core => (ModelSourceFinder.GetSourceAddresses(core, model), FindHolders(core, model, wanted),
-                ModelSourceFinder.HasSourceBehindNat(core, model),
+        var (addresses, holders, needsPunch, timings) = await swarm.QueryAsync(
+            core => (ModelSourceFinder.GetSourceAddresses(core?.Snapshot, model), FindHolders(core, model, wanted),
+                ModelSourceFinder.HasSourceBehindNat(core?.Snapshot, model),
                 core?.Charter?.Policy.Timings ?? TimingProfile.Real),
             cancellation);
         if (needsPunch) await engine.PreferUtpAsync(cancellation);
@@ -115,10 +115,11 @@ internal sealed class ReplicaPeerConnector(
     /// <summary>Returns the other online nodes that have a wanted slice and can use tunnels.</summary>
     private static List<ReplicaHolder> FindHolders(SwarmCore? core, Hash256 model, IReadOnlyList<int> wanted) =>
     [
-        .. ModelSourceFinder.GetSources(core, model, wanted).Select(id => core!.View!.Nodes[id])
+        .. ModelSourceFinder.GetSources(core?.Snapshot, model, wanted).Select(id => core!.View!.Nodes[id])
             .Where(node => node.UsesRelays)
             .Select(node =>
-                new ReplicaHolder(node.Id, node.IsDialable, PeerAddressReader.GetTorrentAddresses(core, node.Id))),
+                new ReplicaHolder(
+                    node.Id, node.IsDialable, PeerAddressReader.GetTorrentAddresses(core?.Status, node.Id))),
     ];
 
     /// <summary>

@@ -13,7 +13,7 @@ internal enum TunnelRouting { DirectFirst, DirectOnly, RelayFirst }
 /// end accepts incoming connections.
 /// </summary>
 internal sealed partial class TunnelDialer(
-    TunnelTransport transport, TunnelRendezvous rendezvous, SwarmCoreWorkQueue inbox, ILogger<TunnelDialer> log)
+    TunnelTransport transport, TunnelRendezvous rendezvous, SwarmHandle swarm, ILogger<TunnelDialer> log)
 {
     private const int MaxRelaysTried = 3;
 
@@ -42,7 +42,7 @@ internal sealed partial class TunnelDialer(
     public async Task<TunnelConnection?> OpenAsync(
         NodeId target, Hash256? model, TunnelRouting routing, CancellationToken cancellation)
     {
-        var (self, routes) = await inbox.QueryAsync(
+        var (self, routes) = await swarm.QueryAsync(
             core => (core?.Self, GetRoutes(core, target, model is not null)), cancellation);
         bool IsDirect(NodeId via) => via == self || via == target;
         foreach (var via in routes.Where(via => routing != TunnelRouting.DirectOnly || IsDirect(via))

@@ -24,7 +24,7 @@ internal sealed class TunnelConnection(Stream stream, NodeId peer, Action close)
 /// </summary>
 internal sealed class TunnelTransport(
     X509Certificate2 certificate, GossipAdmissionControl gate, InterfaceBoundConnector connector,
-    SwarmCoreWorkQueue inbox)
+    SwarmHandle swarm)
 {
     /// <summary>The time allowed for each attempt to set up a tunnel.</summary>
     public static readonly TimeSpan SetupTimeout = TimeSpan.FromSeconds(10);
@@ -43,8 +43,7 @@ internal sealed class TunnelTransport(
     }
 
     /// <summary>Whether a node has a live record in this node's network and is not banned.</summary>
-    public async Task<bool> IsMemberAsync(NodeId node, CancellationToken cancellation) =>
-        !gate.IsBanned(node) && await inbox.IsMemberAsync(node, cancellation);
+    public bool IsMember(NodeId node) => !gate.IsBanned(node) && swarm.Current?.Nodes.ContainsKey(node) == true;
 
     /// <summary>
     /// Connects to a member's gossip port: at the address from which it was last dialled successfully, or else at those
@@ -52,9 +51,9 @@ internal sealed class TunnelTransport(
     /// </summary>
     public async Task<TunnelConnection> ConnectAsync(NodeId member, CancellationToken cancellation)
     {
-        var addresses = await inbox.QueryAsync(
+        var addresses = await swarm.QueryAsync(
             core => (core?.Peers ?? []).Where(p => p.Peer == member && p is { IsOutbound: true, IsRelayed: false })
-                .Select(p => p.Remote).Union(PeerAddressReader.GetGossipAddresses(core, member)).ToList(),
+                .Select(p => p.Remote).Union(PeerAddressReader.GetGossipAddresses(core?.Status, member)).ToList(),
             cancellation);
         var failure = "no usable address of that node is known";
         foreach (var address in addresses.Where(address => !gate.IsBanned(address.Address)))

@@ -6,11 +6,14 @@ namespace WeightSwarm.Node.Platform.Runtime;
 /// A loop that runs for the daemon's lifetime. If it throws, or returns while the daemon is not stopping, the host
 /// stops with the reason and a non-zero exit code.
 /// </summary>
-internal abstract class BackgroundLoop(BackgroundFailureHandler failure) : IHostedService, IDisposable
+internal abstract class BackgroundLoop : IHostedService, IDisposable
 {
     private readonly CancellationTokenSource _stopping = new();
     private Task _running = Task.CompletedTask;
     private bool _disposed;
+
+    /// <summary>Raised with the loop's name when it fails. The host then stops the daemon.</summary>
+    public event Action<string, Exception>? Failed;
 
     /// <summary>The loop's name in messages.</summary>
     protected virtual string Name => GetType().Name;
@@ -55,7 +58,7 @@ internal abstract class BackgroundLoop(BackgroundFailureHandler failure) : IHost
         // of objects that the loop was still using.
         if (stopping.IsCancellationRequested && loop.Exception?.InnerException is null or ObjectDisposedException)
             return;
-        failure.Stop(Name, loop.Exception?.InnerException ?? (loop.IsCanceled
+        Failed?.Invoke(Name, loop.Exception?.InnerException ?? (loop.IsCanceled
             ? new TaskCanceledException(loop)
             : new InvalidOperationException("it exited unexpectedly")));
     }

@@ -10,9 +10,9 @@ namespace WeightSwarm.Node.Storage.Audits;
 
 /// <summary>Sends scheduled audit challenges to nodes with replicas, and keeps failures as evidence.</summary>
 internal sealed partial class AuditChallengeSender(
-    MerkleLeafChallenger challenger, SwarmCoreWorkQueue inbox, NodeStore store, Clock clock,
-    BackgroundFailureHandler failure, ILogger<AuditChallengeSender> log)
-    : AuditSenderLoop<CoreOutput.AuditChallengeRequest>(inbox, failure)
+    MerkleLeafChallenger challenger, SwarmHandle swarm, NodeStore store, Clock clock,
+    ILogger<AuditChallengeSender> log)
+    : AuditSenderLoop<CoreOutput.AuditChallengeRequest>(swarm)
 {
     protected override async Task<CoreInput> RunChallengeAsync(
         CoreOutput.AuditChallengeRequest request, CancellationToken cancellation)

@@ -9,8 +9,8 @@ namespace WeightSwarm.Node.Storage.Audits;
 /// Challenges and responses use the gossip streams, so a node behind NAT can respond too.
 /// </summary>
 /// <typeparam name="TChallenge">The parsed and validated challenge.</typeparam>
-internal abstract class AuditResponderLoop<TChallenge>(int maxQueued, BackgroundFailureHandler failure)
-    : BackgroundLoop(failure)
+internal abstract class AuditResponderLoop<TChallenge>(int maxQueued)
+    : BackgroundLoop
     where TChallenge : class
 {
     private readonly Channel<(TChallenge Challenge, NodeId Peer, Action<Frame> Send)> _queue =

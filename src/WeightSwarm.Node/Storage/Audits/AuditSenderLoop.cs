@@ -10,8 +10,8 @@ namespace WeightSwarm.Node.Storage.Audits;
 /// challenge, and always reports the outcome to the node's protocol state machine.
 /// </summary>
 /// <typeparam name="TRequest">The state machine output that requests the challenge.</typeparam>
-internal abstract class AuditSenderLoop<TRequest>(SwarmCoreWorkQueue inbox, BackgroundFailureHandler failure)
-    : BackgroundLoop(failure)
+internal abstract class AuditSenderLoop<TRequest>(SwarmHandle swarm)
+    : BackgroundLoop
     where TRequest : CoreOutput
 {
     private readonly Channel<TRequest> _queue =
@@ -27,5 +27,5 @@ internal abstract class AuditSenderLoop<TRequest>(SwarmCoreWorkQueue inbox, Back
     protected sealed override Task ExecuteAsync(CancellationToken stopping) => Parallel.ForEachAsync(
         _queue.Reader.ReadAllAsync(stopping),
         new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrent, CancellationToken = stopping },
-        async (request, cancellation) => inbox.Post(await RunChallengeAsync(request, cancellation)));
+        async (request, cancellation) => swarm.Post(await RunChallengeAsync(request, cancellation)));
 }

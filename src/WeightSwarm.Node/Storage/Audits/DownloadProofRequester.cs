@@ -1,18 +1,17 @@
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Protocol.Proofs;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Storage.Audits;
 
 /// <summary>Challenges a node with a fetch claim to prove the download progress that it reports.</summary>
 internal sealed partial class DownloadProofRequester(
-    AuditMessageExchange exchange, MerkleLeafMapCache layouts, SwarmCoreWorkQueue inbox,
-    BackgroundFailureHandler failure, ILogger<DownloadProofRequester> log)
-    : AuditSenderLoop<CoreOutput.DownloadProofChallengeRequest>(inbox, failure)
+    AuditMessageExchange exchange, MerkleLeafMapCache layouts, SwarmHandle swarm,
+    ILogger<DownloadProofRequester> log)
+    : AuditSenderLoop<CoreOutput.DownloadProofChallengeRequest>(swarm)
 {
     private readonly EcdsaVerifier _verifier = new();
-    private readonly SwarmCoreWorkQueue _inbox = inbox;
+    private readonly SwarmHandle _swarm = swarm;
 
     protected override async Task<CoreInput> RunChallengeAsync(
         CoreOutput.DownloadProofChallengeRequest request, CancellationToken cancellation)
@@ -32,7 +31,7 @@ internal sealed partial class DownloadProofRequester(
         var challenge = new DownloadProofChallenge(request.Nonce, claim.Model, claim.Slice, request.Parts);
         var (answer, _) = await exchange.SendAsync(claim.Holder, request.Nonce, challenge.ToMessage(),
             TimeSpan.FromMilliseconds(request.TimeoutMs), cancellation);
-        if (answer is null || await _inbox.GetNetworkAsync(cancellation) is not { } network)
+        if (answer is null || _swarm.Network is not { } network)
             return new ChallengeVerdict(StorageChallengeOutcome.Offline, 0, "");
         return DownloadProofAnswerCodec.Check(answer, claim.Holder, network, _verifier, challenge, layout);
     }

@@ -18,9 +18,9 @@ namespace WeightSwarm.Node.Storage.Audits;
 /// checked first and never sent if it is invalid.
 /// </summary>
 internal sealed partial class DownloadProofResponder(
-    ReplicaTable replica, TorrentEngineHost engine, SwarmCoreWorkQueue inbox, WorkPauseGate gate, NodeKey key,
-    Clock clock, BackgroundFailureHandler failure, ILogger<DownloadProofResponder> log)
-    : AuditResponderLoop<DownloadProofChallenge>(maxQueued: 256, failure)
+    ReplicaTable replica, TorrentEngineHost engine, SwarmHandle swarm, WorkPauseGate gate, NodeKey key,
+    Clock clock, ILogger<DownloadProofResponder> log)
+    : AuditResponderLoop<DownloadProofChallenge>(maxQueued: 256)
 {
     private readonly ChallengeRateLimiter _budget = new(clock.Time);
 
@@ -34,7 +34,7 @@ internal sealed partial class DownloadProofResponder(
     protected override async Task<Answer?> AnswerAsync(
         DownloadProofChallenge challenge, NodeId peer, CancellationToken stopping)
     {
-        var network = await inbox.QueryAsync(
+        var network = await swarm.QueryAsync(
             core => core?.Nodes.ContainsKey(peer) == true ? core.Network : (NetworkId?)null, stopping);
         if (network is null) return null;
         var (state, proof) = await ProveAsync(challenge, stopping);

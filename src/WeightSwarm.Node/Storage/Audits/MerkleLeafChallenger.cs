@@ -6,7 +6,7 @@ namespace WeightSwarm.Node.Storage.Audits;
 
 /// <summary>Asks a node for random Merkle leaves of a slice and checks them against the manifest.</summary>
 internal sealed class MerkleLeafChallenger(
-    AuditMessageExchange exchange, MerkleLeafMapCache layouts, SwarmCoreWorkQueue inbox)
+    AuditMessageExchange exchange, MerkleLeafMapCache layouts, SwarmHandle swarm)
 {
     private readonly EcdsaVerifier _verifier = new();
 
@@ -21,7 +21,7 @@ internal sealed class MerkleLeafChallenger(
 
         var (answer, _) = await exchange.SendAsync(
             holder, challenge.Nonce, challenge.ToMessage(), timeout, cancellation);
-        if (answer is null || await inbox.GetNetworkAsync(cancellation) is not { } network)
+        if (answer is null || swarm.Network is not { } network)
             return (new ChallengeVerdict(StorageChallengeOutcome.Offline, 0, ""), null);
         return (PossessionChallengeAnswer.Check(answer, holder, network, _verifier, challenge, layout), answer);
     }

@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.Storage.Audits;
 /// from the manifest, which is fetched from a peer and hash-checked if it is not local. No model data is fetched.
 /// Thread-safe.
 /// </summary>
-internal sealed class MerkleLeafMapCache(ReplicaTable replica, PeerMetadataFetcher fetcher, SwarmCoreWorkQueue inbox)
+internal sealed class MerkleLeafMapCache(ReplicaTable replica, PeerMetadataFetcher fetcher, SwarmHandle swarm)
 {
     private const int MaxCached = 64;
 
@@ -23,7 +23,7 @@ internal sealed class MerkleLeafMapCache(ReplicaTable replica, PeerMetadataFetch
     /// </summary>
     public async Task<SliceMerkleLeafMap?> GetAsync(Hash256 model, CancellationToken cancellation)
     {
-        var (entry, holders) = await inbox.QueryAsync(core => FindEntry(core, model), cancellation);
+        var (entry, holders) = await swarm.QueryAsync(core => FindEntry(core, model), cancellation);
         if (entry is null) return null;
         lock (_lock)
             if (_cache.TryGetValue((model, entry.PiecesPerSlice), out var cached))

@@ -13,9 +13,9 @@ namespace WeightSwarm.Node.Storage.Audits;
 
 /// <summary>Proves to peers that this node stores a slice, with signed Merkle leaves read from disk.</summary>
 internal sealed partial class PossessionProofServer(
-    ReplicaTable replica, ReplicaWorkQueue replicas, SwarmCoreWorkQueue inbox, WorkPauseGate gate, NodeKey key,
-    Clock clock, BackgroundFailureHandler failure,
-    ILogger<PossessionProofServer> log) : AuditResponderLoop<PossessionChallenge>(maxQueued: 256, failure)
+    ReplicaTable replica, ReplicaWorkQueue replicas, SwarmHandle swarm, WorkPauseGate gate, NodeKey key,
+    Clock clock,
+    ILogger<PossessionProofServer> log) : AuditResponderLoop<PossessionChallenge>(maxQueued: 256)
 {
     private readonly ChallengeRateLimiter _budget = new(clock.Time);
 
@@ -30,7 +30,7 @@ internal sealed partial class PossessionProofServer(
     protected override async Task<Answer?> AnswerAsync(
         PossessionChallenge challenge, NodeId peer, CancellationToken stopping)
     {
-        var snapshot = await inbox.QueryAsync(
+        var snapshot = await swarm.QueryAsync(
             core => core is null || !core.Nodes.ContainsKey(peer) ? null : new LocalSliceStatus(
             core.Network, core.GetReleaseTicketMs(challenge.Model, challenge.Slice),
             core.Held.TryGetValue(challenge.Model, out var held) && held.Contains(challenge.Slice)), stopping);

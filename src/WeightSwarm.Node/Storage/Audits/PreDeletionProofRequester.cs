@@ -1,6 +1,5 @@
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Protocol.Proofs;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Storage.Audits;
@@ -10,9 +9,9 @@ namespace WeightSwarm.Node.Storage.Audits;
 /// own replica of the slice, or other data to make space for fetching the slice from them.
 /// </summary>
 internal sealed partial class PreDeletionProofRequester(
-    MerkleLeafChallenger challenger, SwarmCoreWorkQueue inbox, BackgroundFailureHandler failure,
+    MerkleLeafChallenger challenger, SwarmHandle swarm,
     ILogger<PreDeletionProofRequester> log)
-    : AuditSenderLoop<CoreOutput.PossessionChallengeRequest>(inbox, failure)
+    : AuditSenderLoop<CoreOutput.PossessionChallengeRequest>(swarm)
 {
     public const int LeavesPerProof = 3;
 

@@ -14,9 +14,9 @@ namespace WeightSwarm.Node.Storage.Audits;
 /// the hash. Has its own queue, so it does not delay ordinary proofs of possession.
 /// </summary>
 internal sealed partial class TimedAuditResponder(
-    ReplicaTable replica, SwarmCoreWorkQueue inbox, WorkPauseGate gate, NodeKey key, Clock clock,
-    BackgroundFailureHandler failure, ILogger<TimedAuditResponder> log)
-    : AuditResponderLoop<TimedAuditChallenge>(maxQueued: 8, failure)
+    ReplicaTable replica, SwarmHandle swarm, WorkPauseGate gate, NodeKey key, Clock clock,
+    ILogger<TimedAuditResponder> log)
+    : AuditResponderLoop<TimedAuditChallenge>(maxQueued: 8)
 {
     private readonly TimedAuditRateLimiter _budget = new(clock.Time);
 
@@ -30,7 +30,7 @@ internal sealed partial class TimedAuditResponder(
     protected override async Task<Answer?> AnswerAsync(
         TimedAuditChallenge challenge, NodeId peer, CancellationToken stopping)
     {
-        var snapshot = await inbox.QueryAsync(
+        var snapshot = await swarm.QueryAsync(
             core => core is null || !core.Nodes.ContainsKey(peer) ? null : new LocalSliceStatus(
             core.Network, core.Held.TryGetValue(challenge.Model, out var held) && held.Contains(challenge.Slice),
             core.View?.Find(challenge.Model)?.Holders

@@ -2,7 +2,6 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Protocol.Proofs;
 using WeightSwarm.Node.Networking.Pausing;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 
@@ -13,12 +12,12 @@ namespace WeightSwarm.Node.Storage.Audits;
 /// checks that the response matches and arrived in time.
 /// </summary>
 internal sealed partial class TimedAuditSender(
-    ReplicaTable replica, AuditMessageExchange exchange, SwarmCoreWorkQueue inbox, WorkPauseGate gate,
-    BackgroundFailureHandler failure, ILogger<TimedAuditSender> log)
-    : AuditSenderLoop<CoreOutput.TimedAuditRequest>(inbox, failure)
+    ReplicaTable replica, AuditMessageExchange exchange, SwarmHandle swarm, WorkPauseGate gate,
+    ILogger<TimedAuditSender> log)
+    : AuditSenderLoop<CoreOutput.TimedAuditRequest>(swarm)
 {
     private readonly EcdsaVerifier _verifier = new();
-    private readonly SwarmCoreWorkQueue _inbox = inbox;
+    private readonly SwarmHandle _swarm = swarm;
 
     /// <summary>1, because checking an answer makes this node read as much data as the peer does.</summary>
     protected override int MaxConcurrent => 1;
@@ -47,7 +46,7 @@ internal sealed partial class TimedAuditSender(
                 ? AuditedRangeHasher.Compute(replica, challenge, layout, runs, cancellation) : default;
             var isLate = elapsed.TotalMilliseconds > TimedAuditAnswerCodec.GetTimeLimitMs(
                 HashChallengeRangeSelector.CountBytes(layout, runs));
-            if (await _inbox.GetNetworkAsync(cancellation) is not { } network)
+            if (_swarm.Network is not { } network)
                 return TimedAuditOutcome.Unknown;
             var outcome = TimedAuditAnswerCodec.Check(
                 answer, copy.Holder, network, _verifier, challenge, expected, isLate);

@@ -23,7 +23,7 @@ namespace WeightSwarm.Node.Storage.Replicas;
 /// catalogue, and unadvertised spare copies of models that are served from the user's own files. If a model is
 /// withdrawn after <c>donate 0</c>, the node waits for the user to decide.</remarks>
 internal sealed partial class DonatedSpaceReclaimer(
-    NodeStore store, DonationLedger ledger, SwarmCoreWorkQueue inbox, Clock clock, ReplicaTable table,
+    NodeStore store, DonationLedger ledger, SwarmHandle swarm, Clock clock, ReplicaTable table,
     ReplicaWarnings warnings, StoredSliceTracker holdings, LocalModelSeeder locals, DonatedReplicaLoader loader,
     DonatedFolderCleaner eraser, FileDeduplicator deduplicator, StopSharingModelOperation unsharing,
     UncataloguedModelEvictor unlisted, ILogger<DonatedSpaceReclaimer> log)
@@ -64,7 +64,7 @@ internal sealed partial class DonatedSpaceReclaimer(
         holdings.PlannedMoveBytes = planner.PlannedBytes;
         unlisted.Update(all.OfType<FreeUpSpaceRequest>(), isClockSuspect ? null : clock.Now.UnixMs);
         var demands = catalogued.OfType<FreeUpSpaceRequest>().Where(demand => !demand.From.IsEmpty).ToImmutableArray();
-        if (!demands.IsEmpty || !_lastDemands.IsEmpty) inbox.Post(new CoreInput.FreeUpSpaceRequestsChanged(demands));
+        if (!demands.IsEmpty || !_lastDemands.IsEmpty) swarm.Post(new CoreInput.FreeUpSpaceRequestsChanged(demands));
         _lastDemands = demands;
         return planner.Moves;
     }
@@ -169,7 +169,7 @@ internal sealed partial class DonatedSpaceReclaimer(
         var models = localModels.Where(m => FindServedElsewhere(m) is null)
             .Where(m => !m.Verified.IsEmpty || store.Models.Flags.GetPartial(m.Key).IsEmpty)
             .Select(m => m.Key.Model).ToList();
-        return inbox.QueryAsync(core => models.All(model => core?.View?.Find(model) is null), stopping);
+        return swarm.QueryAsync(core => models.All(model => core?.View?.Find(model) is null), stopping);
     }
 
     private bool IsHandedOver(LocalModelFolder local) => local.Verified.IsEmpty

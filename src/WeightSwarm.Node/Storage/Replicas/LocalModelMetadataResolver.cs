@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Storage.Replicas;
 
 /// <summary>Chooses the catalogue entry, manifest and .torrent to use for a locally stored model.</summary>
 internal sealed partial class LocalModelMetadataResolver(
-    NodeStore store, ReplicaTable table, SwarmCoreWorkQueue inbox, ReplicaWorkQueue queue,
+    NodeStore store, ReplicaTable table, SwarmHandle swarm, ReplicaWorkQueue queue,
     ModelMetadataProvider contents, ILogger<LocalModelMetadataResolver> log)
 {
     private readonly ConcurrentDictionary<Hash256, bool> _fetching = [];
@@ -58,7 +58,7 @@ internal sealed partial class LocalModelMetadataResolver(
     {
         try
         {
-            var holders = await inbox.GetHoldersAsync(entry.ModelId, stopping);
+            var holders = await swarm.GetHoldersAsync(entry.ModelId, stopping);
             await contents.GetAsync(entry, holders, stopping);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or OperationCanceledException)

@@ -29,8 +29,8 @@ internal sealed class LocalReplicaEventLoop(
     StoredSliceTracker holdings, InPlaceModelSeeder inPlace, UnrecordedSliceScanner scanner, SliceRepair repair,
     ModelTorrentManager torrents, TorrentEngineEventHandler events, StopSharingModelOperation unsharing,
     DownloadedModelImporter importer, FileDeduplicator deduplicator, ReplicaStatePoller poller,
-    ReplicaReconciler reconciler, SliceMover mover, ReplicaTable table, BackgroundFailureHandler failure)
-    : BackgroundLoop(failure)
+    ReplicaReconciler reconciler, SliceMover mover, ReplicaTable table)
+    : BackgroundLoop
 {
     private static readonly TimeSpan _refreshInterval = TimeSpan.FromSeconds(1), _stopTimeout = TimeSpan.FromSeconds(3);
 

@@ -15,7 +15,7 @@ namespace WeightSwarm.Node.Storage.Replicas;
 /// them. Never modifies model files.
 /// </summary>
 internal sealed partial class LocalReplicaLoader(
-    NodeStore store, SwarmCoreWorkQueue inbox, ReplicaWorkQueue queue, ReplicaTable table, StoredSliceTracker holdings,
+    NodeStore store, SwarmHandle swarm, ReplicaWorkQueue queue, ReplicaTable table, StoredSliceTracker holdings,
     ModelTorrentManager torrents, EmptyReplicaCreator opener, InPlaceModelSeeder inPlace, DonatedReplicaLoader donated,
     ILogger<LocalReplicaLoader> log)
 {
@@ -62,7 +62,7 @@ internal sealed partial class LocalReplicaLoader(
     /// </summary>
     public async Task CancelQueuedAsync(Hash256? model, CancellationToken stopping)
     {
-        await queue.DiscardRequestsAsync(inbox, model, stopping);
+        await queue.DiscardRequestsAsync(swarm, model, stopping);
         foreach (var (id, slice) in opener.Cancel(model)) holdings.PublishFailed(id, slice);
     }
 

@@ -18,7 +18,7 @@ namespace WeightSwarm.Node.Storage.Replicas;
 /// on a large, idle node.
 /// </summary>
 internal sealed class ReplicaStatePoller(
-    SwarmCoreWorkQueue inbox, DonationLedger ledger, ReplicaWorkQueue queue, ReplicaTable table,
+    SwarmHandle swarm, DonationLedger ledger, ReplicaWorkQueue queue, ReplicaTable table,
     ReplicaWarnings warnings, StoredSliceTracker holdings, ModelTorrentManager torrents, V1TorrentSeeder v1Torrents,
     DonatedVolumeMonitor volumes, LostDiskReporter lostDisks, WebSeedFallbackManager origins, SliceTrashBin trash,
     SliceMover mover, DonatedSpaceReclaimer reclaimer, FileDeduplicator deduplicator, ReplicaReconciler reconciler,
@@ -39,7 +39,7 @@ internal sealed class ReplicaStatePoller(
 
     public async Task RunAsync(CancellationToken stopping)
     {
-        foreach (var request in ledger.Cache.TakeRequests(ledger.GetStatus)) inbox.Post(request);
+        foreach (var request in ledger.Cache.TakeRequests(ledger.GetStatus)) swarm.Post(request);
         if (_throttle.ShouldSkip(table.Models.Count, ledger.GetStatus)) return;
         await ReconcileAsync(stopping);
         await deletion.UpdateAsync(stopping);
@@ -99,7 +99,7 @@ internal sealed class ReplicaStatePoller(
 
     private async Task FreeSpaceAsync(CancellationToken stopping)
     {
-        (var timings, _isClockSuspect) = await inbox.QueryAsync(
+        (var timings, _isClockSuspect) = await swarm.QueryAsync(
             core => (core is null ? TimingProfile.Real : core.Charter?.Policy.Timings,
                 core?.ClockSuspectReason is not null),
             stopping);

@@ -10,8 +10,8 @@ namespace WeightSwarm.Node.Storage.Replicas;
 /// otherwise fetch them again.
 /// </summary>
 internal sealed class StartupFetchGate(
-    SwarmCoreWorkQueue inbox, ReplicaRescanRunner disks, Clock clock, BackgroundFailureHandler failure)
-    : BackgroundLoop(failure)
+    SwarmHandle swarm, ReplicaRescanRunner disks, Clock clock)
+    : BackgroundLoop
 {
     private static readonly TimeSpan _pollInterval = TimeSpan.FromSeconds(1);
 
@@ -20,7 +20,7 @@ internal sealed class StartupFetchGate(
         while (true)
         {
             await clock.WaitForPollAsync(_pollInterval, stopping);
-            if (await inbox.QueryAsync(core => core is { AwaitsFolderSearch: true } ? core : null, stopping)
+            if (await swarm.QueryAsync(core => core is { AwaitsFolderSearch: true } ? core : null, stopping)
                 is not { } waiting) continue;
             try
             {
@@ -32,8 +32,8 @@ internal sealed class StartupFetchGate(
                 continue;
             }
             // After a switch of networks, the search must be repeated with the new catalogue.
-            if (await inbox.QueryAsync(core => core == waiting, stopping))
-                inbox.Post(new CoreInput.ReplicaSearchStateChanged(IsPending: false));
+            if (await swarm.QueryAsync(core => core == waiting, stopping))
+                swarm.Post(new CoreInput.ReplicaSearchStateChanged(IsPending: false));
         }
     }
 }

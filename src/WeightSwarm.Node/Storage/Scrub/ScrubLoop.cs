@@ -19,8 +19,8 @@ internal delegate Task<TimingProfile?> ScrubTimingsProvider(CancellationToken ca
 internal sealed partial class ScrubLoop(
     IStoredModelSource held, Func<IScrubReader> readers, ISystemLoadGauge load, ScrubProgressTracker progress,
     DiskReadSpeedTracker speed, NodeKey key, ScrubStateStore store, DonationLedger ledger,
-    ScrubTimingsProvider getTimings, Clock clock, BackgroundFailureHandler failure, ILogger<ScrubLoop> log)
-    : BackgroundLoop(failure)
+    ScrubTimingsProvider getTimings, Clock clock, ILogger<ScrubLoop> log)
+    : BackgroundLoop
 {
     private const long PauseMs = 5_000;
 

@@ -15,8 +15,8 @@ internal static class FounderRecordPublisher
     /// </summary>
     public static async Task SetActiveAsync(DaemonProcess founder, InProcessDaemon through, string model, bool active)
     {
-        var inbox = await through.GetInboxAsync();
-        var (entry, network) = await inbox.QueryAsync(
+        var swarm = await through.GetInboxAsync();
+        var (entry, network) = await swarm.QueryAsync(
             core => (core!.Records.Where(r => r.Kind == RecordKind.Entry).Select(RecordBodyCodec.MapEntry)
                 .Single(e => e.Model == model), core.Network), CancellationToken.None);
         using var key = NodeKey.Load(Directory.EnumerateFiles(founder.State, "founder-*.key").Single());
@@ -25,7 +25,7 @@ internal static class FounderRecordPublisher
         var record = RecordEnvelopeCodec.Write(
             key, network, RecordKind.Entry, entry.ModelId.ToArray(),
             RecordBodyCodec.MapEntry(entry with { Active = active }), (ulong)nowMs, nowMs, EntryTtlMs);
-        await inbox.PublishAsync(record, CancellationToken.None);
-        Assert.True(await inbox.QueryAsync(core => core!.Records.Any(r => r.Id == record.Id), CancellationToken.None));
+        await swarm.PublishAsync(record, CancellationToken.None);
+        Assert.True(await swarm.QueryAsync(core => core!.Records.Any(r => r.Id == record.Id), CancellationToken.None));
     }
 }

@@ -53,7 +53,7 @@ public sealed class IdleModelTests
             return ModelCatalogueStatus.Find(core, model);
         }
         await using var holder = InProcessDaemon.Launch(swarm.At("holder"), replace: services => services.AddSingleton(
-            provider => new ModelCatalogueStatusLookup(provider.GetRequiredService<SwarmCoreWorkQueue>(), Find)));
+            provider => new ModelCatalogueStatusLookup(provider.GetRequiredService<SwarmHandle>(), Find)));
         await Eventually.True(() => Volatile.Read(ref lookups) == 2, _timeout, () => holder.Log);
 
         var (status, doctor) = (await holder.RunAsync("status"), await holder.RunAsync("doctor"));

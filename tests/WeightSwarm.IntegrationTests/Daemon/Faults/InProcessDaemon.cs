@@ -24,7 +24,7 @@ internal sealed class InProcessDaemon : IAsyncDisposable
 
     private readonly CancellationTokenSource _stop = new();
     private readonly LogLines _log = new();
-    private readonly TaskCompletionSource<SwarmCoreWorkQueue> _inbox = new();
+    private readonly TaskCompletionSource<SwarmHandle> _swarm = new();
     private readonly TimeProvider _time;
     private readonly Action<IServiceCollection>? _replace;
     private readonly Task<int> _running;
@@ -79,7 +79,7 @@ internal sealed class InProcessDaemon : IAsyncDisposable
     public async Task<JsonElement> AskAsync(params string[] command) => (await RunAsync(command)).Succeeded().Json;
 
     /// <summary>Returns the input queue of the daemon's core.</summary>
-    public Task<SwarmCoreWorkQueue> GetInboxAsync() => _inbox.Task;
+    public Task<SwarmHandle> GetInboxAsync() => _swarm.Task;
 
     /// <summary>Waits for the daemon to exit by itself and returns its exit code.</summary>
     public Task<int> WaitForExitAsync() =>
@@ -100,7 +100,7 @@ internal sealed class InProcessDaemon : IAsyncDisposable
         services.AddSingleton(_time);
         services.AddSingleton<IHostLifetime>(s =>
         {
-            _inbox.TrySetResult(s.GetRequiredService<SwarmCoreWorkQueue>());
+            _swarm.TrySetResult(s.GetRequiredService<SwarmHandle>());
             return new NoSignals();
         });
         services.AddSingleton<ITorrentEngineFactory>(new FaultyEngineFactory(Faults));

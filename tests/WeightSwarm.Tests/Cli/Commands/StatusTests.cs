@@ -1,6 +1,6 @@
 using System.Reflection;
 using WeightSwarm.Node.Api.Control;
-using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Tests.Cli.Commands;

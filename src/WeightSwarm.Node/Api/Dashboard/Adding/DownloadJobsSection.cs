@@ -1,6 +1,6 @@
 using WeightSwarm.Node.Api.Dashboard.Listing;
 using WeightSwarm.Node.Api.Dashboard.Markup;
-using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.Node.State.Diagnostics;
 
 namespace WeightSwarm.Node.Api.Dashboard.Adding;
 

@@ -17,7 +17,7 @@ namespace WeightSwarm.Node.Api.Dashboard.Models;
 /// is verified before it is sent, and those that this node lacks are fetched on demand.
 /// </summary>
 internal sealed class ModelDownloadEndpoint(
-    SwarmCoreWorkQueue inbox, ModelMetadataProvider contents, ModelFileRequestHandler files,
+    SwarmHandle swarm, ModelMetadataProvider contents, ModelFileRequestHandler files,
     VerifiedFileStreamer pieces, DashboardAuthenticator auth) : IHttpRouteProvider
 {
     public static string GetArchiveUrl(string model) => $"/models/{model}/zip";
@@ -62,8 +62,8 @@ internal sealed class ModelDownloadEndpoint(
 
     private async Task<List<ServedModelFile>> ListFilesAsync(string model, CancellationToken cancellation)
     {
-        var entry = ModelLookup.Find(await inbox.GetSnapshotAsync(cancellation), model).Entry;
-        var holders = await inbox.GetHoldersAsync(entry.ModelId, cancellation);
+        var entry = ModelLookup.Find(await swarm.GetSnapshotAsync(cancellation), model).Entry;
+        var holders = await swarm.GetHoldersAsync(entry.ModelId, cancellation);
         var (content, problem) = await contents.GetAsync(entry, holders, cancellation);
         return content is null ? throw new CommandException(CommandExitCode.Incomplete, "no-metainfo", problem)
             : [.. content.Manifest.Files.Select((_, index) => ServedModelFile.CreateWithoutProof(content, index))];

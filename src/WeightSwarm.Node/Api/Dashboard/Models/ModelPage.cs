@@ -12,7 +12,7 @@ namespace WeightSwarm.Node.Api.Dashboard.Models;
 /// <summary>Serves a model's page, at /models/ followed by its info-hash.</summary>
 internal sealed class ModelPage(
     ModelCommandHandler models, ReplicationPlanHandler planning, ModelHealthHandler health,
-    CommitFileVerificationCache proofs, StopSharingHandler unsharing, NodeStore store, SwarmCoreWorkQueue inbox,
+    CommitFileVerificationCache proofs, StopSharingHandler unsharing, NodeStore store, SwarmHandle swarm,
     DashboardAuthenticator auth, Clock clock)
     : IHttpRouteProvider
 {
@@ -24,9 +24,9 @@ internal sealed class ModelPage(
     private async Task<DashboardPage> ReadAsync(
         string model, DashboardActionControls controls, CancellationToken cancellation)
     {
-        var swarm = await inbox.GetSnapshotAsync(cancellation);
-        var found = ModelLookup.Find(swarm, model);
-        var (view, id, name) = (swarm!.View!, found.Entry.ModelId.ToString(), found.Entry.Model);
+        var snapshot = await swarm.GetSnapshotAsync(cancellation);
+        var found = ModelLookup.Find(snapshot, model);
+        var (view, id, name) = (snapshot!.View!, found.Entry.ModelId.ToString(), found.Entry.Model);
         // Commands refer to the model by its name if that is unique.
         var handle = view.Models.Count(other => other.Entry.Model == name) == 1 ? name : id[..12];
         var places = FailureDomainNodeGroup.GroupNodes(

@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Api.Dashboard.Models;
 
 /// <summary>Handles the buttons that pin, unpin or remove a model on this node, or undo its removal.</summary>
 internal sealed class PinAndRemoveActions(
-    PinHandler pins, StopSharingHandler unsharing, ModelDeclineRuleHandler rules, SwarmCoreWorkQueue inbox,
+    PinHandler pins, StopSharingHandler unsharing, ModelDeclineRuleHandler rules, SwarmHandle swarm,
     NodeStore store)
 {
     public async Task<DashboardActionResult> PinAsync(FormValues form, CancellationToken cancellation) =>
@@ -41,12 +41,12 @@ internal sealed class PinAndRemoveActions(
     /// <summary>Deletes the decline rule that removing a model added, so that this node may fetch it again.</summary>
     public async Task<DashboardActionResult> AllowAsync(FormValues form, CancellationToken cancellation)
     {
-        var swarm = await inbox.GetSnapshotAsync(cancellation);
-        var entry = ModelLookup.FindEntry(swarm, store, GetId(form));
+        var snapshot = await swarm.GetSnapshotAsync(cancellation);
+        var entry = ModelLookup.FindEntry(snapshot, store, GetId(form));
         if (unsharing.FindRule(entry) is { } rule)
             await rules.AcceptAsync(new AcceptRequest { Number = (uint)rule }, cancellation);
         return DashboardActionResult.Redirect(
-            swarm?.View?.Find(entry.ModelId) is null ? "/models" : $"/models/{entry.ModelId}");
+            snapshot?.View?.Find(entry.ModelId) is null ? "/models" : $"/models/{entry.ModelId}");
     }
 
     private async Task<DashboardPage> RenderChoiceAsync(string id, CancellationToken cancellation) =>

@@ -8,21 +8,21 @@ namespace WeightSwarm.Node.Api.Dashboard.Models;
 
 /// <summary>Records each model's copy count for the history chart on its page.</summary>
 internal sealed partial class ReplicaCountRecorder(
-    SwarmCoreWorkQueue inbox, Clock clock, NodeStore store, BackgroundFailureHandler failure,
+    SwarmHandle swarm, Clock clock, NodeStore store,
     ILogger<ReplicaCountRecorder> log)
-    : BackgroundLoop(failure)
+    : BackgroundLoop
 {
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {
         while (true)
         {
             // A node that has just started has not yet learned what the others hold.
-            var timings = (await inbox.GetCharterAsync(stopping))?.Policy.Timings;
+            var timings = swarm.Charter?.Policy.Timings;
             var wait = TimeSpan.FromMilliseconds(timings?.StartupQuietMs ?? TimingProfile.Real.PlanMs);
             await Task.Delay(wait, clock.Time, stopping);
             if (timings is null) continue;
             // A row dated by a clock that is ahead would expire the whole history.
-            var view = await inbox.QueryAsync(
+            var view = await swarm.QueryAsync(
                 core => core is { ClockSuspectReason: null } ? core.View : null, stopping);
             if (view is null) continue;
             // Counting a large catalogue is slow, so do it off the core's thread.

@@ -1,5 +1,5 @@
 using WeightSwarm.Node.Api.Control;
-using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Dashboard.Sections;

@@ -17,7 +17,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Donated;
 /// unavailable ("away"): the network counts them like those of an offline node, not as lost.
 /// </summary>
 internal sealed partial class DonatedReplicaLoader(
-    NodeStore store, DonationLedger ledger, BackupRollbackDetector generations, SwarmCoreWorkQueue inbox,
+    NodeStore store, DonationLedger ledger, BackupRollbackDetector generations, SwarmHandle swarm,
     ReplicaWorkQueue queue, ReplicaTable table, ReplicaWarnings warnings, StoredSliceTracker holdings,
     ModelTorrentManager torrents, LocalModelSeeder locals, ILogger<DonatedReplicaLoader> log)
 {
@@ -40,7 +40,7 @@ internal sealed partial class DonatedReplicaLoader(
                 opened.Add(folder);
         var replica = opened.Count == 0 ? null : CreateReplica(content, opened);
         if (replica is not null) await locals.ServeAsync(replica, stopping);
-        else inbox.Post(new CoreInput.TrashedSlicesChanged(model, SliceSet.Empty));
+        else swarm.Post(new CoreInput.TrashedSlicesChanged(model, SliceSet.Empty));
         var held = replica?.Held ?? SliceSet.Empty;
         var away = recorded.Where(local => !opened.Exists(each => each.Folder.Key == local.Key))
             .SelectMany(local => local.Verified.Slices).Except(held.Slices);
@@ -72,7 +72,7 @@ internal sealed partial class DonatedReplicaLoader(
             holdings.PublishLost(
                 model, old?.Held.Slices.Except(held.Slices).Except(holdings.GetUnavailable(model).Slices) ?? []);
             // The planner has just undone any deletion that it decided on before the reload.
-            await queue.DiscardRequestsAsync(inbox, model, stopping);
+            await queue.DiscardRequestsAsync(swarm, model, stopping);
             store.Entries.Remove(model);
         }
         holdings.PublishCapacity();

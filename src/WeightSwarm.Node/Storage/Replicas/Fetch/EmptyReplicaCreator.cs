@@ -10,7 +10,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Fetch;
 /// then creates its folder in donated storage.
 /// </summary>
 internal sealed partial class EmptyReplicaCreator(
-    SwarmCoreWorkQueue inbox, ReplicaWorkQueue queue, ModelMetadataProvider contents, ReplicaTable table,
+    SwarmHandle swarm, ReplicaWorkQueue queue, ModelMetadataProvider contents, ReplicaTable table,
     SliceFolderSelector placer,
     DonatedReplicaLoader loader, ModelCatalogueStatusLookup listings, ILogger<EmptyReplicaCreator> log)
 {
@@ -71,9 +71,9 @@ internal sealed partial class EmptyReplicaCreator(
     {
         try
         {
-            var (entry, holders) = await inbox.QueryAsync(core => (
+            var (entry, holders) = await swarm.QueryAsync(core => (
                 core?.View?.Find(model)?.Entry,
-                ModelSourceFinder.GetHolders(core, model)), stopping);
+                ModelSourceFinder.GetHolders(core?.Snapshot, model)), stopping);
             var (content, problem) = entry is null
                 ? (null, "the model is no longer in the catalogue")
                 : await contents.GetAsync(entry, holders, stopping);

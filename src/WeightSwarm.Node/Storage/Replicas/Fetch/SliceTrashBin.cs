@@ -17,7 +17,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Fetch;
 /// donated folder.
 /// </summary>
 internal sealed partial class SliceTrashBin(
-    NodeStore store, DonationLedger ledger, SwarmCoreWorkQueue inbox, ReplicaTable table, DonatedFolderCleaner eraser,
+    NodeStore store, DonationLedger ledger, SwarmHandle swarm, ReplicaTable table, DonatedFolderCleaner eraser,
     ILogger<SliceTrashBin> log)
 {
     /// <summary>Moves a slice to the trash. Peers have already been told that this node no longer keeps it.</summary>
@@ -46,7 +46,7 @@ internal sealed partial class SliceTrashBin(
         if (!eraser.CanErase(folder)
             || !store.Trash.Put(folder.Key, slice, SliceDeletionReason.Trim, copiesLeft: 1, unproven: false)) return;
         // The model may have been reloaded, and the slice reported as held, since the core evicted it.
-        inbox.Post(new CoreInput.SliceLost(model, slice));
+        swarm.Post(new CoreInput.SliceLost(model, slice));
         replica.SetState(slice, SliceState.Trash);
         LogEvicted(replica.Entry.Model, slice);
         await eraser.EraseAsync(replica, folder, SliceSet.Create([slice]), stopping);
@@ -87,7 +87,7 @@ internal sealed partial class SliceTrashBin(
         await EmptyLeftByOthersAsync(stopping);
         var trash = store.Trash.List();
         // A holder that died while this node was off or asleep seems to be online for the first minutes.
-        var knowsPeers = trash.Any(item => now - item.TrashedMs >= timings.TrashMs) && await inbox.QueryAsync(
+        var knowsPeers = trash.Any(item => now - item.TrashedMs >= timings.TrashMs) && await swarm.QueryAsync(
             core => core?.GetReachability(core.Now)?.AwakeMs >= 2 * timings.StartupQuietMs, stopping);
         foreach (var model in trash.GroupBy(t => t.Key))
         {
@@ -134,7 +134,7 @@ internal sealed partial class SliceTrashBin(
     {
         if (!store.Trash.Restore(replica.GetFolder(slice).Key, slice)) return false;
         replica.SetState(slice, SliceState.Held);
-        if (replica.IsShared) inbox.Post(new CoreInput.SliceVerified(replica.Entry.ModelId, slice));
+        if (replica.IsShared) swarm.Post(new CoreInput.SliceVerified(replica.Entry.ModelId, slice));
         LogRestored(replica.Entry.Model, slice);
         return true;
     }
@@ -147,7 +147,7 @@ internal sealed partial class SliceTrashBin(
         LocalReplica replica, bool knowsPeers, CancellationToken stopping) =>
         replica.Listing != ModelCatalogueState.Catalogued ? SliceSet.Empty
             : !knowsPeers ? SliceSet.All(replica.Entry.Slices)
-            : await inbox.GetSlicesNotHeldByPeersAsync(replica.Entry, stopping);
+            : await swarm.GetSlicesNotHeldByPeersAsync(replica.Entry, stopping);
 
     private async Task EmptyDroppedAsync(Guid donation, CancellationToken stopping)
     {

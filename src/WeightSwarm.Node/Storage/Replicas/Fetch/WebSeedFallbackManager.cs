@@ -14,7 +14,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Fetch;
 /// verified as from any peer, and the origin never counts as a replica.
 /// </summary>
 internal sealed class WebSeedFallbackManager(
-    SwarmCoreWorkQueue inbox, WebSeedRegistry origins, WebSeedProxyServer shim, TorrentEngineHost host,
+    SwarmHandle swarm, WebSeedRegistry origins, WebSeedProxyServer shim, TorrentEngineHost host,
     SliceFetcher fetcher)
 {
     private ImmutableSortedSet<Hash256> _usable = [];
@@ -29,7 +29,7 @@ internal sealed class WebSeedFallbackManager(
     /// </summary>
     public async Task PublishUsableAsync(CancellationToken stopping)
     {
-        var (models, timings) = await inbox.QueryAsync(
+        var (models, timings) = await swarm.QueryAsync(
             core => (core?.View?.Models ?? [], core?.Charter?.Policy.Timings ?? TimingProfile.Real), stopping);
         origins.Timings = timings;
         // Without a backoff, only a change in the catalogue can change the result.
@@ -41,7 +41,7 @@ internal sealed class WebSeedFallbackManager(
             .Select(entry => entry.ModelId).ToImmutableSortedSet();
         if (usable.SetEquals(_usable)) return;
         _usable = usable;
-        inbox.Post(new CoreInput.UsableWebSeedsChanged(usable));
+        swarm.Post(new CoreInput.UsableWebSeedsChanged(usable));
     }
 
     /// <summary>Adds or removes a model's download origin as a source while the model is being fetched.</summary>
@@ -49,9 +49,9 @@ internal sealed class WebSeedFallbackManager(
     {
         if (replica.Entry.Origin.Length == 0 || replica.InPlace) return;
         replica.Origin ??= new WebSeedAttacher(origins, shim, host.Engine);
-        var (underReplicated, sourceless) = await inbox.QueryAsync(core => (
-            ModelSourceFinder.GetScarceSlices(core, replica.Entry.ModelId),
-            ModelSourceFinder.GetSlicesWithoutSource(core, replica.Entry.ModelId)), stopping);
+        var (underReplicated, sourceless) = await swarm.QueryAsync(core => (
+            ModelSourceFinder.GetScarceSlices(core?.Snapshot, replica.Entry.ModelId),
+            ModelSourceFinder.GetSlicesWithoutSource(core?.Snapshot, replica.Entry.ModelId)), stopping);
         var wanted = !replica.Stopped && replica.Wanted.Any(underReplicated.Contains);
         await replica.Origin.UpdateAsync(replica.Key, replica.Content, wanted, stopping);
         if (origins.IsUsable(replica.Entry)) return;

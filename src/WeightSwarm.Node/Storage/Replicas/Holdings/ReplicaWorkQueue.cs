@@ -165,10 +165,10 @@ internal sealed class ReplicaWorkQueue
     }
 
     /// <summary>Discards all fetch and deletion requests issued so far for a model (null: all models).</summary>
-    internal async Task DiscardRequestsAsync(SwarmCoreWorkQueue inbox, Hash256? model, CancellationToken stopping)
+    internal async Task DiscardRequestsAsync(SwarmHandle swarm, Hash256? model, CancellationToken stopping)
     {
         // After this round trip, every request that the core based on earlier reports is in the queue.
-        await inbox.FlushAsync(stopping);
+        await swarm.FlushAsync(stopping);
         _staleBefore[model ?? default] = NextSequence();
     }
 

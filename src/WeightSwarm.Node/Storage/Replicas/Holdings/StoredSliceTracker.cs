@@ -13,7 +13,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 /// stops being advertised before it is changed or deleted. A crash therefore never leaves a missing slice advertised.
 /// </summary>
 internal sealed partial class StoredSliceTracker(
-    SwarmCoreWorkQueue inbox, NodeStore store, DonationLedger ledger, ReplicaTable table, ReplicaWarnings warnings,
+    SwarmHandle swarm, NodeStore store, DonationLedger ledger, ReplicaTable table, ReplicaWarnings warnings,
     WorkPauseGate gate, BackupRollbackDetector generations, ModelCatalogueStatusLookup listings,
     ILogger<StoredSliceTracker> log)
 {
@@ -57,7 +57,7 @@ internal sealed partial class StoredSliceTracker(
             else reservation.Complete();
         }
         if (replica.InPlace) PublishHeld(replica);
-        else if (replica.IsShared) inbox.Post(new CoreInput.SliceVerified(replica.Entry.ModelId, slice));
+        else if (replica.IsShared) swarm.Post(new CoreInput.SliceVerified(replica.Entry.ModelId, slice));
         PublishCapacity();
     }
 
@@ -132,19 +132,19 @@ internal sealed partial class StoredSliceTracker(
     public void PublishFailed(Hash256 model, int slice)
     {
         PublishCapacity();
-        inbox.Post(new CoreInput.FetchFailed(model, slice));
+        swarm.Post(new CoreInput.FetchFailed(model, slice));
     }
 
     public void PublishHeld(LocalReplica replica)
     {
         if (!replica.IsShared) return;
-        inbox.Post(new CoreInput.HeldSlicesReported(replica.Entry.ModelId, replica.Held, replica.InPlace));
+        swarm.Post(new CoreInput.HeldSlicesReported(replica.Entry.ModelId, replica.Held, replica.InPlace));
     }
 
     /// <summary>
     /// Reports that the user added a model. Any slices of it that were only cached now count as replicas.
     /// </summary>
-    public void PublishAdded(Hash256 model) => inbox.Post(new CoreInput.ModelAdded(model));
+    public void PublishAdded(Hash256 model) => swarm.Post(new CoreInput.ModelAdded(model));
 
     /// <summary>
     /// Reports that the eviction of a cached slice has ended. The state machine has already forgotten the slice, so one
@@ -154,24 +154,24 @@ internal sealed partial class StoredSliceTracker(
     {
         if (table.GetSliceState(model, slice).Held) PublishHeld(table.Models[model]);
         PublishCapacity();
-        inbox.Post(new CoreInput.EvictionEnded(model, slice));
+        swarm.Post(new CoreInput.EvictionEnded(model, slice));
     }
 
     public void PublishTrash(LocalReplica replica)
     {
-        if (replica.IsShared) inbox.Post(new CoreInput.TrashedSlicesChanged(replica.Entry.ModelId, replica.Trash));
+        if (replica.IsShared) swarm.Post(new CoreInput.TrashedSlicesChanged(replica.Entry.ModelId, replica.Trash));
     }
 
     /// <summary>Tells the protocol state machine that this node no longer stores any slice of a model.</summary>
     public void PublishDropped(Hash256 model, bool isFault = false)
     {
         _away.Remove(model);
-        inbox.Post(new CoreInput.ModelNoLongerServed(model) { IsFault = isFault });
+        swarm.Post(new CoreInput.ModelNoLongerServed(model) { IsFault = isFault });
     }
 
     public void PublishLost(Hash256 model, IEnumerable<int> slices)
     {
-        foreach (var slice in slices) inbox.Post(new CoreInput.SliceLost(model, slice));
+        foreach (var slice in slices) swarm.Post(new CoreInput.SliceLost(model, slice));
     }
 
     /// <summary>
@@ -184,7 +184,7 @@ internal sealed partial class StoredSliceTracker(
         var model = entry.ModelId;
         if (!away.IsEmpty && !(await listings.FindAsync(model, stopping)).CanSeed(entry)) away = SliceSet.Empty;
         PublishLost(model, GetUnavailable(model).Slices.Except(away.Slices).Except(held.Slices));
-        if (!away.IsEmpty) inbox.Post(new CoreInput.HeldSlicesReported(model, away, inPlace));
+        if (!away.IsEmpty) swarm.Post(new CoreInput.HeldSlicesReported(model, away, inPlace));
         SetAway(model, away);
     }
 
@@ -200,7 +200,7 @@ internal sealed partial class StoredSliceTracker(
     public void PublishProgress(LocalReplica replica, long receivedBytes)
     {
         foreach (var slice in replica.Wanted)
-            inbox.Post(new CoreInput.SliceFetchProgressed(
+            swarm.Post(new CoreInput.SliceFetchProgressed(
                 replica.Entry.ModelId, slice, replica.Pieces.GetPercent(slice), replica.Pieces.GetPartMap(slice))
             {
                 ReceivedBytes = receivedBytes,
@@ -225,7 +225,7 @@ internal sealed partial class StoredSliceTracker(
             .ToImmutableSortedDictionary(c => c.Entry.ModelId, c => SliceSet.Create(c.Reserved.Keys));
         // Report no space while paused, so that peers do not wait for this node's turn.
         var free = gate.IsPaused ? 0 : available.Values.Sum();
-        inbox.Post(new CoreInput.CapacityChanged(largest, free, ledger.DonatedBytes)
+        swarm.Post(new CoreInput.CapacityChanged(largest, free, ledger.DonatedBytes)
         {
             AvailableByModel = constrained,
             Reserved = reserved,
@@ -237,7 +237,7 @@ internal sealed partial class StoredSliceTracker(
     {
         if (away.IsEmpty) _away.Remove(model);
         else _away[model] = away;
-        inbox.Post(new CoreInput.UnavailableSlicesChanged(model, away));
+        swarm.Post(new CoreInput.UnavailableSlicesChanged(model, away));
     }
 
     private void Withdraw(LocalReplica replica, int slice, string reason, SliceState to)

@@ -13,7 +13,7 @@ namespace WeightSwarm.Node.Storage.Replicas.InPlace;
 /// </summary>
 internal sealed partial class UserFileMonitor(
     NodeStore store, ReplicaWorkQueue queue, UserFileChangeTracker findings, Clock clock,
-    BackgroundFailureHandler failure, ILogger<UserFileMonitor> log) : BackgroundLoop(failure)
+    ILogger<UserFileMonitor> log) : BackgroundLoop
 {
     private static readonly TimeSpan _maxPollInterval = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan _minPollInterval = TimeSpan.FromSeconds(1);

@@ -22,7 +22,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Moves;
 /// </para>
 /// </summary>
 internal sealed partial class SliceMover(
-    NodeStore store, DonationLedger ledger, BackupRollbackDetector generations, SwarmCoreWorkQueue inbox,
+    NodeStore store, DonationLedger ledger, BackupRollbackDetector generations, SwarmHandle swarm,
     ReplicaWorkQueue queue, ReplicaTable table, ReplicaWarnings warnings, StoredSliceTracker holdings,
     ModelTorrentManager torrents, SliceFolderSelector placer, SliceTrashBin trash, DonatedFolderCleaner eraser,
     IdenticalFileFinder identical, Func<IScrubReader> readers, Clock clock, ILogger<SliceMover> log)
@@ -195,7 +195,7 @@ internal sealed partial class SliceMover(
         replica.IsDeduplicated = false;
         await torrents.ReloadAsync(replica, stopping);
         // A deletion that was decided for the old folder must not be applied to the new one.
-        await queue.DiscardRequestsAsync(inbox, replica.Entry.ModelId, stopping);
+        await queue.DiscardRequestsAsync(swarm, replica.Entry.ModelId, stopping);
         if (table.IsCurrent(replica)) holdings.PublishHeld(replica);
         LogMoved(replica.Entry.Model, slices.Count, source.SaveFolder, target.SaveFolder);
     }

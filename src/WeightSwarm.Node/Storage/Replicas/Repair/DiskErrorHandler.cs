@@ -18,7 +18,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Repair;
 /// delay new fetches.
 /// </summary>
 internal sealed partial class DiskErrorHandler(
-    SwarmCoreWorkQueue inbox, DonationLedger ledger, DiskHealthMonitor disks, ReplicaWarnings warnings,
+    SwarmHandle swarm, DonationLedger ledger, DiskHealthMonitor disks, ReplicaWarnings warnings,
     StoredSliceTracker holdings, ModelTorrentManager torrents, SliceFetcher fetcher, InPlaceModelSeeder inPlace,
     DonatedVolumeMonitor volumes, DonatedReplicaLoader loader, Clock clock, ILogger<DiskErrorHandler> log)
 {
@@ -112,7 +112,7 @@ internal sealed partial class DiskErrorHandler(
     private async Task BackOffAsync(ReplicaFolder folder, bool isDiskError, string detail, CancellationToken stopping)
     {
         if (folder.Donation is not { } donation) return;
-        var timings = await inbox.GetTimingsAsync(stopping);
+        var timings = swarm.Timings;
         if (isDiskError) disks.RecordDiskError(donation, detail);
         var plan = TimeSpan.FromMilliseconds(timings.PlanMs);
         ledger.OnWriteFailed(donation, plan * InitialBackoffPlans, plan * MaxBackoffPlans);

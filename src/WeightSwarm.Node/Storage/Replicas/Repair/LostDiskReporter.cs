@@ -14,7 +14,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Repair;
 /// planner can fetch them to this node's other disks. The old files are reused if the disk returns.
 /// </summary>
 internal sealed class LostDiskReporter(
-    NodeStore store, SwarmCoreWorkQueue inbox, ReplicaTable table, StoredSliceTracker holdings, Clock clock)
+    NodeStore store, SwarmHandle swarm, ReplicaTable table, StoredSliceTracker holdings, Clock clock)
 {
     /// <summary>
     /// Marks overdue slices as lost, but only those that a peer can supply and that fit on other disks.
@@ -27,11 +27,11 @@ internal sealed class LostDiskReporter(
         {
             if (freeBytes <= 0 || holdings.GetUnavailable(key.Model).IsEmpty || store.Models.Find(key) is not { } local
                 || store.Entries.Get(key.Model) is not { } entry) continue;
-            var (sinceMs, unobtainable) = await inbox.QueryAsync(
+            var (sinceMs, unobtainable) = await swarm.QueryAsync(
                 core => (
                     core?.View?.Find(key.Model)?.Holders.FirstOrDefault(h => h.Node == core.Self)?.UnavailableSinceMs
                         ?? 0,
-                    ModelSourceFinder.GetSlicesNotHeldByPeers(core, entry)),
+                    ModelSourceFinder.GetSlicesNotHeldByPeers(core?.Snapshot, entry)),
                 stopping);
             if (sinceMs == 0 || clock.Now.UnixMs - sinceMs < timings.GraceMs) continue;
             var slices = SliceSet.Create(local.Verified.Slices.Intersect(holdings.GetUnavailable(key.Model).Slices)

@@ -20,7 +20,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Repair;
 /// corrupt pieces. The user's own files are never repaired, only no longer served.
 /// </summary>
 internal sealed partial class SliceRepair(
-    SwarmCoreWorkQueue inbox, NodeStore store, DonationLedger ledger, CorruptPieceQuarantine quarantine,
+    SwarmHandle swarm, NodeStore store, DonationLedger ledger, CorruptPieceQuarantine quarantine,
     DiskHealthMonitor disks, AdjacentSliceVerifier adjacent,
     ReplicaTable table, ReplicaWarnings warnings, StoredSliceTracker holdings, ModelTorrentManager torrents,
     SliceFlusher flusher, InPlaceModelSeeder inPlace, SharedFileCorruptionHandler shared, DonatedVolumeMonitor volumes,
@@ -61,7 +61,8 @@ internal sealed partial class SliceRepair(
             || await inPlace.IsCausedByOwnerAsync(replica, file: null, stopping)
             || await loader.ReloadIfUnreadableAsync(replica, stopping)) return;
         holdings.MarkSuspect(replica, slice, "it failed a peer's audit");
-        var timings = await inbox.GetTimingsAsync(stopping);
+        await swarm.FlushAsync(stopping);
+        var timings = swarm.Timings;
         store.Scrubs.RequestReread(
             replica.GetFolder(slice).Donation, replica.Entry.ModelId,
             ScrubSchedule.GetSuspectPeriodMs(timings.ScrubMs));
@@ -105,7 +106,8 @@ internal sealed partial class SliceRepair(
         holdings.MarkSuspect(replica, finding.Slice, finding.Bad[0].Detail);
         shared.OnCorruptionFound(replica, finding);
         // Continue only once peers have been notified and the withdrawal would survive a crash.
-        var timings = await inbox.GetTimingsAsync(stopping);
+        await swarm.FlushAsync(stopping);
+        var timings = swarm.Timings;
         if (!SharedFileCorruptionHandler.IsKnown(replica, finding))
             disks.RecordFinding(replica.GetSnapshot(folder), finding, timings);
         if (fresh.IsEmpty) return;
@@ -176,7 +178,7 @@ internal sealed partial class SliceRepair(
     {
         holdings.PublishFailed(folder.Key.Model, finding.Slice);
         if (replica.InPlace) return;
-        var unobtainable = await inbox.GetSlicesNotHeldByPeersAsync(replica.Entry, stopping);
+        var unobtainable = await swarm.GetSlicesNotHeldByPeersAsync(replica.Entry, stopping);
         if (!replica.IsShared || unobtainable.Contains(finding.Slice))
             store.Models.Flags.SetPartial(folder.Key, folder.Partial = folder.Partial.With(finding.Slice));
     }

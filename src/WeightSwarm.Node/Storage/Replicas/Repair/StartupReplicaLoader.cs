@@ -8,15 +8,15 @@ namespace WeightSwarm.Node.Storage.Replicas.Repair;
 
 /// <summary>Delays the daemon's start until the local models are loaded.</summary>
 internal sealed partial class StartupReplicaLoader(
-    NodeStore store, SwarmCoreWorkQueue inbox, ReplicaWorkQueue queue, ILogger<StartupReplicaLoader> log)
+    NodeStore store, SwarmHandle swarm, ReplicaWorkQueue queue, ILogger<StartupReplicaLoader> log)
     : IHostedService
 {
     public async Task StartAsync(CancellationToken cancellationToken)
     {
-        inbox.Post(new CoreInput.Tick());
+        swarm.Post(new CoreInput.Tick());
         if (store.SuspectSliceCount > 0) LogReverifying(store.SuspectSliceCount);
         await queue.ReconcileAsync().WaitAsync(cancellationToken);
-        inbox.Post(new CoreInput.StartupLoadCompleted());
+        swarm.Post(new CoreInput.StartupLoadCompleted());
     }
 
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;

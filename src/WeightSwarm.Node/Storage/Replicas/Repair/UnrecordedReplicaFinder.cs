@@ -16,10 +16,10 @@ namespace WeightSwarm.Node.Storage.Replicas.Repair;
 /// known catalogue entry are queued for verification; the rest are left alone.
 /// </summary>
 internal sealed partial class UnrecordedReplicaFinder(
-    NodeStore store, DonationLedger ledger, StateFolder state, SwarmCoreWorkQueue inbox, ModelMetadataProvider contents,
-    ReplicaWorkQueue queue, ReplicaTable table, Clock clock, BackgroundFailureHandler failure,
+    NodeStore store, DonationLedger ledger, StateFolder state, SwarmHandle swarm, ModelMetadataProvider contents,
+    ReplicaWorkQueue queue, ReplicaTable table, Clock clock,
     ILogger<UnrecordedReplicaFinder> log)
-    : BackgroundLoop(failure)
+    : BackgroundLoop
 {
     private static readonly TimeSpan _pollInterval = TimeSpan.FromSeconds(1);
 
@@ -64,7 +64,7 @@ internal sealed partial class UnrecordedReplicaFinder(
     private Task<DiskSearchInputs> ReadInputsAsync(CancellationToken cancellation)
     {
         var (entries, donations) = (store.Entries.Snapshot, ledger.GetStatus().Count(IsSearched));
-        return inbox.QueryAsync(
+        return swarm.QueryAsync(
             core => new DiskSearchInputs(
                 entries, donations, core?.View?.Models.Length ?? 0,
                 core?.Charter?.Policy.Timings ?? TimingProfile.Real),
@@ -107,8 +107,8 @@ internal sealed partial class UnrecordedReplicaFinder(
             return content;
         // A deleted model's folder remains if someone put other files in it.
         if (stored is null && store.Unshared.List().Contains(model)) return null;
-        var (listing, holders) = await inbox.QueryAsync(
-            core => (ModelCatalogueStatus.Find(core, model), ModelSourceFinder.GetHolders(core, model)),
+        var (listing, holders) = await swarm.QueryAsync(
+            core => (ModelCatalogueStatus.Find(core, model), ModelSourceFinder.GetHolders(core?.Snapshot, model)),
             cancellation);
         return listing.Entry is { } entry ? (await contents.GetAsync(entry, holders, cancellation)).Content : null;
     }

@@ -12,8 +12,8 @@ namespace WeightSwarm.Node.Storage.Replicas.Seeding;
 /// listens only on loopback.
 /// </summary>
 internal sealed class DhtAnnounceLoop(
-    DaemonOptions options, TorrentEngineHost engine, SwarmCoreWorkQueue inbox, ReplicaTable table,
-    ReachabilityTracker reach, Clock clock, BackgroundFailureHandler failure) : BackgroundLoop(failure)
+    DaemonOptions options, TorrentEngineHost engine, SwarmHandle swarm, ReplicaTable table,
+    ReachabilityTracker reach, Clock clock) : BackgroundLoop
 {
     private const string NodesCounter = "dht.dht_nodes";
 
@@ -51,7 +51,7 @@ internal sealed class DhtAnnounceLoop(
 
     private async Task<IReadOnlyList<DhtAnnouncedModel>> ListModelsAsync(CancellationToken stopping)
     {
-        var (holders, onlyCached) = await inbox.QueryAsync(
+        var (holders, onlyCached) = await swarm.QueryAsync(
             core => (CountHolders(core), core?.Cached.RemoveRange(core.Held.Keys)), stopping);
         return
         [

@@ -9,7 +9,7 @@ namespace WeightSwarm.Tests.Node.Hosting.Driver;
 public class EventLoopTimerTests
 {
     private readonly FakeTimeProvider _time = new();
-    private readonly SwarmCoreWorkQueue _inbox = new();
+    private readonly SwarmHandle _swarm = new();
     private readonly Clock _clock;
 
     public EventLoopTimerTests() => _clock = new Clock(_time);
@@ -17,7 +17,7 @@ public class EventLoopTimerTests
     [Fact]
     public async Task Timer_FiresOnceAtItsDeadline()
     {
-        await using var timer = new EventLoopTimer(_clock, _inbox, new CoreInput.Tick());
+        await using var timer = new EventLoopTimer(_clock, _swarm, new CoreInput.Tick());
         timer.Set(_clock.Now.MonotonicMs + 5_000);
         _time.Advance(TimeSpan.FromMilliseconds(4_999));
         Assert.Equal(0, DrainInbox());
@@ -30,7 +30,7 @@ public class EventLoopTimerTests
     [Fact]
     public async Task PostponedOrCancelledDeadline_DoesNotFire()
     {
-        await using var timer = new EventLoopTimer(_clock, _inbox, new CoreInput.Tick());
+        await using var timer = new EventLoopTimer(_clock, _swarm, new CoreInput.Tick());
         timer.Set(_clock.Now.MonotonicMs + 1_000);
         timer.Set(_clock.Now.MonotonicMs + 9_000);
         _time.Advance(TimeSpan.FromMilliseconds(8_000));
@@ -43,7 +43,7 @@ public class EventLoopTimerTests
     [Fact]
     public async Task LaggingCore_HasOnlyOneInputQueued()
     {
-        await using var timer = new EventLoopTimer(_clock, _inbox, new CoreInput.Tick());
+        await using var timer = new EventLoopTimer(_clock, _swarm, new CoreInput.Tick());
         for (var n = 0; n < 10; n++)
         {
             timer.Set(long.MinValue);
@@ -59,9 +59,9 @@ public class EventLoopTimerTests
     private int DrainInbox()
     {
         var count = 0;
-        while (_inbox.Reader.TryRead(out var work))
+        while (_swarm.Reader.TryRead(out var work))
         {
-            ((SwarmCoreWorkQueue.InputItem)work).Handled?.Invoke();
+            ((SwarmHandle.InputItem)work).Handled?.Invoke();
             count++;
         }
         return count;

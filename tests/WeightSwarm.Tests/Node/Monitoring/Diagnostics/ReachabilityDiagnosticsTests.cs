@@ -1,3 +1,4 @@
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Node.Monitoring.Diagnostics;

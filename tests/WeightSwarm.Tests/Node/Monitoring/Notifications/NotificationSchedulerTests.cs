@@ -1,6 +1,6 @@
 using WeightSwarm.Core.Common.Policies;
-using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.Monitoring.Notifications;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Tests.Node.Monitoring.Notifications;

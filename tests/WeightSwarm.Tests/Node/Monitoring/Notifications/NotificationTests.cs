@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json;
-using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.Monitoring.Notifications;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Tests.Node.Monitoring.Notifications;

@@ -15,7 +15,7 @@ public sealed class ModelSourceFinderTests
     [InlineData(PeerCopy.FailedAudit, true)]
     public void TwoHolders_MakeTheOriginUnnecessary_OnlyIfTheyCanBeRead(PeerCopy copy, bool isScarce) => Assert.Equal(
         isScarce ? SliceSet.All(4) : SliceSet.Empty,
-        ModelSourceFinder.GetScarceSlices(PeerHoldingsRig.CreateCore(_entry, copy, copy), _entry.ModelId));
+        ModelSourceFinder.GetScarceSlices(PeerHoldingsRig.CreateCore(_entry, copy, copy).Snapshot, _entry.ModelId));
 
     [Theory]
     [InlineData(PeerCopy.Good, true, 1)]
@@ -26,8 +26,8 @@ public sealed class ModelSourceFinderTests
     public void OnlyHolder_IsASource_IfItCanServeTheSlice(PeerCopy copy, bool isSource, int complete)
     {
         var core = PeerHoldingsRig.CreateCore(_entry, copy);
-        Assert.Equal(isSource, ModelSourceFinder.GetSlicesWithoutSource(core, _entry.ModelId).IsEmpty);
-        Assert.Equal(complete, ModelSourceFinder.GetCompleteHolders(core, _entry.ModelId).Count);
+        Assert.Equal(isSource, ModelSourceFinder.GetSlicesWithoutSource(core.Snapshot, _entry.ModelId).IsEmpty);
+        Assert.Equal(complete, ModelSourceFinder.GetCompleteHolders(core.Snapshot, _entry.ModelId).Count);
     }
 
     [Fact]
@@ -35,12 +35,15 @@ public sealed class ModelSourceFinderTests
     {
         var core = PeerHoldingsRig.CreateCore(_entry, PeerCopy.FailedAudit, PeerCopy.Good, PeerCopy.Unplugged);
         Assert.Equal(
-            [PeerHoldingsRig.GetTorrentAddress(3)], ModelSourceFinder.GetSourceAddresses(core, _entry.ModelId));
+            [PeerHoldingsRig.GetTorrentAddress(3)],
+            ModelSourceFinder.GetSourceAddresses(core.Snapshot, _entry.ModelId));
         Assert.Equal(
-            [PeerHoldingsRig.GetTorrentAddress(3)], ModelSourceFinder.GetHolderAddresses(core, _entry.ModelId));
+            [PeerHoldingsRig.GetTorrentAddress(3)],
+            ModelSourceFinder.GetHolderAddresses(core.Snapshot, _entry.ModelId));
 
         core = PeerHoldingsRig.CreateCore(_entry, PeerCopy.FailedAudit, PeerCopy.Unplugged);
         Assert.Equal(
-            [PeerHoldingsRig.GetTorrentAddress(2)], ModelSourceFinder.GetSourceAddresses(core, _entry.ModelId));
+            [PeerHoldingsRig.GetTorrentAddress(2)],
+            ModelSourceFinder.GetSourceAddresses(core.Snapshot, _entry.ModelId));
     }
 }

@@ -134,13 +134,11 @@ public sealed class BackgroundLoopTests
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Logging.AddProvider(log);
         builder.Services.AddSingleton<BackgroundFailureHandler>();
-        builder.Services.AddHostedService(
-            services => new Loop(services.GetRequiredService<BackgroundFailureHandler>(), work));
+        builder.Services.AddSingleton(work).AddHosted<Loop>();
         return builder.Build();
     }
 
-    private sealed class Loop(BackgroundFailureHandler failure, Func<CancellationToken, Task> work)
-        : BackgroundLoop(failure)
+    private sealed class Loop(Func<CancellationToken, Task> work) : BackgroundLoop
     {
         protected override string Name => "test loop";
 

@@ -61,10 +61,10 @@ internal sealed class ReplicaRig : IAsyncDisposable
             .AddSingleton(engines ?? new RecordingEngineFactory(this))
             .AddSingleton(
                 provider => new ModelCatalogueStatusLookup(
-                    provider.GetRequiredService<SwarmCoreWorkQueue>(),
+                    provider.GetRequiredService<SwarmHandle>(),
                     (_, model) => _others.TryGetValue(model, out var entry) ? Listing with { Entry = entry } : Listing))
             .BuildServiceProvider();
-        _ = ServeAsync(Get<SwarmCoreWorkQueue>());
+        _ = ServeAsync(Get<SwarmHandle>());
         Donation = Get<DonationLedger>().Donate(quota, _folder.At("donation")).Donation!;
         var content = ScrubbedModel.CreateHeld(_folder.Root).Content;
         var torrent = content.Metainfo.ToEngineBytes();
@@ -105,7 +105,7 @@ internal sealed class ReplicaRig : IAsyncDisposable
 
     /// <summary>Returns the steps, including those still queued for the core.</summary>
     public async Task<IReadOnlyList<string>> GetStepsAsync() =>
-        await Get<SwarmCoreWorkQueue>().QueryAsync(_ => Steps, _stop.Token);
+        await Get<SwarmHandle>().QueryAsync(_ => Steps, _stop.Token);
 
     /// <summary>Invoked before each recorded engine call.</summary>
     public Action<string> OnEngineCall { get; set; } = _ => { };
@@ -272,11 +272,15 @@ internal sealed class ReplicaRig : IAsyncDisposable
     }
 
     /// <summary>Stands in for the core: acts as a node without a network and records its inputs.</summary>
-    private async Task ServeAsync(SwarmCoreWorkQueue inbox)
+    private async Task ServeAsync(SwarmHandle swarm)
     {
-        await foreach (var work in inbox.Reader.ReadAllAsync(_stop.Token))
-            if (work is SwarmCoreWorkQueue.QueryItem query) query.Run(Core);
-            else if (work is SwarmCoreWorkQueue.InputItem { Value: var input } && Describe(input) is { } step)
+        await foreach (var work in swarm.Reader.ReadAllAsync(_stop.Token))
+            if (work is SwarmHandle.QueryItem query)
+            {
+                swarm.Current = Core?.Status;
+                query.Run(Core);
+            }
+            else if (work is SwarmHandle.InputItem { Value: var input } && Describe(input) is { } step)
                 _steps.Enqueue(step);
     }
 
@@ -302,8 +306,8 @@ internal sealed class ReplicaRig : IAsyncDisposable
             ((EngineRecorder)engine).Attach(rig._engine, call =>
             {
                 rig.OnEngineCall(call);
-                // Go through the core's inbox, so that this step is ordered relative to the core's inputs.
-                _ = rig.Get<SwarmCoreWorkQueue>().QueryAsync(_ => RecordStep($"engine: {call}"), rig._stop.Token);
+                // Go through the core's swarm, so that this step is ordered relative to the core's inputs.
+                _ = rig.Get<SwarmHandle>().QueryAsync(_ => RecordStep($"engine: {call}"), rig._stop.Token);
             });
             return engine;
         }

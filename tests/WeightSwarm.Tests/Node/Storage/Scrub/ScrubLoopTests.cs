@@ -308,15 +308,16 @@ public sealed class ScrubLoopTests : IDisposable
 
     private async Task RunAsync(long ms)
     {
-        var failure = new BackgroundFailureHandler(new NoLifetime(), NullLogger<BackgroundFailureHandler>.Instance);
         using var loop = new ScrubLoop(
             _holder, () => _reader, _load, new ScrubProgressTracker(_store.Scrubs, _time), new DiskReadSpeedTracker(),
             _key, _store.Scrubs, _ledger,
-            _ => Task.FromResult<TimingProfile?>(_timings), new Clock(_time), failure, NullLogger<ScrubLoop>.Instance);
+            _ => Task.FromResult<TimingProfile?>(_timings), new Clock(_time), NullLogger<ScrubLoop>.Instance);
+        string? failure = null;
+        loop.Failed += (_, error) => failure = error.ToString();
         await loop.StartAsync(CancellationToken.None);
-        await Eventually.Ends(_time.RunAsync(ms), _deadline, () => $"{_reads.Count} reads; {failure.Reason}");
+        await Eventually.Ends(_time.RunAsync(ms), _deadline, () => $"{_reads.Count} reads; {failure}");
         await loop.StopAsync(CancellationToken.None);
-        Assert.Null(failure.Reason);
+        Assert.Null(failure);
     }
 
     private sealed class FakeHolder : IStoredModelSource

@@ -33,7 +33,6 @@ public sealed class UserFileMonitorTests : IDisposable
             [UserFileFingerprint.FromStamp(Weights, FileChangeStamp.Read(_owner.At(Weights))!.Value)]);
         _monitor = new UserFileMonitor(
             _store, _queue, _findings, new Clock(TimeProvider.System),
-            new BackgroundFailureHandler(new NoLifetime(), NullLogger<BackgroundFailureHandler>.Instance),
             NullLogger<UserFileMonitor>.Instance);
     }
 

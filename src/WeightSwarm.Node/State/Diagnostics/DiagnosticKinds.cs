@@ -1,6 +1,7 @@
-using static WeightSwarm.Node.Monitoring.Diagnostics.Severity;
+using WeightSwarm.Core.Replication.Planning.Alerts;
+using static WeightSwarm.Node.State.Diagnostics.Severity;
 
-namespace WeightSwarm.Node.Monitoring.Diagnostics;
+namespace WeightSwarm.Node.State.Diagnostics;
 
 /// <summary>Defines every kind of problem that a node can report. The manual has a table row for each.</summary>
 public static class DiagnosticKinds

@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
 using WeightSwarm.Core.Replication.Planning.Alerts;
 
-namespace WeightSwarm.Node.Monitoring.Diagnostics;
+namespace WeightSwarm.Node.State.Diagnostics;
 
 /// <summary>
 /// A kind of problem, as listed in the manual. The name is stable and in kebab-case, because programs compare it.

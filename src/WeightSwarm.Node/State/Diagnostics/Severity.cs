@@ -1,4 +1,4 @@
-namespace WeightSwarm.Node.Monitoring.Diagnostics;
+namespace WeightSwarm.Node.State.Diagnostics;
 
 /// <summary>The severity of a diagnostic. Higher values are more severe.</summary>
 public enum Severity

@@ -1,4 +1,4 @@
-namespace WeightSwarm.Node.Monitoring.Diagnostics;
+namespace WeightSwarm.Node.State.Diagnostics;
 
 /// <summary>Formats parts of diagnostic messages.</summary>
 internal static class SentenceFormatter

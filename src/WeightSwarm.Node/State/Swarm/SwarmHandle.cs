@@ -1,4 +1,6 @@
 using System.Threading.Channels;
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Core.Swarm;
@@ -6,8 +8,11 @@ using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.State.Swarm;
 
-/// <summary>Ordered queue of inputs and queries for the single-threaded <see cref="SwarmCore"/>.</summary>
-internal sealed class SwarmCoreWorkQueue
+/// <summary>
+/// Gives any thread access to the single-threaded <see cref="SwarmCore"/>. Inputs and queries share one ordered queue,
+/// so a query sees all earlier inputs. The properties do not wait: call <see cref="FlushAsync"/> first if they must.
+/// </summary>
+internal sealed class SwarmHandle
 {
     private readonly Channel<WorkItem> _work =
         Channel.CreateUnbounded<WorkItem>(new UnboundedChannelOptions { SingleReader = true });
@@ -34,6 +39,22 @@ internal sealed class SwarmCoreWorkQueue
     /// </summary>
     internal long CatalogueVersion { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
+    /// <summary>The state after the last persisted input; null while the node has no network.</summary>
+    public SwarmStatus? Current { get => Volatile.Read(ref field); internal set => Volatile.Write(ref field, value); }
+
+    public NetworkId? Network => Current?.Network;
+
+    public Charter? Charter => Current?.Charter;
+
+    /// <summary>The network's timeouts and intervals; the defaults until its rules have arrived.</summary>
+    public TimingProfile Timings => Charter?.Policy.Timings ?? TimingProfile.Real;
+
+    /// <summary>The intervals for polling: the shortest until the rules have arrived, so no loop oversleeps.</summary>
+    public TimingProfile PollTimings => Charter?.Policy.Timings ?? TimingProfile.Drill;
+
+    /// <summary>Whether the network's torrents are private; true until the network rules have arrived.</summary>
+    public bool IsPrivate => Charter?.Policy.IsPrivate ?? true;
+
     internal ChannelReader<WorkItem> Reader => _work.Reader;
 
     public static CommandException NoNetwork() => new(
@@ -53,8 +74,7 @@ internal sealed class SwarmCoreWorkQueue
     /// <summary>
     /// Runs a read-only query on the protocol state machine's thread, after all earlier items have been handled and
     /// persisted. The query's argument is null while the node has no network. A slow query makes the node consider
-    /// itself overloaded, so use <see cref="SwarmQueries.GetSnapshotAsync"/> for work that grows with the
-    /// catalogue.
+    /// itself overloaded, so use <see cref="GetSnapshotAsync"/> for work that grows with the catalogue.
     /// </summary>
     public Task<T> QueryAsync<T>(Func<SwarmCore?, T> query, CancellationToken cancellation)
     {
@@ -67,6 +87,19 @@ internal sealed class SwarmCoreWorkQueue
     /// <exception cref="CommandException">The node has no network.</exception>
     public Task<T> QueryNetworkAsync<T>(Func<SwarmCore, T> query, CancellationToken cancellation) =>
         QueryAsync(core => query(core ?? throw NoNetwork()), cancellation);
+
+    /// <summary>Returns the state after all earlier inputs; null while the node has no network.</summary>
+    public Task<SwarmSnapshot?> GetSnapshotAsync(CancellationToken cancellation) =>
+        QueryAsync(core => core?.Snapshot, cancellation);
+
+    /// <summary>Returns the state after all earlier inputs.</summary>
+    /// <exception cref="CommandException">The node has no network.</exception>
+    public async Task<SwarmSnapshot> RequireSnapshotAsync(CancellationToken cancellation) =>
+        await GetSnapshotAsync(cancellation) ?? throw NoNetwork();
+
+    /// <summary>Returns the network's nodes and models; null until the network rules have arrived.</summary>
+    public async Task<SwarmView?> GetViewAsync(CancellationToken cancellation) =>
+        (await GetSnapshotAsync(cancellation))?.View;
 
     /// <summary>Completes when all items queued so far have been handled and persisted.</summary>
     public Task FlushAsync(CancellationToken cancellation) => QueryAsync(_ => true, cancellation);

@@ -1,0 +1,108 @@
+using Microsoft.Extensions.DependencyInjection;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Node.Networking.Pausing;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Audits;
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas;
+using WeightSwarm.Node.Storage.Replicas.Dedup;
+using WeightSwarm.Node.Storage.Replicas.Donated;
+using WeightSwarm.Node.Storage.Replicas.Fetch;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Node.Storage.Replicas.InPlace;
+using WeightSwarm.Node.Storage.Replicas.Inventory;
+using WeightSwarm.Node.Storage.Replicas.Moves;
+using WeightSwarm.Node.Storage.Replicas.Repair;
+using WeightSwarm.Node.Storage.Replicas.Seeding;
+using WeightSwarm.Node.Storage.Scrub;
+
+namespace WeightSwarm.Node.Hosting;
+
+/// <summary>Registers the services that store, verify and audit replicas.</summary>
+internal static class StorageServices
+{
+    public static IServiceCollection AddStorage(this IServiceCollection services) => services
+        .AddSingleton(CreateLedger)
+        .AddSingleton(CreateScrubTimings)
+        .AddSingleton<Func<IScrubReader>>(() => new UncachedDiskReader())
+        .AddSingleton<AuditMessageExchange>()
+        .AddSingleton<MerkleLeafChallenger>()
+        .AddSingleton<MerkleLeafMapCache>()
+        .AddSingleton<IVolumeInspector, LinuxVolumeInspector>()
+        .AddSingleton<IStoredModelSource, ScrubberReplicaAdapter>()
+        .AddSingleton<ReplicaWorkQueue>()
+        .AddSingleton<ReplicaTable>()
+        .AddSingleton<ReplicaWarnings>()
+        .AddSingleton<StoredSliceTracker>()
+        .AddSingleton<V1TorrentSeeder>()
+        .AddSingleton<ModelTorrentManager>()
+        .AddSingleton<IdenticalFileFinder>()
+        .AddSingleton<ExportedFileWriteProtector>()
+        .AddSingleton<SharedFileCorruptionHandler>()
+        .AddSingleton<SliceFlusher>()
+        .AddSingleton<UnrecordedSliceScanner>()
+        .AddSingleton<LocalModelSeeder>()
+        .AddSingleton<SliceTrashBin>()
+        .AddSingleton<LeftoverPieceScanner>()
+        .AddSingleton<EmptyReplicaCreator>()
+        .AddSingleton<SliceFetcher>()
+        .AddSingleton<UnchangedContentDetector>()
+        .AddSingleton<UserFileChangeTracker>()
+        .AddSingleton<InPlaceModelSeeder>()
+        .AddSingleton<DownloadedModelImporter>()
+        .AddSingleton<DonatedVolumeMonitor>()
+        .AddSingleton<DiskErrorHandler>()
+        .AddSingleton<AdjacentSliceVerifier>()
+        .AddSingleton<SliceRepair>()
+        .AddSingleton<TorrentEngineEventHandler>()
+        .AddSingleton<WebSeedFallbackManager>()
+        .AddSingleton<SliceMover>()
+        .AddSingleton<SliceFolderSelector>()
+        .AddSingleton(s => new BackupRollbackDetector(
+            s.GetRequiredService<NodeStore>().Donations, s.GetRequiredService<DonationLedger>()))
+        .AddSingleton<DonatedReplicaLoader>()
+        .AddSingleton<DonatedFolderCleaner>()
+        .AddSingleton<LostDiskReporter>()
+        .AddSingleton<ChangedFileVerifier>()
+        .AddSingleton<ReplicaRescanRunner>()
+        .AddSingleton<LocalModelMetadataResolver>()
+        .AddSingleton<LocalReplicaLoader>()
+        .AddSingleton<ReplicaReconciler>()
+        .AddSingleton<DeleteModelOperation>()
+        .AddSingleton<UncataloguedModelEvictor>()
+        .AddSingleton<StopSharingModelOperation>()
+        .AddSingleton<DonatedSpaceReclaimer>()
+        .AddSingleton<FileDeduplicator>()
+        .AddSingleton<ReplicaStatePoller>()
+        .AddSingleton<CorruptPieceQuarantine>()
+        .AddSingleton<DiskHealthMonitor>()
+        .AddSingleton<ISystemLoadGauge, SystemLoadGauge>()
+        .AddSingleton<ScrubProgressTracker>()
+        .AddSingleton<DiskReadSpeedTracker>()
+        .AddSingleton<OnDemandModelVerifier>();
+
+    private static DonationLedger CreateLedger(IServiceProvider s)
+    {
+        var store = s.GetRequiredService<NodeStore>();
+        var ledger = new DonationLedger(
+            store.Donations, s.GetRequiredService<NodeKey>().Id, s.GetRequiredService<StateFolder>().FolderPath,
+            s.GetRequiredService<IVolumeInspector>(), s.GetRequiredService<TimeProvider>());
+        ledger.FollowStateFolder();
+        ModelSymlinkFolders.FollowStateFolder(s.GetRequiredService<StateFolder>(), store.Models);
+        if (store.WasRebuilt) ledger.RecoverDefault();
+        return ledger;
+    }
+
+    // Resolve eagerly: after a failed start, a loop that is still running would find the container disposed.
+    private static ScrubTimingsProvider CreateScrubTimings(IServiceProvider services)
+    {
+        var (swarm, gate) =
+            (services.GetRequiredService<SwarmHandle>(), services.GetRequiredService<WorkPauseGate>());
+        var table = services.GetRequiredService<ReplicaTable>();
+        return cancellation => swarm.QueryAsync(
+            core => gate.IsPaused
+                ? null : core?.Charter?.Policy.Timings ?? (table.Models.IsEmpty ? null : TimingProfile.Real),
+            cancellation);
+    }
+}

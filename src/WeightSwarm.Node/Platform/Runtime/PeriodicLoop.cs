@@ -1,0 +1,43 @@
+namespace WeightSwarm.Node.Platform.Runtime;
+
+/// <summary>A background loop that repeats one job. Runs never overlap, and idle loops wake together.</summary>
+internal abstract class PeriodicLoop(Clock clock) : BackgroundLoop
+{
+    protected Clock Clock => clock;
+
+    /// <summary>The wait between runs, read before each wait. It may end up to a second early.</summary>
+    protected abstract long IntervalMs { get; }
+
+    /// <summary>False if the daemon's options rule the job out. Read once, at startup.</summary>
+    protected virtual bool IsEnabled => true;
+
+    /// <summary>Whether the first run comes after an interval, instead of at startup.</summary>
+    protected virtual bool WaitsFirst => false;
+
+    protected abstract Task RunOnceAsync(CancellationToken stopping);
+
+    /// <summary>Waits until the next run. Override it to let an event end the wait early.</summary>
+    protected virtual Task WaitAsync(CancellationToken stopping) =>
+        clock.WaitForPollAsync(TimeSpan.FromMilliseconds(IntervalMs), stopping);
+
+    /// <summary>Runs when an enabled loop ends, for example to save its state.</summary>
+    protected virtual Task FinishAsync() => Task.CompletedTask;
+
+    protected sealed override async Task ExecuteAsync(CancellationToken stopping)
+    {
+        if (!IsEnabled) await Task.Delay(Timeout.InfiniteTimeSpan, clock.Time, stopping);
+        try
+        {
+            if (WaitsFirst) await WaitAsync(stopping);
+            while (!stopping.IsCancellationRequested)
+            {
+                await RunOnceAsync(stopping);
+                await WaitAsync(stopping);
+            }
+        }
+        finally
+        {
+            await FinishAsync();
+        }
+    }
+}
