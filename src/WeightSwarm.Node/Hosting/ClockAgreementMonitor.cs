@@ -1,4 +1,3 @@
-using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
@@ -13,28 +12,24 @@ namespace WeightSwarm.Node.Hosting;
 internal sealed partial class ClockAgreementMonitor(
     NodeStore store, SwarmHandle swarm, NetworkMembershipService network, Clock clock,
     ILogger<ClockAgreementMonitor> log)
-    : BackgroundLoop
+    : PeriodicLoop(clock)
 {
-    protected override async Task ExecuteAsync(CancellationToken stopping)
+    protected override long IntervalMs => swarm.PollTimings.PlanMs;
+
+    protected override async Task RunOnceAsync(CancellationToken stopping)
     {
-        while (true)
+        var snapshot = await swarm.GetSnapshotAsync(stopping);
+        var usualMs = store.Absences.UsualMs;
+        try
         {
-            var (timings, confirmedMs) = await swarm.QueryAsync(
-                core => (core?.Charter?.Policy.Timings, core is { IsCaughtUp: true } ? core.Now.UnixMs : (long?)null),
-                stopping);
-            var usualMs = store.Absences.UsualMs;
-            try
-            {
-                store.Absences.Observe(clock.Now.UnixMs);
-                store.Deadlines.Update(confirmedMs);
-            }
-            catch (NodeStoreException e) when (e is not DatabaseCorruptException)
-            {
-                LogNotSaved(e.Message);
-            }
-            if (store.Absences.UsualMs != usualMs) network.RefreshDescription();
-            await Task.Delay(TimeSpan.FromMilliseconds((timings ?? TimingProfile.Drill).PlanMs), clock.Time, stopping);
+            store.Absences.Observe(Clock.Now.UnixMs);
+            store.Deadlines.Update(snapshot is { IsCaughtUp: true } ? snapshot.Now.UnixMs : null);
         }
+        catch (NodeStoreException e) when (e is not DatabaseCorruptException)
+        {
+            LogNotSaved(e.Message);
+        }
+        if (store.Absences.UsualMs != usualMs) network.RefreshDescription();
     }
 
     [LoggerMessage(2103, LogLevel.Warning, "Could not save the countdowns of scheduled deletions: {Problem}")]

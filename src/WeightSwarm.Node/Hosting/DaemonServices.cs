@@ -68,6 +68,7 @@ internal static class DaemonServices
         .AddSingleton<NotificationFailureTracker>()
         .AddSingleton<NotificationReceivers>()
         .AddSingleton<NotificationSender>()
+        .AddSingleton<OriginProbe>()
         .AddSingleton<HuggingFaceUpstreamProbe>()
         .AddSingleton<DownloadUrlChecker>();
 

@@ -29,8 +29,7 @@ internal sealed partial class DatabaseBackupLoop(
             while (true)
             {
                 var last = clock.Time.GetTimestamp();
-                while (!await store.WaitForIrreplaceableChangeAsync(
-                    await ExpireRecoveryNoticeAsync(stopping), stopping))
+                while (!await store.WaitForIrreplaceableChangeAsync(ExpireRecoveryNotice(), stopping))
                     if (clock.Time.GetElapsedTime(last) >= _maxInterval)
                         break;
                 await Task.Delay(_settleDelay + IdleFactor * elapsed, clock.Time, stopping);
@@ -47,11 +46,10 @@ internal sealed partial class DatabaseBackupLoop(
     }
 
     /// <summary>Expires the <c>database-rescued</c> problem if it is due. Returns when to call this again.</summary>
-    private async Task<TimeSpan> ExpireRecoveryNoticeAsync(CancellationToken stopping)
+    private TimeSpan ExpireRecoveryNotice()
     {
         if (store.LastRecovery is not { } rescue) return _maxInterval;
-        var timings = swarm.Timings;
-        var remaining = TimeSpan.FromMilliseconds(rescue.AtMs + timings.TrashMs - clock.Now.UnixMs);
+        var remaining = TimeSpan.FromMilliseconds(rescue.AtMs + swarm.Timings.TrashMs - clock.Now.UnixMs);
         if (remaining > TimeSpan.Zero) return remaining < _maxInterval ? remaining : _maxInterval;
         store.ClearLastRecovery();
         return _maxInterval;

@@ -1,6 +1,5 @@
-using WeightSwarm.Node.State.Diagnostics;
-using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 
@@ -13,49 +12,39 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 internal sealed partial class DiagnosticMonitor(
     DiagnosticCollector diagnostics, DiagnosticResultCache latest, SwarmHandle swarm, Clock clock,
     ILogger<DiagnosticMonitor> log)
-    : BackgroundLoop
+    : PeriodicLoop(clock)
 {
-    private static readonly TimeSpan _step = TimeSpan.FromSeconds(1);
+    private Dictionary<(string Name, string About), Diagnostic> _known = [];
 
-    protected override async Task ExecuteAsync(CancellationToken stopping)
+    protected override bool WaitsFirst => true;
+
+    protected override long IntervalMs => swarm.Timings.ProbeMs;
+
+    protected override async Task RunOnceAsync(CancellationToken stopping)
     {
-        Dictionary<(string Name, string About), Diagnostic> known = [];
-        while (true)
+        try
         {
-            await WaitForNextCheckAsync(stopping);
-            try
-            {
-                var all = await diagnostics.CheckAsync(stopping);
-                var found = all.ToDictionary(t => (t.Kind.Name, t.About));
-                foreach (var (key, diagnostic) in found)
-                    if (!known.ContainsKey(key)) LogDetected(diagnostic.Kind.Name, diagnostic.Text);
-                foreach (var (key, diagnostic) in known)
-                    if (!found.ContainsKey(key)) LogResolved(diagnostic.Kind.Name, diagnostic.Text);
-                known = found;
-                latest.Set(all);
-            }
-            catch (Exception e) when (e is NodeStoreException or IOException or UnauthorizedAccessException)
-            {
-                LogCheckFailed(e.Message);
-            }
+            var all = await diagnostics.CheckAsync(stopping);
+            var found = all.ToDictionary(t => (t.Kind.Name, t.About));
+            foreach (var (key, diagnostic) in found)
+                if (!_known.ContainsKey(key)) LogDetected(diagnostic.Kind.Name, diagnostic.Text);
+            foreach (var (key, diagnostic) in _known)
+                if (!found.ContainsKey(key)) LogResolved(diagnostic.Kind.Name, diagnostic.Text);
+            _known = found;
+            latest.Set(all);
+        }
+        catch (Exception e) when (e is NodeStoreException or IOException or UnauthorizedAccessException)
+        {
+            LogCheckFailed(e.Message);
         }
     }
 
-    /// <summary>
-    /// Waits until the next check for problems: a minute, or a second in a demo network. Joining a demo network
-    /// shortens a wait in progress.
-    /// </summary>
-    private async Task WaitForNextCheckAsync(CancellationToken stopping)
+    /// <summary>Waits in steps, so that joining a demo network shortens a wait in progress.</summary>
+    protected override async Task WaitAsync(CancellationToken stopping)
     {
-        var (started, version, timings) = (clock.Now, -1L, TimingProfile.Real);
-        do
-        {
-            await clock.WaitForPollAsync(_step, stopping);
-            if (version == swarm.CatalogueVersion) continue;
-            version = swarm.CatalogueVersion;
-            timings = swarm.Timings;
-        }
-        while (clock.Now.Since(started) < timings.ProbeMs);
+        var started = Clock.Now;
+        do await Clock.WaitForPollAsync(TimeSpan.FromSeconds(1), stopping);
+        while (Clock.Now.Since(started) < IntervalMs);
     }
 
     [LoggerMessage(2400, LogLevel.Information, "Problem {Name} detected: {Text}")]

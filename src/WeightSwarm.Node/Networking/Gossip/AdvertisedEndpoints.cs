@@ -26,6 +26,9 @@ internal sealed class AdvertisedEndpoints(
     private volatile IPAddress[] _announced =
         IPAddress.TryParse(options.AnnouncedHost, out var literal) ? [literal] : [];
 
+    /// <summary>Raised when the announced addresses or the router's ports change.</summary>
+    public event Action? Changed;
+
     /// <summary>Addresses of <c>--announce-host</c>, at most one per family; empty if unset or unresolved.</summary>
     public IReadOnlyList<IPAddress> AnnouncedAddresses => _announced;
 
@@ -69,7 +72,16 @@ internal sealed class AdvertisedEndpoints(
         // Keep the current address of a name that has several, whose order changes with each lookup.
         IPAddress[] selected =
             [.. _announced.Intersect(resolved).Concat(resolved).DistinctBy(a => a.AddressFamily).OrderBy(IsIPv6)];
-        return !Interlocked.Exchange(ref _announced, selected).SequenceEqual(selected);
+        if (Interlocked.Exchange(ref _announced, selected).SequenceEqual(selected)) return false;
+        Changed?.Invoke();
+        return true;
+    }
+
+    /// <summary>Records the ports that the router forwards; null for none.</summary>
+    public void SetMappedPorts(int? gossip, int? torrent)
+    {
+        reach.SetExternalPorts(gossip, torrent);
+        Changed?.Invoke();
     }
 
     /// <summary>Returns the gossip endpoints at the addresses of <c>--announce-host</c>.</summary>

@@ -15,14 +15,12 @@ namespace WeightSwarm.Node.Networking.Gossip;
 internal sealed partial class DhtPeerDiscovery(
     DaemonOptions options, TorrentEngineHost engine, SwarmHandle swarm, AdvertisedEndpoints endpoints,
     ReachabilityTracker reach, Clock clock, ILogger<DhtPeerDiscovery> log)
-    : BackgroundLoop
+    : PeriodicLoop(clock)
 {
     private const int MaxAddressesPerRound = 32, MaxRemembered = 4096;
     private const string NodesCounter = "dht.dht_nodes";
 
-    private static readonly TimeSpan
-        _lookupTimeout = TimeSpan.FromSeconds(8), _pollInterval = TimeSpan.FromSeconds(1),
-        _idlePollInterval = TimeSpan.FromSeconds(10), _saveTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan _lookupTimeout = TimeSpan.FromSeconds(8), _saveTimeout = TimeSpan.FromSeconds(2);
 
     // Private addresses are rejected, so that strangers cannot make this node dial its owner's LAN. They are allowed if
     // the owner configured the DHT bootstrap nodes.
@@ -37,38 +35,26 @@ internal sealed partial class DhtPeerDiscovery(
 
     public static byte[] GetDhtKey(NetworkId network) => Sha1.Compute(network.Hash.ToArray());
 
-    protected override async Task ExecuteAsync(CancellationToken stopping)
-    {
-        if (options.IsLoopbackOnly) await Task.Delay(Timeout.InfiniteTimeSpan, clock.Time, stopping);
-        try
-        {
-            await DiscoverAsync(stopping);
-        }
-        finally
-        {
-            await SaveStateAsync();
-        }
-    }
+    protected override bool IsEnabled => !options.IsLoopbackOnly;
 
-    private async Task DiscoverAsync(CancellationToken stopping)
+    protected override long IntervalMs => swarm.Current is { Peers.IsEmpty: false } ? 10_000 : 1_000;
+
+    protected override Task FinishAsync() => SaveStateAsync();
+
+    protected override async Task RunOnceAsync(CancellationToken stopping)
     {
-        while (true)
+        var (network, alone) = (swarm.Network, swarm.Current is { Peers.IsEmpty: true });
+        if (network != _network)
         {
-            var (network, alone) = await swarm.QueryAsync(
-                core => (core?.Network, core is not null && !core.Peers.Any()), stopping);
-            if (network != _network)
-            {
-                (_network, _schedule) = (network, new DhtLookupSchedule());
-                _found.Clear();
-            }
-            var bound = BoundInterfaceFinder.Find(options);
-            if (bound != _bound) (_bound, _schedule) = (bound, new DhtLookupSchedule());
-            // While the interface is down, a round could only look up the bootstrap nodes over another one.
-            var (port, isUp) = (endpoints.OutsidePorts.Gossip, !options.IsBound || bound is not null);
-            if (network is { } id && isUp && _schedule.IsDue(clock.Now.MonotonicMs, alone, port))
-                await RunRoundAsync(GetDhtKey(id), port, stopping);
-            await clock.WaitForPollAsync(alone || network is null ? _pollInterval : _idlePollInterval, stopping);
+            (_network, _schedule) = (network, new DhtLookupSchedule());
+            _found.Clear();
         }
+        var bound = BoundInterfaceFinder.Find(options);
+        if (bound != _bound) (_bound, _schedule) = (bound, new DhtLookupSchedule());
+        // While the interface is down, a round could only look up the bootstrap nodes over another one.
+        var (port, isUp) = (endpoints.OutsidePorts.Gossip, !options.IsBound || bound is not null);
+        if (network is { } id && isUp && _schedule.IsDue(Clock.Now.MonotonicMs, alone, port))
+            await RunRoundAsync(GetDhtKey(id), port, stopping);
     }
 
     private async Task RunRoundAsync(byte[] key, int port, CancellationToken stopping)
@@ -85,7 +71,7 @@ internal sealed partial class DhtPeerDiscovery(
         foreach (var address in usable.Where(_ => _found.Count < MaxRemembered)) _found.Add(address);
         nodes = await CountDhtNodesAsync(stopping);
         reach.SetDht(nodes, _found.Count);
-        _schedule.OnRoundCompleted(clock.Now.MonotonicMs, nodes);
+        _schedule.OnRoundCompleted(Clock.Now.MonotonicMs, nodes);
         LogRound(nodes, usable.Count);
         await SaveStateAsync();
     }
@@ -95,7 +81,7 @@ internal sealed partial class DhtPeerDiscovery(
     {
         try
         {
-            using var timeout = new CancellationTokenSource(_saveTimeout, clock.Time);
+            using var timeout = new CancellationTokenSource(_saveTimeout, Clock.Time);
             // Do not overwrite the state of an earlier run with an empty routing table.
             if (await CountDhtNodesAsync(timeout.Token) == 0) return;
             DhtStateFile.Save(options.StateFolder, await engine.Engine.SaveStateAsync(timeout.Token));

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Net.Sockets;
-using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Platform.Runtime;
@@ -15,9 +14,8 @@ namespace WeightSwarm.Node.Networking.Gossip;
 /// </summary>
 internal sealed partial class HostNameResolver(
     DaemonOptions options, NodeStore store, SwarmHandle swarm, AdvertisedEndpoints endpoints,
-    NetworkMembershipService membership, InterfaceBoundConnector connector, Clock clock,
-    ILogger<HostNameResolver> log)
-    : BackgroundLoop
+    InterfaceBoundConnector connector, Clock clock, ILogger<HostNameResolver> log)
+    : PeriodicLoop(clock)
 {
     /// <summary>Maximum number of stored host names of each kind: user-entered and advertised by members.</summary>
     public const int MaxNames = 8;
@@ -25,13 +23,11 @@ internal sealed partial class HostNameResolver(
     private const int MaxAddressesPerName = 4, DialRetriesPerLookup = 4;
     private const long AloneIntervalMs = 10_000;
 
-    private static readonly TimeSpan _pollInterval = TimeSpan.FromSeconds(2), _lookupTimeout = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan _lookupTimeout = TimeSpan.FromSeconds(15);
 
     private readonly ConcurrentDictionary<HostAndPort, IPEndPoint[]> _addresses = new();
-
-    private sealed record Peer(NodeId Node, IPEndPoint Remote, string HostName);
-
-    private sealed record ResolverInputs(NetworkId Network, IPAddress? Observed, long IntervalMs, List<Peer> Peers);
+    private SwarmStatus? _previous;
+    private long _resolvedMs;
 
     /// <summary>Stores names that the owner entered, replacing the oldest if there are too many.</summary>
     public void Remember(NetworkId network, IReadOnlyList<HostAndPort> names)
@@ -53,54 +49,49 @@ internal sealed partial class HostNameResolver(
         if (endpoints.AnnouncedName is not { } name) return;
         // /etc/hosts often maps a machine's own name to a loopback address.
         var found = await LookUpAsync(name, allowsLoopback: options.IsLoopbackOnly, cancellation);
-        if (found.Length == 0 || !endpoints.SetAnnouncedAddresses(found)) return;
-        LogAnnounced(name.Host, endpoints.AnnouncedAddresses);
-        membership.RefreshDescription();
+        if (found.Length > 0 && endpoints.SetAnnouncedAddresses(found))
+            LogAnnounced(name.Host, endpoints.AnnouncedAddresses);
     }
 
-    protected override async Task ExecuteAsync(CancellationToken stopping)
+    protected override long IntervalMs => 2_000;
+
+    protected override async Task RunOnceAsync(CancellationToken stopping)
     {
-        var (resolvedMs, previous) = (0L, (ResolverInputs?)null);
-        for (; ; await clock.WaitForPollAsync(_pollInterval, stopping))
-        {
-            if (await swarm.QueryAsync(TakeSnapshot, stopping) is not { } now) continue;
-            if (now.Network != previous?.Network) _addresses.Clear();
-            if (now.Network != previous?.Network || !now.Peers.SequenceEqual(previous.Peers)) LearnNames(now);
-            var isDue = now.Network != previous?.Network || !Equals(now.Observed, previous.Observed) ||
-                clock.Now.MonotonicMs - resolvedMs >= now.IntervalMs;
-            previous = now;
-            if (!isDue) continue;
-            resolvedMs = clock.Now.MonotonicMs;
-            await Task.WhenAll(store.Membership.GetHostNames(now.Network).Where(name => !IsConnected(name, now))
-                .Select(name => ResolveMemberAsync(now.Network, name, dialNow: false, stopping))
-                .Append(ResolveAnnouncedHostAsync(stopping)));
-        }
+        if (swarm.Current is not { } status) return;
+        var (network, previous) = (status.Network, _previous);
+        _previous = status;
+        var isNew = network != previous?.Network;
+        if (isNew) _addresses.Clear();
+        if (isNew || !ListAnnouncedNames(status).SequenceEqual(ListAnnouncedNames(previous!))) LearnNames(status);
+
+        var intervalMs = DialRetriesPerLookup * swarm.Timings.DialRetryMs;
+        if (status.Peers.IsEmpty) intervalMs = Math.Min(intervalMs, AloneIntervalMs);
+        if (!isNew && Equals(status.PublicIPv4, previous!.PublicIPv4)
+            && Clock.Now.MonotonicMs - _resolvedMs < intervalMs) return;
+        _resolvedMs = Clock.Now.MonotonicMs;
+        await Task.WhenAll(store.Membership.GetHostNames(network).Where(name => !IsConnected(name, status))
+            .Select(name => ResolveMemberAsync(network, name, dialNow: false, stopping))
+            .Append(ResolveAnnouncedHostAsync(stopping)));
     }
 
-    private static ResolverInputs? TakeSnapshot(SwarmCore? core)
+    private static IEnumerable<PeerHostName> ListAnnouncedNames(SwarmStatus status)
     {
-        if (core is null) return null;
-        List<Peer> peers = [.. core.Peers.Select(
-            peer => new Peer(peer.Peer, peer.Remote, core.Nodes.GetValueOrDefault(peer.Peer)?.HostName ?? ""))];
-        var intervalMs = DialRetriesPerLookup * (core.Charter?.Policy.Timings ?? TimingProfile.Real).DialRetryMs;
-        if (peers.Count == 0) intervalMs = Math.Min(intervalMs, AloneIntervalMs);
-        return new ResolverInputs(core.Network, core.PublicIPv4, intervalMs, peers);
+        foreach (var peer in status.Peers)
+            if (HostAndPort.Parse(status.Nodes.GetValueOrDefault(peer.Peer)?.HostName ?? "") is { EndPoint: null } name)
+                yield return new PeerHostName(name, peer.Peer);
     }
 
     /// <summary>Saves connected members' host names, to find them again after their gossip records expire.</summary>
-    private void LearnNames(ResolverInputs now)
+    private void LearnNames(SwarmStatus status)
     {
         // A loopback-only daemon looks up no name that its owner did not enter.
         if (options.IsLoopbackOnly) return;
-        List<PeerHostName> announced = [];
-        foreach (var peer in now.Peers)
-            if (HostAndPort.Parse(peer.HostName) is { EndPoint: null } name)
-                announced.Add(new PeerHostName(name, peer.Node));
-        if (announced.Count == 0 || !announced.Take(MaxNames).Except(store.Membership.GetHostNames(now.Network)).Any())
+        var (network, announced) = (status.Network, ListAnnouncedNames(status).ToList());
+        if (announced.Count == 0 || !announced.Take(MaxNames).Except(store.Membership.GetHostNames(network)).Any())
             return;
         try
         {
-            store.Membership.UpdateHostNames(now.Network, stored => stored.Where(n => n.Node is null).Concat(
+            store.Membership.UpdateHostNames(network, stored => stored.Where(n => n.Node is null).Concat(
                 announced.Concat(stored.Where(n => n.Node is not null)).DistinctBy(n => n.Node).Take(MaxNames)));
         }
         catch (NodeStoreException e)
@@ -109,8 +100,8 @@ internal sealed partial class HostNameResolver(
         }
     }
 
-    private bool IsConnected(PeerHostName name, ResolverInputs now) => now.Peers.Exists(peer =>
-        peer.Node == name.Node || _addresses.GetValueOrDefault(name.Name, []).Contains(peer.Remote));
+    private bool IsConnected(PeerHostName name, SwarmStatus status) => status.Peers.Any(peer =>
+        peer.Peer == name.Node || _addresses.GetValueOrDefault(name.Name, []).Contains(peer.Remote));
 
     private async Task<IReadOnlyList<IPEndPoint>> ResolveMemberAsync(
         NetworkId network, PeerHostName member, bool dialNow, CancellationToken cancellation)
@@ -135,7 +126,7 @@ internal sealed partial class HostNameResolver(
         try
         {
             var found = await connector.ResolveAsync(name.Host, cancellation)
-                .WaitAsync(_lookupTimeout, clock.Time, cancellation);
+                .WaitAsync(_lookupTimeout, Clock.Time, cancellation);
             return [.. found.Where(address => (allowsLoopback || !IPAddress.IsLoopback(address)) &&
                 !address.Equals(IPAddress.Any) && !address.Equals(IPAddress.IPv6Any) && !address.IsIPv6LinkLocal)];
         }

@@ -16,50 +16,52 @@ namespace WeightSwarm.Node.Networking.Gossip;
 internal sealed partial class LocalAddressMonitor(
     DaemonOptions options, TorrentEngineHost engine, NetworkMembershipService network, SwarmHandle swarm,
     Clock clock, ILogger<LocalAddressMonitor> log)
-    : BackgroundLoop
+    : PeriodicLoop(clock)
 {
-    private static readonly TimeSpan _pollInterval = TimeSpan.FromSeconds(10),
-        _boundPollInterval = TimeSpan.FromSeconds(2);
+    private HashSet<IPAddress> _addresses = [];
+    private bool _hasRun;
 
     // Read when the service is created, which is before the node first describes itself.
     private BoundNetworkInterface? _bound = BoundInterfaceFinder.Find(options);
 
-    protected override Task ExecuteAsync(CancellationToken stopping) =>
-        options.IsBound ? FollowInterfaceAsync(stopping) : FollowAllAddressesAsync(stopping);
+    protected override bool IsEnabled => options.IsBound || options.ListensOnAllAddresses;
 
-    private async Task FollowAllAddressesAsync(CancellationToken stopping)
+    protected override bool WaitsFirst => !options.IsBound;
+
+    protected override long IntervalMs => options.IsBound ? 2_000 : 10_000;
+
+    protected override async Task RunOnceAsync(CancellationToken stopping)
     {
-        HashSet<IPAddress> known = [];
-        using var timer = new PeriodicTimer(_pollInterval, clock.Time);
-        while (await timer.WaitForNextTickAsync(stopping))
-        {
-            if (!options.ListensOnAllAddresses) continue;
-            var now = LocalNetworkInterface.ReadAll().SelectMany(i => i.Addresses).Select(a => a.Ip).ToHashSet();
-            if (now.SetEquals(known)) continue;
-            known = now;
-            await engine.Engine.ListenAgainAsync(stopping);
-            network.RefreshDescription();
-        }
+        if (!(options.IsBound ? UpdateInterface() : UpdateAddresses())) return;
+        await engine.Engine.ListenAgainAsync(stopping);
+        network.RefreshDescription();
+        if (options.IsBound) swarm.Post(new CoreInput.NetworkInterfaceChanged());
     }
 
-    private async Task FollowInterfaceAsync(CancellationToken stopping)
+    /// <summary>Returns whether the machine's addresses have changed.</summary>
+    private bool UpdateAddresses()
     {
-        using (var probe = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp))
-            if (!LocalNetworkInterface.TryRestrict(probe, "lo"))
-                LogCannotRestrict(options.ListenText);
-        if (_bound is null) LogDown(options.ListenText);
-        while (true)
+        var before = _addresses;
+        _addresses = [.. LocalNetworkInterface.ReadAll().SelectMany(i => i.Addresses).Select(a => a.Ip)];
+        return !_addresses.SetEquals(before);
+    }
+
+    /// <summary>Returns whether the interface of <c>--listen</c> has changed.</summary>
+    private bool UpdateInterface()
+    {
+        if (!_hasRun)
         {
-            await clock.WaitForPollAsync(_boundPollInterval, stopping);
-            var now = BoundInterfaceFinder.Find(options);
-            if (now == _bound) continue;
-            _bound = now;
-            if (now is null) LogDown(options.ListenText);
-            else LogUp(now.Name, now.Addresses);
-            await engine.Engine.ListenAgainAsync(stopping);
-            network.RefreshDescription();
-            swarm.Post(new CoreInput.NetworkInterfaceChanged());
+            using var probe = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+            if (!LocalNetworkInterface.TryRestrict(probe, "lo")) LogCannotRestrict(options.ListenText);
+            if (_bound is null) LogDown(options.ListenText);
+            _hasRun = true;
         }
+        var now = BoundInterfaceFinder.Find(options);
+        if (now == _bound) return false;
+        _bound = now;
+        if (now is null) LogDown(options.ListenText);
+        else LogUp(now.Name, now.Addresses);
+        return true;
     }
 
     [LoggerMessage(1030, LogLevel.Warning,

@@ -28,7 +28,13 @@ internal sealed class NetworkMembershipService(
     /// <summary>Whether this node holds the founder's key of its network.</summary>
     public bool IsFounder => Network is { } network && File.Exists(state.GetFounderKeyPath(network));
 
-    public async Task StartAsync(CancellationToken cancellationToken)
+    public Task StartAsync(CancellationToken cancellationToken)
+    {
+        endpoints.Changed += RefreshDescription;
+        return ResumeAsync();
+    }
+
+    private async Task ResumeAsync()
     {
         if (store.Membership.Get() is { } membership) await StartCoreAsync(membership.Network, membership.InvitePeers);
     }
@@ -65,7 +71,7 @@ internal sealed class NetworkMembershipService(
         }
         finally
         {
-            await StartAsync(CancellationToken.None);
+            await ResumeAsync();
         }
     }
 

@@ -10,48 +10,44 @@ namespace WeightSwarm.Node.Networking.Gossip;
 /// the owner announces takes precedence. Disabled on loopback.
 /// </summary>
 internal sealed partial class PortMapper(
-    DaemonOptions options, TorrentEngineHost engine, GossipServer server, NetworkMembershipService network,
-    SwarmHandle swarm, ReachabilityTracker reach, Clock clock,
+    DaemonOptions options, TorrentEngineHost engine, AdvertisedEndpoints endpoints, SwarmHandle swarm, Clock clock,
     ILogger<PortMapper> log)
-    : BackgroundLoop
+    : PeriodicLoop(clock)
 {
     private const long RetryIntervalMs = 30 * 60_000, NewAddressRetryMs = 5 * 60_000;
 
-    private static readonly TimeSpan _pollInterval = TimeSpan.FromSeconds(1);
+    private long _requestedMs = long.MinValue / 2;
+    private IPAddress? _address;
+    private (int? Gossip, int? Torrent) _seen, _announced;
 
-    protected override async Task ExecuteAsync(CancellationToken stopping)
+    protected override bool IsEnabled => !options.IsLoopbackOnly;
+
+    protected override long IntervalMs => 1_000;
+
+    protected override async Task RunOnceAsync(CancellationToken stopping)
     {
-        if (options.IsLoopbackOnly) await Task.Delay(Timeout.InfiniteTimeSpan, clock.Time, stopping);
-        var requestedMs = long.MinValue / 2;
-        IPAddress? address = null;
-        (int? Gossip, int? Torrent) seen = (null, null), announced = seen;
-        while (true)
+        var now = Clock.Now.MonotonicMs;
+        var ports = (
+            Gossip: options.AnnouncedGossipPort ?? engine.Engine.GetExternalPort(endpoints.LocalPorts.Gossip),
+            Torrent: engine.Engine.GetExternalPort(engine.Engine.ListenPort));
+        var publicAddress = swarm.Current?.PublicIPv4;
+        _address ??= publicAddress;
+        // A new public address means that the router restarted and lost its mappings. Some providers show each peer
+        // a different address.
+        var isNew = publicAddress is not null && !publicAddress.Equals(_address);
+        if ((isNew || ports.Gossip is null) && now - _requestedMs >= (isNew ? NewAddressRetryMs : RetryIntervalMs))
         {
-            var now = clock.Now.MonotonicMs;
-            var ports = (
-                Gossip: options.AnnouncedGossipPort ?? engine.Engine.GetExternalPort(server.Port),
-                Torrent: engine.Engine.GetExternalPort(engine.Engine.ListenPort));
-            var publicAddress = await swarm.QueryAsync(core => core?.PublicIPv4, stopping);
-            address ??= publicAddress;
-            // A new public address means that the router restarted and lost its mappings. Some providers show each peer
-            // a different address.
-            var isNew = publicAddress is not null && !publicAddress.Equals(address);
-            if ((isNew || ports.Gossip is null) && now - requestedMs >= (isNew ? NewAddressRetryMs : RetryIntervalMs))
-            {
-                await engine.Engine.MapPortAsync(server.Port, stopping);
-                (requestedMs, address) = (now, publicAddress);
-            }
-            // A mapping disappears briefly while it is renewed, so wait for two equal readings.
-            if (ports == seen && ports != announced)
-            {
-                LogMapped(ports.Gossip ?? 0, ports.Torrent ?? 0);
-                reach.SetExternalPorts(ports.Gossip, ports.Torrent);
-                network.RefreshDescription();
-                announced = ports;
-            }
-            seen = ports;
-            await clock.WaitForPollAsync(_pollInterval, stopping);
+            await engine.Engine.MapPortAsync(endpoints.LocalPorts.Gossip, stopping);
+            (_requestedMs, _address) = (now, publicAddress);
         }
+        // A mapping disappears briefly while it is renewed, so wait for two equal readings.
+        if (ports == _seen && ports != _announced)
+        {
+            LogMapped(ports.Gossip ?? 0, ports.Torrent ?? 0);
+            endpoints.SetMappedPorts(ports.Gossip, ports.Torrent);
+            _announced = ports;
+        }
+        _seen = ports;
     }
 
     [LoggerMessage(1021, LogLevel.Information,

@@ -9,6 +9,9 @@ internal sealed class RelayPolicy(DaemonOptions options, LiveSettings settings, 
 {
     public bool UsesRelays => !options.IsLoopbackOnly;
 
+    /// <summary>The limit for relayed traffic in bytes per second; 0 means unlimited.</summary>
+    public int Rate => settings.Latest.Get<int>(SettingTable.RelayRate);
+
     /// <summary>
     /// Whether this node currently offers to relay traffic for others. Peers use the offer only if they can connect to
     /// this node directly.

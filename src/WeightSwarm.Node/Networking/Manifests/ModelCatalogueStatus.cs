@@ -62,8 +62,8 @@ internal readonly record struct ModelCatalogueStatus(ModelCatalogueState State, 
 internal sealed class ModelCatalogueStatusLookup(
     SwarmHandle swarm, Func<SwarmCore?, Hash256, ModelCatalogueStatus> find)
 {
-    public Task<ModelCatalogueStatus> FindAsync(Hash256 model, CancellationToken cancellation) =>
-        swarm.QueryAsync(core => find(core, model), cancellation);
+    public async Task<ModelCatalogueStatus> FindAsync(Hash256 model, CancellationToken cancellation) =>
+        (await FindAsync([model], cancellation))[0].Listing;
 
     public Task<(Hash256 Model, ModelCatalogueStatus Listing)[]> FindAsync(
         IReadOnlyCollection<Hash256> models, CancellationToken cancellation) =>

@@ -7,11 +7,10 @@ namespace WeightSwarm.Node.Networking.Pausing;
 internal sealed partial class PauseConditionMonitor(
     WorkPauseGate gate, TorrentEngineHost engine, MonthlyTrafficCounter traffic, Clock clock,
     ILogger<PauseConditionMonitor> log)
-    : BackgroundLoop
+    : PeriodicLoop(clock)
 {
-    private static readonly TimeSpan _interval = TimeSpan.FromSeconds(2);
-
     private readonly SemaphoreSlim _applyLock = new(1, 1);
+    private volatile TaskCompletionSource _capReached = new();
     private bool _isPaused;
 
     /// <summary>Checks the pause conditions now; BitTorrent has been paused or resumed on return.</summary>
@@ -34,20 +33,23 @@ internal sealed partial class PauseConditionMonitor(
         }
     }
 
-    protected override async Task ExecuteAsync(CancellationToken stopping)
+    protected override long IntervalMs => 2_000;
+
+    protected override Task RunOnceAsync(CancellationToken stopping)
     {
-        while (true)
-        {
-            // On a fast line, waiting for the next poll would overshoot the monthly cap by hundreds of megabytes.
-            var capReached = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            void Wake() => capReached.TrySetResult();
-            traffic.CapReached += Wake;
-            await ApplyAsync(stopping);
-            await Task.WhenAny(capReached.Task, clock.WaitForPollAsync(_interval, stopping));
-            traffic.CapReached -= Wake;
-            stopping.ThrowIfCancellationRequested();
-        }
+        // On a fast line, waiting for the next poll would overshoot the monthly cap by hundreds of megabytes.
+        _capReached = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        traffic.CapReached += Wake;
+        return ApplyAsync(stopping);
     }
+
+    protected override async Task WaitAsync(CancellationToken stopping)
+    {
+        await Task.WhenAny(_capReached.Task, base.WaitAsync(stopping));
+        traffic.CapReached -= Wake;
+    }
+
+    private void Wake() => _capReached.TrySetResult();
 
     protected override void Dispose(bool disposing)
     {

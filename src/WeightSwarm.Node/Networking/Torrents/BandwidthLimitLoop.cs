@@ -4,24 +4,24 @@ namespace WeightSwarm.Node.Networking.Torrents;
 
 /// <summary>Applies the rate limits at startup and whenever the schedule or the set of engines changes.</summary>
 internal sealed partial class BandwidthLimitLoop(
-    BandwidthLimiter bandwidth, ILogger<BandwidthLimitLoop> log)
-    : BackgroundLoop
+    BandwidthLimiter bandwidth, Clock clock, ILogger<BandwidthLimitLoop> log)
+    : PeriodicLoop(clock)
 {
-    // Poll regularly, because there is no notification when the clock is set or the machine wakes.
-    private static readonly TimeSpan _maxWait = TimeSpan.FromSeconds(30);
+    private RateLimits _logged;
 
-    protected override async Task ExecuteAsync(CancellationToken stopping)
+    // Poll regularly, because there is no notification when the clock is set or the machine wakes.
+    protected override long IntervalMs => 30_000;
+
+    protected override Task WaitAsync(CancellationToken stopping) =>
+        bandwidth.WaitAsync(TimeSpan.FromMilliseconds(IntervalMs), stopping);
+
+    protected override async Task RunOnceAsync(CancellationToken stopping)
     {
-        RateLimits? before = null;
-        while (!stopping.IsCancellationRequested)
-        {
-            TimeZoneInfo.ClearCachedData();
-            await bandwidth.ApplyAsync(stopping);
-            var now = bandwidth.GetCurrentDecision().Limits;
-            if (before is null ? now != default : now != before) LogLimits(now.Up, now.Down);
-            before = now;
-            await bandwidth.WaitAsync(_maxWait, stopping);
-        }
+        TimeZoneInfo.ClearCachedData();
+        await bandwidth.ApplyAsync(stopping);
+        var limits = bandwidth.GetCurrentDecision().Limits;
+        if (limits != _logged) LogLimits(limits.Up, limits.Down);
+        _logged = limits;
     }
 
     [LoggerMessage(2101, LogLevel.Information, "Rate limits in bytes per second (0: none): {Up} up, {Down} down")]

@@ -5,29 +5,17 @@ namespace WeightSwarm.Node.Networking.Torrents;
 /// <summary>Saves the node's total upload and monthly traffic periodically and at shutdown.</summary>
 internal sealed class TrafficTotalsSaver(
     TrafficMeter traffic, BandwidthLimiter bandwidth, MonthlyTrafficCounter monthly, Clock clock)
-    : BackgroundLoop
+    : PeriodicLoop(clock)
 {
     // Each save may wake a sleeping disk.
-    private static readonly TimeSpan _interval = TimeSpan.FromMinutes(10);
+    protected override long IntervalMs => 10 * 60_000;
 
-    protected override async Task ExecuteAsync(CancellationToken stopping)
-    {
-        using var timer = new PeriodicTimer(_interval, clock.Time);
-        try
-        {
-            do await SaveAsync(stopping);
-            while (await timer.WaitForNextTickAsync(stopping));
-        }
-        finally
-        {
-            await SaveAsync(CancellationToken.None);
-        }
-    }
+    protected override Task FinishAsync() => RunOnceAsync(CancellationToken.None);
 
-    private async Task SaveAsync(CancellationToken cancellation)
+    protected override async Task RunOnceAsync(CancellationToken stopping)
     {
-        await bandwidth.CountTrafficAsync(cancellation);
+        await bandwidth.CountTrafficAsync(stopping);
         monthly.Save();
-        await traffic.SaveAsync(cancellation);
+        await traffic.SaveAsync(stopping);
     }
 }

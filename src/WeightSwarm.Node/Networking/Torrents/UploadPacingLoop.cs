@@ -9,43 +9,40 @@ namespace WeightSwarm.Node.Networking.Torrents;
 /// Makes uploads yield to the owner's traffic, by applying an <see cref="UploadPacer"/> to each of the process's TCP
 /// connections that leaves the LAN. That covers every engine, tunnel and relayed circuit, whichever side dialled.
 /// </summary>
-internal sealed class UploadPacingLoop(Clock clock) : BackgroundLoop
+internal sealed class UploadPacingLoop(Clock clock) : PeriodicLoop(clock)
 {
     private const long MaxLanRttUs = 3_000, LingerMs = 10_000;
 
-    private static readonly TimeSpan _activeInterval = TimeSpan.FromMilliseconds(UploadPacer.IntervalMs),
-        _idleInterval = TimeSpan.FromSeconds(1);
+    private Dictionary<long, UploadPacer> _pacers = [];
+    private long _activeUntilMs;
 
     /// <summary>Whether a peer is on this machine or its LAN. A peer on a VPN is private too, but not near.</summary>
     internal static bool IsLocal(IPAddress peer, long minRttUs) =>
         minRttUs < MaxLanRttUs && !IpAddressPrefix.IsPublic(peer);
 
-    protected override async Task ExecuteAsync(CancellationToken stopping)
+    protected override long IntervalMs => Clock.Now.MonotonicMs < _activeUntilMs ? UploadPacer.IntervalMs : 1_000;
+
+    protected override Task RunOnceAsync(CancellationToken stopping)
     {
-        Dictionary<long, UploadPacer> pacers = [];
-        var activeUntilMs = 0L;
-        while (true)
+        var (previous, active) = (_pacers, _pacers.Values.Where(pacer => pacer.IsActive).ToList());
+        var now = Clock.Now.MonotonicMs;
+        _pacers = [];
+        foreach (var peer in TcpSocket.ReadAll().GroupBy(socket => socket.Peer))
         {
-            var (previous, active) = (pacers, pacers.Values.Where(pacer => pacer.IsActive).ToList());
-            var now = clock.Now.MonotonicMs;
-            pacers = [];
-            foreach (var peer in TcpSocket.ReadAll().GroupBy(socket => socket.Peer))
+            // A connection that opened behind a queue has never seen the true minimum, but an older one may have.
+            var minRttUs = peer.Min(socket => socket.Info.MinRtt);
+            foreach (var socket in peer)
             {
-                // A connection that opened behind a queue has never seen the true minimum, but an older one may have.
-                var minRttUs = peer.Min(socket => socket.Info.MinRtt);
-                foreach (var socket in peer)
-                {
-                    var pacer = pacers[socket.Cookie] =
-                        previous.GetValueOrDefault(socket.Cookie) ?? UploadPacer.CreateBeside(active, now);
-                    var rate = IsLocal(peer.Key, minRttUs) ? null
-                        : pacer.Update(ToSample(socket.Info, minRttUs), active.Count, now);
-                    if (rate != socket.PacingRate) socket.SetPacingRate(rate);
-                }
+                var pacer = _pacers[socket.Cookie] =
+                    previous.GetValueOrDefault(socket.Cookie) ?? UploadPacer.CreateBeside(active, now);
+                var rate = IsLocal(peer.Key, minRttUs) ? null
+                    : pacer.Update(ToSample(socket.Info, minRttUs), active.Count, now);
+                if (rate != socket.PacingRate) socket.SetPacingRate(rate);
             }
-            // The next upload often follows the last one, on a new connection.
-            if (pacers.Values.Any(pacer => pacer.IsActive)) activeUntilMs = now + LingerMs;
-            await clock.WaitForPollAsync(now < activeUntilMs ? _activeInterval : _idleInterval, stopping);
         }
+        // The next upload often follows the last one, on a new connection.
+        if (_pacers.Values.Any(pacer => pacer.IsActive)) _activeUntilMs = now + LingerMs;
+        return Task.CompletedTask;
     }
 
     private static TcpSample ToSample(TcpInfo info, long minRttUs) => new(

@@ -1,17 +1,17 @@
 using System.Net.Sockets;
 using Google.Protobuf;
 using WeightSwarm.Core.Cluster.Membership;
+using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Runtime;
-using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Torrent;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Networking.Tunnels;
 
 /// <summary>Asks peers behind NAT, over gossip, to open the BitTorrent connection themselves.</summary>
-internal sealed class NatConnectBackRequester(SwarmHandle swarm, GossipStreamTable sessions, Clock clock)
+internal sealed class NatConnectBackRequester(PeerConnector peers, GossipStreamTable sessions, Clock clock)
 {
     // Stays far below a peer's rate limit, however many models are being fetched.
     private const long RepeatIntervalMs = 10_000, MinGapMs = 400;
@@ -20,17 +20,17 @@ internal sealed class NatConnectBackRequester(SwarmHandle swarm, GossipStreamTab
     private readonly Dictionary<(NodeId Holder, Hash256 Model, int Port), long> _calledMs = [];
     private readonly Dictionary<NodeId, long> _lastMs = [];
 
+    /// <summary>Starts opening the gossip stream that a request to this peer needs.</summary>
+    public void Prepare(NodeId peer) => peers.ConnectInBackground(peer);
+
     /// <summary>
     /// Asks each connected peer that stores the model and is behind NAT to open a BitTorrent connection to this node.
     /// Rate-limited, so it can be called repeatedly.
     /// </summary>
-    public async Task RequestAsync(Hash256 model, ITorrentEngine engine, CancellationToken cancellation)
+    public void Request(SwarmSnapshot? snapshot, Hash256 model, ITorrentEngine engine)
     {
-        var behindNat = await swarm.QueryAsync(
-            core => ModelSourceFinder.GetHolders(core?.Snapshot, model)
-                .Where(n => PeerAddressReader.IsBehindNat(core?.Status, n))
-                .ToList(),
-            cancellation);
+        var behindNat = ModelSourceFinder.GetHolders(snapshot, model)
+            .Where(node => PeerAddressReader.IsBehindNat(snapshot, node));
         var modelId = ByteString.CopyFrom(model.ToArray());
         foreach (var holder in behindNat.Intersect(sessions.Peers).Where(peer => IsDue(peer, model, engine.ListenPort)))
             sessions.SendTo(holder, stream =>

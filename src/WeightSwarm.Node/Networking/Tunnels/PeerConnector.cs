@@ -24,10 +24,9 @@ internal sealed class PeerConnector(
     public async Task<bool> ConnectAsync(NodeId peer, TimeSpan timeout, CancellationToken cancellation)
     {
         if (await IsConnectedAsync(peer, cancellation)) return true;
-        var (addresses, hasRelay) = await swarm.QueryAsync(
-            core => (PeerAddressReader.GetGossipAddresses(core?.Status, peer),
-                TunnelDialer.GetRoutes(core, peer, forData: false).Count > 0),
-            cancellation);
+        var snapshot = await swarm.GetSnapshotAsync(cancellation);
+        var addresses = PeerAddressReader.GetGossipAddresses(snapshot, peer);
+        var hasRelay = TunnelDialer.GetRoutes(snapshot, peer, forData: false).Count > 0;
         if (addresses.Count == 0 && !hasRelay) return false;
         foreach (var address in addresses) sessions.Dial(address, peer);
         var directWait = addresses.Count == 0 ? TimeSpan.Zero : timeout / 2 < _maxDirectWait ? timeout / 2
@@ -64,8 +63,13 @@ internal sealed class PeerConnector(
         }
     }
 
-    private Task<bool> IsConnectedAsync(NodeId peer, CancellationToken cancellation) =>
-        swarm.QueryAsync(core => core is not null && core.Peers.Any(p => p.Peer == peer), cancellation);
+    private async Task<bool> IsConnectedAsync(NodeId peer, CancellationToken cancellation)
+    {
+        if (swarm.Current?.Peers.Any(p => p.Peer == peer) != true) return false;
+        // The caller's frames must follow those of the handshake, which the core may still be sending.
+        await swarm.FlushAsync(cancellation);
+        return true;
+    }
 
     private async Task RunRelayedAsync(NodeId peer)
     {

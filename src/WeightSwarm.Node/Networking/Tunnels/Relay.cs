@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using WeightSwarm.Core.Swarm;
-using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.Platform.Runtime;
@@ -14,13 +13,13 @@ namespace WeightSwarm.Node.Networking.Tunnels;
 /// dials on another's behalf. Obeys its own rate limit and its share of the node's rate limits. Thread-safe.
 /// </summary>
 internal sealed class Relay(
-    TunnelTransport transport, TunnelRendezvous rendezvous, SwarmHandle swarm, GossipAdmissionControl gate,
+    TunnelTransport transport, TunnelRendezvous rendezvous, SwarmHandle swarm,
     BandwidthLimiter bandwidth, RelayStatistics statistics, Clock clock) : IBandwidthConsumer, IDisposable
 {
     private const int MaxCircuitsPerMember = 32;
 
     // A circuit has two connections, and half of the gossip port's connections are kept for gossip.
-    private readonly TunnelQuota _quota = new(gate.MaxConnections / 4, MaxCircuitsPerMember);
+    private readonly TunnelQuota _quota = new(FileDescriptorBudget.Current.GossipConnections / 4, MaxCircuitsPerMember);
     private readonly ConcurrentDictionary<Circuit, bool> _circuits = new();
     private readonly RelayRateLimiter _limiter = new(clock.Time);
     private readonly SemaphoreSlim _joinLock = new(1, 1);
@@ -28,9 +27,6 @@ internal sealed class Relay(
     private IDisposable? _bandwidthShare;
     private (int Own, RateLimits Share) _limits;
     private long _forwarded;
-
-    /// <summary>Sets the relay's own limit, in bytes per second; 0 means unlimited.</summary>
-    public void SetRate(int rate) => ChangeLimits(limits => limits with { Own = rate });
 
     /// <summary>
     /// Forwards bytes between the caller and the target until either disconnects. <paramref name="model"/> is the model
@@ -48,7 +44,7 @@ internal sealed class Relay(
         using var end = TunnelTransport.CreateSetupTimeout(cancellation);
         using var callee = await rendezvous.CallAsync(target, end.Token);
         var circuit = new Circuit(caller.Peer, target, model, end);
-        circuit.Priority = await swarm.QueryAsync(circuit.GetPriority, end.Token);
+        circuit.Priority = circuit.GetPriority(await swarm.GetSnapshotAsync(end.Token));
         await caller.Stream.WriteMessageAsync(new RelayReply(), end.Token);
         end.CancelAfter(Timeout.InfiniteTimeSpan);
         try
@@ -66,14 +62,18 @@ internal sealed class Relay(
         return null;
     }
 
-    /// <summary>Updates the priority of each relayed connection, and closes those that are no longer allowed.</summary>
-    public async Task ReviewAsync(CancellationToken cancellation)
+    /// <summary>
+    /// Applies the relay's own limit (bytes per second; 0 means unlimited), updates the priority of each relayed
+    /// connection, and closes those that are no longer allowed.
+    /// </summary>
+    public async Task ReviewAsync(bool isOffered, int rate, CancellationToken cancellation)
     {
+        statistics.IsOffered = isOffered;
+        ChangeLimits(limits => limits with { Own = rate });
         foreach (var circuit in _circuits.Keys)
         {
-            circuit.Priority = await swarm.QueryAsync(circuit.GetPriority, cancellation);
-            if (!statistics.IsOffered || !transport.IsMember(circuit.Caller) ||
-                !transport.IsMember(circuit.Target))
+            circuit.Priority = circuit.GetPriority(await swarm.GetSnapshotAsync(cancellation));
+            if (!isOffered || !transport.IsMember(circuit.Caller) || !transport.IsMember(circuit.Target))
                 circuit.Close();
         }
     }
@@ -136,9 +136,8 @@ internal sealed class Relay(
         public NodeId Target => target;
         public RelayPriority Priority { get; set; }
 
-        public RelayPriority GetPriority(SwarmCore? core) => model is not { } id ? RelayPriority.Gossip
-            : ModelSourceFinder.GetScarceSlices(core?.Snapshot, id).IsEmpty
-                ? RelayPriority.Normal : RelayPriority.LastCopy;
+        public RelayPriority GetPriority(SwarmSnapshot? snapshot) => model is not { } id ? RelayPriority.Gossip
+            : ModelSourceFinder.GetScarceSlices(snapshot, id).IsEmpty ? RelayPriority.Normal : RelayPriority.LastCopy;
 
         public void Close()
         {

@@ -1,8 +1,6 @@
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Networking.Gossip;
-using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.Platform.Runtime;
-using WeightSwarm.Node.State.Settings;
 using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Networking.Tunnels;
@@ -12,34 +10,29 @@ namespace WeightSwarm.Node.Networking.Tunnels;
 /// behind NAT, keeps it connected to the relay through which others reach it.
 /// </summary>
 internal sealed class RelayLoop(
-    RelayPolicy policy, LiveSettings settings, SwarmHandle swarm, Relay relay,
-    RelayStatistics statistics, NetworkMembershipService network, PeerConnector connector, Clock clock) : BackgroundLoop
+    RelayPolicy policy, SwarmHandle swarm, Relay relay, NetworkMembershipService network, PeerConnector connector,
+    Clock clock) : PeriodicLoop(clock)
 {
     // Finding the node's own relay scans all members.
     private const int TicksPerRelayCheck = 15;
 
-    private static readonly TimeSpan _interval = TimeSpan.FromSeconds(1);
+    private long _ticks;
 
     // Read when the service is created, which is before the node first describes itself.
     private bool _published = policy.OffersRelay;
 
-    protected override async Task ExecuteAsync(CancellationToken stopping)
+    protected override bool IsEnabled => policy.UsesRelays;
+
+    protected override long IntervalMs => 1_000;
+
+    protected override async Task RunOnceAsync(CancellationToken stopping)
     {
-        if (!policy.UsesRelays) await Task.Delay(Timeout.InfiniteTimeSpan, clock.Time, stopping);
-        var ticks = 0L;
-        while (true)
-        {
-            var isBehindNat = await swarm.QueryAsync(core => core?.IsBehindNat, stopping);
-            relay.SetRate(settings.Latest.Get<int>(SettingTable.RelayRate));
-            var offers = policy.OffersRelay;
-            statistics.IsOffered = offers && isBehindNat == false;
-            if (offers != _published) network.RefreshDescription();
-            _published = offers;
-            await relay.ReviewAsync(stopping);
-            if (isBehindNat == true && ++ticks % TicksPerRelayCheck == 0 && await swarm.QueryAsync(
-                core => core?.View is { } view ? RelaySelector.Select(view, core.Self) : [], stopping) is [var own, ..])
-                connector.ConnectInBackground(own);
-            await clock.WaitForPollAsync(_interval, stopping);
-        }
+        var (isBehindNat, offers) = (swarm.Current?.IsBehindNat, policy.OffersRelay);
+        await relay.ReviewAsync(offers && isBehindNat == false, policy.Rate, stopping);
+        if (offers != _published) network.RefreshDescription();
+        _published = offers;
+        if (isBehindNat == true && ++_ticks % TicksPerRelayCheck == 0
+            && await swarm.GetViewAsync(stopping) is { } view && RelaySelector.Select(view, view.Self) is [var own, ..])
+            connector.ConnectInBackground(own);
     }
 }

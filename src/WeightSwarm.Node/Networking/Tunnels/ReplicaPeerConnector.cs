@@ -1,6 +1,4 @@
-using Microsoft.Extensions.Hosting;
 using WeightSwarm.Core.Cluster.Membership;
-using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Replication.Transfers;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Networking.Gossip;
@@ -20,9 +18,8 @@ namespace WeightSwarm.Node.Networking.Tunnels;
 /// as a <see cref="SlowPathProbe"/> wants them. Thread-safe, with one caller per download.
 /// </summary>
 internal sealed class ReplicaPeerConnector(
-    DaemonOptions options, SwarmHandle swarm, NatConnectBackRequester connectBack, PeerConnector peers,
-    TunnelTransport transport, TunnelDialer dialer, BandwidthLimiter bandwidth, Clock clock,
-    IHostApplicationLifetime lifetime)
+    DaemonOptions options, SwarmHandle swarm, NatConnectBackRequester connectBack, TunnelDialer dialer,
+    BandwidthLimiter bandwidth, Clock clock)
 {
     private const int MaxCalled = 8, TunnelsPerAttempt = 2, MaxTunnels = 4, ParallelPerHolder = 4, MaxParallel = 9;
     private const long ForgetAfterMs = 5 * 60_000;
@@ -47,20 +44,18 @@ internal sealed class ReplicaPeerConnector(
     public async Task ConnectAsync(
         ITorrentEngine engine, string key, Hash256 model, IReadOnlyList<int> wanted, CancellationToken cancellation)
     {
-        var (addresses, holders, needsPunch, timings) = await swarm.QueryAsync(
-            core => (ModelSourceFinder.GetSourceAddresses(core?.Snapshot, model), FindHolders(core, model, wanted),
-                ModelSourceFinder.HasSourceBehindNat(core?.Snapshot, model),
-                core?.Charter?.Policy.Timings ?? TimingProfile.Real),
-            cancellation);
-        if (needsPunch) await engine.PreferUtpAsync(cancellation);
+        var snapshot = await swarm.GetSnapshotAsync(cancellation);
+        var addresses = ModelSourceFinder.GetSourceAddresses(snapshot, model);
+        var (holders, timings) = (FindHolders(snapshot, model, wanted), swarm.Charter?.Policy.Timings ?? swarm.Timings);
+        if (ModelSourceFinder.HasSourceBehindNat(snapshot, model)) await engine.PreferUtpAsync(cancellation);
         if (options.IsLoopbackOnly || holders.Count == 0)
         {
             foreach (var address in addresses) await engine.ConnectPeerAsync(key, address, cancellation);
-            await connectBack.RequestAsync(model, engine, cancellation);
+            connectBack.Request(snapshot, model, engine);
             return;
         }
         foreach (var holder in holders.Where(holder => !holder.IsDialable).Take(MaxCalled))
-            peers.ConnectInBackground(holder.Id);
+            connectBack.Prepare(holder.Id);
         var status = await engine.GetStatusAsync(key, cancellation);
         if (status is null or { State: TorrentState.Checking }) return;
         var download = GetDownload(engine.ListenPort, model);
@@ -77,7 +72,7 @@ internal sealed class ReplicaPeerConnector(
         if (download.Schedule.ActiveMs < PunchPeriodMs)
             foreach (var address in contested.Take(MaxCalled))
                 await engine.AddDhtNodeAsync(address, cancellation);
-        if (download.Schedule.ActiveMs >= PunchLeadMs) await connectBack.RequestAsync(model, engine, cancellation);
+        if (download.Schedule.ActiveMs >= PunchLeadMs) connectBack.Request(snapshot, model, engine);
         await UpdateTunnelsAsync(engine, status, download, holders, due, cancellation);
     }
 
@@ -113,13 +108,12 @@ internal sealed class ReplicaPeerConnector(
     }
 
     /// <summary>Returns the other online nodes that have a wanted slice and can use tunnels.</summary>
-    private static List<ReplicaHolder> FindHolders(SwarmCore? core, Hash256 model, IReadOnlyList<int> wanted) =>
+    private static List<ReplicaHolder> FindHolders(SwarmSnapshot? snapshot, Hash256 model, IReadOnlyList<int> wanted) =>
     [
-        .. ModelSourceFinder.GetSources(core?.Snapshot, model, wanted).Select(id => core!.View!.Nodes[id])
+        .. ModelSourceFinder.GetSources(snapshot, model, wanted).Select(id => snapshot!.View!.Nodes[id])
             .Where(node => node.UsesRelays)
             .Select(node =>
-                new ReplicaHolder(
-                    node.Id, node.IsDialable, PeerAddressReader.GetTorrentAddresses(core?.Status, node.Id))),
+                new ReplicaHolder(node.Id, node.IsDialable, PeerAddressReader.GetTorrentAddresses(snapshot, node.Id))),
     ];
 
     /// <summary>
@@ -173,7 +167,7 @@ internal sealed class ReplicaPeerConnector(
                 .Select(holder => holder.Id);
         var routing = direct.Count == 0 ? TunnelRouting.DirectFirst : TunnelRouting.DirectOnly;
         var inTurn = Enumerable.Repeat(holders, ParallelPerHolder).SelectMany(round => round).Take(MaxParallel);
-        download.Parallel.Tunnels.AddRange(Open(download, inTurn.Where(transport.Quota.HasSpareSlot), routing));
+        download.Parallel.Tunnels.AddRange(Open(download, inTurn.Where(dialer.HasSpareSlot), routing));
         return download.Parallel.Tunnels;
     }
 
@@ -188,11 +182,7 @@ internal sealed class ReplicaPeerConnector(
     }
 
     private List<TorrentTunnel> Open(Download download, IEnumerable<NodeId> holders, TunnelRouting routing) =>
-    [
-        .. holders.Select(holder => TorrentTunnel.TryStart(
-            holder, token => dialer.OpenAsync(holder, download.Model, routing, token), transport.Quota,
-            lifetime.ApplicationStopping)).OfType<TorrentTunnel>(),
-    ];
+        [.. holders.Select(holder => dialer.TryListen(holder, download.Model, routing)).OfType<TorrentTunnel>()];
 
     private Download GetDownload(int enginePort, Hash256 model)
     {

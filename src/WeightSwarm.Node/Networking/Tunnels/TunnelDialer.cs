@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Microsoft.Extensions.Hosting;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.V1;
@@ -13,7 +14,8 @@ internal enum TunnelRouting { DirectFirst, DirectOnly, RelayFirst }
 /// end accepts incoming connections.
 /// </summary>
 internal sealed partial class TunnelDialer(
-    TunnelTransport transport, TunnelRendezvous rendezvous, SwarmHandle swarm, ILogger<TunnelDialer> log)
+    TunnelTransport transport, TunnelRendezvous rendezvous, SwarmHandle swarm, IHostApplicationLifetime lifetime,
+    ILogger<TunnelDialer> log)
 {
     private const int MaxRelaysTried = 3;
 
@@ -22,18 +24,25 @@ internal sealed partial class TunnelDialer(
     /// target connects back) or relays. Unless the tunnel is for data, only relays are listed, since direct gossip
     /// needs no tunnel.
     /// </summary>
-    public static IReadOnlyList<NodeId> GetRoutes(SwarmCore? core, NodeId target, bool forData)
+    public static IReadOnlyList<NodeId> GetRoutes(SwarmSnapshot? snapshot, NodeId target, bool forData)
     {
-        if (core?.View is not { } view || view.Nodes.GetValueOrDefault(target) is not { UsesRelays: true } node)
+        if (snapshot?.View is not { } view || view.Nodes.GetValueOrDefault(target) is not { UsesRelays: true } node)
             return [];
         List<NodeId> routes = [];
         if (forData && node.IsDialable) routes.Add(target);
         // A target that has dialled this node can do so again, whatever its record says about itself.
-        if (forData && core.Peers.Any(p => p.Peer == target && p is { IsOutbound: false, IsRelayed: false }))
-            routes.Insert(0, core.Self);
-        else if (forData && !core.IsBehindNat) routes.Add(core.Self);
-        return [.. routes, .. RelaySelector.Select(view, target).Where(r => r != core.Self).Take(MaxRelaysTried)];
+        if (forData && snapshot.Peers.Any(p => p.Peer == target && p is { IsOutbound: false, IsRelayed: false }))
+            routes.Insert(0, snapshot.Self);
+        else if (forData && !snapshot.IsBehindNat) routes.Add(snapshot.Self);
+        return [.. routes, .. RelaySelector.Select(view, target).Where(r => r != snapshot.Self).Take(MaxRelaysTried)];
     }
+
+    /// <inheritdoc cref="TunnelQuota.HasSpareSlot"/>
+    public bool HasSpareSlot(NodeId target) => transport.Quota.HasSpareSlot(target);
+
+    /// <summary>Offers the torrent engine a tunnel to a holder; null if too many tunnels or files are open.</summary>
+    public TorrentTunnel? TryListen(NodeId holder, Hash256 model, TunnelRouting routing) => TorrentTunnel.TryStart(
+        holder, token => OpenAsync(holder, model, routing, token), transport.Quota, lifetime.ApplicationStopping);
 
     /// <summary>
     /// Opens a tunnel for BitTorrent, or for gossip if <paramref name="model"/> is null. Returns null if all of
@@ -42,8 +51,8 @@ internal sealed partial class TunnelDialer(
     public async Task<TunnelConnection?> OpenAsync(
         NodeId target, Hash256? model, TunnelRouting routing, CancellationToken cancellation)
     {
-        var (self, routes) = await swarm.QueryAsync(
-            core => (core?.Self, GetRoutes(core, target, model is not null)), cancellation);
+        var snapshot = await swarm.GetSnapshotAsync(cancellation);
+        var (self, routes) = (snapshot?.Self, GetRoutes(snapshot, target, model is not null));
         bool IsDirect(NodeId via) => via == self || via == target;
         foreach (var via in routes.Where(via => routing != TunnelRouting.DirectOnly || IsDirect(via))
             .OrderBy(via => routing == TunnelRouting.RelayFirst && IsDirect(via)))

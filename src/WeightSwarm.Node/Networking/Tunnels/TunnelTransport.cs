@@ -51,10 +51,9 @@ internal sealed class TunnelTransport(
     /// </summary>
     public async Task<TunnelConnection> ConnectAsync(NodeId member, CancellationToken cancellation)
     {
-        var addresses = await swarm.QueryAsync(
-            core => (core?.Peers ?? []).Where(p => p.Peer == member && p is { IsOutbound: true, IsRelayed: false })
-                .Select(p => p.Remote).Union(PeerAddressReader.GetGossipAddresses(core?.Status, member)).ToList(),
-            cancellation);
+        var addresses = (swarm.Current?.Peers ?? [])
+            .Where(p => p.Peer == member && p is { IsOutbound: true, IsRelayed: false })
+            .Select(p => p.Remote).Union(PeerAddressReader.GetGossipAddresses(swarm.Current, member));
         var failure = "no usable address of that node is known";
         foreach (var address in addresses.Where(address => !gate.IsBanned(address.Address)))
         {
