@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using WeightSwarm.Node.Api.Control;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Export.Endpoint;
@@ -26,6 +27,8 @@ internal static class ModelServices
     public static IServiceCollection AddImport(this IServiceCollection services) => services
         .AddSingleton<FilePublishPermissionCheck>()
         .AddSingleton<ModelAdder>()
+        .AddSingleton<AddHandler>()
+        .AddSingleton<AddReplyWriter>()
         .AddSingleton<ModelVisibilityChecker>()
         .AddSingleton<LocalModelCatalogueMatcher>()
         .AddSingleton<LocalSliceSeeder>()

@@ -69,7 +69,7 @@ internal static class AddModelPreviewMapper
         files.OrderByDescending(file => file.Bytes).Take(MaxFiles)
             .Select(file => new PreviewFile { Path = file.Path, Bytes = (ulong)file.Bytes });
 
-    private static PreviewInfo Map(AddModelPreview preview)
+    public static PreviewInfo Map(AddModelPreview preview)
     {
         var info = new PreviewInfo
         {
