@@ -4,7 +4,6 @@ using WeightSwarm.IntegrationTests.Daemon.Support;
 namespace WeightSwarm.IntegrationTests.Daemon;
 
 /// <summary>Two daemons that hold the same slices send each other timed hash challenges.</summary>
-[Collection(SerialTests.Name)]
 public sealed class TimedHashTests
 {
     private const string Model = "org/model";

@@ -33,7 +33,7 @@ internal sealed class FigureComparison(
         return figure.Value < min - tolerance.Below || figure.Value > max + tolerance.Above;
     }
 
-    private (long Least, long Median, long Most) GetSimulatedRange(string name)
+    private (long Min, long Median, long Max) GetSimulatedRange(string name)
     {
         var all = simulated.Select(t => t[name]).Order().ToList();
         return (all[0], all[all.Count / 2], all[^1]);

@@ -7,6 +7,7 @@ namespace WeightSwarm.IntegrationTests.Twins;
 /// Runs the same scenario on real daemons and in the simulator. The outcomes must match; durations are printed side by
 /// side.
 /// </summary>
+[Trait("takes", "long")]
 public sealed class GossipComparisonTests(ITestOutputHelper output)
 {
     private const int Nodes = 6;

@@ -20,12 +20,12 @@ internal static class GossipScenarios
             var view = await testbed.GetViewAsync(Nodes - 1);
             return view.Online.Count == Nodes - 1 && view.Copies >= TestbedSettings.Copies;
         });
-        figures["ms until the newcomer sees all"] = testbed.NowMs - from;
-        figures["bytes of gossip that it sent by then"] = await testbed.GetSentBytesAsync(Nodes - 1);
+        figures["ms until the new node sees all others"] = testbed.NowMs - from;
+        figures["bytes of gossip sent by the new node"] = await testbed.GetSentBytesAsync(Nodes - 1);
         await WaitForAllAsync(
             testbed, "all nodes to see the new node", Enumerable.Range(0, Nodes), s => s.Online.Count == Nodes - 1);
-        figures["ms until all see the newcomer"] = testbed.NowMs - from;
-        figures["slices that it holds"] = (await testbed.GetViewAsync(Nodes - 1)).Held;
+        figures["ms until all nodes see the new node"] = testbed.NowMs - from;
+        figures["slices on the new node"] = (await testbed.GetViewAsync(Nodes - 1)).Held;
     }
 
     /// <summary>
@@ -36,36 +36,36 @@ internal static class GossipScenarios
     {
         int[][] halves = [[0, 1, 2], [3, 4, 5]];
         await SetUpAsync(testbed, Nodes);
-        figures["copies before"] = await CountHeldAsync(testbed);
+        figures["initial replicas"] = await CountHeldAsync(testbed);
         var from = testbed.NowMs;
         await testbed.PartitionAsync(node => node < 3 ? 0 : 1);
         foreach (var half in halves)
             await WaitForAllAsync(testbed, "a half to see the other as offline", half, s => s.Online.IsSubsetOf(half));
-        figures["ms until the halves miss each other"] = testbed.NowMs - from;
+        figures["ms to detect the partition"] = testbed.NowMs - from;
         foreach (var half in halves)
             await WaitForAllAsync(
                 testbed, "a half to reach the replica target", half, s => s.Copies >= TestbedSettings.Copies);
-        figures["ms until each half has its copies"] = testbed.NowMs - from;
-        figures["copies while cut"] = await CountHeldAsync(testbed);
+        figures["ms to reach the target in both halves"] = testbed.NowMs - from;
+        figures["replicas during the partition"] = await CountHeldAsync(testbed);
         from = testbed.NowMs;
         await testbed.PartitionAsync(_ => 0);
         await WaitForAllAsync(testbed, "all nodes to see each other", Enumerable.Range(0, Nodes),
             s => s.Online.Count == Nodes - 1 && s.Copies >= TestbedSettings.Copies);
-        figures["ms until all see all again"] = testbed.NowMs - from;
+        figures["ms to reconnect"] = testbed.NowMs - from;
     }
 
     /// <summary>An unknown peer floods a node, which bans it. Honest records still propagate.</summary>
     public static async Task Flood(ITestbed testbed, SortedDictionary<string, long> figures)
     {
         await SetUpAsync(testbed, Nodes);
-        figures["ms until an honest record is everywhere, in peace"] = await MeasurePropagationAsync(testbed, 2);
+        figures["ms to propagate a record before the flood"] = await MeasurePropagationAsync(testbed, 2);
         var from = testbed.NowMs;
         await testbed.FloodAsync(1);
         await WaitForAllAsync(testbed, "the victim to ban the attacker", [1], s => s.Banned == 1);
-        figures["ms until the stranger is banned"] = testbed.NowMs - from;
-        figures["ms until an honest record is everywhere, in the flood"] = await MeasurePropagationAsync(testbed, 8);
+        figures["ms to ban the attacker"] = testbed.NowMs - from;
+        figures["ms to propagate a record during the flood"] = await MeasurePropagationAsync(testbed, 8);
         var views = await Task.WhenAll(Enumerable.Range(0, Nodes).Select(testbed.GetViewAsync));
-        figures["nodes that miss another"] = views.Count(s => s.Online.Count < Nodes - 1);
+        figures["nodes that see a peer as offline"] = views.Count(s => s.Online.Count < Nodes - 1);
         figures["bans"] = views.Sum(s => s.Banned);
     }
 

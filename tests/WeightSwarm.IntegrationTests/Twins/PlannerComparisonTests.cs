@@ -10,9 +10,10 @@ namespace WeightSwarm.IntegrationTests.Twins;
 /// testbeds. Tolerances are expressed in protocol timers, not machine speed: a busy machine may miss a turn and wait
 /// for the next. Counts that depend on random draws are printed but not compared.
 /// </summary>
+[Trait("takes", "long")]
 public sealed class PlannerComparisonTests(ITestOutputHelper output)
 {
-    private const ulong Seeds = 10;
+    internal const ulong Seeds = 10;
 
     private static TimingProfile Timings => TestbedSettings.Policy.Timings;
 
@@ -25,13 +26,13 @@ public sealed class PlannerComparisonTests(ITestOutputHelper output)
     [WanFact]
     public Task Kill_TwoOfFive() => CompareAsync(PlannerScenarios.Kill, nodes: 5, slices: 6, new()
     {
-        ["copies before"] = new(0, 6 * ReplicaDeletionProcedure.TrimMargin),
-        ["copies to spare"] = new(0, 6 * ReplicaDeletionProcedure.TrimMargin),
+        ["initial replicas"] = new(0, 6 * ReplicaDeletionProcedure.TrimMargin),
+        ["surplus replicas"] = new(0, 6 * ReplicaDeletionProcedure.TrimMargin),
         ["slices with one holder left"] = FigureTolerance.Any,
-        ["ms until all miss the dead"] =
+        ["ms to detect the failures"] =
             new(Timings.ProbeMs, LocalNodeHealthScore.DegradedScore * Timings.ProbeMisses * Timings.ProbeMs),
-        ["ms until no slice hangs by one copy"] = new(GetFetchMs(6), 2 * Timings.U1.ClaimTtlMs),
-        ["ms until all copies are there again"] = new(2 * GetFetchMs(6), 2 * Timings.U1.ClaimTtlMs),
+        ["ms to reach two replicas"] = new(GetFetchMs(6), 2 * Timings.U1.ClaimTtlMs),
+        ["ms to reach the target"] = new(2 * GetFetchMs(6), 2 * Timings.U1.ClaimTtlMs),
     });
 
     /// <summary>
@@ -41,8 +42,8 @@ public sealed class PlannerComparisonTests(ITestOutputHelper output)
     [WanFact]
     public Task Trim_ByAllNodesConcurrently() => CompareAsync(PlannerScenarios.Trim, nodes: 6, slices: 4, new()
     {
-        ["ms until the first copy goes"] = new(Timings.ProofValidityMs, GetRetryMs(1)),
-        ["ms until the surplus is gone"] = new(Timings.ProofValidityMs, GetRetryMs(4)),
+        ["ms to release the first replica"] = new(Timings.ProofValidityMs, GetRetryMs(1)),
+        ["ms to release the surplus"] = new(Timings.ProofValidityMs, GetRetryMs(4)),
     });
 
     /// <summary>
@@ -51,9 +52,9 @@ public sealed class PlannerComparisonTests(ITestOutputHelper output)
     [WanFact]
     public Task Drain_TwoOfSix() => CompareAsync(PlannerScenarios.Drain, nodes: 6, slices: 6, new()
     {
-        ["copies to spare"] = new(0, 6 * ReplicaDeletionProcedure.TrimMargin),
-        ["ms until 1 of 2 hold nothing"] = new(GetFetchMs(6), GetRetryMs(2) + Timings.U1.ClaimTtlMs),
-        ["ms until 2 of 2 hold nothing"] = new(GetFetchMs(6), GetRetryMs(4) + Timings.U1.ClaimTtlMs),
+        ["surplus replicas"] = new(0, 6 * ReplicaDeletionProcedure.TrimMargin),
+        ["ms to drain 1 of 2 nodes"] = new(GetFetchMs(6), GetRetryMs(2) + Timings.U1.ClaimTtlMs),
+        ["ms to drain 2 of 2 nodes"] = new(GetFetchMs(6), GetRetryMs(4) + Timings.U1.ClaimTtlMs),
     });
 
     /// <summary>
@@ -65,12 +66,12 @@ public sealed class PlannerComparisonTests(ITestOutputHelper output)
     [WanFact]
     public Task Liar_LosesAllItsData() => CompareAsync(PlannerScenarios.Liar, nodes: 6, slices: 4, new()
     {
-        ["copies to spare"] = new(0, 4 * ReplicaDeletionProcedure.TrimMargin),
-        ["false copies"] = new(3, 0),
-        ["verdicts against the liar"] = FigureTolerance.Any,
-        ["ms until a lie is found out"] = new(Timings.AuditMs, Timings.AuditMs),
-        ["ms until each lie is found out"] = new(Timings.AuditMs, 2 * Timings.AuditMs),
-        ["ms until all copies are there again"] =
+        ["surplus replicas"] = new(0, 4 * ReplicaDeletionProcedure.TrimMargin),
+        ["lost replicas"] = new(3, 0),
+        ["failed audits of the liar"] = FigureTolerance.Any,
+        ["ms to detect the first loss"] = new(Timings.AuditMs, Timings.AuditMs),
+        ["ms to detect every loss"] = new(Timings.AuditMs, 2 * Timings.AuditMs),
+        ["ms to reach the target"] =
             new(GetFetchMs(4) + Timings.AuditMs, 2 * Timings.AuditMs + Timings.U1.ClaimTtlMs),
     });
 

@@ -19,7 +19,7 @@ internal static class PlannerScenarios
     {
         var sampler = await SetUpAsync(testbed, Copies);
         var before = await sampler.SampleAsync();
-        figures["copies before"] = before.TotalCopies;
+        figures["initial replicas"] = before.TotalCopies;
         var victims = Enumerable.Range(1, testbed.Nodes - 1).Select(n => new[] { 0, n })
             .MaxBy(dead => before.Holders.Count(h => h.Except(dead).Count == 1))!;
         var left = before.Holders.Select(h => h.Except(victims).Count).ToList();
@@ -34,13 +34,13 @@ internal static class PlannerScenarios
         await sampler.UntilAsync(
             "the killed nodes to be seen as offline",
             () => AllAsync(testbed, living, s => s.Online.IsSubsetOf(living)));
-        figures["ms until all miss the dead"] = testbed.NowMs - from;
+        figures["ms to detect the failures"] = testbed.NowMs - from;
         await sampler.UntilAsync("two copies again", copies => copies.MinCopies >= 2);
-        figures["ms until no slice hangs by one copy"] = testbed.NowMs - from;
+        figures["ms to reach two replicas"] = testbed.NowMs - from;
         await sampler.UntilAsync("all copies again", copies => copies.MinCopies >= Copies);
-        figures["ms until all copies are there again"] = testbed.NowMs - from;
+        figures["ms to reach the target"] = testbed.NowMs - from;
         await WaitForIdleAsync(testbed, sampler, living);
-        figures["copies to spare"] = CountSurplus(sampler.Last, Copies);
+        figures["surplus replicas"] = CountSurplus(sampler.Last, Copies);
     }
 
     /// <summary>
@@ -57,18 +57,18 @@ internal static class PlannerScenarios
         await testbed.SetTargetCopiesAsync(wanted);
         var from = testbed.NowMs;
         await sampler.UntilAsync("the first replica to be released", copies => copies.TotalCopies < before);
-        figures["ms until the first copy goes"] = testbed.NowMs - from;
+        figures["ms to release the first replica"] = testbed.NowMs - from;
         await sampler.UntilAsync("the surplus to be released", copies => copies.MaxCopies <= floor);
-        figures["ms until the surplus is gone"] = testbed.NowMs - from;
+        figures["ms to release the surplus"] = testbed.NowMs - from;
         // Wait long enough for nodes that lost the race to back off and retry, and for released slices to reach the
         // trash.
         var timings = TestbedSettings.Policy.Timings;
         await sampler.SampleForAsync(2 * timings.ReleaseBackoffMs + timings.ReleaseWaitMs);
         var trash = await testbed.CountTrashAsync();
-        figures["slices given up"] = trash.Slices;
-        figures["of these without receipts"] = trash.Unproven;
-        figures["fewest copies at any time"] = sampler.MinCopies;
-        figures["copies at the end"] = sampler.Last.TotalCopies;
+        figures["slices released"] = trash.Slices;
+        figures["slices released without proofs"] = trash.Unproven;
+        figures["minimum replicas"] = sampler.MinCopies;
+        figures["final replicas"] = sampler.Last.TotalCopies;
     }
 
     /// <summary>
@@ -89,16 +89,16 @@ internal static class PlannerScenarios
             await sampler.UntilAsync(
                 $"{done} of the draining nodes to be empty",
                 copies => leaving.Count(node => copies.GetSlices(node).Count == 0) >= done);
-            figures[$"ms until {done} of 2 hold nothing"] = testbed.NowMs - from;
+            figures[$"ms to drain {done} of 2 nodes"] = testbed.NowMs - from;
         }
         await sampler.UntilAsync(
             "their slices to be in the trash", async () => (await testbed.CountTrashAsync()).Slices >= held);
         var trash = await testbed.CountTrashAsync();
-        figures["slices given up, and not held at first"] = trash.Slices - held;
-        figures["of these without receipts"] = trash.Unproven;
+        figures["slices fetched during the drain"] = trash.Slices - held;
+        figures["slices released without proofs"] = trash.Unproven;
         await WaitForIdleAsync(testbed, sampler, [.. Enumerable.Range(0, testbed.Nodes).Except(leaving)]);
-        figures["fewest copies at any time"] = sampler.MinCopies;
-        figures["copies to spare"] = CountSurplus(sampler.Last, Copies);
+        figures["minimum replicas"] = sampler.MinCopies;
+        figures["surplus replicas"] = CountSurplus(sampler.Last, Copies);
     }
 
     /// <summary>
@@ -114,24 +114,24 @@ internal static class PlannerScenarios
         sampler.SetInvariant(
             copies => copies.FalseReports.IsSubsetOf(lies)
                 ? null : "an honest node reports a replica that it does not have");
-        figures["false copies"] = lies.Count;
+        figures["lost replicas"] = lies.Count;
         var others = Enumerable.Range(0, testbed.Nodes).Where(n => n != liar).ToList();
         await testbed.LoseDataSilentlyAsync(liar);
         var from = testbed.NowMs;
         Assert.True((await sampler.SampleAsync()).GetSlices(liar).Count < lies.Count,
             $"the liar has lost nothing: {sampler.Last}");
         await sampler.UntilAsync("a false replica to be detected", async () => (await FindDetectedAsync()).Count > 0);
-        figures["ms until a lie is found out"] = testbed.NowMs - from;
+        figures["ms to detect the first loss"] = testbed.NowMs - from;
         await sampler.UntilAsync(
             "every false replica to be detected", async () => lies.IsSubsetOf(await FindDetectedAsync()));
-        figures["ms until each lie is found out"] = testbed.NowMs - from;
+        figures["ms to detect every loss"] = testbed.NowMs - from;
         await sampler.UntilAsync("the lost replicas to be recreated", copies => copies.MinCopies >= Copies);
-        figures["ms until all copies are there again"] = testbed.NowMs - from;
+        figures["ms to reach the target"] = testbed.NowMs - from;
         await WaitForIdleAsync(testbed, sampler, others);
         var distrusted = await GetDistrustedAsync(testbed, others);
-        figures["honest copies that are distrusted"] = distrusted.Sum(d => d.Distrusted.Count(c => c.Holder != liar));
-        figures["verdicts against the liar"] = distrusted.Sum(d => d.Distrusted.Count(c => c.Holder == liar));
-        figures["copies to spare"] = CountSurplus(sampler.Last, Copies);
+        figures["intact replicas distrusted"] = distrusted.Sum(d => d.Distrusted.Count(c => c.Holder != liar));
+        figures["failed audits of the liar"] = distrusted.Sum(d => d.Distrusted.Count(c => c.Holder == liar));
+        figures["surplus replicas"] = CountSurplus(sampler.Last, Copies);
 
         // A lost replica counts as detected once another node distrusts it or its holder stops reporting it.
         async Task<HashSet<(int Holder, int Slice)>> FindDetectedAsync() =>

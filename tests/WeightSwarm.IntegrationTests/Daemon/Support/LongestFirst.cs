@@ -14,13 +14,14 @@ public sealed class LongestFirst : ITestCollectionOrderer
     private static readonly Type[] _slowClasses =
     [
         typeof(SliceReleaseTests), typeof(SelfRepairTests), typeof(Origins.OriginRequestFaultTests),
+        typeof(FriendsBehindNatTests), typeof(TimedHashTests), typeof(Twins.ScenarioTests),
         typeof(TrackerlessDownloadTests), typeof(Years.ThirtyYearsTests), typeof(Years.WrongClockTests),
         typeof(Faults.FaultyDiskTests), typeof(Donations.DeduplicationTests), typeof(Hubs.HubMisbehaviourTests),
         typeof(DoctorTests), typeof(Notices.NotifyTests), typeof(IPv6Tests), typeof(RestartTests),
         typeof(Donations.HangingVolumeTests), typeof(Torrents.BandwidthLimiterTests), typeof(Web.PagesTests),
         typeof(OriginTests), typeof(CurationTests), typeof(UnavailableVolumeTests), typeof(CrashTests),
         typeof(BadLinkTests), typeof(FullVolumeTests), typeof(Hubs.DownloadOriginMonitorTests),
-        typeof(InPlaceChangeTests),
+        typeof(InPlaceChangeTests), typeof(Golden.GoldenTests),
         typeof(AddExistingModelTests), typeof(CloneTests), typeof(Hubs.AddFromHubTests), typeof(SliceTests),
     ];
 
