@@ -6,10 +6,6 @@ namespace WeightSwarm.IntegrationTests.Daemon;
 /// A server that donates nothing and four homes whose routers open no port, two of them symmetric. Daemon options and
 /// network rules are the defaults, except for the timings and the number of copies.
 /// </summary>
-/// <remarks>
-/// Runs alone: with drill timings, a restore must set up its relayed tunnel within a 10-second stall timeout.
-/// </remarks>
-[Collection(SerialTests.Name)]
 public sealed class FriendsBehindNatTests
 {
     private const int Server = 0, Owner = 1, First = 2, Second = 3, Third = 4;

@@ -36,7 +36,7 @@ public sealed class OriginTests
     [Fact]
     public async Task Restore_WithoutHolders_UsesOrigin_ExceptInDrill()
     {
-        await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
+        await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1, start: DaemonStart.ShortTimeouts);
         await using var origin = await StartOriginAsync(swarm, Misbehaviours.FromName("truncates"));
         await AddAndLoseAsync(swarm, origin);
 

@@ -116,6 +116,8 @@ public sealed class PartialRestoreTests
         Assert.True(last.GetProperty("seconds").GetDecimal() > 0);
 
         await swarm[0].KillAsync();
+        await swarm[1].KillAsync();
+        await swarm[1].RestartAsync(DaemonStart.ShortTimeouts);
         (await swarm[1].RunAsync("restore", "--drill", Model)).Failed(7, "incomplete", Model);
         last = (await Swarm.GetHealthAsync(swarm[1], Model)).GetProperty("last_drill");
         Assert.Equal("incomplete", last.GetProperty("outcome").GetString());

@@ -11,7 +11,7 @@ public sealed class RestoreErrorTests
     [Fact]
     public async Task Restore_WhenImpossible_FailsAndChangesNothing()
     {
-        await using var swarm = await Swarm.StartAsync(nodes: 3);
+        await using var swarm = await Swarm.StartAsync(nodes: 3, start: DaemonStart.ShortTimeouts);
         var folder = ModelFolder.Create(swarm.At("model"), seed: 1, shards: 2, 2 * ModelFolder.MiB);
         await swarm.AddAsync(0, folder, Model);
         await swarm.UntilAsync(async () => (await swarm[1].RunAsync("show", Model)).ExitCode == 0, "the entry");

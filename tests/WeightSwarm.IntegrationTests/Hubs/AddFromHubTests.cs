@@ -194,8 +194,7 @@ public sealed class AddFromHubTests
     [Fact]
     public async Task Hub_WithWrongBytes_IsRetriedOnce_ThenJobFails()
     {
-        // With drill timings, a busy machine could time out on one of the two corrupt responses before reading it.
-        await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1, timings: "real");
+        await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
         await using var hub = await HubUnderTest.StartAsync(CreateRepository(swarm));
         await swarm.DonateAsync(0, "100MB");
         hub.Misbehave = HubFaults.WrongByte(SecondShard, times: 2);

@@ -11,8 +11,7 @@ public sealed class AdoptAndExportTests
     [Fact]
     public async Task Adopt_WithoutModelCard_GetsTheLicenceFromTheHub_AndSkipsGatedModels()
     {
-        // The lookup has one attempt, and on a busy machine that takes longer than the timeout of --pace drill.
-        await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1, timings: "real");
+        await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
         var open = Cache("open", 1) with { Licence = "mit" };
         await using var hub = await HubUnderTest.StartAsync(open, Cache("gated", 2) with { IsGated = true });
         ToolStores.Write(swarm.At("open", "README.md"), [1]);

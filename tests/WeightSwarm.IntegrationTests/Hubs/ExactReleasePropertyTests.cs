@@ -17,10 +17,10 @@ public sealed class ExactReleasePropertyTests(ITestOutputHelper output)
     private async Task RunAsync(int firstSeed, int seeds)
     {
         // In separate networks, no source can join the entry of another instead of making its own.
-        await using var fromHub = await Swarm.StartAsync(nodes: 1, copies: 1, timings: "real");
-        await using var fromCache = await Swarm.StartAsync(nodes: 1, copies: 1, timings: "real");
-        await using var fromClone = await Swarm.StartAsync(nodes: 1, copies: 1, timings: "real");
-        await using var fromFolder = await Swarm.StartAsync(nodes: 1, copies: 1, timings: "real");
+        await using var fromHub = await Swarm.StartAsync(nodes: 1, copies: 1);
+        await using var fromCache = await Swarm.StartAsync(nodes: 1, copies: 1);
+        await using var fromClone = await Swarm.StartAsync(nodes: 1, copies: 1);
+        await using var fromFolder = await Swarm.StartAsync(nodes: 1, copies: 1);
         await using var hub = await HubUnderTest.StartAsync();
         await fromHub.DonateAsync(0, "200MB");
         foreach (var seed in Enumerable.Range(firstSeed, seeds))

@@ -11,7 +11,7 @@ public sealed class FileSelectionTests
     [Fact]
     public async Task Hub_ReportsDuplicatesAndGaps_AndSelectsWhatAFileNeeds()
     {
-        await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1, timings: "real");
+        await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
         var folder = swarm.At("hub");
         foreach (var path in new[] { "model-a.safetensors", "model-b.safetensors", "original/m.safetensors" })
             GeneratedRepository.WriteWeights(folder, path, new Random(1));
@@ -40,7 +40,7 @@ public sealed class FileSelectionTests
     [Fact]
     public async Task Hub_CommitWithoutWeights_IsRejected_UnlessOtherModelsCanUseIt()
     {
-        await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1, timings: "real");
+        await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
         GeneratedRepository.Write(swarm.At("empty"), "measurement.json", "{}");
         GeneratedRepository.Write(swarm.At("words"), "tokenizer.json", "{}");
         await using var hub = await HubUnderTest.StartAsync(
@@ -59,7 +59,7 @@ public sealed class FileSelectionTests
     [Fact]
     public async Task NameOfAParentFolder_IsPublishedOnlyIfConfirmed()
     {
-        await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1, timings: "real");
+        await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
         var repository = GeneratedRepository.Create("org/m", swarm.At("hub"), new Random(1));
         await using var hub = await HubUnderTest.StartAsync(repository);
         var wrong = GeneratedRepository.WaitUntilClosed(repository.ToLocalFolder(swarm.At("voices", "m")));
@@ -106,7 +106,7 @@ public sealed class FileSelectionTests
     [Fact]
     public async Task FailedChecksum_IsRejectedEachTime_AndMarkedAsBrokenIfForced()
     {
-        await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1, timings: "real");
+        await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
         GeneratedRepository.WriteWeights(swarm.At("m"), "m.safetensors", new Random(1));
         GeneratedRepository.Write(swarm.At("m"), "checklist.chk", $"{new string('0', 32)}  m.safetensors\n");
         string[] add = ["add", GeneratedRepository.WaitUntilClosed(swarm.At("m")), "--name", "o/m", "--licence", "MIT"];

@@ -9,14 +9,25 @@ public sealed class HubMisbehaviourTests(LoneDonor donor) : IClassFixture<LoneDo
     [InlineData("busy", 1)]
     [InlineData("error-503", 2)]
     [InlineData("hangs-up", 3)]
-    [InlineData("silent", 4)]
     [InlineData("truncates", 5)]
     [InlineData("caps", 6)]
-    [InlineData("stalls", 7)]
     [InlineData("expires", 8)]
-    public async Task Download_FromMisbehavingHub_Succeeds(string how, int seed)
+    public Task Download_FromMisbehavingHub_Succeeds(string how, int seed) =>
+        AssertDownloadsAsync(donor.Swarm, how, seed);
+
+    [Theory]
+    [InlineData("silent", 4)]
+    [InlineData("stalls", 7)]
+    public async Task Download_ThatTimesOut_IsRetried(string how, int seed)
     {
-        var (swarm, model) = (donor.Swarm, $"org/{how}");
+        await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1, start: DaemonStart.ShortTimeouts);
+        await swarm.DonateAsync(0, "100MB");
+        await AssertDownloadsAsync(swarm, how, seed);
+    }
+
+    private static async Task AssertDownloadsAsync(Swarm swarm, string how, int seed)
+    {
+        var model = $"org/{how}";
         var folder = ModelFolder.Create(swarm.At("hub", how), seed, shards: 2, 2 * ModelFolder.MiB);
         await using var hub = await HubUnderTest.StartAsync(new HubRepository(model, folder));
         hub.Misbehave = HubFaults.FromName(how);

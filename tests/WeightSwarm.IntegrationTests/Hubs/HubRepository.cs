@@ -8,7 +8,7 @@ namespace WeightSwarm.IntegrationTests.Hubs;
 /// <summary>A model on the test hub: a folder of files and the metadata that the hub reports for it.</summary>
 internal sealed record HubRepository(string Name, string Folder)
 {
-    // Cached, because on a busy machine hashing large files for every listing exceeds the timeout of --pace drill.
+    // Cached, because hashing large files for every listing is slow.
     private static readonly ConcurrentDictionary<(string File, long Bytes, DateTime Written), Lazy<object>> _entries =
         new();
 

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Net;
+using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Tests.Torrent;
 using WeightSwarm.Torrent;
 using Xunit.Abstractions;
@@ -34,6 +35,7 @@ public sealed class OriginRequestFaultTests(ITestOutputHelper output)
     public async Task MisbehavingOrigin_DownloadCompletes(string misbehaviour)
     {
         await using var rig = await OriginRig.StartAsync(Misbehaviours.FromName(misbehaviour));
+        if (misbehaviour is "silent" or "stalls") rig.Tracker.Timings = TimingProfile.Drill;
         await rig.AssertFinishesAsync();
         Assert.Empty(rig.Probe.Events.OfType<PieceHashFailed>());
     }

@@ -30,7 +30,7 @@ internal sealed class OriginRig : IAsyncDisposable
         Tracker = new WebSeedRegistry(
             options, new Clock(TimeProvider.System), NullLogger<WebSeedRegistry>.Instance)
         {
-            Timings = TimingProfile.Drill,
+            Timings = TimingProfile.DrillWithLongTimeouts,
         };
         _shim = new WebSeedProxyServer(Tracker);
         _link = new WebSeedAttacher(Tracker, _shim, engine);

@@ -18,7 +18,7 @@ public sealed class ModelRemedyTests
         await using var rig = await RemedyRig.StartAsync();
         var folder = ModelFolder.Create(rig.Swarm.At("hub"), seed: 2, shards: 2, 2 * ModelFolder.MiB);
         await using var hub = await HubUnderTest.StartAsync(new HubRepository(Other, folder));
-        hub.Misbehave = HubFaults.WrongByte(RemedyRig.Shard, times: int.MaxValue);
+        hub.Misbehave = HubFaults.WrongByte(RemedyRig.Shard, times: 2);
         await rig.Swarm.DonateAsync(0, "50MB");
         (await rig.Node.RunAsync("add", Other, "--hub", hub.Url)).Failed(6, "wrong-bytes");
         var problem = await rig.WaitForAsync("model-not-added");

@@ -140,6 +140,8 @@ public sealed record TimingProfile
     public required long MaxOriginRetryMs { get; init; }
     /// <summary>Time without data after which a transfer from a download origin counts as stalled.</summary>
     public required long OriginStallMs { get; init; }
+    /// <summary>The longest backoff during which a download origin still counts as usable.</summary>
+    public required long OriginWaitMs { get; init; }
     /// <summary>How long a download origin is avoided after it sent files that do not match the model.</summary>
     public required long OriginDistrustMs { get; init; }
     /// <summary>Approximate interval between a node's checks that a model is still at its download origin.</summary>
@@ -161,6 +163,13 @@ public sealed record TimingProfile
     public required long GraftRetryMs { get; init; }
     /// <summary>Time without incoming data after which a restore fails.</summary>
     public required long RestoreTimeoutMs { get; init; }
+    /// <summary>How long a download waits for direct data from a holder behind NAT before it opens a tunnel.</summary>
+    public required long TunnelDelayMs { get; init; }
+    /// <summary>
+    /// Like <see cref="TunnelDelayMs"/>, for a holder that accepts gossip connections. It is longer, because such a
+    /// holder nearly always accepts BitTorrent too. Both are well below <see cref="RestoreTimeoutMs"/>.
+    /// </summary>
+    public required long DialableTunnelDelayMs { get; init; }
     /// <summary>The fetch timers for <see cref="RepairUrgency.U0"/>: at most one replica is left.</summary>
     public required ReplicaFetchDelays U0 { get; init; }
     /// <summary>The fetch timers for <see cref="RepairUrgency.U1"/>: few replicas are left.</summary>
@@ -169,6 +178,9 @@ public sealed record TimingProfile
     public required ReplicaFetchDelays U2 { get; init; }
     /// <summary>The fetch timers for <see cref="RepairUrgency.U3"/>: the replicas are badly spread.</summary>
     public required ReplicaFetchDelays U3 { get; init; }
+
+    /// <summary>Whether this is <see cref="Drill"/> or a local variant of it.</summary>
+    public bool IsDrill => Name == Drill.Name;
 
     /// <summary>
     /// Returns the delays before fetching a missing replica at an urgency. <see cref="RepairUrgency.None"/> gets those
@@ -223,6 +235,7 @@ public sealed record TimingProfile
         OriginRetryMs = Second,
         MaxOriginRetryMs = 15 * Minute,
         OriginStallMs = 20 * Second,
+        OriginWaitMs = 20 * Second,
         OriginDistrustMs = Day,
         OriginCheckMs = 7 * Day,
         OriginStepMs = Hour,
@@ -232,6 +245,8 @@ public sealed record TimingProfile
         GraftMs = Second / 2,
         GraftRetryMs = Second / 4,
         RestoreTimeoutMs = 2 * Minute,
+        TunnelDelayMs = 5 * Second,
+        DialableTunnelDelayMs = 15 * Second,
         U0 = new ReplicaFetchDelays(0, 10 * Second, 5 * Minute),
         U1 = new ReplicaFetchDelays(Minute, 30 * Second, 30 * Minute),
         U2 = new ReplicaFetchDelays(10 * Minute, 90 * Second, Day),
@@ -279,6 +294,7 @@ public sealed record TimingProfile
         OriginRetryMs = Second / 10,
         MaxOriginRetryMs = 2 * Second,
         OriginStallMs = Second,
+        OriginWaitMs = Second,
         OriginDistrustMs = 5 * Minute,
         OriginCheckMs = 5 * Second,
         OriginStepMs = Second,
@@ -288,11 +304,20 @@ public sealed record TimingProfile
         GraftMs = Second / 2,
         GraftRetryMs = Second / 4,
         RestoreTimeoutMs = 10 * Second,
+        TunnelDelayMs = 2 * Second,
+        DialableTunnelDelayMs = 5 * Second,
         U0 = new ReplicaFetchDelays(0, Second, 10 * Second),
         U1 = new ReplicaFetchDelays(Second / 2, Second, 20 * Second),
         U2 = new ReplicaFetchDelays(Second, 2 * Second, 30 * Second),
         U3 = new ReplicaFetchDelays(10 * Second, 5 * Second, 30 * Second),
     };
+
+    /// <summary>
+    /// <see cref="Drill"/> with stall timeouts that a busy machine does not reach. Other nodes do not depend on them,
+    /// so one node may use this profile locally. It is never part of the network rules.
+    /// </summary>
+    public static TimingProfile DrillWithLongTimeouts { get; } =
+        Drill with { OriginStallMs = Real.OriginStallMs, RestoreTimeoutMs = Minute };
 
     /// <summary>Returns the profile with this name, or null.</summary>
     public static TimingProfile? FindByName(string name) => name switch { "real" => Real, "drill" => Drill, _ => null };

@@ -12,8 +12,8 @@ namespace WeightSwarm.Node.Networking.Origins;
 internal sealed partial class WebSeedRangeProxy(
     RestrictedHttpClient client, Func<TimingProfile> timings, Clock clock, ILogger log)
 {
-    // A request that makes no progress is held for this many stall timeouts; the engine's own timeout is longer.
-    private const int HoldStalls = 3;
+    // A request that makes no progress is held for this many times OriginWaitMs; the engine's own timeout is longer.
+    private const int HoldWaits = 3;
 
     private readonly HttpRangeDownloader _source = new(client, clock);
 
@@ -55,7 +55,7 @@ internal sealed partial class WebSeedRangeProxy(
         }
     }
 
-    private long ComputeDeadline() => clock.Now.MonotonicMs + HoldStalls * timings().OriginStallMs;
+    private long ComputeDeadline() => clock.Now.MonotonicMs + HoldWaits * timings().OriginWaitMs;
 
     /// <summary>Waits until the download server may be retried; false if that would take too long.</summary>
     private async Task<bool> WaitForBackoffAsync(ModelWebSeedState model, long until, CancellationToken cancellation)

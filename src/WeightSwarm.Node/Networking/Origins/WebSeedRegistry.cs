@@ -42,7 +42,7 @@ internal sealed class WebSeedRegistry : IDisposable
 
     /// <summary>The rule that decides which IP addresses the daemon may currently download from.</summary>
     internal OutboundAddressPolicy Rule =>
-        OutboundAddressPolicy.Create(_options.Listen, _timings == TimingProfile.Drill, _options.LocalOrigins);
+        OutboundAddressPolicy.Create(_options.Listen, _timings.IsDrill, _options.LocalOrigins);
 
     /// <summary>The network's timing profile; defaults to the normal, real-time profile.</summary>
     public TimingProfile Timings { get => _timings; set => _timings = value; }
@@ -81,9 +81,8 @@ internal sealed class WebSeedRegistry : IDisposable
     {
         if (entry.Origin.Length == 0 || WebSeedUrl.Parse(entry.Origin, out _) is not { } origin) return false;
         var now = _clock.Now.MonotonicMs;
-        // A backoff shorter than the request timeout does not make the origin unusable.
         if (_servers.TryGetValue(origin.Server, out var server)
-            && server.Health.GetRemainingBackoffMs(now) > _timings.OriginStallMs)
+            && server.Health.GetRemainingBackoffMs(now) > _timings.OriginWaitMs)
             return false;
         return !_models.TryGetValue((entry.ModelId, origin.ToString()), out var model)
             || model.Health.GetRemainingBackoffMs(now) == 0;

@@ -24,10 +24,6 @@ internal sealed class ReplicaPeerConnector(
     private const int MaxCalled = 8, TunnelsPerAttempt = 2, MaxTunnels = 4, ParallelPerHolder = 4, MaxParallel = 9;
     private const long ForgetAfterMs = 5 * 60_000;
 
-    // How long to wait for direct data before tunnelling, capped at 1/5 and 1/2 of a restore's timeout respectively.
-    // A holder that accepts gossip connections nearly always accepts BitTorrent too, so it gets longer.
-    private const long GraceMs = 5_000, DialableGraceMs = 15_000;
-
     // This node's router must be open before the holder dials back, and the engine dials only every half second.
     private const long PunchLeadMs = 700, PunchPeriodMs = 30_000;
 
@@ -61,8 +57,7 @@ internal sealed class ReplicaPeerConnector(
         var download = GetDownload(engine.ListenPort, model);
         download.Schedule.Update(status.TotalDownloadedBytes, status.TotalWantedDoneBytes, clock.Now.MonotonicMs);
         var due = holders.FindAll(holder => status.State == TorrentState.Downloading && download.Schedule.IsDue(
-            holder.IsDialable ? Math.Min(DialableGraceMs, timings.RestoreTimeoutMs / 2)
-                : Math.Min(GraceMs, timings.RestoreTimeoutMs / 5)));
+            holder.IsDialable ? timings.DialableTunnelDelayMs : timings.TunnelDelayMs));
 
         // If a holder dials back while this node is dialling it, libtorrent keeps the working connection only if this
         // engine has the higher port. Otherwise a DHT query from the same socket opens the router instead.

@@ -12,7 +12,7 @@ namespace WeightSwarm.Node.State.Swarm;
 /// Gives any thread access to the single-threaded <see cref="SwarmCore"/>. Inputs and queries share one ordered queue,
 /// so a query sees all earlier inputs. The properties do not wait: call <see cref="FlushAsync"/> first if they must.
 /// </summary>
-internal sealed class SwarmHandle
+internal sealed class SwarmHandle(DaemonOptions? options = null)
 {
     private readonly Channel<WorkItem> _work =
         Channel.CreateUnbounded<WorkItem>(new UnboundedChannelOptions { SingleReader = true });
@@ -47,7 +47,11 @@ internal sealed class SwarmHandle
     public Charter? Charter => Current?.Charter;
 
     /// <summary>The network's timeouts and intervals; the defaults until its rules have arrived.</summary>
-    public TimingProfile Timings => Charter?.Policy.Timings ?? TimingProfile.Real;
+    public TimingProfile Timings => Charter?.Policy.Timings switch
+    {
+        { IsDrill: true } when options is { UsesLongDrillTimeouts: true } => TimingProfile.DrillWithLongTimeouts,
+        var timings => timings ?? TimingProfile.Real,
+    };
 
     /// <summary>The intervals for polling: the shortest until the rules have arrived, so no loop oversleeps.</summary>
     public TimingProfile PollTimings => Charter?.Policy.Timings ?? TimingProfile.Drill;

@@ -40,6 +40,7 @@ internal sealed class InProcessDaemon : IAsyncDisposable
                 GossipPort = 0,
                 TorrentPort = 0,
                 HttpPort = 0,
+                UsesLongDrillTimeouts = true,
             }, NodeSettings.Read(DaemonConfigSources.Empty), ReplaceServices, _stop.Token));
     }
 

@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Daemon.Support;
@@ -10,6 +11,11 @@ namespace WeightSwarm.IntegrationTests.Daemon.Support;
 /// <summary>Options for starting a daemon, other than its state folder.</summary>
 internal sealed record DaemonStart
 {
+    /// <summary>Keeps the drill profile's short stall timeouts, for tests that wait for one to expire.</summary>
+    public static DaemonStart ShortTimeouts { get; } = new() { HasShortTimeouts = true };
+
+    public bool HasShortTimeouts { get; init; }
+
     /// <summary>The port to listen on; 0 picks a free one.</summary>
     public int GossipPort { get; init; }
 
@@ -180,6 +186,7 @@ internal sealed partial class DaemonProcess : IAsyncDisposable
         _log.Enqueue("-- start");
         string[] command = [.. _start.Wrapper, _start.Program, .. BuildArguments(State, _start)];
         var start = ProgramUnderTest.CreateStartInfo(command[0], command[1..]);
+        if (_start.HasShortTimeouts) start.Environment.Remove(DaemonOptions.LongDrillTimeoutsVariable);
         var process = new Process { StartInfo = start };
         process.OutputDataReceived += (_, line) => OnOutputLine(line.Data);
         process.ErrorDataReceived += (_, line) => OnOutputLine(line.Data);

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.IntegrationTests.Daemon.Support;
 
@@ -27,6 +28,7 @@ internal static class ProgramUnderTest
         foreach (var name in new[] { "NOTIFY_SOCKET", "WATCHDOG_USEC", "JOURNAL_STREAM", "WEIGHTSWARM_STATE" })
             start.Environment.Remove(name);
         start.Environment["PYTHONIOENCODING"] = "utf-8";
+        start.Environment[DaemonOptions.LongDrillTimeoutsVariable] = "1";
         // Ignore the configuration of the user running the tests.
         start.Environment["WEIGHTSWARM_CONFIG"] = "/dev/null";
         return start;
