@@ -62,7 +62,7 @@ internal static class StartupOrder
             .AddHosted<DhtAnnounceLoop>()
             .AddHosted<UserFileMonitor>()
             .AddHosted<UnrecordedReplicaFinder>()
-            .AddHosted<StartupFetchGate>()
+            .AddHosted<StartupDiskSearch>()
             .AddHosted<CatalogueEntryRebuilder>()
             .AddHosted<GitCommitProofPrefetcher>()
             .AddHosted<RecoveryMetadataImportLoop>()

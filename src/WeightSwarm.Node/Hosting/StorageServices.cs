@@ -1,5 +1,4 @@
 using Microsoft.Extensions.DependencyInjection;
-using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Node.Networking.Pausing;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
@@ -35,14 +34,15 @@ internal static class StorageServices
         .AddSingleton<ReplicaTable>()
         .AddSingleton<ReplicaWarnings>()
         .AddSingleton<StoredSliceTracker>()
-        .AddSingleton<V1TorrentSeeder>()
+        .AddSingleton<ReplicaReporter>()
+        .AddSingleton<CapacityReporter>()
         .AddSingleton<ModelTorrentManager>()
+        .AddSingleton<TorrentDownloadController>()
         .AddSingleton<IdenticalFileFinder>()
         .AddSingleton<ExportedFileWriteProtector>()
         .AddSingleton<SharedFileCorruptionHandler>()
         .AddSingleton<SliceFlusher>()
         .AddSingleton<UnrecordedSliceScanner>()
-        .AddSingleton<LocalModelSeeder>()
         .AddSingleton<SliceTrashBin>()
         .AddSingleton<LeftoverPieceScanner>()
         .AddSingleton<EmptyReplicaCreator>()
@@ -53,15 +53,19 @@ internal static class StorageServices
         .AddSingleton<DownloadedModelImporter>()
         .AddSingleton<DonatedVolumeMonitor>()
         .AddSingleton<DiskErrorHandler>()
-        .AddSingleton<AdjacentSliceVerifier>()
         .AddSingleton<SliceRepair>()
+        .AddSingleton<BenignFaultDetector>()
+        .AddSingleton<DiskFaultRecorder>()
+        .AddSingleton<CorruptSliceIsolator>()
+        .AddSingleton<VerificationResultHandler>()
         .AddSingleton<TorrentEngineEventHandler>()
         .AddSingleton<WebSeedFallbackManager>()
         .AddSingleton<SliceMover>()
         .AddSingleton<SliceFolderSelector>()
-        .AddSingleton(s => new BackupRollbackDetector(
-            s.GetRequiredService<NodeStore>().Donations, s.GetRequiredService<DonationLedger>()))
         .AddSingleton<DonatedReplicaLoader>()
+        .AddSingleton<DonatedReplicaOpener>()
+        .AddSingleton<DonatedModelFolders>()
+        .AddSingleton<ModelFolderEraser>()
         .AddSingleton<DonatedFolderCleaner>()
         .AddSingleton<LostDiskReporter>()
         .AddSingleton<ChangedFileVerifier>()
@@ -73,8 +77,14 @@ internal static class StorageServices
         .AddSingleton<UncataloguedModelEvictor>()
         .AddSingleton<StopSharingModelOperation>()
         .AddSingleton<DonatedSpaceReclaimer>()
+        .AddSingleton<DonatedFolderRetirer>()
         .AddSingleton<FileDeduplicator>()
+        .AddSingleton<DuplicateFileMerger>()
         .AddSingleton<ReplicaStatePoller>()
+        .AddSingleton<StalledDiskMonitor>()
+        .AddSingleton<PlannerRequestHandler>()
+        .AddSingleton<TorrentSynchroniser>()
+        .AddSingleton<ReplicaSynchroniser>()
         .AddSingleton<CorruptPieceQuarantine>()
         .AddSingleton<DiskHealthMonitor>()
         .AddSingleton<ISystemLoadGauge, SystemLoadGauge>()
@@ -100,9 +110,7 @@ internal static class StorageServices
         var (swarm, gate) =
             (services.GetRequiredService<SwarmHandle>(), services.GetRequiredService<WorkPauseGate>());
         var table = services.GetRequiredService<ReplicaTable>();
-        return cancellation => swarm.QueryAsync(
-            core => gate.IsPaused
-                ? null : core?.Charter?.Policy.Timings ?? (table.Models.IsEmpty ? null : TimingProfile.Real),
-            cancellation);
+        return _ => Task.FromResult(
+            gate.IsPaused || swarm.Charter is null && table.Models.IsEmpty ? null : swarm.Timings);
     }
 }

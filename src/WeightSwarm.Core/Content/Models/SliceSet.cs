@@ -62,6 +62,13 @@ public sealed class SliceSet : IEquatable<SliceSet>
     /// <summary>Returns a copy with one slice removed.</summary>
     public SliceSet Without(int slice) => Create(Slices.Where(s => s != slice));
 
+    /// <summary>Returns the slices that are in either set.</summary>
+    public SliceSet Union(SliceSet other) => other.IsEmpty ? this : Create(Slices.Concat(other.Slices));
+
+    /// <summary>Returns the slices that are not in <paramref name="other"/>.</summary>
+    public SliceSet Except(SliceSet other) =>
+        IsEmpty || other.IsEmpty ? this : Create(Slices.Where(slice => !other.Contains(slice)));
+
     /// <summary>The slice numbers in ascending order.</summary>
     public IEnumerable<int> Slices
     {

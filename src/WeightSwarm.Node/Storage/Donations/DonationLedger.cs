@@ -36,11 +36,14 @@ internal sealed class DonationLedger
         _donations = [.. store.List()];
         foreach (var donation in _donations) _accounts.Open(donation.Id);
         Cache = new CacheEvictionRequests(store.Cache);
+        Rollbacks = new BackupRollbackDetector(store, this);
     }
 
     public CacheEvictionRequests Cache { get; }
 
     public UnfreedSpaceTracker Unfreed { get; }
+
+    public BackupRollbackDetector Rollbacks { get; }
 
     /// <summary>
     /// Donates a folder or changes its quota. A quota of 0 starts emptying the folder to give the space back, or

@@ -32,8 +32,7 @@ internal sealed partial class LocalModelMetadataResolver(
         var (content, problem) = Read(wanted);
         if (content is not null) return (content, true);
         LogUnusable(wanted.Model, problem);
-        if (listing.IsSeeded && _fetching.TryAdd(model, true))
-            queue.RunInBackground(() => FetchAsync(wanted, stopping));
+        if (listing.IsSeeded && _fetching.TryAdd(model, true)) queue.Watch(FetchAsync(wanted, stopping));
         if (stored is null) return (null, false);
         // The info-hash fixes every piece, so the old .torrent serves until the new one arrives.
         var provisional = wanted with
@@ -54,7 +53,7 @@ internal sealed partial class LocalModelMetadataResolver(
                 // A replacement is checked in full before the model gives up a .torrent that works.
                 : ModelMetadataProvider.Read(store.Content, entry);
 
-    private async Task<ReplicaWorkQueue.WorkItem?> FetchAsync(CatalogueEntry entry, CancellationToken stopping)
+    private async Task FetchAsync(CatalogueEntry entry, CancellationToken stopping)
     {
         try
         {
@@ -66,7 +65,6 @@ internal sealed partial class LocalModelMetadataResolver(
             if (!stopping.IsCancellationRequested) LogUnusable(entry.Model, e.Message);
         }
         _fetching.TryRemove(entry.ModelId, out _);
-        return null;
     }
 
     [LoggerMessage(2030, LogLevel.Warning, "No catalogue entry is known for the model {Model}; its files are kept")]

@@ -1,11 +1,7 @@
-using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.Platform.Runtime;
-using WeightSwarm.Node.Storage.Replicas.Dedup;
 using WeightSwarm.Node.Storage.Replicas.Fetch;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Replicas.InPlace;
-using WeightSwarm.Node.Storage.Replicas.Inventory;
-using WeightSwarm.Node.Storage.Replicas.Moves;
 using WeightSwarm.Node.Storage.Replicas.Repair;
 using WeightSwarm.Node.Storage.Replicas.Seeding;
 using WeightSwarm.Torrent;
@@ -22,17 +18,16 @@ namespace WeightSwarm.Node.Storage.Replicas;
 /// withdraw it from the network, then from the database; close its files in the engine; delete the data only if its
 /// deletion was approved and its time in the trash has expired. The user's own files are never modified or
 /// deleted.</para> Work items run one at a time, in order. Slow operations (getting metadata from peers, disk scans,
-/// fsync) run in the background and queue their results.
+/// fsync) run in the background and queue their results. <see cref="ReplicaSynchroniser"/> runs after each item.
 /// </summary>
 internal sealed class LocalReplicaEventLoop(
-    ReplicaWorkQueue queue, TorrentEngineHost engine, Clock clock, SliceFetcher fetcher, SliceTrashBin trash,
-    StoredSliceTracker holdings, InPlaceModelSeeder inPlace, UnrecordedSliceScanner scanner, SliceRepair repair,
-    ModelTorrentManager torrents, TorrentEngineEventHandler events, StopSharingModelOperation unsharing,
-    DownloadedModelImporter importer, FileDeduplicator deduplicator, ReplicaStatePoller poller,
-    ReplicaReconciler reconciler, SliceMover mover, ReplicaTable table)
-    : BackgroundLoop
+    ReplicaWorkQueue queue, Clock clock, ReplicaSynchroniser synchroniser, TorrentEngineEventHandler events,
+    StalledDiskMonitor stalls, ReplicaStatePoller poller, PlannerRequestHandler planner, ReplicaReconciler reconciler,
+    InPlaceModelSeeder inPlace, DownloadedModelImporter importer, StopSharingModelOperation unsharing,
+    VerificationResultHandler findings, DiskErrorHandler diskErrors,
+    TorrentDownloadController downloads) : BackgroundLoop
 {
-    private static readonly TimeSpan _refreshInterval = TimeSpan.FromSeconds(1), _stopTimeout = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan _pollInterval = TimeSpan.FromSeconds(1), _stopTimeout = TimeSpan.FromSeconds(3);
 
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {
@@ -40,7 +35,7 @@ internal sealed class LocalReplicaEventLoop(
         try
         {
             // The first task to finish ends the loop, which stops the daemon.
-            await await Task.WhenAny(PumpEventsAsync(stopping), PumpRefreshesAsync(stopping), processing, queue.Failed);
+            await await Task.WhenAny(events.PumpAsync(stopping), PumpPollsAsync(stopping), processing, queue.Failed);
         }
         finally
         {
@@ -54,27 +49,11 @@ internal sealed class LocalReplicaEventLoop(
         }
     }
 
-    private async Task PumpEventsAsync(CancellationToken stopping)
+    private async Task PumpPollsAsync(CancellationToken stopping)
     {
-        VerifiedPieceBatch? run = null;
-        await foreach (var engineEvent in engine.Engine.ReadEventsAsync(stopping))
-        {
-            if (engineEvent is not PieceVerified piece)
-            {
-                // Later pieces must not overtake this event.
-                run = null;
-                queue.Post(new TorrentEventReceived(engineEvent));
-            }
-            else if (run?.TryAppend(piece) != true) queue.Post(run = new VerifiedPieceBatch(piece));
-        }
-    }
-
-    private async Task PumpRefreshesAsync(CancellationToken stopping)
-    {
-        var stalls = new StalledDiskMonitor(engine, table, queue);
         while (true)
         {
-            await clock.WaitForPollAsync(_refreshInterval, stopping);
+            await clock.WaitForPollAsync(_pollInterval, stopping);
             stalls.Update();
             queue.Post(new PollReplicasRequest());
         }
@@ -84,95 +63,41 @@ internal sealed class LocalReplicaEventLoop(
     {
         // Work that is already queued must not delay the start of the pumps.
         await Task.Yield();
-        await foreach (var work in queue.Reader.ReadAllAsync(stopping))
+        await foreach (var (work, done) in queue.Reader.ReadAllAsync(stopping))
         {
             if (work is not PollReplicasRequest) poller.OnActivity();
-            await DispatchAsync(work, stopping);
+            Exception? error = null;
+            try
+            {
+                await DispatchAsync(work, stopping);
+            }
+            // An I/O or engine error goes to the requester, if there is one, instead of stopping the daemon.
+            catch (Exception e) when (done is not null
+                && e is TorrentEngineException or IOException or UnauthorizedAccessException)
+            {
+                error = e;
+            }
+            await synchroniser.SyncAsync(stopping);
+            if (error is null) done?.SetResult();
+            else done!.SetException(error);
         }
     }
 
     private Task DispatchAsync(WorkItem work, CancellationToken stopping) => work switch
     {
-        StartFetchRequest start => StartFetchAsync(start, stopping),
-        StopFetchRequest stop => fetcher.CancelFetchAsync(stop.Model, stop.Slice, stopping),
-        MetadataFetched prepared => fetcher.OnPreparedAsync(prepared, stopping),
-        PiecesScanned scan => fetcher.OnExistingPiecesScannedAsync(scan, stopping),
-        SliceMover.MoveCompleted moved => mover.OnCompletedAsync(moved, stopping),
-        UnrecordedSliceScanner.ScanCompleted scanned => scanner.OnScannedAsync(scanned, stopping),
-        ChangedFileVerifier.FilesVerified verified => inPlace.OnVerifiedAsync(verified, stopping),
-        AuditFailed audit => repair.OnAuditFailedAsync(audit.Replica, audit.Slice, stopping),
-        QueuedCallback call => CompleteAsync(call.Done, call.Run(stopping)),
-        TorrentEventReceived engineEvent => events.OnEventAsync(engineEvent.Event, stopping),
-        VerifiedPieceBatch run => events.OnVerifiedAsync(run, stopping),
-        SliceFlushed flushed => events.OnFlushedAsync(flushed, stopping),
-        FilesCompared compared => deduplicator.OnComparedAsync(compared, stopping),
-        TrashSliceRequest request => MoveToTrashAsync(request, stopping),
-        EvictSliceRequest evict => EvictAsync(evict, stopping),
-        SliceChecked found => CompleteAsync(found.Done, repair.OnFindingAsync(found.Finding, stopping)),
-        SeedUserFilesRequest adopt => CompleteAsync(adopt.Done, inPlace.AdoptAsync(adopt, stopping)),
-        ImportDownloadedFilesRequest ingest => CompleteAsync(ingest.Done, importer.IngestAsync(ingest, stopping)),
-        ReconcileReplicasRequest reconcile => CompleteAsync(reconcile.Done, poller.ReconcileAsync(stopping)),
-        SwitchNetworkRequest replace => reconciler.ReplaceNetworkAsync(replace, stopping),
-        RegisterReplicaRequest rebuild => reconciler.RebuildAsync(rebuild, stopping),
-        StopSharingRequest unshare =>
-            CompleteAsync(unshare.Done, unsharing.UnshareAsync(unshare.Model, unshare.DeleteFiles, stopping)),
-        CancelDrainRequest end => EndDrain(end),
-        CheckUserFilesRequest check => inPlace.CheckAsync(check.Key, stopping),
-        DialBackRequested called => DialBackAsync(called, stopping),
+        QueuedCallback callback => callback.Run(stopping),
+        PlannerRequest request => planner.HandleAsync(request, stopping),
+        CancelDrainRequest request => planner.EndDrainAsync(request),
+        SeedUserFilesRequest request => inPlace.AdoptAsync(request, stopping),
+        CheckUserFilesRequest request => inPlace.CheckAsync(request.Key, stopping),
+        ImportDownloadedFilesRequest request => importer.IngestAsync(request, stopping),
+        SwitchNetworkRequest request => reconciler.ReplaceNetworkAsync(request.ReplaceCore, stopping),
+        StopSharingRequest request => unsharing.UnshareAsync(request.Model, request.DeleteFiles, stopping),
+        SliceChecked result => findings.OnFindingAsync(result.Finding, stopping),
+        AuditFailed audit => diskErrors.OnAuditFailedAsync(audit.Replica, audit.Slice, stopping),
+        DialBackRequested call => downloads.DialBackAsync(call.Model, call.Address, stopping),
+        ReconcileReplicasRequest => poller.ReconcileAsync(stopping),
         PollReplicasRequest => poller.RunAsync(stopping),
         _ => throw new ArgumentOutOfRangeException(nameof(work), work, "unknown type of work item"),
     };
-
-    /// <summary>
-    /// Passes the outcome of work to its requester. An I/O or engine error goes there, not to this loop.
-    /// </summary>
-    private static async Task CompleteAsync(TaskCompletionSource done, Task work)
-    {
-        try
-        {
-            await work;
-            done.SetResult();
-        }
-        catch (Exception e) when (e is TorrentEngineException or IOException or UnauthorizedAccessException)
-        {
-            done.SetException(e);
-        }
-    }
-
-    // The planner may act on a new catalogue entry before the next poll sees it, so fetches and deletions reconcile
-    // their model first.
-    private async Task StartFetchAsync(StartFetchRequest start, CancellationToken stopping)
-    {
-        await reconciler.RunAsync(start.Model, stopping);
-        if (queue.IsStale(start.Model, start.Sequence)) holdings.PublishFailed(start.Model, start.Slice);
-        else await fetcher.StartFetchAsync(start.Model, start.Slice, stopping);
-    }
-
-    private async Task MoveToTrashAsync(TrashSliceRequest request, CancellationToken stopping)
-    {
-        await reconciler.RunAsync(request.Release.Model, stopping);
-        if (!queue.IsStale(request.Release.Model, request.Sequence)) trash.Put(request.Release);
-    }
-
-    private async Task EvictAsync(EvictSliceRequest evict, CancellationToken stopping)
-    {
-        await reconciler.RunAsync(evict.Model, stopping);
-        if (!queue.IsStale(evict.Model, evict.Sequence)) await trash.EvictAsync(evict.Model, evict.Slice, stopping);
-        // With the old requests, the planner would free the same space again.
-        poller.PublishDemands();
-        holdings.PublishEvictionEnded(evict.Model, evict.Slice);
-    }
-
-    private async Task DialBackAsync(DialBackRequested called, CancellationToken stopping)
-    {
-        // The caller may be behind NAT too.
-        await engine.Engine.PreferUtpAsync(stopping);
-        await torrents.ConnectAsync(called.Model, called.Address, stopping);
-    }
-
-    private Task EndDrain(CancelDrainRequest end)
-    {
-        end.Done.SetResult(poller.EndDrain());
-        return Task.CompletedTask;
-    }
 }

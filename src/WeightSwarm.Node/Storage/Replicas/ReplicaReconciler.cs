@@ -16,9 +16,9 @@ namespace WeightSwarm.Node.Storage.Replicas;
 /// </summary>
 internal sealed partial class ReplicaReconciler(
     NodeStore store, DonationLedger ledger, ModelCatalogueStatusLookup listings, ReplicaTable table,
-    StoredSliceTracker holdings,
-    LocalModelMetadataResolver resolver, LocalReplicaLoader loader, DonatedReplicaLoader donated,
-    WebSeedFallbackManager origins, StartupProgress startup, Clock clock, ILogger<ReplicaReconciler> log)
+    ReplicaReporter reporter, CapacityReporter capacity, LocalModelMetadataResolver resolver, LocalReplicaLoader loader,
+    DonatedReplicaLoader donated, WebSeedFallbackManager origins, StartupProgress startup, Clock clock,
+    ILogger<ReplicaReconciler> log)
 {
     private const long FirstRetryMs = 1_000, MaxRetryMs = 600_000;
 
@@ -58,38 +58,36 @@ internal sealed partial class ReplicaReconciler(
     }
 
     /// <summary>Records a model folder that is missing from the database, and starts verifying its files.</summary>
-    public async Task RebuildAsync(ReplicaWorkQueue.RegisterReplicaRequest rebuild, CancellationToken stopping)
+    public async Task RebuildAsync(LocalModelFolder local, CatalogueEntry entry, CancellationToken stopping)
     {
-        var (key, donation, _, files) = rebuild.Local;
+        var (key, donation, _, files) = local;
         var loaded = table.Models.GetValueOrDefault(key.Model);
         // A model is served either from the user's files or from donated folders.
         if (loaded is not null && (loaded.InPlace || donation is null)) return;
         var disk = donation is { } id ? ledger.GetStatus(id)?.Donation.Path : key.Folder;
         if (store.Models.Find(key) is not null || disk is null
             || !HungFolderGuard.RunOr(false, disk, () => Directory.Exists(key.Folder))) return;
-        if (store.Entries.Get(key.Model) is null) store.Entries.Save(rebuild.Entry);
+        if (store.Entries.Get(key.Model) is null) store.Entries.Save(entry);
         store.Models.Flags.Set(key, ModelFolderStateKey.Scan);
         store.Models.Add(key, donation, files);
-        LogRebuilding(rebuild.Entry.Model, key.Folder);
+        LogRebuilding(entry.Model, key.Folder);
         await (loaded is null ? RefreshAsync(key.Model, stopping) : donated.ReloadAsync(key.Model, stopping));
     }
 
     /// <summary>
     /// Unloads the shared models, lets the caller switch networks, and loads them for the new network.
     /// </summary>
-    public async Task ReplaceNetworkAsync(ReplicaWorkQueue.SwitchNetworkRequest work, CancellationToken stopping)
+    public async Task ReplaceNetworkAsync(Func<Task> replaceCore, CancellationToken stopping)
     {
         foreach (var model in store.Models.ListIds())
             if (table.Models.GetValueOrDefault(model) is not { IsShared: false })
-                await loader.UnloadAsync(model, stopping);
-        var replaced = Task.Run(work.ReplaceCore, CancellationToken.None);
-        await replaced.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await loader.CancelQueuedAsync(model: null, stopping);
+                await donated.UnloadAsync(model, stopping);
+        await replaceCore().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await reporter.DiscardRequestsAsync(model: null, stopping);
         _applied.Clear();
         origins.Reset();
         await RunAsync(stopping);
-        holdings.PublishCapacity();
-        work.Done.SetFromTask(replaced);
+        capacity.Report();
     }
 
     /// <summary>
@@ -102,7 +100,7 @@ internal sealed partial class ReplicaReconciler(
             foreach (var replica in table.Models.Values.Where(replica => replica.Entry.MetainfoHash == hash))
             {
                 LogTorrentLost(replica.Entry.Model);
-                await loader.UnloadAsync(replica.Entry.ModelId, stopping, isFault: true);
+                await donated.UnloadAsync(replica.Entry.ModelId, stopping, isFault: true);
             }
     }
 
@@ -153,7 +151,7 @@ internal sealed partial class ReplicaReconciler(
             return isFinal;
         }
         // A model on an unavailable disk is not loaded, but may still have a holding.
-        if (replica is not null || isResliced || !isShared) await loader.UnloadAsync(model, stopping);
+        if (replica is not null || isResliced || !isShared) await donated.UnloadAsync(model, stopping);
         store.Entries.Replace(content.Entry);
         if (replica is { IsShared: true } && !isShared) LogNotShared(content.Entry.Model, listing.State);
         return await loader.LoadAsync(content, stopping) && isFinal;

@@ -1,9 +1,7 @@
 using WeightSwarm.Node.Platform.Runtime;
-using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Replicas.InPlace;
-using WeightSwarm.Node.Storage.Replicas.Repair;
 
 namespace WeightSwarm.Node.Storage.Replicas;
 
@@ -12,8 +10,8 @@ namespace WeightSwarm.Node.Storage.Replicas;
 /// is missing from the database has been verified and recorded.
 /// </summary>
 internal sealed class ReplicaRescanRunner(
-    ReplicaWorkQueue queue, ReplicaTable table, NodeStore store, DonationLedger ledger, ReplicaStatePoller poller,
-    UnrecordedReplicaFinder finder, InPlaceModelSeeder inPlace, ChangedFileVerifier changedFiles, Clock clock)
+    ReplicaWorkQueue queue, DonationLedger ledger, ReplicaStatePoller poller, UnrecordedReplicaFinder finder,
+    InPlaceModelSeeder inPlace, Clock clock)
 {
     private static readonly TimeSpan _pollInterval = TimeSpan.FromMilliseconds(50);
 
@@ -35,7 +33,8 @@ internal sealed class ReplicaRescanRunner(
 
     private async Task WaitForScansAsync(Hash256? only, CancellationToken cancellation)
     {
-        while (await queue.InvokeAsync(stopping => Task.FromResult(ContinueScans(only, stopping)))
+        while (await queue
+            .InvokeAsync(stopping => Task.FromResult(poller.ContinueScans(only, stopping) || inPlace.IsVerifying(only)))
             .WaitAsync(cancellation))
             await Task.Delay(_pollInterval, clock.Time, cancellation);
     }
@@ -43,28 +42,8 @@ internal sealed class ReplicaRescanRunner(
     private async Task<bool> StartAsync(Hash256? only, CancellationToken stopping)
     {
         await poller.ReconcileAsync(stopping);
-        foreach (var local in store.Models.List().Where(local => local.InPlace && Includes(only, local.Key)))
-            await inPlace.RecheckAsync(local.Key, stopping);
-        foreach (var (_, folder) in table.ListFolders().Where(each => Includes(only, each.Folder.Key)))
-            folder.Scan.IsRequested = true;
+        await inPlace.RecheckAsync(only, stopping);
+        poller.RequestScans(only);
         return true;
     }
-
-    /// <summary>
-    /// Starts the scans that <see cref="FolderScanState.IsRequested"/> asks for, of one model or (null) all. Returns
-    /// whether any work remains.
-    /// </summary>
-    private bool ContinueScans(Hash256? only, CancellationToken stopping)
-    {
-        var folders = table.ListFolders().Where(each => Includes(only, each.Folder.Key)).ToList();
-        // A model that is being moved is scanned after the move.
-        var waiting = folders.Where(each => each.Replica.Moving.IsEmpty).ToList();
-        foreach (var (replica, _) in waiting.Where(each => each.Folder.Scan.IsRequested))
-            poller.Scan(replica, stopping);
-        return changedFiles.IsRunning(only) || waiting.Exists(each => each.Folder.Scan.IsPending
-            // Slices that were found on disk are flushed without a space reservation.
-            || each.Replica.Flushing.Slices.Any(slice => !each.Replica.Reserved.ContainsKey(slice)));
-    }
-
-    private static bool Includes(Hash256? only, LocalModelKey key) => only is null || key.Model == only;
 }

@@ -10,7 +10,7 @@ namespace WeightSwarm.Node.Storage.Replicas;
 /// Handles requests to free space that involve models outside the catalogue. No peer will ever copy such a model, so it
 /// is deleted only on the user's command, or when a deadline set by the user has passed.
 /// </summary>
-internal sealed class UncataloguedModelEvictor(ReplicaTable table, StoredSliceTracker holdings, SliceTrashBin trash)
+internal sealed class UncataloguedModelEvictor(ReplicaTable table, ReplicaReporter reporter, SliceTrashBin trash)
 {
     /// <summary>Restricts a request to free space to the slices of catalogued models.</summary>
     public FreeUpSpaceRequest? KeepCatalogued(FreeUpSpaceRequest? demand) =>
@@ -55,10 +55,8 @@ internal sealed class UncataloguedModelEvictor(ReplicaTable table, StoredSliceTr
     private void Release(LocalReplica replica, IEnumerable<int> slices, SliceDeletionReason reason)
     {
         var model = replica.Entry.ModelId;
-        holdings.PublishDropped(model);
+        reporter.Drop(model);
         foreach (var slice in slices)
             trash.Put(new CoreOutput.TrashSliceRequest(model, slice, reason, CopiesLeft: 0, Unproven: true));
-        holdings.PublishHeld(replica);
-        holdings.PublishTrash(replica);
     }
 }

@@ -8,7 +8,7 @@ namespace WeightSwarm.Tests.Node.Storage;
 
 /// <summary>
 /// Simulates a day of a node with 4 TB in a network of twelve, and finds the stretches in which no audit, timed hash or
-/// scrub reads its disk. docs/measurements/disk-sleep.md has the output.
+/// scrub reads its disk. docs/measurements/daemon.md has the output.
 /// </summary>
 public sealed class DiskSleepTests(ITestOutputHelper output)
 {

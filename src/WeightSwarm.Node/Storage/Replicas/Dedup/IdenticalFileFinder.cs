@@ -67,7 +67,7 @@ internal sealed class IdenticalFileFinder(ReplicaTable table)
     {
         // A running or just-finished fetch may still write unverified bytes.
         var untouched = DeduplicationCandidateFile.ListForSlice(replica, slice).Where(file => file.Stat() is null
-            && file.Slices.All(s => replica[s] == SliceState.Missing && !replica.PartlyCounted.Contains(s)));
+            && file.Slices.All(s => replica[s] == SliceState.Missing && !replica.Slices[s].IsPartlyCounted));
         Link(untouched);
         return DeduplicationCandidateFile.ListForSlice(replica, slice).Any(file => file.Stat() is { Links: > 1 });
     }

@@ -1,5 +1,4 @@
 using WeightSwarm.Node.Storage.Replicas.Holdings;
-using WeightSwarm.Node.Storage.Replicas.Seeding;
 using WeightSwarm.Node.Storage.Scrub;
 
 namespace WeightSwarm.Node.Storage.Replicas.Dedup;
@@ -7,8 +6,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Dedup;
 /// <summary>
 /// Updates the state of every model that shares a hard-linked file when that file is found corrupt or is repaired.
 /// </summary>
-internal sealed class SharedFileCorruptionHandler(
-    IdenticalFileFinder identical, StoredSliceTracker holdings, ModelTorrentManager torrents)
+internal sealed class SharedFileCorruptionHandler(IdenticalFileFinder identical, StoredSliceTracker tracker)
 {
     /// <summary>
     /// Handles corruption in a file that other models share through hard links: stops advertising their affected
@@ -35,7 +33,7 @@ internal sealed class SharedFileCorruptionHandler(
     /// against its disk only once.
     /// </summary>
     public static bool IsKnown(LocalReplica replica, SliceVerificationResult finding) =>
-        replica.SuspectViaSharedFile.Contains(finding.Slice) && finding.Bad.All(
+        replica.Slices[finding.Slice].IsSuspectViaSharedFile && finding.Bad.All(
             bad => new DeduplicationCandidateFile(
                 replica, replica.GetFolder(finding.Slice), replica.Content.Metainfo.GetFileIndex(bad.Piece))
                 .Stat() is { Links: > 1 });
@@ -44,27 +42,22 @@ internal sealed class SharedFileCorruptionHandler(
     /// Call once a slice is stored, which may have repaired a file that other models share. Those models re-verify the
     /// file instead of waiting for their own repair, which never ends if no peer has their slices.
     /// </summary>
-    public async Task OnRepairedAsync(LocalReplica replica, int slice, CancellationToken stopping)
+    public void OnRepaired(LocalReplica replica, int slice)
     {
         foreach (var other in DeduplicationCandidateFile.ListForSlice(replica, slice)
             .SelectMany(identical.FindHardLinks))
-        {
-            var waiting = other.Slices.Where(other.Replica.Repairing.Contains).Where(other.Replica.Fetching.Contains)
-                .Where(other.IsAssignedHere)
-                .ToList();
-            foreach (var each in waiting)
-            {
-                other.Replica.SetState(each, SliceState.Suspect);
-                other.Replica.SuspectViaSharedFile.Add(each);
-            }
-            if (waiting.Count > 0) await torrents.PrioritiseAsync(other.Replica, stopping);
-        }
+            foreach (var index in other.Slices.Where(other.IsAssignedHere))
+                if (other.Replica.Slices[index] is { State: SliceState.Fetching, IsRepairing: true } waiting)
+                {
+                    other.Replica.SetState(index, SliceState.Suspect);
+                    waiting.IsSuspectViaSharedFile = true;
+                }
     }
 
     private void MarkSuspect(LocalReplica replica, int slice, string reason)
     {
         if (replica[slice] != SliceState.Held) return;
-        holdings.MarkSuspect(replica, slice, reason);
-        replica.SuspectViaSharedFile.Add(slice);
+        tracker.MarkSuspect(replica, slice, reason);
+        replica.Slices[slice].IsSuspectViaSharedFile = true;
     }
 }

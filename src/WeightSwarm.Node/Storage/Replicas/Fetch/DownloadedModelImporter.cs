@@ -1,10 +1,6 @@
-using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Node.Networking.Manifests;
-using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Donated;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
-using WeightSwarm.Node.Storage.Replicas.InPlace;
 using WeightSwarm.Node.Storage.Replicas.Seeding;
 
 namespace WeightSwarm.Node.Storage.Replicas.Fetch;
@@ -14,16 +10,15 @@ namespace WeightSwarm.Node.Storage.Replicas.Fetch;
 /// network has enough other replicas.
 /// </summary>
 internal sealed class DownloadedModelImporter(
-    NodeStore store, DonationLedger ledger, ReplicaTable table, SliceFetcher fetcher, ModelTorrentManager torrents,
-    LocalModelSeeder locals, DonatedReplicaLoader loader, BackupRollbackDetector generations,
-    StoredSliceTracker holdings)
+    DonationLedger ledger, ReplicaTable table, ReplicaReporter reporter, ModelTorrentManager torrents,
+    DonatedModelFolders folders, DonatedReplicaLoader loader)
 {
     /// <summary>Moves a download to the model's folder and serves it. It must be complete and already hashed.</summary>
     /// <exception cref="IOException">The donated folder is unavailable, or a disk operation failed.</exception>
     public async Task IngestAsync(ReplicaWorkQueue.ImportDownloadedFilesRequest request, CancellationToken stopping)
     {
         var (entry, content) = (request.Content.Entry, request.Content);
-        holdings.PublishAdded(entry.ModelId);
+        reporter.ReportAdded(entry.ModelId);
         if (ledger.GetStatus(request.Donation) is not { State: not DonatedFolderState.Away } status)
             throw new IOException($"the donated folder that contains '{request.Folder}' is unavailable");
         if (table.Models.TryGetValue(entry.ModelId, out var known))
@@ -37,26 +32,9 @@ internal sealed class DownloadedModelImporter(
                         HungFolderGuard.SlowSeconds);
                 return;
             }
-            await fetcher.CancelAllAsync(known, stopping);
-            await torrents.UnloadAsync(known, stopping);
+            await torrents.UnloadAsync(entry.ModelId, stopping);
         }
-        var folder = DonatedFolderStructure.GetModelFolder(status.Donation.Path, entry.ModelId);
-        var key = new LocalModelKey(entry.ModelId, folder);
-        // Existing data is replaced with identical bytes, and is not trusted until they are in place.
-        foreach (var slice in store.Scrubs.ListSuspect(key)) holdings.ClearSuspect(key, slice);
-        store.Models.Remove(key);
-        locals.SaveEntry(entry);
-        var layout = ModelDiskLayout.Create(content, ledger.UsesSliceFiles(request.Donation));
-        await HungFolderGuard.RunAsync(
-            status.Donation.Path, () => DownloadedFileMover.Place(request.Folder, folder, content.Metainfo, layout),
-            HungFolderGuard.NoLimit);
-        await locals.OnCreatedAsync(content, request.Donation, folder, stopping);
-        store.Models.Add(key, request.Donation, []);
-        store.Unshared.Remove(entry.ModelId);
-        var all = SliceSet.All(entry.Slices);
-        foreach (var slice in all.Slices) store.Models.MarkSliceVerified(key, slice);
-        generations.MarkChanged(request.Donation);
+        await folders.ImportAsync(content, request.Folder, status.Donation, stopping);
         await loader.LoadAsync(content, stopping);
-        holdings.PublishCapacity();
     }
 }

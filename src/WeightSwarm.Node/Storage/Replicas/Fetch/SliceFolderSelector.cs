@@ -1,10 +1,8 @@
 using WeightSwarm.Node.Networking.Manifests;
-using WeightSwarm.Node.Platform.Linux;
-using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Dedup;
+using WeightSwarm.Node.Storage.Replicas.Donated;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
-using WeightSwarm.Node.Storage.Replicas.InPlace;
 
 namespace WeightSwarm.Node.Storage.Replicas.Fetch;
 
@@ -13,15 +11,44 @@ namespace WeightSwarm.Node.Storage.Replicas.Fetch;
 /// donated folder while that has space, and then continues in another.
 /// </summary>
 internal sealed class SliceFolderSelector(
-    NodeStore store, DonationLedger ledger, ReplicaTable table, ReplicaWarnings warnings, SliceTrashBin trash,
-    IdenticalFileFinder identical, LocalModelSeeder locals)
+    DonationLedger ledger, ReplicaTable table, CapacityReporter capacity, SliceTrashBin trash,
+    IdenticalFileFinder identical, DonatedModelFolders folders)
 {
+    /// <summary>Creates a new model's first folder, where <paramref name="bytes"/> fit; false on failure.</summary>
+    public async Task<bool> TryCreateAsync(ValidatedModelMetadata content, long bytes, CancellationToken stopping) =>
+        await ChooseDonationAsync(content, bytes, stopping) is { } donation
+        && await folders.CreateFolderAsync(content, donation, stopping) is not null;
+
+    /// <summary>
+    /// Gives a missing slice a folder and reserved space, and hard-links the files that other models already have.
+    /// Returns false if there is no space, or if making space unloaded the model.
+    /// </summary>
+    public async Task<bool> TryReserveAsync(LocalReplica replica, LocalSlice slice, CancellationToken stopping)
+    {
+        await capacity.SettleReservationsAsync(stopping);
+        if (await PlaceAsync(replica, slice.Index, stopping) is not { } folder) return false;
+        slice.Reservation = ledger.TryReserve(folder.Donation!.Value, replica.Entry.GetSliceBytes(slice.Index));
+        if (slice.Reservation is null) return false;
+        if (identical.Link(replica, slice.Index)) slice.IsUnscanned = slice.IsPartlyCounted = true;
+        return true;
+    }
+
+    /// <summary>Returns a model's subfolder in a donated folder, creating it if necessary; null on failure.</summary>
+    public async Task<ReplicaFolder?> OpenFolderAsync(LocalReplica replica, Guid donation, CancellationToken stopping)
+    {
+        if (replica.Folders.FirstOrDefault(folder => folder.Donation == donation) is { } known) return known;
+        if (await folders.CreateFolderAsync(replica.Content, donation, stopping) is not { } created) return null;
+        replica.AddFolder(created);
+        return created;
+    }
+
     /// <summary>
     /// Chooses a donated folder with <paramref name="bytes"/> free, preferring those that have the model's files. If
     /// all are full, empties trash, and returns null if that is not enough. A model whose only data was in that trash
     /// is unloaded, which can happen to this model too.
     /// </summary>
-    public async Task<Guid?> ChooseDonationAsync(ValidatedModelMetadata content, long bytes, CancellationToken stopping)
+    private async Task<Guid?> ChooseDonationAsync(
+        ValidatedModelMetadata content, long bytes, CancellationToken stopping)
     {
         var model = content.Entry.ModelId;
         var excluded = table.ListUnavailableDonations(model);
@@ -38,63 +65,19 @@ internal sealed class SliceFolderSelector(
     /// Assigns a missing slice to a folder for download. Returns null if no donated folder has space, or if
     /// <see cref="ChooseDonationAsync"/> unloaded the model.
     /// </summary>
-    public async Task<ReplicaFolder?> PlaceAsync(LocalReplica replica, int slice, CancellationToken stopping)
+    private async Task<ReplicaFolder?> PlaceAsync(LocalReplica replica, int slice, CancellationToken stopping)
     {
         var (current, bytes) = (replica.GetFolder(slice), replica.Entry.GetSliceBytes(slice));
         if (ledger.GetStatus(current.Donation!.Value) is { AcceptsSlices: true } status
             && status.AvailableBytes >= bytes)
             return current;
-        if (await ChooseDonationAsync(replica.Content, bytes, stopping) is not { } donation || !table.IsCurrent(replica)
+        if (await ChooseDonationAsync(replica.Content, bytes, stopping) is not { } donation || !replica.IsLoaded
             || await OpenFolderAsync(replica, donation, stopping) is not { } folder) return null;
         replica.SetFolder(slice, folder);
-        replica.Unscanned = replica.Unscanned.With(slice);
+        replica.Slices[slice].IsUnscanned = true;
         // The engine must reload the model after every such change, so later slices are redirected now too.
         foreach (var other in Enumerable.Range(0, replica.Entry.Slices).Where(replica.HasNoKnownData))
             replica.SetFolder(other, folder);
         return folder;
-    }
-
-    /// <summary>Returns a model's subfolder in a donated folder, creating it if necessary; null on failure.</summary>
-    public async Task<ReplicaFolder?> OpenFolderAsync(LocalReplica replica, Guid donation, CancellationToken stopping)
-    {
-        if (replica.Folders.FirstOrDefault(folder => folder.Donation == donation) is { } known) return known;
-        if (await CreateFolderAsync(replica.Content, donation, stopping) is not { } created) return null;
-        replica.AddFolder(created);
-        return created;
-    }
-
-    /// <summary>
-    /// Creates and records a model's subfolder in a donated folder. Returns null on failure, with a warning for a disk
-    /// error.
-    /// </summary>
-    public async Task<ReplicaFolder?> CreateFolderAsync(
-        ValidatedModelMetadata content, Guid donation, CancellationToken stopping)
-    {
-        if (ledger.GetStatus(donation) is not { IsWritable: true } status) return null;
-        var model = content.Entry.ModelId;
-        var key = new LocalModelKey(model, DonatedFolderStructure.GetModelFolder(status.Donation.Path, model));
-        try
-        {
-            // Files that the database does not list may be complete slices.
-            if (await HungFolderGuard.RunAsync(status.Donation.Path, () => Directory.Exists(key.Folder)))
-                store.Models.Flags.Set(key, ModelFolderStateKey.Scan);
-            await HungFolderGuard.RunAsync(status.Donation.Path, () =>
-            {
-                Directory.CreateDirectory(key.Folder);
-                FileFlusher.FlushFolder(Path.GetDirectoryName(key.Folder)!);
-            }, HungFolderGuard.SlowSeconds);
-            locals.SaveEntry(content.Entry);
-            var folder = await HungFolderGuard.RunAsync(
-                status.Donation.Path, () => locals.OpenFolder(content, key, status));
-            store.Models.Add(key, donation, []);
-            warnings.Clear(new ReplicaWarnings.FileIoProblem(key.Folder));
-            await locals.OnCreatedAsync(content, donation, key.Folder, stopping);
-            return folder;
-        }
-        catch (Exception e) when (e is IOException and not NodeStoreException or UnauthorizedAccessException)
-        {
-            warnings.SetFileError(key.Folder, $"{content.Entry.Model}: cannot create {key.Folder}", e);
-            return null;
-        }
     }
 }

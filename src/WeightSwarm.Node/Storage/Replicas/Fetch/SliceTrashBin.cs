@@ -17,7 +17,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Fetch;
 /// donated folder.
 /// </summary>
 internal sealed partial class SliceTrashBin(
-    NodeStore store, DonationLedger ledger, SwarmHandle swarm, ReplicaTable table, DonatedFolderCleaner eraser,
+    NodeStore store, DonationLedger ledger, SwarmHandle swarm, ReplicaTable table, DonatedFolderCleaner cleaner,
     ILogger<SliceTrashBin> log)
 {
     /// <summary>Moves a slice to the trash. Peers have already been told that this node no longer keeps it.</summary>
@@ -43,13 +43,11 @@ internal sealed partial class SliceTrashBin(
         if (!table.GetSliceState(model, slice).Held || table.Models[model] is not { InPlace: false } replica
             || replica.Moving.Contains(slice)) return;
         var folder = replica.GetFolder(slice);
-        if (!eraser.CanErase(folder)
+        if (!cleaner.CanErase(folder)
             || !store.Trash.Put(folder.Key, slice, SliceDeletionReason.Trim, copiesLeft: 1, unproven: false)) return;
-        // The model may have been reloaded, and the slice reported as held, since the core evicted it.
-        swarm.Post(new CoreInput.SliceLost(model, slice));
         replica.SetState(slice, SliceState.Trash);
         LogEvicted(replica.Entry.Model, slice);
-        await eraser.EraseAsync(replica, folder, SliceSet.Create([slice]), stopping);
+        await cleaner.EraseAsync(replica, folder, SliceSet.Create([slice]), stopping);
     }
 
     /// <summary>
@@ -87,11 +85,12 @@ internal sealed partial class SliceTrashBin(
         await EmptyLeftByOthersAsync(stopping);
         var trash = store.Trash.List();
         // A holder that died while this node was off or asleep seems to be online for the first minutes.
-        var knowsPeers = trash.Any(item => now - item.TrashedMs >= timings.TrashMs) && await swarm.QueryAsync(
-            core => core?.GetReachability(core.Now)?.AwakeMs >= 2 * timings.StartupQuietMs, stopping);
+        var knowsPeers = trash.Any(item => now - item.TrashedMs >= timings.TrashMs)
+            && await swarm.GetSnapshotAsync(stopping) is { } snapshot
+            && snapshot.GetReachability(snapshot.Now)?.AwakeMs >= 2 * timings.StartupQuietMs;
         foreach (var model in trash.GroupBy(t => t.Key))
         {
-            if (table.Find(model.Key) is not var (replica, folder) || !eraser.CanErase(folder)) continue;
+            if (table.Find(model.Key) is not var (replica, folder) || !cleaner.CanErase(folder)) continue;
             if (folder.Donation is not { } donation || !shortage.TryGetValue(donation, out var wanted)) continue;
             var isExpired = model.Any(item => now - item.TrashedMs >= timings.TrashMs);
             var onlyHere = isExpired ? await FindLastCopiesAsync(replica, knowsPeers, stopping) : SliceSet.Empty;
@@ -106,7 +105,7 @@ internal sealed partial class SliceTrashBin(
             shortage[donation] = wanted;
             // Let a fetch into the same folder finish first, unless the space is needed now.
             if (due.Count > 0 && (wanted > 0 || !replica.IsBusy))
-                await eraser.EraseAsync(replica, folder, SliceSet.Create(due), stopping);
+                await cleaner.EraseAsync(replica, folder, SliceSet.Create(due), stopping);
         }
     }
 
@@ -121,8 +120,9 @@ internal sealed partial class SliceTrashBin(
         {
             if (ledger.GetStatus(donation) is not { AcceptsSlices: true } status) return false;
             if (status.AvailableBytes >= bytes) return true;
-            if (table.Find(item.Key) is var (replica, folder) && folder.Donation == donation && eraser.CanErase(folder))
-                await eraser.EraseAsync(replica, folder, SliceSet.Create([item.Slice]), stopping);
+            if (table.Find(item.Key) is var (replica, folder) && folder.Donation == donation
+                && cleaner.CanErase(folder))
+                await cleaner.EraseAsync(replica, folder, SliceSet.Create([item.Slice]), stopping);
         }
         return ledger.GetStatus(donation) is { AcceptsSlices: true } last && last.AvailableBytes >= bytes;
     }
@@ -134,7 +134,6 @@ internal sealed partial class SliceTrashBin(
     {
         if (!store.Trash.Restore(replica.GetFolder(slice).Key, slice)) return false;
         replica.SetState(slice, SliceState.Held);
-        if (replica.IsShared) swarm.Post(new CoreInput.SliceVerified(replica.Entry.ModelId, slice));
         LogRestored(replica.Entry.Model, slice);
         return true;
     }
@@ -152,21 +151,20 @@ internal sealed partial class SliceTrashBin(
     private async Task EmptyDroppedAsync(Guid donation, CancellationToken stopping)
     {
         foreach (var (replica, folder) in table.ListFolders(donation))
-            if (replica.GetDroppedBytes(folder) > 0 && eraser.CanErase(folder) && table.IsCurrent(replica, folder))
-                await eraser.EraseAsync(
-                    replica, folder, replica.GetSlicesIn(folder, SliceSet.Create(replica.Dropped)), stopping);
+            if (replica.GetDroppedBytes(folder) > 0 && cleaner.CanErase(folder) && replica.IsLoadedFrom(folder))
+                await cleaner.EraseAsync(replica, folder, replica.GetSlicesIn(folder, replica.Dropped), stopping);
     }
 
     private async Task EmptyLeftByOthersAsync(CancellationToken stopping)
     {
         foreach (var (replica, folder) in table.ListFolders())
         {
-            if (folder.LeftByOthers.Count == 0 || replica.IsBusy || !replica.Moving.IsEmpty || !eraser.CanErase(folder)
-                || !table.IsCurrent(replica, folder)) continue;
+            if (folder.LeftByOthers.Count == 0 || replica.IsBusy || !replica.Moving.IsEmpty || !cleaner.CanErase(folder)
+                || !replica.IsLoadedFrom(folder)) continue;
             var slices = SliceSet.Create(folder.LeftByOthers.Except(store.Scrubs.ListSuspect(folder.Key)));
             folder.LeftByOthers.Clear();
             // In a folder that has not been scanned yet, these ranges may be unrecorded slices.
-            if (!slices.IsEmpty && !folder.Scan.IsFlagged) await eraser.EraseAsync(replica, folder, slices, stopping);
+            if (!slices.IsEmpty && !folder.Scan.IsFlagged) await cleaner.EraseAsync(replica, folder, slices, stopping);
         }
     }
 

@@ -1,5 +1,4 @@
 using WeightSwarm.Core.Cluster.Views;
-using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Origins;
@@ -14,8 +13,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Fetch;
 /// verified as from any peer, and the origin never counts as a replica.
 /// </summary>
 internal sealed class WebSeedFallbackManager(
-    SwarmHandle swarm, WebSeedRegistry origins, WebSeedProxyServer shim, TorrentEngineHost host,
-    SliceFetcher fetcher)
+    SwarmHandle swarm, WebSeedRegistry origins, WebSeedProxyServer proxy, TorrentEngineHost host)
 {
     private ImmutableSortedSet<Hash256> _usable = [];
     // The catalogue that _usable was derived from; default if it must be derived again.
@@ -29,9 +27,8 @@ internal sealed class WebSeedFallbackManager(
     /// </summary>
     public async Task PublishUsableAsync(CancellationToken stopping)
     {
-        var (models, timings) = await swarm.QueryAsync(
-            core => (core?.View?.Models ?? [], core?.Charter?.Policy.Timings ?? TimingProfile.Real), stopping);
-        origins.Timings = timings;
+        var models = (await swarm.GetViewAsync(stopping))?.Models ?? [];
+        origins.Timings = swarm.Timings;
         // Without a backoff, only a change in the catalogue can change the result.
         var hasBackoff = origins.HasBackoff;
         var isSame = !hasBackoff && HaveSameEntries(models, _models);
@@ -48,16 +45,15 @@ internal sealed class WebSeedFallbackManager(
     public async Task UpdateAsync(LocalReplica replica, CancellationToken stopping)
     {
         if (replica.Entry.Origin.Length == 0 || replica.InPlace) return;
-        replica.Origin ??= new WebSeedAttacher(origins, shim, host.Engine);
-        var (underReplicated, sourceless) = await swarm.QueryAsync(core => (
-            ModelSourceFinder.GetScarceSlices(core?.Snapshot, replica.Entry.ModelId),
-            ModelSourceFinder.GetSlicesWithoutSource(core?.Snapshot, replica.Entry.ModelId)), stopping);
+        replica.Origin ??= new WebSeedAttacher(origins, proxy, host.Engine);
+        var snapshot = await swarm.GetSnapshotAsync(stopping);
+        var underReplicated = ModelSourceFinder.GetScarceSlices(snapshot, replica.Entry.ModelId);
         var wanted = !replica.Stopped && replica.Wanted.Any(underReplicated.Contains);
         await replica.Origin.UpdateAsync(replica.Key, replica.Content, wanted, stopping);
         if (origins.IsUsable(replica.Entry)) return;
         // No source is left, so free the space for slices that can be fetched.
-        foreach (var slice in replica.Wanted.Where(s => sourceless.Contains(s) && !replica.Repairing.Contains(s)))
-            await fetcher.CancelFetchAsync(replica, slice, stopping);
+        var sourceless = ModelSourceFinder.GetSlicesWithoutSource(snapshot, replica.Entry.ModelId);
+        foreach (var slice in replica.Wanted.Where(sourceless.Contains)) replica.CancelFetch(slice);
     }
 
     private static bool HaveSameEntries(

@@ -17,17 +17,15 @@ namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 internal sealed record BlockedSliceDeletion(SliceDeletionReason Reason, SliceSet Slices);
 
 /// <summary>
-/// This node's data for one loaded model: its folders, the state of its slices and which pieces are present. Every
-/// slice is assigned to one folder, even a missing one, which would be fetched there.
+/// This node's data for one loaded model: its folders, its slices and which pieces are present. A change marks the
+/// model dirty, and <c>ReplicaSynchroniser</c> then brings the torrent engine and the planner up to date.
 /// </summary>
 internal sealed class LocalReplica(
-    ValidatedModelMetadata content, ImmutableArray<ReplicaFolder> folders, SliceStateMachine slices)
+    ValidatedModelMetadata content, ImmutableArray<ReplicaFolder> folders, ImmutableArray<LocalSlice> slices)
 {
-    private readonly ReplicaFolder[] _folderOfSlice = [.. Enumerable.Repeat(folders[0], content.Entry.Slices)];
-    // Slices whose fetch has started since loading. The engine may write to them even after a cancellation.
-    private readonly HashSet<int> _fetched = [];
-    // The sequence number of each slice's last repair.
-    private readonly Dictionary<int, int> _lastRepair = [];
+    // The slices in each state, so that readers need not visit every slice.
+    private readonly SliceSet[] _byState =
+        [.. Enum.GetValues<SliceState>().Select(state => Select(slices, slice => slice.State == state))];
     private volatile int _repairs;
 
     /// <summary>
@@ -40,13 +38,27 @@ internal sealed class LocalReplica(
     /// <summary>The model's subfolders in donated folders, or else the one folder of the user's own files.</summary>
     public ImmutableArray<ReplicaFolder> Folders { get; private set; } = folders;
 
+    public ImmutableArray<LocalSlice> Slices => slices;
+
+    /// <summary>The table that the model is loaded in; null before and afterwards.</summary>
+    public ReplicaTable? Table { private get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    /// <summary>False once the model is unloaded, even if it was loaded again as another object. Thread-safe.</summary>
+    public bool IsLoaded => Table is not null;
+
     public bool InPlace => Folders[0].Donation is null;
 
     /// <summary>The fingerprints of the user's own files when they were hashed; empty in a donated folder.</summary>
     public ImmutableArray<UserFileFingerprint> Files { get; set; } = [];
 
-    /// <summary>Whether the torrent must be added to the engine again because a slice changed folders.</summary>
-    public bool NeedsReload { get; set; }
+    /// <summary>
+    /// Whether the torrent must be added to the engine again, which is the only way to tell it that pieces were found
+    /// or that a slice changed folders.
+    /// </summary>
+    public bool NeedsReload { get; set => Set(ref field, value); }
+
+    /// <summary>Whether a torrent that a file error has stopped must be restarted now.</summary>
+    public bool NeedsRestart { get; set => Set(ref field, value); }
 
     /// <summary>When to restart the torrent after a file error, in monotonic ms; null if it is running.</summary>
     public long? RestartAtMs { get; set; }
@@ -94,45 +106,28 @@ internal sealed class LocalReplica(
     /// <summary>Attaches the model's download origin to the torrent as a web seed; null until first needed.</summary>
     public WebSeedAttacher? Origin { get; set; }
 
-    public LocalPieceTracker Pieces { get; } = new(content.Entry, slices.GetSlices(SliceState.Held));
+    public LocalPieceTracker Pieces { get; } =
+        new(content.Entry, Select(slices, slice => slice.State == SliceState.Held));
 
     /// <summary>Tracks when to retry peers that sent a corrupt piece.</summary>
     public TorrentPeerUnbanScheduler Bans { get; } = new();
 
-    /// <summary>Space reserved for slices that are being scanned, fetched or flushed.</summary>
-    public SortedDictionary<int, SpaceReservation> Reserved { get; } = [];
-
-    /// <summary>
-    /// Slices with data that the donated folder's usage already includes: leftovers of an earlier fetch, or files
-    /// shared with another model.
-    /// </summary>
-    public HashSet<int> PartlyCounted { get; } = [];
-
-    /// <summary>Incomplete slices that the planner no longer wants. Their data may be deleted to free space.</summary>
-    public HashSet<int> Dropped { get; } = [];
-
-    /// <summary>
-    /// Slices that need re-verification because corruption was found in a file that is hard-linked with another model.
-    /// </summary>
-    public HashSet<int> SuspectViaSharedFile { get; } = [];
-
     /// <summary>Whether the model has been deduplicated against other models since its last slice arrived.</summary>
     public bool IsDeduplicated { get; set; }
 
-    public SliceSet Held => slices.GetSlices(SliceState.Held);
+    public SliceSet Held => GetSlices(SliceState.Held);
 
-    public SliceSet Trash => slices.GetSlices(SliceState.Trash);
+    public SliceSet Trash => GetSlices(SliceState.Trash);
 
-    public SliceSet Suspect => slices.GetSlices(SliceState.Suspect);
+    public SliceSet Suspect => GetSlices(SliceState.Suspect);
 
-    public SliceSet Scanning => slices.GetSlices(SliceState.Scanning);
+    public SliceSet Scanning => GetSlices(SliceState.Scanning);
 
-    public SliceSet Fetching => slices.GetSlices(SliceState.Fetching);
+    public SliceSet Fetching => GetSlices(SliceState.Fetching);
 
-    public SliceSet Flushing => slices.GetSlices(SliceState.Flushing);
+    public SliceSet Flushing => GetSlices(SliceState.Flushing);
 
-    public SliceSet NotMissing =>
-        SliceSet.Create(Enumerable.Range(0, Entry.Slices).Where(slice => slices[slice] != SliceState.Missing));
+    public SliceSet NotMissing => Select(slices, slice => slice.State != SliceState.Missing);
 
     /// <summary>The slices that were completely written: held, in the trash, suspect or being flushed.</summary>
     public SliceSet Stored => SliceSet.Create([.. Held.Slices, .. Trash.Slices, .. Suspect.Slices, .. Flushing.Slices]);
@@ -146,22 +141,20 @@ internal sealed class LocalReplica(
     /// <summary>
     /// Whether the model needs no periodic work: it has no fetch or web seed, and its v1 torrent is up to date.
     /// </summary>
-    public bool IsSettled => !IsBusy && V1Held.Equals(Held) && Origin is not { IsAttached: true };
+    public bool IsSettled => !IsBusy && !NeedsReload && V1Held.Equals(Held) && Origin is not { IsAttached: true };
 
-    /// <summary>
-    /// Slices that were found corrupt, and whose bad pieces are being fetched or flushed. The planner cannot cancel a
-    /// repair, because most of the data is already present.
-    /// </summary>
-    public SliceSet Repairing { get; private set; } = SliceSet.Empty;
+    public SliceSet Repairing => IsBusy ? Select(slices, slice => slice.IsRepairing) : SliceSet.Empty;
 
-    /// <summary>
-    /// Slices that may already have pieces on disk that this node has no record of. The disk is checked for those
-    /// pieces before such a slice is downloaded.
-    /// </summary>
-    public SliceSet Unscanned { get; set; } = SliceSet.Empty;
+    public SliceSet Reserved =>
+        MayHaveFetches ? Select(slices, slice => slice.Reservation is not null) : SliceSet.Empty;
 
-    /// <summary>The slices currently being scanned; null if no scan is running.</summary>
-    public SliceSet? BeingScanned { get; set; }
+    public SliceSet Dropped => MayHaveFetches ? Select(slices, slice => slice.IsDropped) : SliceSet.Empty;
+
+    // Spares every poll a pass over the slices of complete models, and of those that this run has not fetched.
+    private bool MayHaveFetches { get => field && Held.Count < slices.Length; set; }
+
+    /// <summary>Whether a scan for leftover pieces is running. Slices requested meanwhile wait for the next.</summary>
+    public bool IsScanRunning { get; set => Set(ref field, value); }
 
     /// <summary>The slices that are being copied to <see cref="MoveTarget"/>.</summary>
     public SliceSet Moving { get; private set; } = SliceSet.Empty;
@@ -172,10 +165,16 @@ internal sealed class LocalReplica(
     public Lock WriteLock { get; } = new();
 
     /// <summary>The state of a slice. Thread-safe.</summary>
-    public SliceState this[int slice] => slices[slice];
+    public SliceState this[int slice] => slices[slice].State;
+
+    /// <summary>Returns the slices in a state. Thread-safe.</summary>
+    public SliceSet GetSlices(SliceState state) => Volatile.Read(ref _byState[(int)state]);
+
+    /// <summary>Whether the model is loaded and still has this folder. Thread-safe.</summary>
+    public bool IsLoadedFrom(ReplicaFolder folder) => IsLoaded && Folders.Contains(folder);
 
     /// <summary>Returns the folder that a slice is assigned to. Thread-safe.</summary>
-    public ReplicaFolder GetFolder(int slice) => Volatile.Read(ref _folderOfSlice[slice]);
+    public ReplicaFolder GetFolder(int slice) => slices[slice].Folder;
 
     /// <summary>Returns those of the given slices that are assigned to a folder. Thread-safe.</summary>
     public SliceSet GetSlicesIn(ReplicaFolder folder, SliceSet given) => Folders is [var only] && only == folder
@@ -185,16 +184,17 @@ internal sealed class LocalReplica(
     /// Assigns a slice to another folder. If the slice is missing or still downloading, the pieces already downloaded
     /// to the old folder are forgotten.
     /// </summary>
-    public void SetFolder(int slice, ReplicaFolder folder)
+    public void SetFolder(int index, ReplicaFolder folder)
     {
-        if (GetFolder(slice) == folder) return;
-        lock (WriteLock) Volatile.Write(ref _folderOfSlice[slice], folder);
+        var slice = slices[index];
+        if (slice.Folder == folder) return;
+        lock (WriteLock) slice.Folder = folder;
         NeedsReload = true;
-        folder.Unfreed.Remove(slice);
-        if (folder.Duplicates.Contains(slice)) folder.Duplicates = folder.Duplicates.Without(slice);
-        if (slices[slice] is not (SliceState.Missing or SliceState.Fetching)) return;
-        Pieces.Forget(SliceSet.Create([slice]));
-        Dropped.Remove(slice);
+        folder.Unfreed.Remove(index);
+        if (folder.Duplicates.Contains(index)) folder.Duplicates = folder.Duplicates.Without(index);
+        if (slice.State is not (SliceState.Missing or SliceState.Fetching)) return;
+        Pieces.Forget(SliceSet.Create([index]));
+        slice.IsDropped = false;
     }
 
     public void AddFolder(ReplicaFolder folder) => Folders = Folders.Add(folder);
@@ -220,10 +220,10 @@ internal sealed class LocalReplica(
     /// writing it. Outside <see cref="LocalReplicaEventLoop"/>, hold <see cref="WriteLock"/>.
     /// </summary>
     public bool IsUnwritten(ReplicaFolder folder, int slice) => !(folder == MoveTarget && Moving.Contains(slice))
-        && (GetFolder(slice) != folder || slices[slice] == SliceState.Missing && !_fetched.Contains(slice));
+        && (GetFolder(slice) != folder || this[slice] == SliceState.Missing && !slices[slice].WasFetched);
 
     /// <summary>Whether a slice is missing and has no pieces that a later fetch could reuse.</summary>
-    public bool HasNoKnownData(int slice) => slices[slice] == SliceState.Missing && Pieces.GetPercent(slice) == 0
+    public bool HasNoKnownData(int slice) => this[slice] == SliceState.Missing && Pieces.GetPercent(slice) == 0
         && !GetFolder(slice).Partial.Contains(slice);
 
     /// <summary>
@@ -234,42 +234,50 @@ internal sealed class LocalReplica(
         !InPlace && Trash.IsEmpty && others.Count > Held.Count && Held.Slices.All(others.Contains);
 
     /// <summary>Estimates the bytes already downloaded for the <see cref="Dropped"/> slices in a folder.</summary>
-    public long GetDroppedBytes(ReplicaFolder folder) => Dropped.Where(slice => GetFolder(slice) == folder)
+    public long GetDroppedBytes(ReplicaFolder folder) => GetSlicesIn(folder, Dropped).Slices
         .Sum(slice => Entry.GetSliceBytes(slice) * Pieces.GetPercent(slice) / 100);
 
-    /// <exception cref="InvalidOperationException">The transition is not allowed.</exception>
-    public void SetState(int slice, SliceState to)
+    /// <exception cref="InvalidOperationException">The transition is not allowed. That is a bug, and stops the daemon
+    /// before it can do harm.</exception>
+    public void SetState(int index, SliceState to)
     {
-        var from = slices[slice];
+        var (slice, from) = (slices[index], this[index]);
+        if (!LocalSlice.CanTransition(from, to))
+            throw new InvalidOperationException(
+                $"{Entry.Model}: slice {index} cannot change state from {from} to {to}");
         if (to is SliceState.Scanning or SliceState.Fetching)
-            lock (WriteLock) _fetched.Add(slice);
-        slices.SetState(slice, to);
-        if (to != SliceState.Missing)
-        {
-            Dropped.Remove(slice);
-            GetFolder(slice).Unfreed.Remove(slice);
-        }
-        GetFolder(slice).LeftByOthers.Remove(slice);
-        if (to is SliceState.Held or SliceState.Missing) SuspectViaSharedFile.Remove(slice);
+            lock (WriteLock) slice.WasFetched = MayHaveFetches = true;
+        var isRepaired = to == SliceState.Held && slice.IsRepairing;
+        slice.Enter(to);
+        Volatile.Write(ref _byState[(int)to], GetSlices(to).With(index));
+        Volatile.Write(ref _byState[(int)from], GetSlices(from).Without(index));
+        if (isRepaired) slice.LastRepair = ++_repairs;
         if (to == SliceState.Held) IsDeduplicated = false;
-        if (to == SliceState.Held && Repairing.Contains(slice)) _lastRepair[slice] = ++_repairs;
-        if (from == SliceState.Scanning) BeingScanned = BeingScanned?.Without(slice);
-        // After an unfinished scan or flush, the data on disk is unknown.
-        if (to == SliceState.Scanning) Unscanned = Unscanned.Without(slice);
-        else if (to == SliceState.Missing && from is SliceState.Scanning or SliceState.Flushing)
-            Unscanned = Unscanned.With(slice);
-        if (to is not (SliceState.Fetching or SliceState.Flushing)) Repairing = Repairing.Without(slice);
+        if (to == SliceState.Missing) EndReservation(slice);
+        MarkDirty();
     }
 
-    /// <summary>Starts fetching the corrupt pieces of a suspect slice.</summary>
-    public void StartRepair(int slice)
+    /// <summary>
+    /// Cancels a fetch, unless it is a repair. Its partial data may then be deleted, except if this node once stored
+    /// the whole slice: that may be the only copy left.
+    /// </summary>
+    public void CancelFetch(int index)
     {
-        SetState(slice, SliceState.Fetching);
-        Repairing = Repairing.With(slice);
+        if (slices[index] is not { State: SliceState.Scanning or SliceState.Fetching, IsRepairing: false } slice)
+            return;
+        SetState(index, SliceState.Missing);
+        slice.IsDropped = !(slice.WasSuspect || slice.Folder.Scan.IsPending || slice.Folder.Partial.Contains(index));
     }
 
-    /// <summary>Turns all repairs into ordinary fetches, which the planner may cancel.</summary>
-    public void ConvertRepairsToFetches() => Repairing = SliceSet.Empty;
+    /// <summary>Gives up a slice's reserved space. It is freed once its partial data has been measured.</summary>
+    public void EndReservation(LocalSlice slice)
+    {
+        if (slice.Reservation is not { } reservation) return;
+        (slice.Reservation, slice.IsPartlyCounted) = (null, true);
+        Table!.EndedReservations.Add(reservation);
+    }
+
+    public void MarkDirty() => Table?.Dirty.Add(Entry.ModelId);
 
     /// <summary>Returns the on-disk state of one of the model's folders. Thread-safe.</summary>
     public StoredModelSnapshot GetSnapshot(ReplicaFolder folder) => new(
@@ -296,15 +304,23 @@ internal sealed class LocalReplica(
         InPlace ? folder.Key.Folder : Path.Combine(folder.SaveFolder, Content.Metainfo.Name);
 
     /// <summary>Whether the slice was repaired after this verification started, making its result stale.</summary>
-    public bool WasRepairedSince(SliceVerificationResult finding) =>
-        _lastRepair.GetValueOrDefault(finding.Slice) > finding.Repairs;
+    public bool WasRepairedSince(SliceVerificationResult finding) => slices[finding.Slice].LastRepair > finding.Repairs;
 
     /// <summary>
-    /// Returns the BitTorrent download priority of each piece: 1 if its slice is stored or being fetched, otherwise 0.
-    /// Corrupt slices are not downloaded again while any slice is awaiting re-verification.
+    /// Whether the engine should have a slice's pieces. Repairs wait while any slice is suspect, because the model is
+    /// re-added to the engine after each of those is verified, which drops in-flight pieces.
     /// </summary>
-    public byte[] GetPriorities() => MapPieces(slice => slices[slice] is SliceState.Held or SliceState.Flushing
-        || slices[slice] == SliceState.Fetching && ShouldRequest(slice) ? (byte)1 : (byte)0);
+    public bool NeedsPieces(LocalSlice slice) => slice.State is SliceState.Held or SliceState.Flushing
+        || slice.State == SliceState.Fetching && (Suspect.IsEmpty || !slice.IsRepairing);
+
+    /// <summary>Returns the BitTorrent download priority of each piece: 1 if it is needed, otherwise 0.</summary>
+    public byte[] GetPriorities() => MapPieces(slice => NeedsPieces(slices[slice]) ? (byte)1 : (byte)0);
+
+    /// <summary>Records that the engine has accepted the current priorities.</summary>
+    public void OnPrioritised()
+    {
+        foreach (var slice in slices) slice.IsPrioritised = NeedsPieces(slice);
+    }
 
     /// <summary>Returns one flag per piece, set if its slice is held or in the trash.</summary>
     public bool[] GetVerifiedPieces() => LocalPieceTracker.CreateMask(Entry, Held.Slices.Concat(Trash.Slices));
@@ -336,6 +352,12 @@ internal sealed class LocalReplica(
         return values;
     }
 
-    // The model is re-added to the engine after each suspect slice is verified, which drops in-flight pieces.
-    private bool ShouldRequest(int slice) => Suspect.IsEmpty || !Repairing.Contains(slice);
+    private static SliceSet Select(ImmutableArray<LocalSlice> all, Func<LocalSlice, bool> match) =>
+        all.Any(match) ? SliceSet.Create(all.Where(match).Select(slice => slice.Index)) : SliceSet.Empty;
+
+    private void Set(ref bool flag, bool value)
+    {
+        if (flag != value) MarkDirty();
+        flag = value;
+    }
 }

@@ -25,14 +25,29 @@ internal sealed class ReplicaTable
     /// <summary>For each model, its folders that failed to load.</summary>
     internal ConcurrentDictionary<Hash256, ImmutableArray<UnavailableFolder>> Unavailable { get; } = new();
 
-    /// <summary>
-    /// Whether the given replica object is still the loaded one. The model may have been unloaded and reloaded since
-    /// work on it started.
-    /// </summary>
-    internal bool IsCurrent(LocalReplica replica) => Models.GetValueOrDefault(replica.Entry.ModelId) == replica;
+    /// <summary>The models, loaded or not, that have changed since they were last synchronised. Loop only.</summary>
+    internal HashSet<Hash256> Dirty { get; } = [];
 
-    internal bool IsCurrent(LocalReplica replica, ReplicaFolder folder) =>
-        IsCurrent(replica) && replica.Folders.Contains(folder);
+    /// <summary>Reservations of stopped fetches whose data on disk has not been counted yet. Loop only.</summary>
+    internal List<SpaceReservation> EndedReservations { get; } = [];
+
+    internal void Add(LocalReplica replica)
+    {
+        (replica.Table, Models[replica.Entry.ModelId]) = (this, replica);
+        replica.MarkDirty();
+    }
+
+    /// <summary>Removes a model whose files the engine has closed. Does nothing if it is not loaded.</summary>
+    internal void Remove(LocalReplica replica)
+    {
+        if (!Models.TryRemove(KeyValuePair.Create(replica.Entry.ModelId, replica))) return;
+        foreach (var slice in replica.Slices) replica.EndReservation(slice);
+        replica.Origin?.Dispose();
+        replica.MarkDirty();
+        replica.Table = null;
+    }
+
+    internal bool IsCurrent(LocalReplica replica, ReplicaFolder folder) => Find(folder.Key) == (replica, folder);
 
     internal (LocalReplica Replica, ReplicaFolder Folder)? Find(LocalModelKey key) =>
         Models.GetValueOrDefault(key.Model) is { } replica
@@ -108,7 +123,7 @@ internal sealed class ReplicaTable
     /// <summary>Returns a donated folder's reclaimable bytes: its trash and data from cancelled fetches.</summary>
     public long GetReclaimableBytes(Guid donation) =>
         FindFolders((replica, folder) =>
-                (!replica.Trash.IsEmpty || replica.Dropped.Count > 0) && folder.Donation == donation)
+                (!replica.Trash.IsEmpty || !replica.Dropped.IsEmpty) && folder.Donation == donation)
             .Sum(each => each.Replica.GetDroppedBytes(each.Folder)
                 + each.Replica.GetSlicesIn(each.Folder, each.Replica.Trash).Slices
                     .Sum(each.Replica.Entry.GetSliceBytes));

@@ -7,7 +7,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 /// needed because loading a model reports every piece, up to a million per terabyte, while the consumer is busy loading
 /// the next model. Thread-safe.
 /// </summary>
-internal sealed record VerifiedPieceBatch(PieceVerified First) : ReplicaWorkQueue.WorkItem
+internal sealed record VerifiedPieceBatch(PieceVerified First)
 {
     private readonly Lock _lock = new();
     private int _count = 1;

@@ -22,11 +22,6 @@ internal sealed partial class ChangedFileVerifier(
     private readonly Dictionary<LocalModelKey, Dictionary<string, UserFileFingerprint>> _different = [];
     private Task _last = Task.CompletedTask;
 
-    /// <summary>The files that passed and failed verification, each with its metadata from before the read.</summary>
-    internal sealed record FilesVerified(
-        LocalModelKey Key, string Model, List<UserFileFingerprint> Same, List<UserFileFingerprint> Different)
-        : ReplicaWorkQueue.WorkItem;
-
     public bool IsRunning(Hash256? model) => _running.Any(key => model is null || key.Model == model);
 
     /// <summary>
@@ -41,42 +36,41 @@ internal sealed partial class ChangedFileVerifier(
 
     /// <summary>
     /// Starts hashing the files for which <see cref="IsUndecided"/> is true, unless the folder is already being read.
-    /// Folders are read one at a time.
+    /// Folders are read one at a time. <paramref name="onVerified"/> runs on the loop, with whether any file is intact.
     /// </summary>
     public void Start(
-        ValidatedModelMetadata content, LocalModelKey key, IEnumerable<FileChange> changes, CancellationToken stopping)
+        ValidatedModelMetadata content, LocalModelKey key, IEnumerable<FileChange> changes, Func<bool, Task> onVerified,
+        CancellationToken stopping)
     {
         var stamps = changes.Where(change => IsUndecided(key, change)).Select(change => change.SameSizeStamp!).ToList();
         if (stamps.Count == 0 || !_running.Add(key)) return;
         var previous = _last;
         var task = VerifyAsync();
         _last = task;
-        queue.RunInBackground(() => task);
+        queue.Watch(task, same => onVerified(Save(key, content.Entry.Model, stamps, same)));
 
-        async Task<ReplicaWorkQueue.WorkItem?> VerifyAsync()
+        async Task<List<UserFileFingerprint>?> VerifyAsync()
         {
             await previous;
             using var thread = new DiskReaderThread("reverify", idle: false);
             var reading = thread.RunAsync(() => FindSame(content, key, stamps, stopping));
-            var same = await HungFolderGuard.WaitAsync(InPlaceModelFiles.GetDisk(key.Folder, [.. stamps]), reading)
+            return await HungFolderGuard.WaitAsync(InPlaceModelFiles.GetDisk(key.Folder, [.. stamps]), reading)
                 ? await reading : null;
-            return new FilesVerified(
-                key, content.Entry.Model, same ?? [], same is null ? [] : [.. stamps.Except(same)]);
         }
     }
 
-    /// <summary>Stores the new timestamps and inode numbers of the files whose contents are unchanged.</summary>
-    public void OnCompleted(FilesVerified completed)
+    /// <summary>Stores the new timestamps and inode numbers of the unchanged files; false if there are none.</summary>
+    private bool Save(LocalModelKey key, string model, List<UserFileFingerprint> read, List<UserFileFingerprint>? same)
     {
-        var key = completed.Key;
         _running.Remove(key);
-        if (store.Models.Find(key) is not { InPlace: true } local) return;
+        if (same is null || store.Models.Find(key) is not { InPlace: true } local) return false;
         if (!_different.TryGetValue(key, out var different)) _different[key] = different = [];
-        foreach (var stamp in completed.Different) different[stamp.Path] = stamp;
-        if (completed.Same.Count == 0) return;
-        var same = completed.Same.ToDictionary(stamp => stamp.Path);
-        store.Models.SaveFiles(key, local.Files.Select(file => same.GetValueOrDefault(file.Path, file)));
-        LogUnchanged(completed.Model, same.Count, key.Folder);
+        foreach (var stamp in read.Except(same)) different[stamp.Path] = stamp;
+        if (same.Count == 0) return false;
+        var byPath = same.ToDictionary(stamp => stamp.Path);
+        store.Models.SaveFiles(key, local.Files.Select(file => byPath.GetValueOrDefault(file.Path, file)));
+        LogUnchanged(model, same.Count, key.Folder);
+        return true;
     }
 
     /// <summary>

@@ -16,8 +16,8 @@ namespace WeightSwarm.Node.Storage.Replicas.InPlace;
 /// </summary>
 internal sealed partial class InPlaceModelSeeder(
     NodeStore store, StateFolder state, ReplicaWorkQueue queue, ReplicaTable table, ReplicaWarnings warnings,
-    StoredSliceTracker holdings, ModelTorrentManager torrents, LocalModelSeeder locals,
-    UnchangedContentDetector recogniser, ChangedFileVerifier verifier, UserFileChangeTracker findings,
+    StoredSliceTracker tracker, ReplicaReporter reporter, ModelTorrentManager torrents,
+    UnchangedContentDetector detector, ChangedFileVerifier verifier, UserFileChangeTracker findings,
     ILogger<InPlaceModelSeeder> log)
 {
     private const int MaxListed = 5;
@@ -31,28 +31,28 @@ internal sealed partial class InPlaceModelSeeder(
     {
         var entry = adopt.Content.Entry;
         var key = new LocalModelKey(entry.ModelId, adopt.SourceFolder);
-        holdings.PublishAdded(entry.ModelId);
+        reporter.ReportAdded(entry.ModelId);
         if (table.Models.TryGetValue(entry.ModelId, out var known))
         {
             if (known.Folders[0].Key != key && known.Held.Count == entry.Slices
                 && InPlaceModelFiles.FindChanges(known.Folders[0].Key.Folder, known.Files).IsEmpty) return;
             if (!known.InPlace && adopt.Slices.Count < entry.Slices)
                 throw new IOException($"{entry.Model} is already stored in a local donated folder");
-            await torrents.UnloadAsync(known, stopping);
+            await torrents.UnloadAsync(entry.ModelId, stopping);
         }
         _changed.Remove(entry.ModelId);
         ForgetOldLocations(key);
-        locals.SaveEntry(entry);
+        tracker.SaveEntry(entry);
         store.Models.Add(key, donation: null, adopt.Files);
         store.Unshared.Remove(entry.ModelId);
         foreach (var slice in adopt.Slices.Slices) store.Models.MarkSliceVerified(key, slice);
-        foreach (var slice in store.Scrubs.ListSuspect(key)) holdings.ClearSuspect(key, slice);
+        foreach (var slice in store.Scrubs.ListSuspect(key)) tracker.ClearSuspect(key, slice);
         findings.Set(key, []);
         warnings.Clear(new ReplicaWarnings.FileIoProblem(key.Folder));
         await ServeUnchangedAsync(
             adopt.Content, new LocalModelFolder(key, Donation: null, adopt.Slices, adopt.Files), [], adopt.Slices,
             stopping);
-        await holdings.PublishUnavailableAsync(entry, SliceSet.Empty, adopt.Slices, inPlace: true, stopping);
+        await reporter.SetUnavailableAsync(entry, SliceSet.Empty, inPlace: true, stopping);
         queue.SignalInPlace();
     }
 
@@ -66,16 +66,16 @@ internal sealed partial class InPlaceModelSeeder(
                 throw new VolumeNotRespondingException(InPlaceModelFiles.GetDisk(local.Key.Folder, local.Files));
         if (table.Models.TryGetValue(model, out var known) && known.InPlace)
         {
-            holdings.PublishDropped(model);
-            await torrents.UnloadAsync(known, stopping);
+            reporter.Drop(model);
+            await torrents.UnloadAsync(model, stopping);
         }
         // Files that were being verified again are still advertised as away.
-        if (_changed.Remove(model) && !table.Models.ContainsKey(model)) holdings.PublishDropped(model);
+        if (_changed.Remove(model) && !table.Models.ContainsKey(model)) reporter.Drop(model);
         // Remove the links first: after a crash, UnrecordedReplicaFinder would add their target again.
         InPlaceModelFiles.Unlink(InPlaceModelFiles.GetSaveFolder(state, model));
         foreach (var local in store.Models.ListFolders(model).Where(m => m.InPlace))
         {
-            locals.Forget(local.Key);
+            store.ForgetFolder(local.Key);
             warnings.Clear(new ReplicaWarnings.FileIoProblem(local.Key.Folder));
             ModelSymlinkFolders.Remove(state, local.Key.Folder);
         }
@@ -86,15 +86,15 @@ internal sealed partial class InPlaceModelSeeder(
     public async Task ResumeAsync(ValidatedModelMetadata content, LocalModelFolder local, CancellationToken stopping)
     {
         if (table.Models.ContainsKey(local.Key.Model) || HasNothingToLoad(local.Verified, local.Key)) return;
-        local = await recogniser.RecogniseAsync(content, local, stopping);
+        local = await detector.RecogniseAsync(content, local, stopping);
         var changes = DetectChanges(local);
         var served = GetUnchangedSlices(content, local.Verified, changes);
         await ServeUnchangedAsync(content, local, changes, served, stopping);
         await ReportChangesAsync(content, local, changes, served, stopping);
+        reporter.ReportHolding(local.Key.Model);
         // The network still has the holding that the last run advertised.
-        holdings.PublishLost(
-            local.Key.Model,
-            local.Verified.Slices.Except(served.Slices).Except(holdings.GetUnavailable(local.Key.Model).Slices));
+        reporter.Withdraw(
+            local.Key.Model, local.Verified.Except(served).Except(reporter.GetUnavailable(local.Key.Model)));
     }
 
     /// <summary>
@@ -104,19 +104,18 @@ internal sealed partial class InPlaceModelSeeder(
     public Task CheckAsync(LocalModelKey key, CancellationToken stopping) =>
         CheckAsync(key, rereadsDamaged: false, stopping);
 
-    /// <summary>Checks the user's model files for changes, and re-reads those that failed verification.</summary>
-    public Task RecheckAsync(LocalModelKey key, CancellationToken stopping)
+    /// <summary>Checks the files of one model (null: all), and re-reads those that failed verification.</summary>
+    public async Task RecheckAsync(Hash256? only, CancellationToken stopping)
     {
-        verifier.Reset(key);
-        return CheckAsync(key, rereadsDamaged: true, stopping);
+        foreach (var local in store.Models.List().Where(m => m.InPlace && (only is null || m.Key.Model == only)))
+        {
+            verifier.Reset(local.Key);
+            await CheckAsync(local.Key, rereadsDamaged: true, stopping);
+        }
     }
 
-    /// <summary>Serves the files whose timestamps changed but whose contents turned out to be the same.</summary>
-    public Task OnVerifiedAsync(ChangedFileVerifier.FilesVerified completed, CancellationToken stopping)
-    {
-        verifier.OnCompleted(completed);
-        return CheckAsync(completed.Key, rereadsDamaged: completed.Same.Count > 0, stopping);
-    }
+    /// <summary>Whether changed files of a model (null: any) are being read.</summary>
+    public bool IsVerifying(Hash256? only) => verifier.IsRunning(only);
 
     private async Task CheckAsync(LocalModelKey key, bool rereadsDamaged, CancellationToken stopping)
     {
@@ -128,14 +127,14 @@ internal sealed partial class InPlaceModelSeeder(
         // While the files were unavailable, this node may have started another replica in a donated folder.
         var other = known?.Folders[0].Key == key ? null : known;
         if (other is not null && !other.IsSupersededBy(local.Verified)) return;
-        local = await recogniser.RecogniseAsync(content, local, stopping);
+        local = await detector.RecogniseAsync(content, local, stopping);
         if (other is not null)
         {
             var changes = DetectChanges(local);
-            verifier.Start(content, key, changes, stopping);
+            verifier.Start(content, key, changes, hasIntact => CheckAsync(key, hasIntact, stopping), stopping);
             if (!other.IsSupersededBy(GetUnchangedSlices(content, local.Verified, changes))) return;
-            holdings.PublishLost(key.Model, other.Held.Slices);
-            await torrents.CancelAndUnloadAsync(other, stopping);
+            reporter.Withdraw(key.Model, other.Held);
+            await torrents.UnloadAsync(key.Model, stopping);
         }
         await SyncWithFilesAsync(content, local, rereadsDamaged, stopping);
     }
@@ -146,10 +145,9 @@ internal sealed partial class InPlaceModelSeeder(
     /// </summary>
     public async Task<bool> IsCausedByOwnerAsync(LocalReplica replica, string? file, CancellationToken stopping)
     {
-        if (!replica.InPlace) return false;
         var key = replica.Folders[0].Key;
         await CheckAsync(key, stopping);
-        if (!table.IsCurrent(replica)) return true;
+        if (!replica.IsLoaded) return true;
         return file is not null && InPlaceModelFiles.FindChanges(key.Folder, replica.Files)
             .Any(change => file.EndsWith($"/{change.Path}", StringComparison.Ordinal));
     }
@@ -170,8 +168,8 @@ internal sealed partial class InPlaceModelSeeder(
         // Notify the network before the engine closes the files.
         if (known is not null)
         {
-            holdings.PublishLost(key.Model, known.Held.Slices.Except(served.Slices).Except(away.Slices));
-            await torrents.UnloadAsync(known, stopping);
+            reporter.Withdraw(key.Model, known.Held.Except(served).Except(away));
+            await torrents.UnloadAsync(key.Model, stopping);
         }
         try
         {
@@ -179,7 +177,6 @@ internal sealed partial class InPlaceModelSeeder(
         }
         catch (Exception e) when (e is TorrentEngineException or IOException or UnauthorizedAccessException)
         {
-            holdings.PublishLost(key.Model, served.Slices);
             _changed[key.Model] = content;
             warnings.Set(new ReplicaWarnings.FileIoProblem(key.Folder),
                 $"{content.Entry.Model}: no longer served from {key.Folder}: {e.Message}",
@@ -197,14 +194,13 @@ internal sealed partial class InPlaceModelSeeder(
     {
         var certain = changes.RemoveAll(change => verifier.IsUndecided(local.Key, change));
         if (!certain.IsEmpty || changes.IsEmpty) UpdateWarning(content.Entry, local, certain);
-        verifier.Start(content, local.Key, changes, stopping);
+        verifier.Start(content, local.Key, changes, hasIntact => CheckAsync(local.Key, hasIntact, stopping), stopping);
         certain = certain.RemoveAll(change => change.IsHung);
         // A model has one set of away slices, which belongs to its donated folders if it has any.
         var isDonated = store.Models.ListFolders(local.Key.Model).Any(folder => !folder.InPlace);
-        var away = isDonated ? SliceSet.Empty
-            : SliceSet.Create(GetUnchangedSlices(content, local.Verified, certain).Slices.Except(served.Slices));
+        var away = isDonated ? SliceSet.Empty : GetUnchangedSlices(content, local.Verified, certain).Except(served);
         if (!isDonated || !served.IsEmpty)
-            await holdings.PublishUnavailableAsync(content.Entry, away, served, inPlace: true, stopping);
+            await reporter.SetUnavailableAsync(content.Entry, away, inPlace: true, stopping);
         return away;
     }
 
@@ -246,7 +242,37 @@ internal sealed partial class InPlaceModelSeeder(
             await HungFolderGuard.RunAsync(
                 InPlaceModelFiles.GetDisk(local.Key.Folder, local.Files), () => InPlaceModelFiles.LinkUnchanged(
                     content.Metainfo, local.Key.Folder, InPlaceModelFiles.GetUnchangedFolder(state, model), unchanged));
-        await locals.ServeInPlaceAsync(content, local with { Verified = served }, isComplete, stopping);
+        await LoadAsync(content, local with { Verified = served }, isComplete, stopping);
+    }
+
+    /// <summary>
+    /// Serves the verified slices of the user's own files. <paramref name="isComplete"/> is false if some files have
+    /// changed; the torrent engine then sees only the unchanged files.
+    /// </summary>
+    /// <exception cref="TorrentEngineException">The engine rejected the model.</exception>
+    private Task LoadAsync(
+        ValidatedModelMetadata content, LocalModelFolder local, bool isComplete, CancellationToken stopping)
+    {
+        var key = local.Key;
+        var saveFolder = InPlaceModelFiles.GetSaveFolder(state, key.Model);
+        var disk = InPlaceModelFiles.GetDisk(key.Folder, local.Files);
+        var volume = HungFolderGuard.Run(disk, () =>
+        {
+            InPlaceModelFiles.Link(content.Metainfo, key.Folder, saveFolder);
+            return FileChangeStamp.Read(disk)?.Device ?? 0;
+        });
+        var folder = new ReplicaFolder(
+            key, donation: null, isComplete ? saveFolder : InPlaceModelFiles.GetUnchangedFolder(state, key.Model),
+            ModelDiskLayout.CreateWhole(content.Metainfo))
+        {
+            Disk = disk,
+            Volume = volume,
+            Scan = { IsFlagged = store.Models.Flags.Has(key, ModelFolderStateKey.Scan) },
+        };
+        var suspect = SliceSet.Create(store.Scrubs.ListSuspect(key));
+        var slices = Enumerable.Range(0, content.Entry.Slices)
+            .Select(slice => LocalSlice.Restore(slice, folder, local.Verified, trash: SliceSet.Empty, suspect));
+        return torrents.LoadAsync(new LocalReplica(content, [folder], [.. slices]) { Files = local.Files }, stopping);
     }
 
     private bool HasNothingToLoad(SliceSet served, LocalModelKey key) =>

@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Scrub;
 
@@ -49,6 +50,20 @@ internal sealed class FolderScan
     public long ReadFingerprint() => ModelFolderInspector.GetFingerprint(_model);
 
     public SliceSet FindSlicesWithData() => ModelFolderInspector.FindSlicesWithData(_model, Candidates, _includeLinked);
+
+    /// <summary>
+    /// Returns the slices that have data in a folder but are missing from the database, except those that a scan found
+    /// incomplete. They may be intact replicas, so their data must not be deleted. Await it on the replica loop.
+    /// </summary>
+    /// <exception cref="IOException">The folder cannot be read.</exception>
+    /// <exception cref="UnauthorizedAccessException">Read access is denied.</exception>
+    public async Task<SliceSet> FindUnknownAsync()
+    {
+        var (withData, fingerprint) =
+            await HungFolderGuard.RunAsync(Folder.Disk, () => (FindSlicesWithData(), ReadFingerprint()));
+        var incomplete = Folder.Scan.Scanned?.Fingerprint == fingerprint ? Folder.Scan.Incomplete : SliceSet.Empty;
+        return withData.Except(incomplete).Except(Replica.GetSlicesIn(Folder, Replica.Dropped));
+    }
 
     /// <summary>
     /// Verifies the slices found on disk. In those that are corrupt or stored elsewhere, deallocates all-zero blocks.

@@ -1,5 +1,4 @@
 using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
@@ -14,8 +13,8 @@ namespace WeightSwarm.Node.Storage.Replicas.Inventory;
 /// it is loaded, and again whenever its files have changed and then stayed the same for one planning interval.
 /// </summary>
 internal sealed partial class UnrecordedSliceScanner(
-    Func<IScrubReader> readers, ReplicaWorkQueue queue, ReplicaTable table, ModelTorrentManager torrents,
-    SliceFlusher flusher, NodeStore store, DonationLedger ledger, Clock clock, ILogger<UnrecordedSliceScanner> log)
+    Func<IScrubReader> readers, ReplicaWorkQueue queue, ModelTorrentManager torrents, NodeStore store,
+    DonationLedger ledger, ILogger<UnrecordedSliceScanner> log)
 {
     // The last scan queued for each donated folder, so that each disk scans one model at a time.
     private readonly Dictionary<Guid, Task> _lastScans = [];
@@ -24,14 +23,13 @@ internal sealed partial class UnrecordedSliceScanner(
     /// A finished scan. <c>Findings</c> is null if the files were unreadable, unchanged since the last scan, or still
     /// being modified.
     /// </summary>
-    internal sealed record ScanCompleted(FolderScan Scan, long? Fingerprint, FolderScanFindings? Findings)
-        : ReplicaWorkQueue.WorkItem;
+    private sealed record ScanCompleted(FolderScan Scan, long? Fingerprint, FolderScanFindings? Findings);
 
     /// <summary>
     /// Starts a scan of each of a model's folders that has <see cref="FolderScanState.IsRequested"/> set, or was last
     /// checked <paramref name="planMs"/> milliseconds ago or more.
     /// </summary>
-    public void Update(LocalReplica replica, long planMs, CancellationToken stopping)
+    public void Update(LocalReplica replica, long planMs, long nowMs, CancellationToken stopping)
     {
         foreach (var folder in replica.Folders)
         {
@@ -44,37 +42,22 @@ internal sealed partial class UnrecordedSliceScanner(
             }
             // The user's own files are watched separately.
             if (replica.InPlace && !state.IsFlagged) state.IsRequested = false;
-            else if (state.IsRequested || clock.Now.MonotonicMs - state.StartedMs >= planMs)
-                Start(replica, folder, stopping);
+            else if (state.IsRequested || nowMs - state.StartedMs >= planMs)
+                Start(replica, folder, nowMs, stopping);
         }
     }
 
     /// <summary>
-    /// Returns the slices that have data in a folder but are missing from the database, except those that a scan found
-    /// incomplete. They may be intact replicas, so their data must not be deleted.
+    /// Adopts the intact slices that a scan found. They count as replicas again once they have been flushed.
     /// </summary>
-    /// <exception cref="IOException">The folder cannot be read.</exception>
-    /// <exception cref="UnauthorizedAccessException">Read access is denied.</exception>
-    public async Task<SliceSet> FindUnknownAsync(LocalReplica replica, ReplicaFolder folder)
+    private async Task OnScannedAsync(ScanCompleted? completed, CancellationToken stopping)
     {
-        var scan = new FolderScan(replica, folder, store);
-        var (withData, fingerprint) =
-            await HungFolderGuard.RunAsync(folder.Disk, () => (scan.FindSlicesWithData(), scan.ReadFingerprint()));
-        var incomplete = folder.Scan.Scanned?.Fingerprint == fingerprint ? folder.Scan.Incomplete : SliceSet.Empty;
-        return SliceSet.Create(withData.Slices.Except(incomplete.Slices)
-            .Where(slice => replica.GetFolder(slice) != folder || !replica.Dropped.Contains(slice)));
-    }
-
-    /// <summary>
-    /// Starts an fsync of the intact slices that a scan found, after which they count as replicas again.
-    /// </summary>
-    public async Task OnScannedAsync(ScanCompleted completed, CancellationToken stopping)
-    {
+        if (completed is null) return;
         var (replica, folder) = (completed.Scan.Replica, completed.Scan.Folder);
         var state = folder.Scan;
         (state.IsRunning, state.Seen) = (false, completed.Fingerprint);
         if (completed is not { Findings: { } findings, Fingerprint: { } fingerprint }) return;
-        if (!table.IsCurrent(replica, folder) || state.Changes != completed.Scan.Changes)
+        if (!replica.IsLoadedFrom(folder) || state.Changes != completed.Scan.Changes)
         {
             state.IsRequested = true;
             return;
@@ -87,10 +70,10 @@ internal sealed partial class UnrecordedSliceScanner(
             await ledger.RecountAsync(donation, stopping);
     }
 
-    private void Start(LocalReplica replica, ReplicaFolder folder, CancellationToken stopping)
+    private void Start(LocalReplica replica, ReplicaFolder folder, long nowMs, CancellationToken stopping)
     {
         var (state, isRequested) = (folder.Scan, folder.Scan.IsRequested);
-        (state.IsRequested, state.StartedMs) = (false, clock.Now.MonotonicMs);
+        (state.IsRequested, state.StartedMs) = (false, nowMs);
         if (replica.GetSlicesIn(folder, replica.Stored).Count == replica.Entry.Slices)
         {
             (state.Scanned, folder.Duplicates) = ((0, SliceSet.Empty), SliceSet.Empty);
@@ -103,14 +86,14 @@ internal sealed partial class UnrecordedSliceScanner(
             _lastScans.GetValueOrDefault(disk, Task.CompletedTask), scan,
             now => isRequested || now == seen && !(now, scan.Stored).Equals(scanned), stopping);
         _lastScans[disk] = task;
-        queue.RunInBackground(() => task);
+        queue.Watch(task, completed => OnScannedAsync(completed, stopping));
     }
 
-    private async Task<ReplicaWorkQueue.WorkItem?> RunAsync(
+    private async Task<ScanCompleted?> RunAsync(
         Task previous, FolderScan scan, Func<long, bool> isDue, CancellationToken stopping)
     {
         await previous;
-        bool IsLoaded() => !stopping.IsCancellationRequested && table.IsCurrent(scan.Replica, scan.Folder);
+        bool IsLoaded() => !stopping.IsCancellationRequested && scan.Replica.IsLoadedFrom(scan.Folder);
         if (!IsLoaded()) return null;
         try
         {
@@ -144,12 +127,12 @@ internal sealed partial class UnrecordedSliceScanner(
         {
             replica.SetFolder(slice, folder);
             replica.Pieces.ApplySliceCheck(slice, []);
-            if (replica.Reserved.ContainsKey(slice)) replica.PartlyCounted.Add(slice);
+            replica.Slices[slice].IsPartlyCounted |= replica.Slices[slice].Reservation is not null;
         }
-        await torrents.ReopenAsync(replica, replica.GetPresentPieces(), stopping);
-        if (!table.IsCurrent(replica) || found.Count == 0) return false;
+        await torrents.ReopenAsync(replica, stopping);
+        if (!replica.IsLoaded || found.Count == 0) return false;
         LogFound(replica.Entry.Model, found.Count, folder.SaveFolder);
-        foreach (var slice in found) flusher.StartFlush(replica, slice, stopping);
+        foreach (var slice in found) replica.SetState(slice, SliceState.Flushing);
         return true;
     }
 

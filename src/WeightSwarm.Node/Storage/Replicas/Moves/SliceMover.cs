@@ -1,7 +1,6 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
-using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Dedup;
 using WeightSwarm.Node.Storage.Replicas.Donated;
@@ -22,10 +21,10 @@ namespace WeightSwarm.Node.Storage.Replicas.Moves;
 /// </para>
 /// </summary>
 internal sealed partial class SliceMover(
-    NodeStore store, DonationLedger ledger, BackupRollbackDetector generations, SwarmHandle swarm,
-    ReplicaWorkQueue queue, ReplicaTable table, ReplicaWarnings warnings, StoredSliceTracker holdings,
-    ModelTorrentManager torrents, SliceFolderSelector placer, SliceTrashBin trash, DonatedFolderCleaner eraser,
-    IdenticalFileFinder identical, Func<IScrubReader> readers, Clock clock, ILogger<SliceMover> log)
+    NodeStore store, DonationLedger ledger, ReplicaWorkQueue queue, ReplicaTable table, ReplicaWarnings warnings,
+    StoredSliceTracker tracker, ReplicaReporter reporter, ModelTorrentManager torrents, SliceFolderSelector selector,
+    SliceTrashBin trash, DonatedFolderCleaner cleaner, IdenticalFileFinder identical, Func<IScrubReader> readers,
+    Clock clock, ILogger<SliceMover> log)
 {
     // Each batch ends with a reload of the model in the torrent engine, which disconnects its peers.
     private const long BatchBytes = 4L << 30;
@@ -34,12 +33,11 @@ internal sealed partial class SliceMover(
     private MoveBatch? _running;
 
     /// <summary>Slices being moved from one folder to another, with the space that is reserved for them.</summary>
-    internal sealed record MoveBatch(
+    private sealed record MoveBatch(
         LocalReplica Replica, ReplicaFolder Source, ReplicaFolder Target, SliceSet Slices, SpaceReservation? Space);
 
     /// <summary>The result of a move: the slices verified in the target, and any corrupt slice or error.</summary>
-    internal sealed record MoveCompleted(MoveBatch Batch, SliceSet Verified, int? CorruptSlice, Exception? Error)
-        : ReplicaWorkQueue.WorkItem;
+    private sealed record MoveCompleted(MoveBatch Batch, SliceSet Verified, int? CorruptSlice, Exception? Error);
 
     /// <summary>
     /// Starts copying one batch of slices (up to 4 GiB) for the first move that can run, unless a batch is running.
@@ -47,9 +45,9 @@ internal sealed partial class SliceMover(
     public async Task UpdateAsync(IEnumerable<SliceMove> moves, CancellationToken stopping)
     {
         // A batch on a hanging disk may never end, but its model is unloaded then.
-        if (_running is not null && table.IsCurrent(_running.Replica)) return;
+        if (_running is not null && _running.Replica.IsLoaded) return;
         _running = null;
-        foreach (var move in moves.Concat(FindSplitSlices()).Where(move => table.IsCurrent(move.Replica, move.Source)))
+        foreach (var move in moves.Concat(FindSplitSlices()).Where(move => move.Replica.IsLoadedFrom(move.Source)))
         {
             if (move.Replica.Folders.Any(folder => folder.Scan.IsPending)) continue;
             if (await PrepareAsync(move, stopping) is not { } batch) continue;
@@ -57,18 +55,16 @@ internal sealed partial class SliceMover(
             var (source, target) = (batch.Replica.GetSnapshot(batch.Source), batch.Replica.GetSnapshot(batch.Target));
             var copier = new SliceCopier(
                 source, target, batch.Replica.WriteLock,
-                () => !stopping.IsCancellationRequested && table.IsCurrent(batch.Replica));
-            queue.RunInBackground(async () =>
-            {
-                using var thread = new DiskReaderThread("move", idle: false);
-                return await thread.RunAsync(() => Run(batch, copier, target.Held));
-            });
+                () => !stopping.IsCancellationRequested && batch.Replica.IsLoaded);
+            using var thread = new DiskReaderThread("move", idle: false);
+            queue.Watch(
+                thread.RunAsync(() => Run(batch, copier, target.Held)), moved => OnCompletedAsync(moved, stopping));
             return;
         }
     }
 
     /// <summary>Switches the copied slices to their new folder, and deletes them from the old one.</summary>
-    public async Task OnCompletedAsync(MoveCompleted completed, CancellationToken stopping)
+    private async Task OnCompletedAsync(MoveCompleted completed, CancellationToken stopping)
     {
         var (replica, source, target, _, space) = completed.Batch;
         if (_running == completed.Batch) _running = null;
@@ -76,20 +72,20 @@ internal sealed partial class SliceMover(
         target.Scan.Changes++;
         await ledger.RecountAsync(target.Donation!.Value, stopping);
         space?.Dispose();
-        if (!table.IsCurrent(replica, source) || !table.IsCurrent(replica, target)) return;
+        if (!replica.IsLoadedFrom(source) || !replica.IsLoadedFrom(target)) return;
 
         if (ledger.GetStatus(target.Donation.Value) is not { } status || !target.Matches(status)
-            || generations.Compare(status) != FolderVersionComparison.InStep) return;
+            || ledger.Rollbacks.Compare(status) != FolderVersionComparison.InStep) return;
         var verified = SliceSet.Create(completed.Verified.Slices.Where(replica.Held.Contains));
         // A scan accounts for whatever else was written to the target.
         target.Scan.IsRequested |= verified.Count < completed.Batch.Slices.Count;
         await SwitchAsync(replica, source, target, replica.GetSlicesIn(source, verified), stopping);
-        if (!table.IsCurrent(replica)) return;
+        if (!replica.IsLoaded) return;
         if (completed.CorruptSlice is { } corrupt && replica[corrupt] == SliceState.Held)
-            holdings.MarkSuspect(replica, corrupt, "it was found corrupt while being moved to another folder");
+            tracker.MarkSuspect(replica, corrupt, "it was found corrupt while being moved to another folder");
         if (completed.Error is { } error) OnFailed(completed.Batch, error);
         if (source.IsWritable && replica.GetSlicesIn(target, verified) is { IsEmpty: false } done)
-            await eraser.EraseAsync(replica, source, done, stopping);
+            await cleaner.EraseAsync(replica, source, done, stopping);
         // Continue with the next batch without waiting for the timer.
         if (!verified.IsEmpty) queue.Post(new ReplicaWorkQueue.PollReplicasRequest());
     }
@@ -117,7 +113,7 @@ internal sealed partial class SliceMover(
 
         try
         {
-            if (await placer.OpenFolderAsync(replica, move.Target, stopping) is not { } target) return Postpone(move);
+            if (await selector.OpenFolderAsync(replica, move.Target, stopping) is not { } target) return Postpone(move);
             // The copier verifies what it finds in a linked file, and so writes nothing there.
             identical.Link(DeduplicationCandidateFile.List(replica, target).Where(file =>
                 file.Slices.Any(slices.Contains) && file.Slices.All(slice => replica.IsUnwritten(target, slice))
@@ -129,14 +125,14 @@ internal sealed partial class SliceMover(
                 slice => snapshot.Held.Contains(slice) ? 0
                     : entry.GetSliceBytes(slice) - ModelFolderInspector.CountDataBytes(snapshot, slice)));
             await trash.FreeSpaceAsync(move.Target, needed.Values.Sum(), stopping);
-            if (!table.IsCurrent(replica, move.Source) || !table.IsCurrent(replica, target)) return null;
+            if (!replica.IsLoadedFrom(move.Source) || !replica.IsLoadedFrom(target)) return null;
             var freeBytes = ledger.GetStatus(move.Target)?.AvailableBytes ?? 0;
             slices = [.. slices.TakeWhile(slice => (freeBytes -= needed[slice]) >= 0)];
             var bytes = slices.Sum(slice => needed[slice]);
             var space = bytes == 0 ? null : ledger.TryReserve(move.Target, bytes);
             if (slices.Count == 0 || bytes > 0 && space is null) return Postpone(move);
             // A rollback of the target to an earlier snapshot is then noticed before the source is deleted.
-            generations.MarkChanged(move.Target);
+            ledger.Rollbacks.MarkChanged(move.Target);
             replica.SetMoving(SliceSet.Create(slices), target);
             move.Source.CopiedPartials.UnionWith(slices.Where(move.Source.Partial.Contains));
             return new MoveBatch(replica, move.Source, target, replica.Moving, space);
@@ -186,17 +182,16 @@ internal sealed partial class SliceMover(
     {
         if (slices.IsEmpty) return;
         store.Models.MoveSlices(source.Key, target.Key, slices);
-        generations.MarkChanged(target.Donation!.Value);
+        ledger.Rollbacks.MarkChanged(target.Donation!.Value);
         ledger.OnWriteSucceeded(target.Donation.Value);
         warnings.Clear(new ReplicaWarnings.FileIoProblem(target.SaveFolder));
         foreach (var slice in slices.Slices) replica.SetFolder(slice, target);
-        source.Duplicates = SliceSet.Create([.. source.Duplicates.Slices, .. slices.Slices]);
+        source.Duplicates = source.Duplicates.Union(slices);
         source.Scan.Changes++;
         replica.IsDeduplicated = false;
         await torrents.ReloadAsync(replica, stopping);
         // A deletion that was decided for the old folder must not be applied to the new one.
-        await queue.DiscardRequestsAsync(swarm, replica.Entry.ModelId, stopping);
-        if (table.IsCurrent(replica)) holdings.PublishHeld(replica);
+        await reporter.DiscardRequestsAsync(replica.Entry.ModelId, stopping);
         LogMoved(replica.Entry.Model, slices.Count, source.SaveFolder, target.SaveFolder);
     }
 

@@ -3,7 +3,6 @@ using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Donated;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
-using WeightSwarm.Node.Storage.Replicas.InPlace;
 
 namespace WeightSwarm.Node.Storage.Replicas.Repair;
 
@@ -13,8 +12,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Repair;
 /// again.
 /// </summary>
 internal sealed partial class DonatedVolumeMonitor(
-    NodeStore store, DonationLedger ledger, BackupRollbackDetector generations, ReplicaTable table,
-    ReplicaWarnings warnings, StoredSliceTracker holdings, DonatedReplicaLoader loader, LocalModelSeeder locals,
+    NodeStore store, DonationLedger ledger, ReplicaTable table, ReplicaWarnings warnings, DonatedReplicaLoader loader,
     ILogger<DonatedVolumeMonitor> log)
 {
     private readonly HashSet<Guid> _away = [];
@@ -29,7 +27,7 @@ internal sealed partial class DonatedVolumeMonitor(
         foreach (var status in donations.Values)
         {
             TrackAvailability(status);
-            if (status.State != DonatedFolderState.Away && generations.Compare(status) is var age
+            if (status.State != DonatedFolderState.Away && ledger.Rollbacks.Compare(status) is var age
                 && age != FolderVersionComparison.InStep) await ReverifyAsync(status, age, stopping);
         }
         var changed = table
@@ -39,17 +37,7 @@ internal sealed partial class DonatedVolumeMonitor(
                 .Where(folder => HasChanged(folder, donations.GetValueOrDefault(folder.Donation)))
                 .Select(folder => folder.Key.Model)).ToList();
         if (changed.Count > 0) await loader.ReloadAsync(changed, whileUnloaded: () => { }, stopping);
-        foreach (var status in donations.Values) generations.Update(status);
-    }
-
-    /// <summary>
-    /// Checks the disks after an I/O error, and returns whether the model had to be reloaded. If so, a disk change such
-    /// as an unmount caused the error, and no data was lost.
-    /// </summary>
-    public async Task<bool> HasDiskChangedAsync(LocalReplica replica, CancellationToken stopping)
-    {
-        if (!replica.InPlace) await UpdateAsync(stopping);
-        return !table.IsCurrent(replica);
+        foreach (var status in donations.Values) ledger.Rollbacks.Update(status);
     }
 
     private static bool HasChanged(UnavailableFolder folder, DonatedFolderStatus? status)
@@ -88,19 +76,17 @@ internal sealed partial class DonatedVolumeMonitor(
     private async Task ReverifyAsync(
         DonatedFolderStatus status, FolderVersionComparison age, CancellationToken stopping)
     {
-        var (donation, recorded) = (status.Donation, locals.ListInDonation(status.Donation.Id));
+        var (donation, recorded) = (status.Donation, store.ListFolders(status.Donation.Id));
         var reason = age == FolderVersionComparison.NewerThanDatabase
             ? $"the database is older than the data in {donation.Path}, perhaps restored from a backup"
             : $"the data in {donation.Path} is older than the database, perhaps rolled back to a snapshot";
 
-        foreach (var local in recorded.Where(local => !table.Models.ContainsKey(local.Key.Model)))
-            holdings.PublishLost(local.Key.Model, local.Verified.Slices);
         await loader.ReloadAsync(
             recorded.Select(local => local.Key.Model),
             whileUnloaded: () =>
             {
                 store.Scrubs.MarkAllSuspect(donation.Id);
-                generations.Accept(status);
+                ledger.Rollbacks.Accept(status);
             },
             stopping);
         if (recorded.Count == 0) return;

@@ -14,7 +14,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Repair;
 /// planner can fetch them to this node's other disks. The old files are reused if the disk returns.
 /// </summary>
 internal sealed class LostDiskReporter(
-    NodeStore store, SwarmHandle swarm, ReplicaTable table, StoredSliceTracker holdings, Clock clock)
+    NodeStore store, SwarmHandle swarm, ReplicaTable table, ReplicaReporter reporter, Clock clock)
 {
     /// <summary>
     /// Marks overdue slices as lost, but only those that a peer can supply and that fit on other disks.
@@ -25,19 +25,17 @@ internal sealed class LostDiskReporter(
         var freeBytes = donations.Sum(status => status.AvailableBytes);
         foreach (var key in table.Unavailable.Values.SelectMany(folders => folders).Select(folder => folder.Key))
         {
-            if (freeBytes <= 0 || holdings.GetUnavailable(key.Model).IsEmpty || store.Models.Find(key) is not { } local
+            if (freeBytes <= 0 || reporter.GetUnavailable(key.Model).IsEmpty || store.Models.Find(key) is not { } local
                 || store.Entries.Get(key.Model) is not { } entry) continue;
-            var (sinceMs, unobtainable) = await swarm.QueryAsync(
-                core => (
-                    core?.View?.Find(key.Model)?.Holders.FirstOrDefault(h => h.Node == core.Self)?.UnavailableSinceMs
-                        ?? 0,
-                    ModelSourceFinder.GetSlicesNotHeldByPeers(core?.Snapshot, entry)),
-                stopping);
+            var snapshot = await swarm.GetSnapshotAsync(stopping);
+            var sinceMs = snapshot?.View?.Find(key.Model)?.Holders.FirstOrDefault(h => h.Node == snapshot.Self)
+                ?.UnavailableSinceMs ?? 0;
             if (sinceMs == 0 || clock.Now.UnixMs - sinceMs < timings.GraceMs) continue;
-            var slices = SliceSet.Create(local.Verified.Slices.Intersect(holdings.GetUnavailable(key.Model).Slices)
+            var unobtainable = ModelSourceFinder.GetSlicesNotHeldByPeers(snapshot, entry);
+            var slices = SliceSet.Create(local.Verified.Slices.Intersect(reporter.GetUnavailable(key.Model).Slices)
                 .Except(unobtainable.Slices).TakeWhile(slice => (freeBytes -= entry.GetSliceBytes(slice)) >= 0));
             if (slices.IsEmpty) continue;
-            holdings.MarkLost(key.Model, slices);
+            reporter.Withdraw(key.Model, slices);
             store.Models.ForgetSlices(key, slices);
         }
     }

@@ -1,4 +1,3 @@
-using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.Platform.Runtime;
@@ -12,47 +11,47 @@ namespace WeightSwarm.Node.Storage.Replicas.Seeding;
 /// listens only on loopback.
 /// </summary>
 internal sealed class DhtAnnounceLoop(
-    DaemonOptions options, TorrentEngineHost engine, SwarmHandle swarm, ReplicaTable table,
-    ReachabilityTracker reach, Clock clock) : BackgroundLoop
+    DaemonOptions options, TorrentEngineHost engine, SwarmHandle swarm, ReplicaTable table, ReachabilityTracker reach,
+    Clock clock) : PeriodicLoop(clock)
 {
     private const string NodesCounter = "dht.dht_nodes";
 
     // Small enough that a newly added rare model does not wait long.
     private const int BatchSize = 50;
 
-    private static readonly TimeSpan _pollInterval = TimeSpan.FromSeconds(5);
+    private DhtAnnounceRound _round = new();
+    private long _startedMs = clock.Now.MonotonicMs;
 
-    protected override async Task ExecuteAsync(CancellationToken stopping)
-    {
-        while (!options.IsLoopbackOnly) await RunRoundAsync(stopping);
-        await Task.Delay(Timeout.InfiniteTimeSpan, clock.Time, stopping);
-    }
+    protected override long IntervalMs => 5_000;
 
-    private async Task RunRoundAsync(CancellationToken stopping)
+    protected override bool IsEnabled => !options.IsLoopbackOnly;
+
+    protected override async Task RunOnceAsync(CancellationToken stopping)
     {
-        var (round, startedMs) = (new DhtAnnounceRound(), clock.Now.MonotonicMs);
         while (true)
         {
             // Nobody receives an announcement while no DHT nodes are known.
             var models = await CountDhtNodesAsync(stopping) > 0 ? await ListModelsAsync(stopping) : [];
             var torrents = models.Sum(m => m.V1Key.Length > 0 ? 2 : 1);
             reach.SetAnnounced(torrents, DhtAnnounceRound.GetLengthMs(torrents));
-            var next = round.NextBatch(models, BatchSize);
+            var next = _round.NextBatch(models, BatchSize);
             foreach (var torrent in next)
             {
                 await engine.Engine.AnnounceAsync(torrent, stopping);
-                await Task.Delay(TimeSpan.FromMilliseconds(DhtAnnounceRound.GetGapMs(torrents)), clock.Time, stopping);
+                await Task.Delay(TimeSpan.FromMilliseconds(DhtAnnounceRound.GetGapMs(torrents)), Clock.Time, stopping);
             }
             if (next.Count > 0) continue;
-            if (clock.Now.MonotonicMs - startedMs >= DhtAnnounceRound.GetLengthMs(torrents)) return;
-            await clock.WaitForPollAsync(_pollInterval, stopping);
+            if (Clock.Now.MonotonicMs - _startedMs < DhtAnnounceRound.GetLengthMs(torrents)) return;
+            (_round, _startedMs) = (new DhtAnnounceRound(), Clock.Now.MonotonicMs);
         }
     }
 
     private async Task<IReadOnlyList<DhtAnnouncedModel>> ListModelsAsync(CancellationToken stopping)
     {
-        var (holders, onlyCached) = await swarm.QueryAsync(
-            core => (CountHolders(core), core?.Cached.RemoveRange(core.Held.Keys)), stopping);
+        var snapshot = await swarm.GetSnapshotAsync(stopping);
+        var onlyCached = snapshot?.Cached.RemoveRange(snapshot.Held.Keys);
+        var holders = (snapshot?.View?.Models ?? [])
+            .ToDictionary(m => m.Entry.ModelId, m => m.Holders.Count(h => h.Verified.Count > 0));
         return
         [
             .. table.Models.Where(m => m.Value is { IsShared: true, IsPrivate: false })
@@ -63,7 +62,4 @@ internal sealed class DhtAnnounceLoop(
 
     private async Task<long> CountDhtNodesAsync(CancellationToken stopping) =>
         (await engine.Engine.GetCountersAsync(stopping)).GetValueOrDefault(NodesCounter);
-
-    private static Dictionary<Hash256, int> CountHolders(SwarmCore? core) =>
-        core?.View?.Models.ToDictionary(m => m.Entry.ModelId, m => m.Holders.Count(h => h.Verified.Count > 0)) ?? [];
 }

@@ -1,7 +1,6 @@
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Torrents;
-using WeightSwarm.Node.Networking.Tunnels;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
@@ -10,14 +9,12 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Node.Storage.Replicas.Seeding;
 
 /// <summary>
-/// Adds models to the torrent engine and removes them, telling it which pieces are verified. The engine keeps a model's
-/// files open between <see cref="AddAsync"/> and <see cref="CloseAsync"/>, and nothing else may modify them in that
-/// time.
+/// Adds models to the torrent engine and removes them, telling it which pieces are verified. The engine keeps a loaded
+/// model's files open, so they may be modified only between <see cref="CloseAsync"/> and <see cref="ReopenAsync"/>.
 /// </summary>
 internal sealed partial class ModelTorrentManager(
-    TorrentEngineHost host, ReplicaPeerConnector holders, StoredSliceTracker holdings,
-    V1TorrentSeeder v1Torrents, NodeStore store,
-    ReplicaTable table, ModelCatalogueStatusLookup listings, Clock clock, ILogger<ModelTorrentManager> log)
+    TorrentEngineHost host, NodeStore store, ReplicaTable table, ReplicaReporter reporter,
+    ModelCatalogueStatusLookup listings, ILogger<ModelTorrentManager> log)
 {
     private static readonly TimeSpan _flushTimeout = TimeSpan.FromSeconds(5);
 
@@ -25,54 +22,29 @@ internal sealed partial class ModelTorrentManager(
 
     private ITorrentEngine Engine => host.Engine;
 
-    /// <summary>
-    /// Loads a model and, if the model is shared, adds it to the torrent engine. <paramref name="trustedPieces"/> flags
-    /// the pieces known to be good; null means all pieces of stored slices and of slices in the trash. Returns false if
-    /// the engine rejects the model.
-    /// </summary>
-    public async Task<bool> AddAsync(LocalReplica replica, bool[]? trustedPieces, CancellationToken stopping)
+    /// <summary>Loads a new replica and, if the model is shared, adds it to the torrent engine.</summary>
+    /// <exception cref="TorrentEngineException">The engine rejected the model.</exception>
+    public async Task LoadAsync(LocalReplica replica, CancellationToken stopping)
     {
-        replica.Origin?.Dispose();
         // A new model is loaded at once, which shows that the engine accepts it. After a change, or if files are
         // missing, the engine checks the folder.
-        var startsIdle = replica.Addition == 0 && !replica.Content.Metainfo.HasHashes
+        var startsIdle = !replica.Content.Metainfo.HasHashes
             && await Task.Run(() => OnDiskMetainfoFactory.HasAllFiles(replica), stopping);
-        // A model on a hung disk is added all the same. It is then unloaded, and reported as away instead of lost.
-        var first = replica.Folders[0];
-        var hasSaveFolder = HungFolderGuard.RunOr(true, first.Disk, () => Directory.Exists(first.SaveFolder));
-        replica.Content = replica.Content.Detach(store.Content);
-        if (replica.Addition == 0)
-        {
-            var listing = await listings.FindAsync(replica.Entry.ModelId, stopping);
-            (replica.Listing, replica.IsShared) = (listing.State, listing.CanSeed(replica.Entry));
-            replica.IsPrivate = listing.IsPrivate;
-        }
-        (replica.Addition, replica.NeedsReload) = (++_additions, false);
-        try
-        {
-            var hybrid = OnDiskMetainfoFactory.DescribeHybrid(replica, store.Content.Metainfos);
-            var spec = replica.CreateTorrentSpec(hybrid) with
-            {
-                StartsIdle = startsIdle,
-                HasSaveFolder = hasSaveFolder,
-                PiecePriorities = replica.GetPriorities(),
-                VerifiedPieces = trustedPieces ?? replica.GetVerifiedPieces(),
-                AdditionId = replica.Addition,
-            };
-            replica.Key = !replica.IsShared ? "" : await Engine.AddAsync(spec, stopping);
-        }
-        catch (TorrentEngineException e)
-        {
-            LogRejectedByEngine(replica.Entry.Model, e.Message);
-            return false;
-        }
-        table.Models[replica.Entry.ModelId] = replica;
-        return true;
+        var listing = await listings.FindAsync(replica.Entry.ModelId, stopping);
+        (replica.Listing, replica.IsShared) = (listing.State, listing.CanSeed(replica.Entry));
+        replica.IsPrivate = listing.IsPrivate;
+        if (!await TryAddAsync(replica, startsIdle, stopping))
+            throw new TorrentEngineException(
+                $"{replica.Entry.Model} cannot be served from {replica.Folders[0].Key.Folder}; see the log");
     }
 
-    /// <summary>Closes a model's files in the engine, so that they can be modified until it is reopened.</summary>
+    /// <summary>
+    /// Closes a model's files in the engine, so that they can be modified. First waits until the network has been told
+    /// of every slice that is no longer held or in the trash, so no data is erased before it is withdrawn.
+    /// </summary>
     public async Task CloseAsync(LocalReplica replica, CancellationToken stopping)
     {
+        await reporter.CommitHoldingAsync(replica.Entry.ModelId, stopping);
         // Removing the torrent would fail a flush that is waiting for it.
         await replica.EngineFlush.WaitAsync(_flushTimeout, stopping)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -83,103 +55,118 @@ internal sealed partial class ModelTorrentManager(
     /// Adds a model to the torrent engine again after its files were closed. If the engine rejects it, none of its
     /// slices are advertised until it is loaded again.
     /// </summary>
-    public async Task ReopenAsync(LocalReplica replica, bool[]? trustedPieces, CancellationToken stopping)
+    public async Task ReopenAsync(LocalReplica replica, CancellationToken stopping)
     {
-        if (await AddAsync(replica, trustedPieces, stopping))
-        {
-            if (replica.Wanted.Count > 0) await ConnectAsync(replica, stopping);
-            return;
-        }
-        table.Models.TryRemove(replica.Entry.ModelId, out _);
-        holdings.PublishLost(replica.Entry.ModelId, replica.Held.Slices);
-        FailFetches(replica);
+        if (!await TryAddAsync(replica, startsIdle: false, stopping)) table.Remove(replica);
     }
 
     /// <summary>
-    /// Re-adds a model to the torrent engine with only its intact pieces, after pieces were found corrupt or were
-    /// recovered.
+    /// Re-adds a model to the torrent engine with its current folders and intact pieces. A restart after a file error
+    /// forgets the pieces of unfinished slices.
     /// </summary>
     public async Task ReloadAsync(LocalReplica replica, CancellationToken stopping)
     {
+        var isRestart = replica.NeedsRestart;
         await CloseAsync(replica, stopping);
-        await ReopenAsync(replica, replica.GetPresentPieces(), stopping);
+        if (isRestart)
+        {
+            // Pieces that arrived before a write failed may never have reached the files.
+            foreach (var slice in replica.Flushing.Slices) replica.SetState(slice, SliceState.Missing);
+            replica.Pieces.KeepOnly(replica.Held);
+        }
+        await ReopenAsync(replica, stopping);
     }
 
-    /// <summary>Reports the progress of a model's fetches to the planner.</summary>
-    public async Task PublishProgressAsync(LocalReplica replica, CancellationToken stopping)
+    /// <summary>Stops serving and fetching a model, if it is loaded. Its files and records are kept.</summary>
+    public async Task UnloadAsync(Hash256 model, CancellationToken stopping)
     {
-        if (replica.Wanted.Count == 0) return;
-        var status = await Engine.GetStatusAsync(replica.Key, stopping);
-        holdings.PublishProgress(replica, status?.TotalDownloadedBytes ?? 0);
-    }
-
-    /// <summary>Unbans peers that were banned for a corrupt piece, if the download has since stalled.</summary>
-    public async Task LiftBansAsync(LocalReplica replica, CancellationToken stopping)
-    {
-        if (!replica.Bans.MayHaveBans || replica.Stopped || replica.Fetching.IsEmpty || !replica.Flushing.IsEmpty
-            || await Engine.GetStatusAsync(replica.Key, stopping) is not { State: TorrentState.Downloading } status)
-            return;
-        if (replica.Bans.ShouldLift(status.TotalDownloadedBytes, status.TotalWantedDoneBytes, clock.Now.MonotonicMs))
-            await ReloadAsync(replica, stopping);
-    }
-
-    /// <summary>Restarts a torrent after a file error, forgetting the pieces of unfinished slices.</summary>
-    public async Task RestartAsync(LocalReplica replica, CancellationToken stopping)
-    {
-        await CloseAsync(replica, stopping);
-        // Pieces that arrived before a write failed may never have reached the files.
-        foreach (var slice in replica.Flushing.Slices) holdings.FailFetch(replica, slice);
-        replica.Pieces.KeepOnly(replica.Held);
-        await ReopenAsync(replica, trustedPieces: null, stopping);
-    }
-
-    /// <summary>Reports a model's fetches as failed, and unloads it.</summary>
-    public Task CancelAndUnloadAsync(LocalReplica replica, CancellationToken stopping)
-    {
-        FailFetches(replica);
-        return UnloadAsync(replica, stopping);
-    }
-
-    /// <summary>Stops serving and fetching a model. Its files and records are kept.</summary>
-    public async Task UnloadAsync(LocalReplica replica, CancellationToken stopping)
-    {
-        foreach (var slice in replica.Reserved.Keys.ToList()) holdings.EndReservation(replica, slice);
+        if (!table.Models.TryGetValue(model, out var replica)) return;
         await RemoveAsync(replica, stopping);
-        replica.Origin?.Dispose();
-        table.Models.TryRemove(replica.Entry.ModelId, out _);
+        table.Remove(replica);
     }
-
-    /// <summary>Sets the engine's piece priorities so that it requests only wanted pieces.</summary>
-    public Task PrioritiseAsync(LocalReplica replica, CancellationToken stopping) => replica.IsShared
-        ? Engine.SetPiecePrioritiesAsync(replica.Key, replica.GetPriorities(), stopping) : Task.CompletedTask;
 
     /// <summary>Returns a flag for each piece that the engine has; null if the model is not in the engine.</summary>
     public Task<bool[]?> GetPiecesAsync(LocalReplica replica, CancellationToken stopping) =>
         Engine.GetPiecesAsync(replica.Key, stopping);
 
-    /// <summary>Connects to the online nodes that store or are fetching a model, unless already connected.</summary>
-    public Task ConnectAsync(LocalReplica replica, CancellationToken stopping) => replica.IsShared
-        ? holders.ConnectAsync(Engine, replica.Key, replica.Entry.ModelId, replica.Wanted, stopping)
-        : Task.CompletedTask;
+    /// <summary>
+    /// Serves a model read-only as a v1 torrent under a second info-hash, for clients that cannot read hybrid torrents.
+    /// That torrent never fetches, and is recreated when the held slices have changed.
+    /// </summary>
+    public async Task UpdateV1Async(LocalReplica replica, CancellationToken stopping)
+    {
+        // While slices keep arriving, wait and recreate it once at the end.
+        if (replica.V1Held.Equals(replica.Held) || replica.IsBusy && replica.Held.Count > replica.V1Held.Count)
+            return;
+        await RemoveV1Async(replica, stopping);
+        if (replica.Held.IsEmpty || !replica.Content.Metainfo.IsHybrid) return;
+        replica.V1Held = replica.Held;
+        try
+        {
+            var spec = replica.CreateTorrentSpec(OnDiskMetainfoFactory.DescribeVersion1(replica)) with
+            {
+                StartsIdle = true,
+                HasSaveFolder = true,
+                PiecePriorities = new byte[replica.Entry.Pieces],
+                VerifiedPieces = replica.GetVerifiedPieces(),
+                ReadOnly = true,
+            };
+            replica.V1Key = await Engine.AddAsync(spec, stopping);
+        }
+        catch (TorrentEngineException e)
+        {
+            LogNoV1Torrent(replica.Entry.Model, e.Message);
+        }
+    }
 
-    /// <summary>Connects to a peer that asked to be dialled for a model because it cannot reach this node.</summary>
-    public Task ConnectAsync(Hash256 model, IPEndPoint peer, CancellationToken stopping) =>
-        table.Models.TryGetValue(model, out var replica) && replica.IsShared
-            ? Engine.ConnectPeerAsync(replica.Key, peer, stopping)
-            : Task.CompletedTask;
+    private async Task RemoveV1Async(LocalReplica replica, CancellationToken stopping)
+    {
+        var key = replica.V1Key;
+        (replica.V1Key, replica.V1Held) = ("", SliceSet.Empty);
+        if (key.Length > 0) await replica.WaitUnlessHungAsync(Engine.RemoveAsync(key, stopping));
+    }
+
+    private async Task<bool> TryAddAsync(LocalReplica replica, bool startsIdle, CancellationToken stopping)
+    {
+        replica.Origin?.Dispose();
+        // A model on a hung disk is added all the same. It is then unloaded, and reported as away instead of lost.
+        var first = replica.Folders[0];
+        var hasSaveFolder = HungFolderGuard.RunOr(true, first.Disk, () => Directory.Exists(first.SaveFolder));
+        replica.Content = replica.Content.Detach(store.Content);
+        (replica.Addition, replica.NeedsReload) = (++_additions, false);
+        try
+        {
+            var hybrid = OnDiskMetainfoFactory.DescribeHybrid(replica, store.Content.Metainfos);
+            var spec = replica.CreateTorrentSpec(hybrid) with
+            {
+                StartsIdle = startsIdle,
+                HasSaveFolder = hasSaveFolder,
+                PiecePriorities = replica.GetPriorities(),
+                VerifiedPieces = replica.GetPresentPieces(),
+                AdditionId = replica.Addition,
+            };
+            replica.Key = !replica.IsShared ? "" : await Engine.AddAsync(spec, stopping);
+        }
+        catch (TorrentEngineException e)
+        {
+            LogRejectedByEngine(replica.Entry.Model, e.Message);
+            return false;
+        }
+        replica.OnPrioritised();
+        table.Add(replica);
+        return true;
+    }
 
     private async Task RemoveAsync(LocalReplica replica, CancellationToken stopping)
     {
-        await v1Torrents.DropAsync(replica, stopping);
+        await RemoveV1Async(replica, stopping);
         if (replica.IsShared) await replica.WaitUnlessHungAsync(Engine.RemoveAsync(replica.Key, stopping));
-        replica.RestartAtMs = null;
-    }
-
-    private void FailFetches(LocalReplica replica)
-    {
-        foreach (var slice in replica.Wanted.Concat(replica.Flushing.Slices)) holdings.FailFetch(replica, slice);
+        (replica.RestartAtMs, replica.NeedsRestart) = (null, false);
     }
 
     [LoggerMessage(2002, LogLevel.Error, "The torrent engine rejected {Model}: {Problem}")]
     private partial void LogRejectedByEngine(string model, string problem);
+
+    [LoggerMessage(2041, LogLevel.Warning, "{Model} is not served to BitTorrent v1-only clients: {Problem}")]
+    private partial void LogNoV1Torrent(string model, string problem);
 }

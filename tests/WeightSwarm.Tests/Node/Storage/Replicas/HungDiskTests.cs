@@ -51,7 +51,7 @@ public sealed class HungDiskTests
     {
         Assert.False(rig.GetSliceState(0).Held);
         Assert.Equal([0, 1], await rig.Queue.InvokeAsync(
-            _ => Task.FromResult(rig.Get<StoredSliceTracker>().GetUnavailable(rig.Key.Model).Slices)));
+            _ => Task.FromResult(rig.Get<ReplicaReporter>().GetUnavailable(rig.Key.Model).Slices)));
         Assert.DoesNotContain(
             await rig.GetStepsAsync(), step => step.StartsWith("core: lost", StringComparison.Ordinal));
     }

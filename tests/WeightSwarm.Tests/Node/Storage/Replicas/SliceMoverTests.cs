@@ -2,6 +2,7 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Scrub;
 using WeightSwarm.Tests.Node.Storage.Scrub;
@@ -112,7 +113,7 @@ public sealed class SliceMoverTests : IAsyncLifetime, IAsyncDisposable
         await _rig.HoldAsync(0);
         ScrubbedModel.Write(TargetRoot);
         var local = new LocalModelFolder(_target, _second.Id, SliceSet.Empty, []);
-        _rig.Queue.Post(new ReplicaWorkQueue.RegisterReplicaRequest(local, _rig.Content.Entry));
+        _rig.Queue.Post(stopping => _rig.Get<ReplicaReconciler>().RebuildAsync(local, _rig.Content.Entry, stopping));
         await _rig.TickUntilAsync(() => _rig.GetSliceState(1).Held, "the second slice");
         Assert.Equal([1], _rig.Store.Models.Find(_target)!.Verified.Slices);
         Assert.False(File.Exists(_rig.GetFilePath("b")));

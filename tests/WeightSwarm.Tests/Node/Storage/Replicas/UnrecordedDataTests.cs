@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas;
 using WeightSwarm.Node.Storage.Replicas.Fetch;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Replicas.Inventory;
@@ -90,7 +91,7 @@ public sealed class UnrecordedDataTests : IAsyncLifetime, IAsyncDisposable
             AdditionId = _rig.Loaded.Addition,
             Errno = 24,
         };
-        _rig.Queue.Post(new ReplicaWorkQueue.TorrentEventReceived(error));
+        _rig.Queue.Post(stopping => _rig.Get<TorrentEngineEventHandler>().OnEventAsync(error, stopping));
         await _rig.Queue.ReconcileAsync();
         Assert.True(_rig.Loaded.Stopped);
         Assert.IsType<ReplicaWarnings.TooManyOpenFilesProblem>(Assert.Single(_rig.Get<ReplicaWarnings>().All).Subject);
@@ -109,7 +110,7 @@ public sealed class UnrecordedDataTests : IAsyncLifetime, IAsyncDisposable
             Errno = 2,
         };
 
-        _rig.Queue.Post(new ReplicaWorkQueue.TorrentEventReceived(error));
+        _rig.Queue.Post(stopping => _rig.Get<TorrentEngineEventHandler>().OnEventAsync(error, stopping));
         await _rig.Queue.ReconcileAsync();
 
         Assert.Equal(SliceState.Suspect, _rig.Loaded[0]);

@@ -5,7 +5,6 @@ using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Replicas.InPlace;
-using WeightSwarm.Tests.Support;
 using TempFolder = WeightSwarm.Tests.Node.State.Store.TempFolder;
 
 namespace WeightSwarm.Tests.Node.Storage.Replicas.InPlace;
@@ -69,6 +68,6 @@ public sealed class UserFileMonitorTests : IDisposable
     private async Task<ReplicaWorkQueue.WorkItem> NextAsync()
     {
         using var timeout = new CancellationTokenSource(_timeout);
-        return await _queue.Reader.ReadAsync(timeout.Token);
+        return (await _queue.Reader.ReadAsync(timeout.Token)).Work;
     }
 }

@@ -2,7 +2,7 @@ using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Linux;
 
-namespace WeightSwarm.Node.Storage.Replicas.Fetch;
+namespace WeightSwarm.Node.Storage.Replicas.Donated;
 
 /// <summary>
 /// Moves a fully downloaded model into a donated folder with one rename. If that folder stores one file per slice, the

@@ -8,7 +8,7 @@ using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Replicas.InPlace;
 
-namespace WeightSwarm.Node.Storage.Replicas.Repair;
+namespace WeightSwarm.Node.Storage.Replicas;
 
 /// <summary>
 /// Finds models that are on disk but not in the database, because the database was lost or the disk came from another
@@ -17,11 +17,11 @@ namespace WeightSwarm.Node.Storage.Replicas.Repair;
 /// </summary>
 internal sealed partial class UnrecordedReplicaFinder(
     NodeStore store, DonationLedger ledger, StateFolder state, SwarmHandle swarm, ModelMetadataProvider contents,
-    ReplicaWorkQueue queue, ReplicaTable table, Clock clock,
-    ILogger<UnrecordedReplicaFinder> log)
-    : BackgroundLoop
+    ReplicaWorkQueue queue, ReplicaTable table, ReplicaReconciler reconciler, Clock clock,
+    ILogger<UnrecordedReplicaFinder> log) : PeriodicLoop(clock)
 {
-    private static readonly TimeSpan _pollInterval = TimeSpan.FromSeconds(1);
+    private DiskSearchInputs? _inputs;
+    private long _dueMs;
 
     /// <summary>
     /// The state that a disk search depends on: the stored entries, the numbers of donated folders and catalogued
@@ -29,16 +29,16 @@ internal sealed partial class UnrecordedReplicaFinder(
     /// </summary>
     private sealed record DiskSearchInputs(object Entries, int Donations, int Catalogued, TimingProfile Timings);
 
-    protected override async Task ExecuteAsync(CancellationToken stopping)
+    protected override long IntervalMs => 1_000;
+
+    protected override async Task RunOnceAsync(CancellationToken stopping)
     {
-        while (true)
-        {
-            var inputs = await ReadInputsAsync(stopping);
-            await SearchAsync(stopping);
-            var dueMs = clock.Now.MonotonicMs + inputs.Timings.PlanMs;
-            do await clock.WaitForPollAsync(_pollInterval, stopping);
-            while (clock.Now.MonotonicMs < dueMs && inputs == await ReadInputsAsync(stopping));
-        }
+        var inputs = new DiskSearchInputs(
+            store.Entries.Snapshot, ledger.GetStatus().Count(IsSearched),
+            (await swarm.GetViewAsync(stopping))?.Models.Length ?? 0, swarm.Timings);
+        if (inputs == _inputs && Clock.Now.MonotonicMs < _dueMs) return;
+        await SearchAsync(stopping);
+        (_inputs, _dueMs) = (inputs, Clock.Now.MonotonicMs + inputs.Timings.PlanMs);
     }
 
     /// <summary>
@@ -60,16 +60,6 @@ internal sealed partial class UnrecordedReplicaFinder(
 
     private static bool IsSearched(DonatedFolderStatus status) =>
         status.State is DonatedFolderState.Present or DonatedFolderState.Draining;
-
-    private Task<DiskSearchInputs> ReadInputsAsync(CancellationToken cancellation)
-    {
-        var (entries, donations) = (store.Entries.Snapshot, ledger.GetStatus().Count(IsSearched));
-        return swarm.QueryAsync(
-            core => new DiskSearchInputs(
-                entries, donations, core?.View?.Models.Length ?? 0,
-                core?.Charter?.Policy.Timings ?? TimingProfile.Real),
-            cancellation);
-    }
 
     private async Task RebuildAsync(CancellationToken cancellation)
     {
@@ -95,9 +85,8 @@ internal sealed partial class UnrecordedReplicaFinder(
             : HungFolderGuard.RunOr([], key.Folder, () => InPlaceModelFiles.ReadStamps(content.Manifest, key.Folder));
         // The user's disk is unavailable; a later pass checks it again.
         if (donation is null && files.IsEmpty) return;
-        queue.Post(
-            new ReplicaWorkQueue.RegisterReplicaRequest(
-                new LocalModelFolder(key, donation, SliceSet.Empty, files), content.Entry));
+        var local = new LocalModelFolder(key, donation, SliceSet.Empty, files);
+        queue.Post(stopping => reconciler.RebuildAsync(local, content.Entry, stopping));
     }
 
     private async Task<ValidatedModelMetadata?> FindContentAsync(Hash256 model, CancellationToken cancellation)

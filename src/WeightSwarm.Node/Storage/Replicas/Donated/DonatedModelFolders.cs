@@ -1,0 +1,107 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+
+namespace WeightSwarm.Node.Storage.Replicas.Donated;
+
+/// <summary>Creates and opens the subfolders in which donated folders store models.</summary>
+internal sealed class DonatedModelFolders(
+    NodeStore store, DonationLedger ledger, ReplicaWarnings warnings, StoredSliceTracker tracker,
+    IEnumerable<IModelFolderObserver> observers)
+{
+    /// <summary>
+    /// Creates and records a model's subfolder in a donated folder. Returns null on failure, with a warning for a disk
+    /// error.
+    /// </summary>
+    public async Task<ReplicaFolder?> CreateFolderAsync(
+        ValidatedModelMetadata content, Guid donation, CancellationToken stopping)
+    {
+        if (ledger.GetStatus(donation) is not { IsWritable: true } status) return null;
+        var model = content.Entry.ModelId;
+        var key = new LocalModelKey(model, DonatedFolderStructure.GetModelFolder(status.Donation.Path, model));
+        try
+        {
+            // Files that the database does not list may be complete slices.
+            if (await HungFolderGuard.RunAsync(status.Donation.Path, () => Directory.Exists(key.Folder)))
+                store.Models.Flags.Set(key, ModelFolderStateKey.Scan);
+            await HungFolderGuard.RunAsync(status.Donation.Path, () =>
+            {
+                Directory.CreateDirectory(key.Folder);
+                FileFlusher.FlushFolder(Path.GetDirectoryName(key.Folder)!);
+            }, HungFolderGuard.SlowSeconds);
+            tracker.SaveEntry(content.Entry);
+            var folder = await HungFolderGuard.RunAsync(
+                status.Donation.Path, () => OpenFolder(content, key, status));
+            store.Models.Add(key, donation, []);
+            warnings.Clear(new ReplicaWarnings.FileIoProblem(key.Folder));
+            await OnCreatedAsync(content, donation, key.Folder, stopping);
+            return folder;
+        }
+        catch (Exception e) when (e is IOException and not NodeStoreException or UnauthorizedAccessException)
+        {
+            warnings.SetFileError(key.Folder, $"{content.Entry.Model}: cannot create {key.Folder}", e);
+            return null;
+        }
+    }
+
+    /// <summary>Makes a complete, hashed and flushed download the model's subfolder. It must not be loaded.</summary>
+    /// <exception cref="IOException">A disk operation failed.</exception>
+    public async Task ImportAsync(
+        ValidatedModelMetadata content, string source, Donation donation, CancellationToken stopping)
+    {
+        var entry = content.Entry;
+        var folder = DonatedFolderStructure.GetModelFolder(donation.Path, entry.ModelId);
+        var key = new LocalModelKey(entry.ModelId, folder);
+        // Existing data is replaced with identical bytes, and is not trusted until they are in place.
+        foreach (var slice in store.Scrubs.ListSuspect(key)) tracker.ClearSuspect(key, slice);
+        store.Models.Remove(key);
+        tracker.SaveEntry(entry);
+        var layout = ModelDiskLayout.Create(content, ledger.UsesSliceFiles(donation.Id));
+        await HungFolderGuard.RunAsync(
+            donation.Path, () => DownloadedFileMover.Place(source, folder, content.Metainfo, layout),
+            HungFolderGuard.NoLimit);
+        await OnCreatedAsync(content, donation.Id, folder, stopping);
+        store.Models.Add(key, donation.Id, []);
+        store.Unshared.Remove(entry.ModelId);
+        var all = SliceSet.All(entry.Slices);
+        foreach (var slice in all.Slices) store.Models.MarkSliceVerified(key, slice);
+        ledger.Rollbacks.MarkChanged(donation.Id);
+    }
+
+    /// <summary>
+    /// Opens a model's subfolder in an available donated folder. If it has one file per slice and the catalogue's slice
+    /// size has since changed, also saves the slice size that those files were written with.
+    /// </summary>
+    /// <exception cref="IOException">The disk failed.</exception>
+    public ReplicaFolder OpenFolder(ValidatedModelMetadata content, LocalModelKey key, DonatedFolderStatus status)
+    {
+        var (marks, areCut) = (store.Models.Flags, ledger.UsesSliceFiles(status.Donation.Id));
+        var cut = areCut ? (int?)marks.GetNumber(key, ModelFolderStateKey.Cut) : null;
+        if (cut is not null && status.IsWritable) ModelDiskLayout.SaveSliceSize(key.Folder, cut.Value);
+        var original =
+            content with { Entry = content.Entry with { PiecesPerSlice = cut ?? content.Entry.PiecesPerSlice } };
+        return new ReplicaFolder(
+            key, status.Donation.Id, key.Folder, ModelDiskLayout.Open(original, areCut, key.Folder))
+        {
+            Disk = status.Donation.Path,
+            Volume = status.Volume,
+            IsWritable = status.IsWritable,
+            Partial = marks.GetPartial(key),
+            Scan = { IsFlagged = marks.Has(key, ModelFolderStateKey.Scan) },
+        };
+    }
+
+    public async Task OnDeletingAsync(Guid donation, CancellationToken stopping)
+    {
+        foreach (var observer in observers) await observer.OnDeletingAsync(donation, stopping);
+    }
+
+    private async Task OnCreatedAsync(
+        ValidatedModelMetadata content, Guid donation, string folder, CancellationToken stopping)
+    {
+        foreach (var observer in observers) await observer.OnCreatedAsync(content, donation, folder, stopping);
+    }
+}

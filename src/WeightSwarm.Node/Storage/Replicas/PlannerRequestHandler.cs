@@ -1,0 +1,57 @@
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Node.Storage.Replicas.Fetch;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+
+namespace WeightSwarm.Node.Storage.Replicas;
+
+/// <summary>Carries out the planner's requests to fetch, trash and evict slices, unless they are stale.</summary>
+internal sealed class PlannerRequestHandler(
+    ReplicaReconciler reconciler, ReplicaReporter reporter, CapacityReporter capacity, SliceFetcher fetcher,
+    SliceTrashBin trash, DonatedSpaceReclaimer reclaimer)
+{
+    public async Task HandleAsync(ReplicaWorkQueue.PlannerRequest request, CancellationToken stopping)
+    {
+        switch (request.Output)
+        {
+            case CoreOutput.StartFetchRequest(var model, var slice):
+                var isStale = await IsStaleAsync(model);
+                reporter.OnFetchRequested(model, slice, isStale);
+                if (!isStale) await fetcher.StartFetchAsync(model, slice, stopping);
+                break;
+            case CoreOutput.StopFetchRequest(var model, var slice):
+                fetcher.CancelFetch(model, slice);
+                break;
+            case CoreOutput.TrashSliceRequest release:
+                if (!await IsStaleAsync(release.Model)) trash.Put(release);
+                reporter.OnReleaseHandled(release.Model, release.Slice, toTrash: true);
+                break;
+            case CoreOutput.EvictSliceRequest(var model, var slice):
+                if (!await IsStaleAsync(model)) await trash.EvictAsync(model, slice, stopping);
+                reporter.OnReleaseHandled(model, slice, toTrash: false);
+                // With the old figures, the planner would free the same space again.
+                reclaimer.PublishDemands();
+                reporter.ReportHolding(model);
+                capacity.Report();
+                reporter.ReportEvictionEnded(model, slice);
+                break;
+        }
+
+        // The planner may act on a new catalogue entry before the next poll sees it.
+        async Task<bool> IsStaleAsync(Hash256 model)
+        {
+            await reconciler.RunAsync(model, stopping);
+            return reporter.IsStale(model, request.Sequence);
+        }
+    }
+
+    /// <summary>
+    /// Restores the drained slices from the trash after a drain is cancelled. First withdraws the drain's requests to
+    /// free space, or the slices would be deleted again.
+    /// </summary>
+    public Task EndDrainAsync(ReplicaWorkQueue.CancelDrainRequest request)
+    {
+        reclaimer.PublishDemands();
+        request.OnRestored(trash.RestoreDrained());
+        return Task.CompletedTask;
+    }
+}

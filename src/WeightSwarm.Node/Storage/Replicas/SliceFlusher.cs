@@ -1,0 +1,72 @@
+using WeightSwarm.Node.Networking.Torrents;
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas.Dedup;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Node.Storage.Replicas.Repair;
+using WeightSwarm.Torrent;
+
+namespace WeightSwarm.Node.Storage.Replicas;
+
+/// <summary>
+/// Makes complete slices durable: the engine writes out its buffers, then the files and their parent folders are
+/// fsynced. Only then is a slice recorded as held, and so advertised.
+/// </summary>
+internal sealed class SliceFlusher(
+    TorrentEngineHost host, ReplicaWorkQueue queue, StoredSliceTracker tracker, SharedFileCorruptionHandler shared,
+    ExportedFileWriteProtector exported, DiskErrorHandler diskErrors)
+{
+    /// <summary>Starts flushing each slice that has all of its pieces and is not being flushed yet.</summary>
+    public void FlushComplete(LocalReplica replica, CancellationToken stopping)
+    {
+        foreach (var slice in replica.Fetching.Slices.Where(replica.Pieces.IsComplete))
+            replica.SetState(slice, SliceState.Flushing);
+        foreach (var slice in replica.Slices.Where(slice => slice is { State: SliceState.Flushing, Job: null }))
+        {
+            var written = FlushEngineAsync(replica, stopping);
+            replica.EngineFlush = WaitForBothAsync(replica.EngineFlush, written);
+            var job = FlushAsync(replica, slice.Folder, slice.Index, written, stopping);
+            slice.Job = job;
+            queue.Watch(job, problem => replica.IsLoaded && slice.Job == job
+                ? OnFlushedAsync(replica, slice.Index, problem, stopping) : Task.CompletedTask);
+        }
+    }
+
+    private static async Task WaitForBothAsync(Task earlier, Task later) =>
+        await Task.WhenAll(earlier, later).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+    private async Task FlushEngineAsync(LocalReplica replica, CancellationToken stopping)
+    {
+        if (replica.IsShared) await host.Engine.FlushAsync(replica.Key, stopping);
+    }
+
+    /// <summary>Returns the error, or null once the slice is durable.</summary>
+    private static async Task<Exception?> FlushAsync(
+        LocalReplica replica, ReplicaFolder folder, int slice, Task written, CancellationToken stopping)
+    {
+        // A result that is available at once would come as a cached task, which could not identify this job.
+        await Task.Yield();
+        try
+        {
+            await written;
+            // The user's own files and read-only disks are never written to, so they need no fsync.
+            if (folder.IsWritable)
+                await HungFolderGuard.RunAsync(
+                    folder.Disk, () => SliceFileMapper.Sync(replica.GetSnapshot(folder), slice),
+                    HungFolderGuard.BackgroundSeconds).WaitAsync(stopping);
+            return null;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or TorrentEngineException)
+        {
+            return e;
+        }
+    }
+
+    private Task OnFlushedAsync(LocalReplica replica, int slice, Exception? problem, CancellationToken stopping)
+    {
+        if (problem is not null) return diskErrors.OnFlushFailedAsync(replica, slice, problem, stopping);
+        tracker.Hold(replica, slice);
+        shared.OnRepaired(replica, slice);
+        exported.Protect(replica, slice);
+        return Task.CompletedTask;
+    }
+}

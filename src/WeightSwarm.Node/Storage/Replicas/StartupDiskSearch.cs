@@ -1,0 +1,36 @@
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Swarm;
+
+namespace WeightSwarm.Node.Storage.Replicas;
+
+/// <summary>
+/// Holds back fetches at startup until the catalogue has arrived and the disks have been searched for replicas that the
+/// database lacks. After a database loss, only the catalogue can identify those replicas, and the planner would
+/// otherwise fetch them again.
+/// </summary>
+internal sealed class StartupDiskSearch(
+    SwarmHandle swarm, ReplicaRescanRunner rescans, Clock clock) : PeriodicLoop(clock)
+{
+    protected override long IntervalMs => 1_000;
+
+    protected override bool WaitsFirst => true;
+
+    protected override async Task RunOnceAsync(CancellationToken stopping)
+    {
+        if (await swarm.QueryAsync(core => core is { AwaitsFolderSearch: true } ? core : null, stopping)
+            is not { } waiting) return;
+        try
+        {
+            await rescans.FindUnrecordedAsync(stopping);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or Torrent.TorrentEngineException)
+        {
+            // Retried on the next tick. The planner stops waiting when its quiet period ends.
+            return;
+        }
+        // After a switch of networks, the search must be repeated with the new catalogue.
+        if (await swarm.QueryAsync(core => core == waiting, stopping))
+            swarm.Post(new CoreInput.ReplicaSearchStateChanged(IsPending: false));
+    }
+}
