@@ -47,12 +47,13 @@ internal static class AuditReplyMapper
         if (audits.WasSlow(key)) copy.Reason += "; the holder was slow to answer the last audit";
     }
 
-    /// <summary>Adds to the <c>status</c> reply the results of this node's audits of other nodes.</summary>
-    public static void AddTo(StatusReply reply, SwarmCore core, SwarmView view)
+    /// <summary>Sums up this node's audits of other nodes; null until the network rules have arrived.</summary>
+    public static AuditInfo? Summarise(SwarmCore? core)
     {
+        if (core?.View is not { } view) return null;
         var since = core.Now.UnixMs - AuditReportCodec.GetFreshMs(view.Policy.Timings);
         var failed = AuditDiagnostics.GetFailedCopies(core.Audits.Failed.Keys, view);
-        reply.Audits = new AuditInfo
+        return new AuditInfo
         {
             CopiesPassed = (uint)core.Audits.Copies.Values.Count(a => a.HasCredit && a.PassedMs > since),
             CopiesFailed = (uint)failed.Count,

@@ -9,11 +9,19 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>limits</c>, <c>limits set</c> and <c>limits clear</c>.</summary>
 internal sealed class BandwidthLimitHandler(
-    Clock clock, BandwidthLimiter bandwidth, MonthlyTrafficCounter monthly, PauseConditionMonitor pausing)
+    Clock clock, BandwidthLimiter bandwidth, MonthlyTrafficCounter monthly, PauseConditionMonitor pauseMonitor)
+    : IControlHandler, IStatusSource
 {
     private const ulong MinRate = SettingValueType.MinRate;
 
     private const int MaxRules = 64;
+
+    public IEnumerable<Rpc> Rpcs =>
+    [
+        new("ShowLimits", ShowLimitsAsync),
+        new("SetLimits", SetLimitsAsync),
+        new("ClearLimits", ClearLimitsAsync),
+    ];
 
     public async Task<LimitsReply> SetLimitsAsync(SetLimitsRequest request, CancellationToken cancellation)
     {
@@ -61,7 +69,7 @@ internal sealed class BandwidthLimitHandler(
     private async Task<LimitsReply> ApplyAsync(RateLimitSchedule schedule, CancellationToken cancellation)
     {
         await bandwidth.SetAsync(schedule, cancellation);
-        await pausing.ApplyAsync(cancellation);
+        await pauseMonitor.ApplyAsync(cancellation);
         return await ShowLimitsAsync(cancellation);
     }
 
@@ -78,7 +86,10 @@ internal sealed class BandwidthLimitHandler(
         return reply;
     }
 
-    public async Task<LimitsInForce> GetLimitsInForceAsync(CancellationToken cancellation)
+    public async Task AddStatusAsync(StatusReply reply, CancellationToken cancellation) =>
+        reply.Limits = await GetLimitsInForceAsync(cancellation);
+
+    private async Task<LimitsInForce> GetLimitsInForceAsync(CancellationToken cancellation)
     {
         var usage = await bandwidth.CountTrafficAsync(cancellation);
         var decision = bandwidth.GetCurrentDecision();

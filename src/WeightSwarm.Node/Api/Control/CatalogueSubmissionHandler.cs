@@ -16,8 +16,10 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>Handles <c>network offer</c>, which submits local models to the network's catalogue.</summary>
 internal sealed class CatalogueSubmissionHandler(
     NetworkMembershipService network, CatalogueSubmissionQueue queue, ReplicaWorkQueue replica,
-    SwarmHandle swarm, NodeStore store, ReplicaTable table, Clock clock)
+    SwarmHandle swarm, NodeStore store, ReplicaTable table, Clock clock) : IControlHandler
 {
+    public IEnumerable<Rpc> Rpcs => [new("OfferModels", OfferAsync)];
+
     /// <summary>
     /// Queues the selected local models for submission to the network's catalogue. The reply lists them, and the other
     /// local models that could be submitted.

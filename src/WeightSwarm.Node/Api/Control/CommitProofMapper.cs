@@ -3,26 +3,31 @@ using Google.Protobuf;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Node.Catalogue.Provenance;
+using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Scrub;
 using WeightSwarm.V1;
 using ManifestFile = WeightSwarm.Core.Content.Models.ManifestFile;
 
 namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Maps the results of checking that a model's files match its Git commit to control API replies.</summary>
-internal static class CommitProofMapper
+internal sealed class CommitProofMapper(SwarmHandle swarm, CommitProofProvider proofs, IStoredModelSource models)
 {
     // Small files are included, up to these limits, so that git finds no missing objects.
     private const long MaxFileBytes = 1 << 20, MaxTotalBytes = 64 << 20;
 
-    /// <summary>
-    /// Converts a valid commit proof to a reply. If <paramref name="getPath"/> is given, which locates a complete local
-    /// file, the reply also includes the Git objects.
-    /// </summary>
+    /// <summary>Checks a model against its commit proof. The reply can include the Git objects.</summary>
     /// <exception cref="CommandException">The proof is missing or invalid.</exception>
-    public static ProofInfo Map(CatalogueEntry entry, CommitProofResult found, Func<ManifestFile, string?>? getPath)
+    public async Task<ProofInfo> VerifyAsync(
+        ValidatedModelMetadata content, bool withObjects, CancellationToken cancellation)
     {
+        var entry = content.Entry;
+        var getPath = LocalModelFileLocator.CreatePathResolver(models, entry.ModelId);
+        var holders = await swarm.GetHoldersAsync(entry.ModelId, cancellation);
+        var found = await proofs.VerifyAsync(content, holders, getPath, isHashed: false, cancellation);
         if (found.IsRejected)
             throw new CommandException(
                 CommandExitCode.VerificationFailed, "proof-refused",
@@ -37,8 +42,7 @@ internal static class CommitProofMapper
                 $"{entry.Model}@{entry.Revision} was added without proof that it matches a Git commit: its files " +
                 "match the catalogue, but there is no record of where they came from");
         var info = Map(found);
-        if (getPath is not null)
-            info.Objects.AddRange([.. ListObjects(proof), .. ListSmallFiles(proof.Chain, getPath)]);
+        if (withObjects) info.Objects.AddRange([.. ListObjects(proof), .. ListSmallFiles(proof.Chain, getPath)]);
         return info;
     }
 

@@ -8,10 +8,12 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>Handles <c>config show</c> and <c>config reload</c>.</summary>
 internal sealed class ConfigCommandHandler(
     LiveSettings settings, BandwidthLimiter bandwidth, MonthlyTrafficCounter monthly,
-    DonatedFolderConfigApplier donations)
+    DonatedFolderConfigApplier donations) : IControlHandler
 {
     private static readonly SettingLocation _limits = new(SettingSource.Command, "weightswarm limits set");
     private static readonly SettingLocation _donate = new(SettingSource.Command, "weightswarm donate");
+
+    public IEnumerable<Rpc> Rpcs => [new("ShowSettings", Show), new("ReloadSettings", ReloadAsync)];
 
     public async Task<SettingsReply> ReloadAsync(CancellationToken cancellation)
     {

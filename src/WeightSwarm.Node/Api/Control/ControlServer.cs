@@ -1,4 +1,3 @@
-using Grpc.AspNetCore.Server;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
@@ -9,8 +8,7 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Serves the control socket in the state folder. Mode 0660 gives access to the owner and group.</summary>
-internal sealed class ControlServer(StateFolder state, ControlService service, StartupProgress startup)
-    : KestrelHostedService("control")
+internal sealed class ControlServer(StateFolder state, ControlService service) : KestrelHostedService("control")
 {
     // Requests can contain a large .torrent.
     private const int MaxRequestBytes = 64 * 1024 * 1024;
@@ -26,10 +24,8 @@ internal sealed class ControlServer(StateFolder state, ControlService service, S
 
     protected override void AddServices(IServiceCollection services)
     {
-        services.AddSingleton(startup);
         services.AddPlainGrpc(MaxRequestBytes);
-        services.AddGrpcService(V1.Control.BindService(service));
-        services.Configure<GrpcServiceOptions>(options => options.Interceptors.Add<ControlErrorInterceptor>());
+        services.AddGrpcService(service.Build());
     }
 
     protected override void Map(WebApplication app) => app.MapGrpcService<GrpcMethodRegistration>();

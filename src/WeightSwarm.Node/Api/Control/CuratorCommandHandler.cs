@@ -1,17 +1,27 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Platform.Runtime;
-using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>Handles <c>network curator</c> (who may add models), <c>proposals</c> and <c>withdraw</c>.</summary>
+/// <summary>Handles <c>network curator</c>, which decides who may add models.</summary>
 internal sealed class CuratorCommandHandler(
-    SwarmHandle swarm, Clock clock, NetworkMembershipService network, CatalogueService catalogue,
-    CuratorPermissionService curators, ModelProposalService proposals, NodeStore store)
+    SwarmHandle swarm, Clock clock, NetworkMembershipService network, CuratorPermissionService curators)
+    : IControlHandler
 {
+    private static readonly CuratorBudgetUsage _emptyAccount = new(0, 0, 0);
+
+    public IEnumerable<Rpc> Rpcs =>
+    [
+        new("ListCurators", ListCuratorsAsync),
+        new("AddCurator", AddCuratorAsync),
+        new("RemoveCurator", RemoveCuratorAsync),
+    ];
+
     public Task<CuratorsReply> ListCuratorsAsync(CancellationToken cancellation) =>
         BuildCuratorsReplyAsync(default, cancellation);
 
@@ -36,42 +46,43 @@ internal sealed class CuratorCommandHandler(
         return await BuildCuratorsReplyAsync(removal, cancellation);
     }
 
-    public async Task<ProposalsReply> AcceptProposalAsync(AcceptProposalRequest request, CancellationToken cancellation)
-    {
-        await proposals.AcceptAsync(request.Model, (int)Math.Min(request.Copies, 64), cancellation);
-        return await ListProposalsAsync(cancellation);
-    }
-
-    public async Task<ProposalsReply> RefuseProposalAsync(RefuseProposalRequest request, CancellationToken cancellation)
-    {
-        if (request.Reason.Length is 0 or > 256)
-            throw CommandException.Usage(
-                "bad-reason", $"the reason has {request.Reason.Length} characters; it must have 1 to 256");
-        await proposals.RejectAsync(request.Model, request.Reason, cancellation);
-        return await ListProposalsAsync(cancellation);
-    }
-
-    public async Task<WithdrawReply> WithdrawAsync(WithdrawRequest request, CancellationToken cancellation)
-    {
-        var entry = await swarm.QueryAsync(core => ModelLookup.FindWithdrawable(core, request.Model), cancellation);
-        var (withdrawn, others) = await catalogue.WithdrawAsync(entry, cancellation);
-        return new WithdrawReply { Name = withdrawn.Model, Revision = withdrawn.Revision, Others = (uint)others };
-    }
-
     private Task<CuratorsReply> BuildCuratorsReplyAsync(
         CuratorRemovalResult removal, CancellationToken cancellation) =>
         swarm.QueryNetworkAsync(core => new CuratorsReply
         {
             TakenOver = (uint)removal.TakenOver,
             Dropped = (uint)removal.Dropped,
-            Curators = { CuratorReplyMapper.ListCurators(core, network.IsFounder, clock.Now) },
+            Curators = { ListCurators(core, network.IsFounder, clock.Now) },
         }, cancellation);
 
-    public Task<ProposalsReply> ListProposalsAsync(CancellationToken cancellation)
+    /// <summary>Lists the founder, then the other curators in the order of the network rules.</summary>
+    private static IEnumerable<CuratorInfo> ListCurators(SwarmCore core, bool isFounder, Instant now)
     {
-        var offers = store.Offers.List();
-        return swarm.QueryNetworkAsync(
-            core => new ProposalsReply { Proposals = { CuratorReplyMapper.ListProposals(core, offers) } },
-            cancellation);
+        var founder = new NodeId(core.Network.Hash);
+        var own = core.Curation.Accounts.GetValueOrDefault(founder, _emptyAccount);
+        yield return new CuratorInfo
+        {
+            NodeId = founder.ToString(),
+            Founder = true,
+            Self = isFounder,
+            Entries = (uint)own.Entries,
+            Bytes = (ulong)own.Bytes,
+        };
+        foreach (var curator in core.Charter?.Curators ?? [])
+        {
+            var account = core.Curation.Accounts.GetValueOrDefault(curator.Key, _emptyAccount);
+            yield return new CuratorInfo
+            {
+                NodeId = curator.Key.ToString(),
+                Self = curator.Key == core.Self,
+                Scope = curator.Scope,
+                BudgetBytes = (ulong)curator.BudgetBytes,
+                ExpiresMs = (ulong)curator.ExpiresMs,
+                Expired = curator.ExpiresMs > 0 && curator.ExpiresMs <= now.UnixMs,
+                Entries = (uint)account.Entries,
+                Bytes = (ulong)account.Bytes,
+                OverBudget = (uint)account.OverBudget,
+            };
+        }
     }
 }

@@ -6,18 +6,17 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>The daemon's identity, start time and listening addresses.</summary>
+/// <summary>The daemon's version, start time and listening addresses.</summary>
 internal sealed class DaemonRuntimeInfo(
-    DaemonOptions options, StateFolder state, NodeKey key, Clock clock, GossipServer gossip, TorrentEngineHost engine,
-    HttpServerPorts web, ReachabilityTracker reach)
+    DaemonOptions options, StateFolder state, Clock clock, GossipServer gossip, TorrentEngineHost engine,
+    HttpServerPorts ports)
 {
     /// <summary>Start time in Unix milliseconds.</summary>
     public long StartedMs { get; } = clock.Now.UnixMs;
 
-    /// <summary>Creates a status reply with only the daemon's identity, start time and listening addresses.</summary>
+    /// <summary>Creates a status reply with only the daemon's version, start time and listening addresses.</summary>
     public StatusReply Describe() => new()
     {
-        NodeId = key.Id.ToString(),
         Version = DaemonVersion.Text,
         StateFolder = state.FolderPath,
         StartedMs = (ulong)StartedMs,
@@ -27,18 +26,7 @@ internal sealed class DaemonRuntimeInfo(
         {
             Gossip = (uint)gossip.Port,
             Torrent = (uint)engine.Engine.ListenPort,
-            Http = (uint)web.Loopback,
+            Http = (uint)ports.Loopback,
         },
-        Reach = options.IsLoopbackOnly ? null : MapReach(reach.Current),
-    };
-
-    private static ReachInfo MapReach(ReachabilityState state) => new()
-    {
-        DhtNodes = (ulong)(state.DhtNodes ?? 0),
-        DhtFound = (uint)state.Found,
-        OutsidePort = (uint)(state.ExternalPort ?? 0),
-        OutsideTorrentPort = (uint)(state.ExternalTorrentPort ?? 0),
-        Announced = (uint)state.Announced,
-        AnnounceS = (uint)(state.AnnounceIntervalMs / 1000),
     };
 }

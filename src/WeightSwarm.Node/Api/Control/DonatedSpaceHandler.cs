@@ -1,5 +1,4 @@
 using WeightSwarm.Node.Lifecycle.Recovery;
-using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
@@ -11,14 +10,17 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>Handles <c>donate</c>, <c>donations</c> and <c>drain</c>.</summary>
+/// <summary>Handles <c>donate</c>.</summary>
 internal sealed class DonatedSpaceHandler(
-    SwarmHandle swarm, Clock clock, NetworkMembershipService network, DonationLedger ledger, ReplicaTable table,
+    SwarmHandle swarm, DonationReporter reporter, DonationLedger ledger,
     NodeStore store, ReplicaWorkQueue replica, OrphanedDonatedFolderImporter takeOver, ReplicaStatePoller poller)
+    : IControlHandler
 {
     private const ulong MaxDeadlineS = 10L * 365 * 86_400;
     private const uint FullShare = 10_000;
     private const long Megabyte = 1_000_000;
+
+    public IEnumerable<Rpc> Rpcs => [new("Donate", DonateAsync)];
 
     public async Task<DonationsReply> DonateAsync(DonateRequest request, CancellationToken cancellation)
     {
@@ -33,10 +35,10 @@ internal sealed class DonatedSpaceHandler(
 
         List<string> warnings = [];
         var result = request.TakeOver ? await takeOver.RunAsync(bytes, request.Path, warnings, cancellation)
-            : await ChangeAsync(bytes, request.Path, ComputeDeadline(request.DeadlineS)).WaitAsync(cancellation);
+            : await ChangeAsync(bytes, request.Path, ComputeDeadline(store, request.DeadlineS)).WaitAsync(cancellation);
         if (result.Accepted)
         {
-            var reply = await GetDonationsAsync(cancellation);
+            var reply = await reporter.GetDonationsAsync(cancellation);
             if (result.Warning.Length > 0) reply.Warnings.Add(result.Warning);
             reply.Warnings.AddRange(warnings);
             if (request.TakeOver && result.Outcome == DonateOutcome.Created)
@@ -51,29 +53,8 @@ internal sealed class DonatedSpaceHandler(
             or DonateOutcome.SmallerThanContents || result.Outcome == DonateOutcome.NotFound && !request.TakeOver;
         if (!isKnown && Path.IsPathRooted(request.Path) && sandbox.ExplainNotWritable(request.Path) is { } notWritable)
             throw CommandException.NotWritable(notWritable);
-        throw DonatedFolderReplyMapper.ToError(result);
+        throw ToError(result);
     }
-
-    public async Task<DrainReply> DrainAsync(DrainRequest request, CancellationToken cancellation)
-    {
-        if (network.Network is null) throw SwarmHandle.NoNetwork();
-        var known = store.Drain.Get();
-        if (request.Action == DrainAction.Start)
-            network.SetDrain(
-                new NodeDrainRequest(known?.SinceMs ?? clock.Now.UnixMs, ComputeDeadline(request.DeadlineS)));
-        else if (request.Action == DrainAction.Cancel && known is not null) network.SetDrain(null);
-        // A second cancel restores the slices that were still moving to the trash during the first.
-        var restored = request.Action == DrainAction.Cancel ? await replica.EndDrainAsync().WaitAsync(cancellation) : 0;
-        var reply = await BuildDrainReplyAsync(cancellation);
-        reply.SlicesBack = (uint)restored;
-        return reply;
-    }
-
-    public IEnumerable<DonationInfo> ListDonations() => ledger.GetRecentStatus().Select(status =>
-    {
-        var donation = status.Donation with { DeadlineMs = store.Deadlines.ToUnixMs(status.Donation.DeadlineMs) };
-        return DonatedFolderReplyMapper.Map(status with { Donation = donation }, table, store.Cache.List());
-    });
 
     /// <summary>
     /// Changes a donated folder's size. Runs on the replica work queue, so that nothing uses the folder's database rows
@@ -122,53 +103,24 @@ internal sealed class DonatedSpaceHandler(
             "reserved or already donated. Free some space there, or choose another disk");
     }
 
-    public async Task<DonationsReply> GetDonationsAsync(CancellationToken cancellation)
-    {
-        var reply = new DonationsReply();
-        reply.Donations.AddRange(ListDonations());
-        var (releases, view) = await swarm.QueryAsync(core => (core?.Releases ?? [], core?.View), cancellation);
-        reply.Releases.AddRange(ReplicaDeletionReplyMapper.Map(releases, view));
-        reply.Advice.AddRange(
-            BlockedDrainExplainer.Build(view, releases, reply.Donations, network.IsFounder, clock.Now));
-        reply.Releases.AddRange(ReplicaDeletionReplyMapper.ListUnlisted(table));
-        reply.Trash.AddRange(await ListTrashAsync(cancellation));
-        return reply;
-    }
-
-    private async Task<DrainReply> BuildDrainReplyAsync(CancellationToken cancellation)
-    {
-        var (drain, donations) = (store.Drain.Get(), await GetDonationsAsync(cancellation));
-        var isFounder = network.IsFounder;
-        return new DrainReply
-        {
-            Draining = drain is not null,
-            SinceMs = (ulong)(drain?.SinceMs ?? 0),
-            DeadlineMs = (ulong)(store.Deadlines.ToUnixMs(drain?.DeadlineMs) ?? 0),
-            SlicesLeft = (uint)donations.Donations.Sum(d => d.SlicesHeld + d.SlicesCached),
-            BytesLeft = (ulong)donations.Donations.Sum(d => (long)(d.BytesHeld + d.CachedBytes)),
-            SlicesInPlace = (uint)table.CountInPlace(),
-            Donations = { donations.Donations },
-            Releases = { donations.Releases },
-            Trash = { donations.Trash },
-            Advice = { BlockedDrainExplainer.Build(await swarm.GetViewAsync(cancellation), isFounder, clock.Now) },
-        };
-    }
-
-    private async Task<IEnumerable<TrashInfo>> ListTrashAsync(CancellationToken cancellation)
-    {
-        var trashMs = swarm.Timings.TrashMs;
-        return store.Trash.List()
-            .Select(item => item with { TrashedMs = store.Deadlines.ToUnixMs(item.TrashedMs)!.Value })
-            .GroupBy(item => (item.Key, item.Reason))
-            .Select(group =>
-                ReplicaDeletionReplyMapper.MapTrash([.. group], table.GetContent(group.Key.Key.Model)?.Entry, trashMs));
-    }
-
-    private long? ComputeDeadline(ulong seconds)
+    /// <summary>Converts <c>--deadline</c> to the time at which it ends; null for 0, which means none.</summary>
+    public static long? ComputeDeadline(NodeStore store, ulong seconds)
     {
         if (seconds > MaxDeadlineS)
             throw CommandException.Usage(
                 "bad-deadline", $"a deadline of {seconds} seconds exceeds the limit of ten years");
         return seconds == 0 ? null : store.Deadlines.StartTimer() + (long)seconds * 1000;
     }
+
+    private static CommandException ToError(DonateResult result) => result.Outcome switch
+    {
+        DonateOutcome.NotFound => new CommandException(CommandExitCode.NotFound, "no-such-donation", result.Message),
+        DonateOutcome.BadPath => new CommandException(CommandExitCode.Usage, "bad-path", result.Message),
+        DonateOutcome.TooLargeForVolume => new CommandException(CommandExitCode.NoSpace, "too-large", result.Message),
+        DonateOutcome.SmallerThanContents => new CommandException(CommandExitCode.Refused, "too-small", result.Message),
+        DonateOutcome.NotOnVolume => new CommandException(CommandExitCode.Refused, "not-on-volume", result.Message),
+        DonateOutcome.NotWritable or DonateOutcome.Unavailable =>
+            new CommandException(CommandExitCode.Failure, "not-writable", result.Message),
+        _ => new CommandException(CommandExitCode.Refused, "refused", result.Message),
+    };
 }

@@ -12,11 +12,13 @@ using ModelHealth = WeightSwarm.Core.Replication.Planning.Counting.ModelHealth;
 namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>find</c>, which searches the network for a model, a revision or a single file.</summary>
-internal sealed class FindModelHandler(SwarmHandle swarm, ManifestFileSearcher files, Clock clock)
+internal sealed class FindModelHandler(SwarmHandle swarm, ManifestFileSearcher files, Clock clock) : IControlHandler
 {
     private const string ByFile = "file";
 
     private volatile CatalogueSearchIndex _index = new([]);
+
+    public IEnumerable<Rpc> Rpcs => [new("Find", FindAsync)];
 
     public async Task<FindReply> FindAsync(FindRequest request, CancellationToken cancellation)
     {

@@ -1,6 +1,6 @@
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Swarm;
-using WeightSwarm.Core.Swarm.Migration;
 using WeightSwarm.Node.Import.Downloads;
 using WeightSwarm.Node.Lifecycle.Networks;
 using WeightSwarm.Node.Networking.Gossip;
@@ -14,8 +14,10 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>Handles <c>network leave</c>, and previews the consequences of any command that leaves a network.</summary>
 internal sealed class LeaveNetworkHandler(
     NetworkMembershipService network, NetworkMembershipManager membership, SwarmHandle swarm, NodeStore store,
-    InviteBuilder invites, DownloadJobManager jobs)
+    InviteBuilder invites, DownloadJobManager jobs) : IControlHandler
 {
+    public IEnumerable<Rpc> Rpcs => [new("PreviewLeave", PreviewAsync), new("LeaveNetwork", LeaveAsync)];
+
     public async Task<NetworkReply> LeaveAsync(CancellationToken cancellation)
     {
         await membership.LeaveAsync(cancellation);
@@ -24,36 +26,34 @@ internal sealed class LeaveNetworkHandler(
 
     public async Task<LeavePreview> PreviewAsync(CancellationToken cancellation)
     {
-        var isFounder = network.IsFounder;
-        var preview = await swarm.QueryNetworkAsync(core => new LeavePreview
+        var snapshot = await swarm.RequireSnapshotAsync(cancellation);
+        var lastCopies = snapshot.View?.FindLastCopies(snapshot.Held) ?? [];
+        return new LeavePreview
         {
-            NetworkId = core.Network.ToString(),
-            Name = core.Charter?.Name ?? "",
-            LastCopies = { LeaveNetworkPlanner.FindLastCopies(core).Select(ModelReferenceResolver.FormatShortName)
-                .Order(StringComparer.Ordinal) },
-            Warnings = { GetNetworkWarnings(core) },
-            Curators = { core.Charter?.Curators.Select(curator => curator.Key.ToString()) ?? [] },
-            CaughtUp = core.HasReconciled || isFounder && !KnowsOthers(core),
-            Private = core.Charter?.Policy.IsPrivate ?? false,
-        }, cancellation);
-        preview.Invite = (await invites.CreateAsync(cancellation)).Invite.ToString();
-        preview.Warnings.AddRange(GetLocalWarnings());
-        return preview;
+            NetworkId = snapshot.Network.ToString(),
+            Name = snapshot.Charter?.Name ?? "",
+            LastCopies = { lastCopies.Select(ModelReferenceResolver.FormatShortName).Order(StringComparer.Ordinal) },
+            Warnings = { GetNetworkWarnings(snapshot), GetLocalWarnings() },
+            Curators = { snapshot.Charter?.Curators.Select(curator => curator.Key.ToString()) ?? [] },
+            CaughtUp = snapshot.HasReconciled || network.IsFounder && !KnowsOthers(snapshot),
+            Private = snapshot.Charter?.Policy.IsPrivate ?? false,
+            Invite = (await invites.CreateAsync(cancellation)).Invite.ToString(),
+        };
     }
 
-    private static bool KnowsOthers(SwarmCore core) => core.Nodes.Keys.Any(node => node != core.Self);
+    private static bool KnowsOthers(SwarmSnapshot snapshot) => snapshot.Nodes.Keys.Any(node => node != snapshot.Self);
 
-    private static IEnumerable<string> GetNetworkWarnings(SwarmCore core)
+    private static IEnumerable<string> GetNetworkWarnings(SwarmSnapshot snapshot)
     {
-        if (core.View is not { } view) yield break;
-        var held = core.Held;
+        if (snapshot.View is not { } view) yield break;
+        var held = snapshot.Held;
         var incomplete = view.Models.Select(model => model.Entry)
             .Where(entry => held.GetValueOrDefault(entry.ModelId)?.Count != entry.Slices)
             .Select(entry => entry.Model).ToList();
         if (incomplete.Count > 0)
             yield return $"Without the other members, this node cannot restore " +
                 $"{SentenceFormatter.JoinFirst(incomplete)}.";
-        if (KnowsOthers(core) && !core.Peers.Any())
+        if (KnowsOthers(snapshot) && snapshot.Peers.IsEmpty)
             yield return "No member is connected, so this node cannot announce that it is leaving. The network will "
                 + $"still count the copies here for up to {DurationFormatter.Format(view.Policy.Timings.LeaseTtlMs)}.";
     }

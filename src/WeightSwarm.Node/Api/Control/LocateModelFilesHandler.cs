@@ -2,11 +2,9 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Export.Endpoint;
 using WeightSwarm.Node.Import.Adopt;
-using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
-using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Scrub;
 using WeightSwarm.V1;
@@ -15,15 +13,17 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Locates a model's files on disk, so that <c>export</c> can link them for other programs.</summary>
 internal sealed class LocateModelFilesHandler(
-    SwarmHandle swarm, ReplicaTable replica, ServedModelLibrary library,
-    IStoredModelSource held, ModelFileLookup lookup, StateFolder state)
+    ModelLookup lookup, ModelFileLookup fileLookup, ReplicaTable table, ServedModelLibrary library,
+    IStoredModelSource models, StateFolder state) : IControlHandler
 {
+    public IEnumerable<Rpc> Rpcs => [new("Locate", LocateAsync)];
+
     public async Task<LocateReply> LocateAsync(LocateRequest request, CancellationToken cancellation)
     {
         // An empty or overlong pattern cannot match any file, which the command reports.
         var patterns = request.Files.Where(glob => glob.Length is > 0 and <= ModelPath.MaxPathBytes);
-        var (entry, globs) = await lookup.FindAsync(request.Model, patterns, cancellation);
-        var reply = new LocateReply { Model = await swarm.DescribeModelAsync(entry, replica, cancellation) };
+        var (entry, globs) = await fileLookup.FindAsync(request.Model, patterns, cancellation);
+        var reply = new LocateReply { Model = await lookup.DescribeAsync(entry, cancellation) };
         // Programs will ask their cache for the commit that the user named.
         var alias = ModelReferenceResolver.FindCommitAlias(
             entry, ModelReference.Parse(request.Model).SplitTag().Reference);
@@ -37,14 +37,13 @@ internal sealed class LocateModelFilesHandler(
             .SelectMany(revision => revision.Refs, (_, one) => one.Name));
         reply.OllamaLayers.AddRange(entry.OllamaLayers);
         reply.Architecture = entry.WeightMetadata?.Architecture ?? "";
-        var content = replica.GetContent(entry.ModelId) ?? throw new CommandException(
+        var content = table.GetContent(entry.ModelId) ?? throw new CommandException(
             CommandExitCode.Incomplete, "not-here",
             $"this node has no part of {entry.Model}: `weightswarm restore {ShellQuoting.Quote(entry.Model)} DIR` " +
             "downloads it to a folder that programs can load it from");
-        var holders = await swarm.GetHoldersAsync(entry.ModelId, cancellation);
-        var getPath = LocalModelFileLocator.CreatePathResolver(held, entry.ModelId);
-        var isDonated = replica.Models.GetValueOrDefault(entry.ModelId) is { InPlace: false };
-        var files = await library.GetFilesAsync(content, holders, cancellation);
+        var getPath = LocalModelFileLocator.CreatePathResolver(models, entry.ModelId);
+        var isDonated = table.Models.GetValueOrDefault(entry.ModelId) is { InPlace: false };
+        var files = await fileLookup.GetFilesAsync(content, cancellation);
         // The command applies its own patterns, and needs the other files to complete what they select.
         if (request.Files.Count == 0 && !globs.IsEmpty)
             files = files.Where(file => globs.Any(glob => glob.Matches(file.File.Path)));

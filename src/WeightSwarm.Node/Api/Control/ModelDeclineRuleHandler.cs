@@ -9,7 +9,15 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>decline</c>, <c>declined</c> and <c>accept</c>: which models this node will not store.</summary>
 internal sealed class ModelDeclineRuleHandler(SwarmHandle swarm, ModelDeclineRuleService rules, NodeStore store)
+    : IControlHandler
 {
+    public IEnumerable<Rpc> Rpcs =>
+    [
+        new("Decline", DeclineAsync),
+        new("Declined", DeclinedAsync),
+        new("Accept", AcceptAsync),
+    ];
+
     public Task<DeclinedReply> DeclineAsync(DeclineRequest request, CancellationToken cancellation) =>
         ListDeclinedAsync(
             rules.Decline(new ModelDeclineRule
@@ -22,8 +30,7 @@ internal sealed class ModelDeclineRuleHandler(SwarmHandle swarm, ModelDeclineRul
             }),
             cancellation);
 
-    public Task<DeclinedReply> ListDeclinedAsync(CancellationToken cancellation) =>
-        ListDeclinedAsync(0, cancellation);
+    public Task<DeclinedReply> DeclinedAsync(CancellationToken cancellation) => ListDeclinedAsync(0, cancellation);
 
     public Task<DeclinedReply> AcceptAsync(AcceptRequest request, CancellationToken cancellation)
     {
@@ -32,24 +39,22 @@ internal sealed class ModelDeclineRuleHandler(SwarmHandle swarm, ModelDeclineRul
         return ListDeclinedAsync(number, cancellation);
     }
 
-    private Task<DeclinedReply> ListDeclinedAsync(int number, CancellationToken cancellation)
+    private async Task<DeclinedReply> ListDeclinedAsync(int number, CancellationToken cancellation)
     {
         var (published, local) = (rules.Rules, store.Unshared.ListLocalRules());
-        return swarm.QueryAsync(core =>
+        var snapshot = await swarm.GetSnapshotAsync(cancellation);
+        var reply = new DeclinedReply { Number = (uint)number };
+        reply.Rules.AddRange(published.Select(stored => MapRule(snapshot, stored)));
+        reply.Rules.AddRange(local.Select(rule => new DeclineInfo
         {
-            var reply = new DeclinedReply { Number = (uint)number };
-            reply.Rules.AddRange(published.Select(stored => MapRule(core, stored)));
-            reply.Rules.AddRange(local.Select(rule => new DeclineInfo
-            {
-                Number = (uint)rule.Number,
-                Words = $"model {rule.Model[..12]}",
-                Reason = StopSharingHandler.Reason,
-            }));
-            return reply;
-        }, cancellation);
+            Number = (uint)rule.Number,
+            Words = $"model {rule.Model[..12]}",
+            Reason = StopSharingHandler.Reason,
+        }));
+        return reply;
     }
 
-    private static DeclineInfo MapRule(SwarmCore? core, StoredModelDeclineRule stored)
+    private static DeclineInfo MapRule(SwarmSnapshot? snapshot, StoredModelDeclineRule stored)
     {
         var info = new DeclineInfo
         {
@@ -63,19 +68,19 @@ internal sealed class ModelDeclineRuleHandler(SwarmHandle swarm, ModelDeclineRul
             Words = stored.Rule.Describe(),
         };
         var ruleSet = new ModelDeclineRuleSet([stored.Rule]);
-        foreach (var view in core?.Snapshot.View?.Models ?? [])
+        foreach (var model in snapshot?.View?.Models ?? [])
         {
-            if (ruleSet.FindMatchingRule(view.Entry) is null) continue;
-            info.Models.Add($"{view.Entry.Model}@{view.Entry.Revision}");
-            var held = core!.Held.GetValueOrDefault(view.Entry.ModelId) ?? SliceSet.Empty;
+            if (ruleSet.FindMatchingRule(model.Entry) is null) continue;
+            info.Models.Add($"{model.Entry.Model}@{model.Entry.Revision}");
+            var held = snapshot!.Held.GetValueOrDefault(model.Entry.ModelId) ?? SliceSet.Empty;
             if (held.IsEmpty) continue;
             info.Held.Add(new DeclinedHolding
             {
-                Model = view.Entry.Model,
-                Revision = view.Entry.Revision,
+                Model = model.Entry.Model,
+                Revision = model.Entry.Revision,
                 Slices = (uint)held.Count,
-                Bytes = (ulong)held.Slices.Sum(view.Entry.GetSliceBytes),
-                InPlace = view.Holders.Any(holder => holder.Node == core.Self && holder.InPlace),
+                Bytes = (ulong)held.Slices.Sum(model.Entry.GetSliceBytes),
+                InPlace = model.Holders.Any(holder => holder.Node == snapshot.Self && holder.InPlace),
             });
         }
         return info;

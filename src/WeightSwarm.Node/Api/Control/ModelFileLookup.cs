@@ -57,6 +57,15 @@ internal sealed class ModelFileLookup(
         return Choose(name, entries, paths, tag, globs);
     }
 
+    /// <summary>Returns a model's manifest and torrent, from its holders if need be, or else why it cannot.</summary>
+    public async Task<(ValidatedModelMetadata? Content, string Problem)> GetMetadataAsync(
+        CatalogueEntry entry, CancellationToken cancellation) =>
+        await contents.GetAsync(entry, await swarm.GetHoldersAsync(entry.ModelId, cancellation), cancellation);
+
+    public async Task<IEnumerable<ServedModelFile>> GetFilesAsync(
+        ValidatedModelMetadata content, CancellationToken cancellation) => await library.GetFilesAsync(
+            content, await swarm.GetHoldersAsync(content.Entry.ModelId, cancellation), cancellation);
+
     /// <summary>
     /// Groups catalogue entries by Git commit, keeping the commits that were once the head of main, most recent first.
     /// Commits known only from other branches, tags or pull requests are dropped. Entries without a Git ref cannot be
@@ -153,8 +162,7 @@ internal sealed class ModelFileLookup(
         var (files, reason) = (new List<(Hash256 Model, string Path)>(), "");
         foreach (var entry in entries)
         {
-            var holders = await swarm.GetHoldersAsync(entry.ModelId, cancellation);
-            var (content, problem) = await contents.GetAsync(entry, holders, cancellation);
+            var (content, problem) = await GetMetadataAsync(entry, cancellation);
             if (content is null) reason = problem;
             else files.AddRange(content.Manifest.Files.Select(file => (entry.ModelId, file.Path)));
         }

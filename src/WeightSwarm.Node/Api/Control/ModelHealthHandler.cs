@@ -1,18 +1,13 @@
-using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Core.Common.Policies;
-using WeightSwarm.Core.Replication.Planning.Alerts;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Replication.Planning.Forecasts;
 using WeightSwarm.Core.Replication.Planning.Selection;
-using WeightSwarm.Node.Import.Downloads;
 using WeightSwarm.Node.Monitoring.Diagnostics;
-using WeightSwarm.Node.Networking.Gossip;
-using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Durability;
 using WeightSwarm.Node.State.Store;
-using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.V1;
 using ModelHealth = WeightSwarm.Core.Replication.Planning.Counting.ModelHealth;
 
@@ -20,8 +15,8 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>health</c>: each model's replica count and yearly loss risk, with explanations.</summary>
 internal sealed class ModelHealthHandler(
-    SwarmHandle swarm, Clock clock, DaemonRuntimeInfo daemon, NodeStore store, TestRestoreHistoryStore drills,
-    DownloadJobManager jobs, NetworkMembershipService network, PortForwardingAdvice ports)
+    ModelReportReader reports, ModelLookup lookup, HealthCauseFinder causes, DaemonRuntimeInfo daemon, NodeStore store,
+    TestRestoreHistoryStore testRestores) : IControlHandler
 {
     private const string Basis =
         "counted: the holder has hashed every piece and signed a statement that it has the copy, and no audit by " +
@@ -30,54 +25,37 @@ internal sealed class ModelHealthHandler(
     private const string NoEstimate =
         "not estimated: a yearly risk is meaningless with this network's short test timers (--pace drill)";
 
+    public IEnumerable<Rpc> Rpcs => [new("Health", ReadAsync)];
+
     public async Task<HealthReply> ReadAsync(HealthRequest request, CancellationToken cancellation)
     {
         var only = request.Model.Length > 0 ? await FindCataloguedAsync(request.Model, cancellation) : (Hash256?)null;
-        var (report, hasPeers) = await swarm.QueryNetworkAsync(
-            core => (ModelReportSnapshot.FromCore(core, only, clock.Now), core.Peers.Any()), cancellation);
-        var reply = report is not null ? Read(report, only) : new HealthReply { Basis = Basis, CutOff = !hasPeers };
-        var causes = FindCauses(reply, report?.Reach, only, network.IsFounder, ports.Text);
-        reply.Troubles.AddRange(causes.OfType<Diagnostic>().Select(DiagnosticMapper.Map));
+        var report = await reports.ReadAsync(only, cancellation);
+        var reply = report is not null ? Read(report, only) : new HealthReply { Basis = Basis };
+        causes.AddTo(reply, report?.Reach, only);
         if (only is null) reply.ModelsUnlisted = (uint)ModelLookup.ListUnlisted(report?.Swarm, store).Count();
         return reply;
     }
 
     private async Task<Hash256> FindCataloguedAsync(string name, CancellationToken cancellation)
     {
-        var entry = ModelLookup.FindEntry(await swarm.GetSnapshotAsync(cancellation), store, name);
-        var state = await swarm.QueryAsync(core => ModelCatalogueStatus.Find(core, entry.ModelId).State, cancellation);
-        return state == ModelCatalogueState.Catalogued ? entry.ModelId : throw new CommandException(
+        var entry = await lookup.FindAsync(name, cancellation);
+        var state = (await lookup.DescribeAsync(entry, cancellation)).State;
+        return state == ModelReplyMapper.Catalogued ? entry.ModelId : throw new CommandException(
             CommandExitCode.NotFound, "no-such-model",
-            $"{entry.Model} is not in the catalogue ({ModelReplyMapper.FormatState(state)}), so its copies are " +
+            $"{entry.Model} is not in the catalogue ({state}), so its copies are " +
             $"neither tracked nor repaired; `weightswarm show {ShellQuoting.Quote(name)}` shows what this node has " +
             "of it");
     }
 
-    /// <summary>Checks for network problems that explain poor model health. A check that passes yields null.</summary>
-    private static IEnumerable<Diagnostic?> FindCauses(
-        HealthReply reply, PeerReachability? reach, Hash256? only, bool isFounder, string portAdvice)
-    {
-        if (reach is null)
-        {
-            if (reply.CutOff) yield return NetworkDiagnostics.CreateNotJoined(portAdvice);
-            yield break;
-        }
-        if (reply.CutOff || new AlertEvaluator(reach).CheckIsolation() != AlertState.None)
-            yield return NetworkDiagnostics.CreateIsolated(reach, portAdvice);
-        else if (!reach.Others.Any() && portAdvice.Length > 0)
-            yield return NetworkDiagnostics.CreateNoSpareNode(reach, portAdvice);
-        yield return UnreachableHolderDiagnostics.Check(Select(reach, only), portAdvice);
-        if (reply.Models.Count == 0 || reply.Models.Any(model => model.StalledBy == DiagnosticKinds.SharedSubnet.Name))
-            yield return SharedSubnetCheck.Check(reach.View, reach.Now, isFounder);
-    }
-
-    private static PeerReachability Select(PeerReachability reach, Hash256? only) => only is null ? reach
+    /// <summary>Narrows the view to one model, unless <paramref name="only"/> is null.</summary>
+    public static PeerReachability Select(PeerReachability reach, Hash256? only) => only is null ? reach
         : reach.WithView(reach.View with { Models = reach.View.Find(only.Value) is { } one ? [one] : [] });
 
     private HealthReply Read(ModelReportSnapshot report, Hash256? only)
     {
         var (reach, view, now) = (report.Reach, report.View, report.Reach.Now);
-        var lastDrills = drills.GetLatest().ToDictionary(d => d.Model);
+        var lastDrills = testRestores.GetLatest().ToDictionary(d => d.Model);
         var lifetime = NodeLifetimeEstimate.FromRecord(store.Lifetimes.Load(daemon.StartedMs, now.UnixMs));
         var requested = Select(reach, only).View;
         var isEstimated = view.Policy.Timings == TimingProfile.Real;
@@ -86,15 +64,12 @@ internal sealed class ModelHealthHandler(
             Basis = Basis,
             Lifetime = isEstimated ? Map(lifetime) : new LifetimeInfo { Words = NoEstimate },
             WatchedByOthers = view.WatchesAll ? 0 : (uint)requested.Models.Count(m => !m.IsWatched),
-            CutOff = !reach.Connectivity.HasPeers && view.Nodes.Keys.Any(node => node != view.Self),
             SpaceNeededBytes = (ulong)SpaceShortfallCalculator.Compute(view, now),
         };
         var verified = report.Audits.CreateEvaluator().CountMinVerified(requested.Watched);
         var unwanted = new UnplaceableSliceFinder(view, now, reach.Connectivity);
         var sharesSubnet = SharedSubnetCheck.Check(view, now, isFounder: false) is not null;
-        var needed = new ModelDependencyMapper(
-            view, report.Proposals, jobs.Fetching, now,
-            requested.Watched.Select(model => model.Entry.WeightMetadata?.Related));
+        var needed = reports.FindDependencies(report, requested.Watched);
         var next = new NextReplicaTimeEstimator(view, now);
         var loss = isEstimated ? new ModelDurabilityEstimator(view, now, lifetime.Days, reach.Connectivity) : null;
         foreach (var health in ModelHealthReport.Compute(reach.WithView(requested)).Models)

@@ -6,12 +6,45 @@ using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>Finds the model that a command names.</summary>
-internal static class ModelLookup
+/// <summary>Finds the model that a command names, in the catalogue or on this node, and describes it.</summary>
+internal sealed class ModelLookup(SwarmHandle swarm, NodeStore store, ReplicaTable table)
 {
+    public async Task<CatalogueEntry> FindAsync(
+        string name, CancellationToken cancellation, bool prefersCatalogue = true) =>
+        FindEntry(await swarm.GetSnapshotAsync(cancellation), store, name, prefersCatalogue);
+
+    /// <inheritdoc cref="RequireModels"/>
+    public async Task<List<CatalogueEntry>> ListCataloguedAsync(CancellationToken cancellation) =>
+        [.. RequireModels(await swarm.GetSnapshotAsync(cancellation)).Select(model => model.Entry)];
+
+    /// <summary>Describes the catalogued and the local models, sorted by name.</summary>
+    public async Task<V1.ListReply> ListAsync(CancellationToken cancellation)
+    {
+        var snapshot = await swarm.GetSnapshotAsync(cancellation);
+        var unlisted = await DescribeUnlistedAsync(snapshot, cancellation);
+        if (snapshot is null && unlisted.Count == 0) throw SwarmHandle.NoNetwork();
+        var catalogued = (snapshot?.View?.Models ?? []).Select(m => ModelReplyMapper.MapCatalogued(snapshot!, m.Entry));
+        var models = catalogued.Concat(unlisted).OrderBy(m => m.Name, StringComparer.Ordinal);
+        return new V1.ListReply { Models = { models } };
+    }
+
+    public async Task<V1.ModelInfo> DescribeAsync(CatalogueEntry entry, CancellationToken cancellation) =>
+        AddLocalSlices(entry, (await MapAsync([entry], cancellation))[0]);
+
+    public async Task<List<V1.ModelInfo>> DescribeUnlistedAsync(SwarmSnapshot? snapshot, CancellationToken cancellation)
+    {
+        var unlisted = ListUnlisted(snapshot, store).ToList();
+        return [.. unlisted.Zip(await MapAsync(unlisted, cancellation), AddLocalSlices)];
+    }
+
+    /// <summary>Describes models as the network knows them: one outside the catalogue has no slices.</summary>
+    public Task<List<V1.ModelInfo>> MapAsync(List<CatalogueEntry> entries, CancellationToken cancellation) =>
+        swarm.QueryAsync(core => entries.ConvertAll(entry => ModelReplyMapper.Map(core, entry)), cancellation);
+
     /// <summary>Finds the one catalogued model that matches a name; see <see cref="ModelReferenceResolver"/>.</summary>
     public static ModelReplicationSnapshot Find(SwarmSnapshot? snapshot, string name)
     {
@@ -103,5 +136,17 @@ internal static class ModelLookup
             CommandExitCode.Incomplete, "no-charter",
             "this node has not received the network rules yet, so it knows no models: check `weightswarm peers`, and " +
             "try again once it has connected to another node");
+    }
+
+    // The core tracks only the slices of catalogued models.
+    private V1.ModelInfo AddLocalSlices(CatalogueEntry entry, V1.ModelInfo info)
+    {
+        if (info.State == ModelReplyMapper.Catalogued) return info;
+        info.TargetCopies = 0;
+        if (!table.Models.TryGetValue(entry.ModelId, out var replica)) return info;
+        var held = replica.Held;
+        (info.SlicesHeld, info.BytesHeld) = ((uint)held.Count, (ulong)held.Slices.Sum(replica.Entry.GetSliceBytes));
+        info.InPlace = replica.InPlace;
+        return info;
     }
 }

@@ -4,38 +4,18 @@ using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Networking.Manifests;
-using WeightSwarm.Node.State.Store;
-using WeightSwarm.Node.State.Swarm;
-using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
 internal static class ModelReplyMapper
 {
-    /// <summary>
-    /// Builds a model's summary for a reply. <see cref="SwarmCore"/> tracks only catalogued models, so for any other
-    /// the slices stored on this node are read from <paramref name="table"/>.
-    /// </summary>
-    public static ModelInfo Describe(SwarmCore? core, CatalogueEntry entry, ReplicaTable table)
-    {
-        var info = Map(core, entry);
-        if (core?.View?.Find(entry.ModelId) is not null) return info;
-        info.TargetCopies = 0;
-        if (!table.Models.TryGetValue(entry.ModelId, out var replica)) return info;
-        var held = replica.Held;
-        (info.SlicesHeld, info.BytesHeld) = ((uint)held.Count, (ulong)held.Slices.Sum(replica.Entry.GetSliceBytes));
-        info.InPlace = replica.InPlace;
-        return info;
-    }
-
-    public static Task<ModelInfo> DescribeModelAsync(
-        this SwarmHandle queue, CatalogueEntry entry, ReplicaTable table,
-        CancellationToken cancellation) => queue.QueryAsync(core => Describe(core, entry, table), cancellation);
+    /// <summary>The <c>State</c> of a model in the catalogue.</summary>
+    public const string Catalogued = "active";
 
     public static string FormatState(ModelCatalogueState state) => state switch
     {
-        ModelCatalogueState.Catalogued => "active",
+        ModelCatalogueState.Catalogued => Catalogued,
         ModelCatalogueState.Proposed => "proposed",
         ModelCatalogueState.Local => "local",
         _ => "withdrawn",
@@ -50,15 +30,6 @@ internal static class ModelReplyMapper
         _ => GitCommitProofVerifier.GetCommitId(entry.Revision) is { } commit && commit != entry.Revision
             ? "selection" : "",
     };
-
-    /// <summary>Describes the models that are on this node but not in the catalogue, sorted by name.</summary>
-    public static Task<List<ModelInfo>> DescribeUnlistedAsync(
-        SwarmHandle swarm, SwarmSnapshot? snapshot, NodeStore store, ReplicaTable table,
-        CancellationToken cancellation)
-    {
-        var unlisted = ModelLookup.ListUnlisted(snapshot, store).ToList();
-        return swarm.QueryAsync(core => unlisted.ConvertAll(entry => Describe(core, entry, table)), cancellation);
-    }
 
     /// <summary>Describes a model, catalogued or not. Must run on the event loop of <see cref="SwarmCore"/>.</summary>
     public static ModelInfo Map(SwarmCore? core, CatalogueEntry entry)

@@ -9,31 +9,18 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>Handles <c>network</c> (create, join, set, show) and <c>invite</c>.</summary>
+/// <summary>Handles <c>network show</c>, <c>network set</c> and <c>invite</c>.</summary>
 internal sealed class NetworkCommandHandler(
-    SwarmHandle swarm, Clock clock, NodeKey key, NodeStore store, NetworkMembershipService network,
-    NetworkMembershipManager membership, NetworkRuleEditor rules, CatalogueSubmissionHandler offers,
-    InviteBuilder invites, JoinConnectivityProbe probe)
+    SwarmHandle swarm, Clock clock, NodeKey key, NetworkMembershipService network, NetworkRuleEditor rules,
+    InviteBuilder invites) : IControlHandler, IStatusSource
 {
-    public async Task<NetworkReply> CreateNetworkAsync(CreateNetworkRequest request, CancellationToken cancellation)
-    {
-        if (request.Name.Length is 0 or > 64 || request.Name.Any(char.IsControl))
-            throw CommandException.Usage("bad-name",
-                $"the network's name has {request.Name.Length} characters; it must have 1 to 64");
-        await membership.CreateAsync(request.Name, request.FromCurrent, basis => Apply(request, basis), cancellation);
-        return await ShowNewNetworkAsync(cancellation);
-    }
-
-    public async Task<NetworkReply> JoinNetworkAsync(JoinNetworkRequest request, CancellationToken cancellation)
-    {
-        var (changed, targets) = await membership.JoinAsync(
-            request.Invite, request.At, request.LeaveCurrent, request.Offer, cancellation);
-        var outcome = await probe.RunAsync(targets, cancellation);
-        if (!changed && request.Offer is { } selection) await offers.OfferAsync(selection, cancellation);
-        var reply = await ShowNewNetworkAsync(cancellation);
-        reply.Join = outcome;
-        return reply;
-    }
+    public IEnumerable<Rpc> Rpcs =>
+    [
+        new("ShowNetwork", ShowNetworkAsync),
+        new("SetNetwork", SetNetworkAsync),
+        new("SetModelCopies", SetModelCopiesAsync),
+        new("Invite", InviteAsync),
+    ];
 
     public async Task<NetworkReply> SetNetworkAsync(SetNetworkRequest request, CancellationToken cancellation)
     {
@@ -48,10 +35,8 @@ internal sealed class NetworkCommandHandler(
         if (reply.Network.Copies < before.Copies) reply.Notes.Add(DescribeSurplusDeletion(before.Timings.SurplusMs));
         if (request.Rescue && !reply.Network.MakeRoom)
             reply.Notes.Add("--rescue has no effect until you run `weightswarm network set --make-room on`");
-        var exceptions = await swarm.QueryNetworkAsync(
-            core => (core.Snapshot.View?.Models ?? []).Where(m => m.Entry.Copies > 0).Select(m => m.Entry.Model)
-                .ToList(),
-            cancellation);
+        var exceptions = ((await swarm.GetViewAsync(cancellation))?.Models ?? [])
+            .Where(m => m.Entry.Copies > 0).Select(m => m.Entry.Model).ToList();
         if (request.Copies > 0 && exceptions.Count > 0)
             reply.Notes.Add(
                 $"Models with their own target are not affected: {SentenceFormatter.JoinFirst(exceptions)}. To " +
@@ -65,9 +50,8 @@ internal sealed class NetworkCommandHandler(
         var copies = CheckCopies(request.Copies);
         var before = await rules.SetCopiesAsync(
             core => ModelLookup.Find(core.Snapshot, request.Model), copies, cancellation);
-        var (after, policy) = await swarm.QueryNetworkAsync(
-            core => (ModelLookup.Find(core.Snapshot, before.Entry.ModelId.ToString()), core.View!.Policy),
-            cancellation);
+        var snapshot = await swarm.RequireSnapshotAsync(cancellation);
+        var (after, policy) = (ModelLookup.Find(snapshot, before.Entry.ModelId.ToString()), snapshot.View!.Policy);
         var reply = new ModelCopiesReply
         {
             Name = after.Entry.Model,
@@ -103,25 +87,8 @@ internal sealed class NetworkCommandHandler(
         };
     }
 
-    private static ReplicationPolicy Apply(CreateNetworkRequest request, ReplicationPolicy defaults)
-    {
-        var timings = request.Pace.Length == 0 ? defaults.Timings : TimingProfile.FindByName(request.Pace)
-            ?? throw CommandException.Usage(
-                "bad-pace", $"--pace must be real (normal timers) or drill (short test timers), not '{request.Pace}'");
-        var slice = request.SliceBytes == 0 ? defaults.SliceBytes : (long)request.SliceBytes;
-        if (slice is < 1 << 20 or > 1L << 40)
-            throw CommandException.Usage("bad-slice", $"--slice {request.SliceBytes} is outside 1 MiB to 1 TiB");
-        return Apply(request.Copies, request.Domains, defaults) with
-        {
-            Timings = timings,
-            SliceBytes = slice,
-            IsPrivate = defaults.IsPrivate || request.Private,
-            RebalancesWhenFull = !request.FromCurrent || defaults.RebalancesWhenFull,
-            RescuesSingleCopies = !request.FromCurrent || defaults.RescuesSingleCopies,
-        };
-    }
-
-    private static ReplicationPolicy Apply(uint copies, string domains, ReplicationPolicy policy) => policy with
+    /// <summary>Applies <c>--copies</c> and <c>--domains</c>; 0 and empty keep the current values.</summary>
+    public static ReplicationPolicy Apply(uint copies, string domains, ReplicationPolicy policy) => policy with
     {
         Copies = copies == 0 ? policy.Copies : CheckCopies(copies),
         Domains = domains switch
@@ -140,24 +107,20 @@ internal sealed class NetworkCommandHandler(
         $"Nodes wait at least {DurationFormatter.Format(settleMs)} before deleting surplus copies, and may keep " +
         "up to two copies above the new target";
 
-    private async Task<NetworkReply> ShowNewNetworkAsync(CancellationToken cancellation)
-    {
-        var reply = await ShowNetworkAsync(cancellation);
-        reply.HasLocalModels = store.Entries.List().Count > 0;
-        return reply;
-    }
-
     public async Task<NetworkReply> ShowNetworkAsync(CancellationToken cancellation) => new()
     {
         Network = await GetInfoAsync(cancellation) ?? throw SwarmHandle.NoNetwork(),
         Notes = { FailureDomainWarnings.Build(await swarm.GetViewAsync(cancellation)) },
     };
 
+    public async Task AddStatusAsync(StatusReply reply, CancellationToken cancellation) =>
+        reply.Network = await GetInfoAsync(cancellation);
+
     /// <summary>Describes this node's network; null if it has none.</summary>
-    public async Task<NetworkInfo?> GetInfoAsync(CancellationToken cancellation)
+    private async Task<NetworkInfo?> GetInfoAsync(CancellationToken cancellation)
     {
         if (network.Network is not { } id) return null;
-        var charter = swarm.Charter;
+        var charter = (await swarm.GetSnapshotAsync(cancellation))?.Charter;
         var info = new NetworkInfo
         {
             NetworkId = id.ToString(),

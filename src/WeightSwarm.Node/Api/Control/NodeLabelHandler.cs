@@ -1,5 +1,4 @@
 using WeightSwarm.Core.Protocol.Records;
-using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
@@ -10,8 +9,11 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>labels</c> and <c>labels set</c>.</summary>
 internal sealed class NodeLabelHandler(SwarmHandle swarm, NodeStore store, NetworkMembershipService network)
+    : IControlHandler
 {
     private const int MaxLabelLength = 64;
+
+    public IEnumerable<Rpc> Rpcs => [new("ShowLabels", ShowLabelsAsync), new("SetLabels", SetLabelsAsync)];
 
     public async Task<LabelsReply> SetLabelsAsync(SetLabelsRequest request, CancellationToken cancellation)
     {
@@ -24,24 +26,20 @@ internal sealed class NodeLabelHandler(SwarmHandle swarm, NodeStore store, Netwo
         return await ShowLabelsAsync(cancellation);
     }
 
-    public Task<LabelsReply> ShowLabelsAsync(CancellationToken cancellation)
+    public async Task<LabelsReply> ShowLabelsAsync(CancellationToken cancellation)
     {
         var labels = store.Labels.Get();
-        return swarm.QueryAsync(core => BuildReply(core, labels), cancellation);
-    }
-
-    private static LabelsReply BuildReply(SwarmCore? core, FailureDomainLabels labels)
-    {
+        var snapshot = await swarm.GetSnapshotAsync(cancellation);
         var reply = new LabelsReply
         {
             Operator = labels.Operator,
             Site = labels.Site,
             Asn = labels.Asn,
             Country = labels.Country,
-            Domains = core?.Charter?.Policy.Domains.ToString().ToLowerInvariant() ?? "",
+            Domains = snapshot?.Charter?.Policy.Domains.ToString().ToLowerInvariant() ?? "",
         };
-        if (core is null) return reply;
-        var others = core.Nodes.Where(node => node.Key != core.Self).ToList();
+        if (snapshot is null) return reply;
+        var others = snapshot.Nodes.Where(node => node.Key != snapshot.Self).ToList();
         reply.SameOperator.AddRange(others
             .Where(n => labels.Operator.Length > 0 && n.Value.Operator == labels.Operator).Select(n => $"{n.Key}"));
         reply.SameSite.AddRange(others

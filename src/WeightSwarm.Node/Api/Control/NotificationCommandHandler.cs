@@ -1,3 +1,4 @@
+using Grpc.Core;
 using WeightSwarm.Node.Monitoring.Notifications;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
@@ -9,9 +10,18 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>Handles <c>notify</c>, which manages the recipients of notifications.</summary>
 internal sealed class NotificationCommandHandler(
     NodeStore store, NotificationReceivers receivers, NotificationSender sender,
-    NotificationFailureTracker deliveries)
+    NotificationFailureTracker failures) : IControlHandler
 {
     private const int MaxReceivers = 32;
+
+    public IEnumerable<Rpc> Rpcs =>
+    [
+        new("ShowReceivers", Show),
+        new("AddReceiver", (AddReceiverRequest request, ServerCallContext call) =>
+            Task.FromResult(Add(request, CallingUnixUserResolver.FromContext(call)?.Id))),
+        new("RemoveReceiver", Remove),
+        new("TestReceivers", TestAsync),
+    ];
 
     public ReceiversReply Show() => BuildReply(receivers.GetAll().Select(MapReceiver));
 
@@ -37,7 +47,7 @@ internal sealed class NotificationCommandHandler(
                 $"there are already {MaxReceivers} recipients: remove one with `weightswarm notify remove ADDRESS`");
         store.Notifications.Add(receiver);
         // A new password replaces the old one, since the two would be listed alike.
-        foreach (var old in existing[true].Where(r => r.Address != receiver.Address)) Remove(old);
+        foreach (var old in existing[true].Where(r => r.Address != receiver.Address)) Forget(old);
         return Show();
     }
 
@@ -49,7 +59,7 @@ internal sealed class NotificationCommandHandler(
                 CommandExitCode.Refused, "is-configured",
                 $"{receiver.MaskedAddress} comes from the configuration: remove it there; `weightswarm config` " +
                 "shows where it is defined");
-        Remove(receiver);
+        Forget(receiver);
         return Show();
     }
 
@@ -63,7 +73,7 @@ internal sealed class NotificationCommandHandler(
                 : Notification.CreateTest(Environment.MachineName);
             var delivery = await sender.SendAsync(receiver, notice, cancellation);
             // Clear the backoff, so that pending notifications go out at the next check.
-            if (delivery.IsDelivered) deliveries.Forget(receiver.Address);
+            if (delivery.IsDelivered) failures.Forget(receiver.Address);
             var info = MapReceiver(receiver);
             info.Answer = delivery.Detail;
             info.Problem = delivery.IsDelivered ? "" : delivery.Detail;
@@ -71,10 +81,10 @@ internal sealed class NotificationCommandHandler(
         })));
     }
 
-    private void Remove(NotificationRecipient receiver)
+    private void Forget(NotificationRecipient receiver)
     {
         store.Notifications.Remove(receiver.Address);
-        deliveries.Forget(receiver.Address);
+        failures.Forget(receiver.Address);
     }
 
     private NotificationRecipient Find(string text)
@@ -102,7 +112,7 @@ internal sealed class NotificationCommandHandler(
         ForLife = receiver.IsHeartbeat,
         IsConfigured = receivers.GetConfigured().Any(r => r.Address == receiver.Address),
         ToldMs = (ulong)store.Notifications.GetHistory(receiver.Address).SentMs,
-        Problem = deliveries.FindFailure(receiver.Address)?.Problem ?? "",
+        Problem = failures.FindFailure(receiver.Address)?.Problem ?? "",
     };
 
     private static ReceiversReply BuildReply(IEnumerable<ReceiverInfo> infos) => new() { Receivers = { infos } };

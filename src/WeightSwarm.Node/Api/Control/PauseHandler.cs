@@ -9,9 +9,12 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>pause</c> and <c>resume</c>.</summary>
 internal sealed class PauseHandler(
-    ManualPauseCondition owner, WorkPauseGate gate, PauseConditionMonitor loop, SwarmHandle swarm, Clock clock)
+    ManualPauseCondition manual, WorkPauseGate gate, PauseConditionMonitor monitor, SwarmHandle swarm, Clock clock)
+    : IControlHandler, IStatusSource
 {
     private const ulong MaxSeconds = 366 * 86_400;
+
+    public IEnumerable<Rpc> Rpcs => [new("Pause", PauseAsync), new("Resume", ResumeAsync)];
 
     public Task<PauseReply> PauseAsync(PauseRequest request, CancellationToken cancellation)
     {
@@ -25,8 +28,14 @@ internal sealed class PauseHandler(
 
     public Task<PauseReply> ResumeAsync(CancellationToken cancellation) => SetAsync(null, cancellation);
 
+    public Task AddStatusAsync(StatusReply reply, CancellationToken cancellation)
+    {
+        reply.Paused.AddRange(ListReasons());
+        return Task.CompletedTask;
+    }
+
     /// <summary>Lists the reasons why the node is paused; empty if it is not.</summary>
-    public IEnumerable<PauseReasonInfo> ListReasons() => gate.Reasons.Select(reason => new PauseReasonInfo
+    private IEnumerable<PauseReasonInfo> ListReasons() => gate.Reasons.Select(reason => new PauseReasonInfo
     {
         Name = reason.Name,
         Text = reason.Description,
@@ -36,8 +45,8 @@ internal sealed class PauseHandler(
 
     private async Task<PauseReply> SetAsync(NodePauseRequest? pause, CancellationToken cancellation)
     {
-        owner.Set(pause);
-        await loop.ApplyAsync(cancellation);
+        manual.Set(pause);
+        await monitor.ApplyAsync(cancellation);
         var reply = new PauseReply { Reasons = { ListReasons() } };
         if (gate.IsPaused && await swarm.GetSnapshotAsync(cancellation) is { View: { } view } snapshot)
             reply.ModelsOnlyHere = (uint)view.FindLastCopies(snapshot.Held).Count();

@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Swarm;
@@ -13,11 +14,14 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>pin</c> and <c>unpin</c>, which choose the models that this node keeps whole.</summary>
 internal sealed class PinHandler(
-    SwarmHandle swarm, NodeStore store, DonationLedger ledger, ReplicaTable table, ReplicaWorkQueue replicas)
+    SwarmHandle swarm, NodeStore store, DonationLedger ledger, ReplicaTable table, ReplicaWorkQueue replicas,
+    ModelLookup lookup) : IControlHandler
 {
     private const long Megabyte = 1_000_000;
 
     private readonly Lock _lock = new();
+
+    public IEnumerable<Rpc> Rpcs => [new("Pin", PinAsync), new("Unpin", UnpinAsync)];
 
     /// <summary>Pins the requested model, if any, and lists the pinned models.</summary>
     /// <exception cref="CommandException">The model is unknown, is declined by this node, or does not fit.</exception>
@@ -34,9 +38,9 @@ internal sealed class PinHandler(
     /// <exception cref="CommandException">The model is unknown.</exception>
     public async Task<PinsReply> UnpinAsync(PinRequest request, CancellationToken cancellation)
     {
-        var entry = await swarm.QueryAsync(
-            core => ModelReferenceResolver.Find(request.Model, [.. ListPinned(core)]) is [var pinned] ? pinned
-                : ModelLookup.FindEntry(core?.Snapshot, store, request.Model), cancellation);
+        var snapshot = await swarm.GetSnapshotAsync(cancellation);
+        var entry = ModelReferenceResolver.Find(request.Model, [.. ListPinned(snapshot?.View)]) is [var pinned] ? pinned
+            : ModelLookup.FindEntry(snapshot, store, request.Model);
         Set(entry.ModelId, isPinned: false);
         return await ListAsync(entry, cancellation);
     }
@@ -51,16 +55,14 @@ internal sealed class PinHandler(
         }
     }
 
-    private Task<PinsReply> ListAsync(CatalogueEntry? changed, CancellationToken cancellation) => swarm.QueryAsync(
-        core => new PinsReply
-        {
-            Model = changed is null ? null : ModelReplyMapper.Map(core, changed),
-            Pinned = { ListPinned(core).Select(entry => ModelReplyMapper.Map(core, entry)) },
-        },
-        cancellation);
+    private async Task<PinsReply> ListAsync(CatalogueEntry? changed, CancellationToken cancellation) => new()
+    {
+        Model = changed is null ? null : (await lookup.MapAsync([changed], cancellation))[0],
+        Pinned = { await lookup.MapAsync([.. ListPinned(await swarm.GetViewAsync(cancellation))], cancellation) },
+    };
 
-    private IEnumerable<CatalogueEntry> ListPinned(SwarmCore? core) => store.Pins.List()
-        .Select(model => core?.View?.Find(model)?.Entry ?? store.Entries.Get(model)).OfType<CatalogueEntry>()
+    private IEnumerable<CatalogueEntry> ListPinned(SwarmView? view) => store.Pins.List()
+        .Select(model => view?.Find(model)?.Entry ?? store.Entries.Get(model)).OfType<CatalogueEntry>()
         .OrderBy(entry => entry.Model, StringComparer.Ordinal);
 
     private long GetFreeBytes() => ledger.GetStatus().Where(status => status.AcceptsSlices)
@@ -85,7 +87,7 @@ internal sealed class PinHandler(
                 "complete copy, and add DIR instead");
         freeBytes += core.GetCacheSpace(new SliceReadRequest(entry.ModelId, 0, entry.Slices - 1)).SpareBytes;
         // A pin on a model that has left the catalogue fetches nothing.
-        var promised = ListPinned(core)
+        var promised = ListPinned(core.View)
             .Where(other => other.ModelId != entry.ModelId && core.View?.Find(other.ModelId) is not null)
             .Sum(other => GetMissingBytes(core, other));
         var available = Math.Max(0, freeBytes - promised);

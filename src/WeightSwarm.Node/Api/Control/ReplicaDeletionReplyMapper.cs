@@ -2,7 +2,9 @@ using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Replication.Holdings;
+using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.V1;
 
@@ -11,6 +13,11 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>Maps pending replica deletions and the contents of the trash to control API replies.</summary>
 internal static class ReplicaDeletionReplyMapper
 {
+    /// <summary>Reads the pending replica deletions, with the state that they belong to.</summary>
+    public static Task<(SwarmSnapshot? Snapshot, ImmutableArray<ReplicaDeletionStatus> Releases)> ReadAsync(
+        SwarmHandle swarm, CancellationToken cancellation) =>
+        swarm.QueryAsync(core => (core?.Snapshot, core?.Releases ?? []), cancellation);
+
     /// <summary>Lists pending replica deletions, merging consecutive slices that are in the same state.</summary>
     public static IReadOnlyList<ReleaseInfo> Map(IEnumerable<ReplicaDeletionStatus> releases, SwarmView? view) => Merge(
         from report in releases

@@ -12,12 +12,16 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>plan</c> and <c>why</c>: the planner's decisions and their reasons.</summary>
 internal sealed class ReplicationPlanHandler(
-    SwarmHandle swarm, Clock clock, WebSeedRegistry origins, PortForwardingAdvice ports)
+    SwarmHandle swarm, ModelReportReader reports, Clock clock, WebSeedRegistry origins, PortForwardingAdvice ports)
+    : IControlHandler
 {
+    public IEnumerable<Rpc> Rpcs => [new("Plan", PlanAsync), new("Why", WhyAsync), new("WhatIf", WhatIfAsync)];
+
     public async Task<PlanReply> PlanAsync(CancellationToken cancellation)
     {
-        var (plan, reach, releases) = await swarm.QueryNetworkAsync(
-            core => (core.Plan, core.GetReachability(clock.Now), core.Releases), cancellation);
+        var (snapshot, releases) = await ReplicaDeletionReplyMapper.ReadAsync(swarm, cancellation);
+        if (snapshot is null) throw SwarmHandle.NoNetwork();
+        var (plan, reach) = (snapshot.Plan, snapshot.GetReachability(clock.Now));
         var reply = new PlanReply { ViewVersion = (ulong)plan.ViewVersion };
         var unwanted = reach is null ? null : new UnplaceableSliceFinder(reach.View, clock.Now, reach.Connectivity);
         foreach (var range in ReplicationPlanSummariser.Collapse(plan))
@@ -35,8 +39,7 @@ internal sealed class ReplicationPlanHandler(
     public async Task<WhyReply> WhyAsync(WhyRequest request, CancellationToken cancellation)
     {
         var id = ModelLookup.Find(await swarm.GetSnapshotAsync(cancellation), request.Model).Entry.ModelId;
-        var (report, untracked) = await swarm.QueryNetworkAsync(
-            core => (ModelReportSnapshot.FromCore(core, id, clock.Now), core.ExplainUntracked(id)), cancellation);
+        var report = await reports.ReadAsync(id, cancellation);
         // The second lookup fails with the usual error if the model has left the catalogue since the first.
         var model = report?.View.Find(id) ?? ModelLookup.Find(report?.Swarm, id.ToString());
         var reply = new WhyReply
@@ -44,9 +47,9 @@ internal sealed class ReplicationPlanHandler(
             Model = ModelReplyMapper.MapCatalogued(report!.Swarm, model.Entry),
             Origin = UpstreamStatusMapper.Map(model, report.View.Policy) is { ExtraCopies: > 0 } changed
                 ? $"changed: the model {changed.Words}" : origins.Describe(model.Entry),
-            NotWatched = untracked ?? "",
+            NotWatched = report.Untracked ?? "",
         };
-        if (untracked is null) reply.Slices.AddRange(PlanExplanationMapper.Map(report.Swarm, model, clock.Now));
+        if (report.Untracked is null) reply.Slices.AddRange(PlanExplanationMapper.Map(report.Swarm, model, clock.Now));
         AuditReplyMapper.AddTo(reply, report.Audits, model);
         UnplacedReplicaExplainer.AddTo(report.Reach, model, reply, clock.Now, ports.Text);
         return reply;

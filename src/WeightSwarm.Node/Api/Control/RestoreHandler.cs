@@ -10,18 +10,18 @@ using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
-using WeightSwarm.Node.State.Swarm;
-using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>restore</c>, including <c>--verify</c> and <c>--drill</c>.</summary>
 internal sealed class RestoreHandler(
-    SwarmHandle swarm, Clock clock, ModelRestorer restorer, TestRestoreService drill,
-    ReplicaTable table, MonthlyTrafficCounter traffic, ModelFileLookup lookup)
+    ModelLookup lookup, ModelFileLookup files, ModelRestorer restorer, TestRestoreService testRestores,
+    MonthlyTrafficCounter traffic, Clock clock) : IControlHandler
 {
     private const int MaxGlobs = 1024;
+
+    public IEnumerable<Rpc> Rpcs => [new("Restore", RestoreAsync), new("Transfer", TransferAsync)];
 
     public async Task RestoreAsync(
         RestoreRequest request, IServerStreamWriter<RestoreEvent> responseStream, CancellationToken cancellation)
@@ -34,12 +34,14 @@ internal sealed class RestoreHandler(
                 cancellation);
         var stream = new ThrottledProgressStream<RestoreEvent>(responseStream, clock.Time);
         void Report(Export.Restore.RestoreProgress p) => stream.Offer(new RestoreEvent { Progress = MapProgress(p) });
-        var (entry, globs) = await FindAsync(request, cancellation);
+        var (entry, globs) = request is { Drill: true, Model: "" }
+            ? (testRestores.PickRandom(await lookup.ListCataloguedAsync(cancellation), request.Folder), [])
+            : await files.FindAsync(request.Model, request.Files, cancellation);
         var result = request.Drill ? await DrillAsync(entry, request.Folder, Report, cancellation)
             : await RestoreOrVerifyAsync(
                 new RestoreJob(entry, Path.GetFullPath(request.Folder), globs), request.Verify, Report, cancellation);
         result.Milliseconds = (ulong)clock.Now.Since(started);
-        result.Model = await swarm.DescribeModelAsync(entry, table, cancellation);
+        result.Model = await lookup.DescribeAsync(entry, cancellation);
         await stream.FinishAsync(new RestoreEvent { Result = result });
     }
 
@@ -53,11 +55,9 @@ internal sealed class RestoreHandler(
     {
         if (!await requests.MoveNext(cancellation)) return;
         CheckGlobs(requests.Current.Files);
-        var (entry, globs) = await lookup.FindAsync(requests.Current.Model, requests.Current.Files, cancellation);
+        var (entry, globs) = await files.FindAsync(requests.Current.Model, requests.Current.Files, cancellation);
         var (content, proof) = await restorer.DescribeAsync(entry, cancellation);
-        var (model, isCatalogued) = await swarm.QueryAsync(
-            core => (ModelReplyMapper.Describe(core, entry, table), core?.View?.Find(entry.ModelId) is not null),
-            cancellation);
+        var model = await lookup.DescribeAsync(entry, cancellation);
         await responseStream.WriteAsync(new TransferEvent
         {
             Offer = new TransferOffer
@@ -70,7 +70,7 @@ internal sealed class RestoreHandler(
                 Proof = UnsafeByteOperations.UnsafeWrap(proof?.Proof?.Proof.ToBytes() ?? []),
                 ProofProblem = proof?.Problem ?? "",
                 ProofRejected = proof?.IsRejected ?? false,
-                Catalogued = isCatalogued,
+                Catalogued = model.State == ModelReplyMapper.Catalogued,
                 OverCap = traffic.GetUsage().IsCapReached,
             },
         }, cancellation);
@@ -120,15 +120,6 @@ internal sealed class RestoreHandler(
             throw CommandException.NotReadable(notReadable);
     }
 
-    private async Task<(CatalogueEntry Entry, ImmutableArray<FileGlob> Globs)> FindAsync(
-        RestoreRequest request, CancellationToken cancellation)
-    {
-        if (!request.Drill || request.Model.Length > 0)
-            return await lookup.FindAsync(request.Model, request.Files, cancellation);
-        var models = ModelLookup.RequireModels(await swarm.GetSnapshotAsync(cancellation));
-        return (drill.PickRandom([.. models.Select(m => m.Entry)], request.Folder), []);
-    }
-
     private async Task<RestoreResult> RestoreOrVerifyAsync(
         RestoreJob job, bool verifies, Action<Export.Restore.RestoreProgress> report, CancellationToken cancellation)
     {
@@ -172,7 +163,7 @@ internal sealed class RestoreHandler(
         CatalogueEntry entry, string into, Action<Export.Restore.RestoreProgress> report,
         CancellationToken cancellation)
     {
-        var record = await drill.RunAsync(entry, into, report, cancellation);
+        var record = await testRestores.RunAsync(entry, into, report, cancellation);
         return new() { Files = (uint)entry.Files, Bytes = (ulong)record.Bytes, Drill = MapTestRestore(record) };
     }
 

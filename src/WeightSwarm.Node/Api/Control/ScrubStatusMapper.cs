@@ -5,24 +5,25 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Reports when each stored model was last re-read and checked against its hashes.</summary>
-internal static class ScrubStatusMapper
+internal sealed class ScrubStatusMapper(IStoredModelSource models, ScrubProgressTracker scrub) : IStatusSource
 {
     /// <summary>
-    /// Returns the scrub status of every model that has slices on this node, including slices that may be corrupt or
+    /// Adds the scrub status of every model that has slices on this node, including slices that may be corrupt or
     /// are under repair.
     /// </summary>
-    public static IEnumerable<ModelReadInfo> MapAll(IStoredModelSource models, ScrubProgressTracker scrub) =>
-        Map(models.List(), scrub, only: null);
+    public Task AddStatusAsync(StatusReply reply, CancellationToken cancellation)
+    {
+        reply.Reads.AddRange(MapAll(only: null));
+        return Task.CompletedTask;
+    }
 
     /// <summary>Returns one model's scrub status; null if this node stores none of it.</summary>
-    public static ModelReadInfo? Map(IStoredModelSource models, ScrubProgressTracker scrub, Hash256 model) =>
-        Map(models.List().Where(stored => stored.Key.Model == model), scrub, model).FirstOrDefault();
+    public ModelReadInfo? Map(Hash256 model) => MapAll(model).FirstOrDefault();
 
-    private static IEnumerable<ModelReadInfo> Map(
-        IEnumerable<StoredModelSnapshot> models, ScrubProgressTracker scrub, Hash256? only)
+    private IEnumerable<ModelReadInfo> MapAll(Hash256? only)
     {
-        var folders =
-            models.Where(model => !model.IsEmpty).ToDictionary(model => model.Key, m => new FolderScrubStatus(m));
+        var folders = models.List().Where(model => (only is null || model.Key.Model == only) && !model.IsEmpty)
+            .ToDictionary(model => model.Key, m => new FolderScrubStatus(m));
         (LocalModelKey? Key, FolderScrubStatus? Folder) current = default;
         scrub.VisitReadTimes(only, read =>
         {

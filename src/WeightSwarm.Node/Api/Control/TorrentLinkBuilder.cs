@@ -16,8 +16,8 @@ internal sealed class TorrentLinkBuilder(DaemonOptions options, SwarmHandle swar
     /// <summary>Returns hints that help a BitTorrent client find the nodes that currently hold the model.</summary>
     public async Task<TorrentSourceHints> GetHintsAsync(ValidatedModelMetadata content, CancellationToken cancellation)
     {
-        var holders = await swarm.QueryAsync(
-            core => ModelSourceFinder.GetHolderAddresses(core?.Snapshot, content.Entry.ModelId), cancellation);
+        var snapshot = await swarm.GetSnapshotAsync(cancellation);
+        var holders = ModelSourceFinder.GetHolderAddresses(snapshot, content.Entry.ModelId);
         // A loopback-only node joins no DHT, and a private network keeps its models off it.
         var isInDht = !options.IsLoopbackOnly && !swarm.IsPrivate;
         return new TorrentSourceHints

@@ -3,7 +3,6 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
-using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Replicas;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Scrub;
@@ -13,16 +12,18 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>verify</c>.</summary>
 internal sealed class VerifyHandler(
-    SwarmHandle swarm, Clock clock, OnDemandModelVerifier verifier, NodeStore store, ReplicaTable table,
-    ReplicaRescanRunner inspector)
+    ModelLookup lookup, Clock clock, OnDemandModelVerifier verifier, NodeStore store, ReplicaTable table,
+    ReplicaRescanRunner inspector) : IControlHandler
 {
+    public IEnumerable<Rpc> Rpcs => [new("Verify", VerifyAsync)];
+
     public async Task VerifyAsync(
         VerifyRequest request, IServerStreamWriter<VerifyEvent> responseStream, CancellationToken cancellation)
     {
         var started = clock.Now;
         var stream = new ThrottledProgressStream<VerifyEvent>(responseStream, clock.Time);
         var only = request.Model.Length == 0 ? (Hash256?)null
-            : ModelLookup.FindEntry(await swarm.GetSnapshotAsync(cancellation), store, request.Model).ModelId;
+            : (await lookup.FindAsync(request.Model, cancellation)).ModelId;
         await inspector.InspectAsync(only, cancellation);
         var models = await verifier.RunAsync(
             only, step => stream.Offer(new VerifyEvent { Progress = MapProgress(step) }), cancellation);
@@ -46,7 +47,7 @@ internal sealed class VerifyHandler(
         var content = holding.Model.Content;
         var result = new VerifiedModel
         {
-            Model = await swarm.DescribeModelAsync(content.Entry, table, cancellation),
+            Model = await lookup.DescribeAsync(content.Entry, cancellation),
             Folder = holding.Model.Root,
             Slices = (uint)holding.Model.Held.Count,
             SlicesDoubted = (uint)(holding.Model.Suspect.Count + holding.Model.Repairing.Count),
@@ -69,7 +70,7 @@ internal sealed class VerifyHandler(
     private async Task<VerifiedModel> MapUnreadableAsync(
         CatalogueEntry entry, UnavailableFolder folder, CancellationToken cancellation) => new()
         {
-            Model = await swarm.DescribeModelAsync(entry, table, cancellation),
+            Model = await lookup.DescribeAsync(entry, cancellation),
             Folder = folder.Key.Folder,
             Bad =
             {

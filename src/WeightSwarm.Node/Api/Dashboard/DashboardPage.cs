@@ -20,7 +20,7 @@ internal sealed record DashboardPage(string Title, Html Main)
     /// <summary>Whether to show the sign-out button, which is for users who are signed in remotely.</summary>
     public bool CanSignOut { get; init; }
 
-    public static DashboardPage FromError(CommandException error, bool isOwner) =>
+    public static DashboardPage FromError(CommandException error, bool isOwner = false) =>
         new("Error", Html.None) { Problem = error, IsOwner = isOwner };
 
     /// <summary>Turns a command's error message, which normally follows the program name, into a sentence.</summary>

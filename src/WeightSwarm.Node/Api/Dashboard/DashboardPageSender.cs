@@ -1,5 +1,9 @@
+using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
+using WeightSwarm.Node.Api.Control;
+using WeightSwarm.Node.Api.Dashboard.Markup;
 using WeightSwarm.Node.Api.Http;
+using WeightSwarm.Node.Export.Endpoint;
 using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Api.Dashboard;
@@ -12,38 +16,48 @@ internal static class DashboardPageSender
         "default-src 'none'; style-src 'self'; script-src 'self'; img-src 'self'; connect-src 'self'; "
         + "form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
 
-    /// <summary>Renders and sends a page, or an error page on a <see cref="CommandException"/>.</summary>
-    public static async Task SendAsync(HttpContext context, Func<CancellationToken, Task<DashboardPage>> page)
-    {
-        try
-        {
-            await SendAsync(context, await page(context.RequestAborted));
-        }
-        catch (CommandException e)
-        {
-            await SendErrorAsync(context, e);
-        }
-    }
+    public delegate Task<T> FormHandler<T>(FormValues form, CancellationToken cancellation);
 
-    /// <summary>Runs a dashboard action and sends its page or redirect, or an error page.</summary>
-    public static async Task ChangeAsync(HttpContext context, Func<CancellationToken, Task<DashboardActionResult>> work)
-    {
-        try
+    /// <summary>Serves a page, or an error page on a <see cref="CommandException"/>.</summary>
+    public static void MapPage(
+        this WebApplication app, string path, Func<HttpContext, DashboardActionControls, Task<DashboardPage>> read) =>
+        app.MapGet(path, context => RespondAsync(context, async () =>
         {
-            var result = await work(context.RequestAborted);
-            if (result.Page is { } page)
+            var controls = new DashboardActionControls(DashboardWriteAuthorizer.IsOwner(context));
+            return DashboardActionResult.Show(await read(context, controls));
+        }));
+
+    /// <summary>
+    /// Registers a form's POST route under /do/. After an error, <paramref name="retry"/> shows the form again as it
+    /// was filled in.
+    /// </summary>
+    public static void MapAction(
+        this WebApplication app, string name, FormHandler<DashboardActionResult> work,
+        FormHandler<DashboardPage>? retry = null) =>
+        app.MapPost($"/do/{name}", context => RespondAsync(context, async () =>
+        {
+            var cancellation = context.RequestAborted;
+            var form = new FormValues(await context.Request.ReadFormAsync(cancellation))
             {
-                await SendAsync(context, page with { IsOwner = true });
-                return;
+                IsFromLocalScript =
+                    !DashboardSessions.IsSignedIn(context) && !CrossSiteRequestDetector.IsBrowser(context.Request),
+            };
+            try
+            {
+                return await work(form, cancellation);
             }
-            SetSecurityHeaders(context.Response);
-            context.Response.StatusCode = StatusCodes.Status303SeeOther;
-            context.Response.Headers.Location = $"{context.Request.PathBase}{result.Location}";
-        }
-        catch (CommandException e)
-        {
-            await SendErrorAsync(context, e);
-        }
+            catch (Exception e) when (ControlService.ToExpectedError(e) is { } error)
+            {
+                return DashboardActionResult.Show(retry is null ? DashboardPage.FromError(error)
+                    : await retry(form, cancellation) with { Problem = error });
+            }
+        }));
+
+    public static void Redirect(HttpContext context, string path)
+    {
+        SetSecurityHeaders(context.Response);
+        context.Response.StatusCode = StatusCodes.Status303SeeOther;
+        context.Response.Headers.Location = $"{context.Request.PathBase}{path}";
     }
 
     public static Task SendAsync(HttpContext context, int status, DashboardPage page)
@@ -91,6 +105,17 @@ internal static class DashboardPageSender
         },
         page);
 
-    private static Task SendErrorAsync(HttpContext context, CommandException reason) =>
-        SendAsync(context, DashboardPage.FromError(reason, isOwner: false));
+    private static async Task RespondAsync(HttpContext context, Func<Task<DashboardActionResult>> work)
+    {
+        try
+        {
+            var result = await work();
+            if (result.Page is not { } page) Redirect(context, result.Location);
+            else await SendAsync(context, page with { IsOwner = DashboardWriteAuthorizer.IsOwner(context) });
+        }
+        catch (CommandException e)
+        {
+            await SendAsync(context, DashboardPage.FromError(e));
+        }
+    }
 }

@@ -10,13 +10,22 @@ namespace WeightSwarm.Node.Api.Dashboard;
 /// Authorises all dashboard requests other than GET and HEAD. They must come from a signed-in user and, to prevent
 /// cross-site request forgery, from a form on this dashboard.
 /// </summary>
-internal sealed class DashboardWriteAuthorizer(DashboardAuthenticator auth) : IHttpRouteProvider
+internal sealed class DashboardWriteAuthorizer(DashboardAuthenticator authenticator) : IHttpRouteProvider
 {
     private const int MaxFormBytes = 16 * 1024;
 
+    private static readonly object _ownerKey = new();
+
     public void Map(WebApplication app) => app.Use((context, next) =>
-        context.GetEndpoint() is RouteEndpoint && FindError(context.Request) is { } error
-            ? DashboardPageSender.SendAsync(context, _ => throw error) : next(context));
+    {
+        if (context.GetEndpoint() is not RouteEndpoint) return next(context);
+        context.Items[_ownerKey] = authenticator.IsOwner(context.Request);
+        return FindError(context.Request) is { } error
+            ? DashboardPageSender.SendAsync(context, DashboardPage.FromError(error)) : next(context);
+    });
+
+    /// <summary>Whether the request comes from a signed-in user; false unless this middleware has seen it.</summary>
+    public static bool IsOwner(HttpContext context) => context.Items[_ownerKey] is true;
 
     /// <summary>Whether a request is a same-origin form post of at most 16 KiB.</summary>
     public static bool IsOwnForm(HttpRequest request) => request.Headers.Origin == GetOrigin(request)
@@ -28,11 +37,11 @@ internal sealed class DashboardWriteAuthorizer(DashboardAuthenticator auth) : IH
     public static string GetOrigin(HttpRequest request) => request.Host.Port == (request.IsHttps ? 443 : 80)
         ? $"{request.Scheme}://{new HostString(request.Host.Host)}" : $"{request.Scheme}://{request.Host}";
 
-    private CommandException? FindError(HttpRequest request) =>
+    private static CommandException? FindError(HttpRequest request) =>
         HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method) ? null
         : !IsOwnForm(request) ? new CommandException(CommandExitCode.Refused, "not-this-page",
             "the request did not come from this dashboard: make changes with its own buttons")
-        : !auth.IsOwner(request) ? new CommandException(CommandExitCode.Refused, "not-let-in",
+        : !IsOwner(request.HttpContext) ? new CommandException(CommandExitCode.Refused, "not-let-in",
             "you are not signed in, or your 12-hour session has expired: run `weightswarm open` to sign in")
         : null;
 }

@@ -25,12 +25,12 @@ internal sealed record OverviewPageData(StatusReply Node, HealthReply Models, Da
 /// <summary>Serves the overview page at /.</summary>
 internal sealed class OverviewPage(
     StatusHandler status, ModelHealthHandler health, TrafficMeter traffic, TestRestoreRunner testRestore,
-    ModelDownloadHandler downloads, DownloadTimeEstimator estimator, DashboardAuthenticator auth, Clock clock)
-    : IHttpRouteProvider
+    AddModelPage addPage, Clock clock) : IHttpRouteProvider
 {
-    public void Map(WebApplication app) => app.MapGet("/", context => DashboardPageSender.SendAsync(
-        context, async cancellation =>
-            Render(await ReadAsync(cancellation), new DashboardActionControls(auth.IsOwner(context.Request)))));
+    private const int MaxShown = 5;
+
+    public void Map(WebApplication app) =>
+        app.MapPage("/", async (context, controls) => Render(await ReadAsync(context.RequestAborted), controls));
 
     private async Task<OverviewPageData> ReadAsync(CancellationToken cancellation)
     {
@@ -41,7 +41,7 @@ internal sealed class OverviewPage(
         return new OverviewPageData(node, models, clock.Time.GetLocalNow())
         {
             Uploaded = await traffic.GetTotalUploadAsync(cancellation),
-            Jobs = estimator.Estimate(downloads.List().Jobs),
+            Jobs = addPage.ListJobs(),
             IsTestRestoreRunning = testRestore.IsRunning,
         };
     }
@@ -65,14 +65,54 @@ internal sealed class OverviewPage(
                 {DownloadJobsSection.RenderUnfinished(data.Jobs, controls)}</section>
                 {TransferActivitySection.Render(node, fetches, controls, now)}
                 </div>
-                {StoredModelsSection.Render(held, controls, now)}
+                {RenderHeld(held, controls, now)}
                 <div class="cards" id="reports">
-                {NodeContributionSection.Render(node, data.Uploaded, now)}
+                {RenderContribution(node, data.Uploaded, now)}
                 {NetworkStatusSection.Render(node, controls)}
                 {VerificationSection.Render(models, node.Reads, data.IsTestRestoreRunning, controls, now)}
                 </div>
-                """))}{UncataloguedModelsSection.Render(node.Unlisted, controls, now)}
+                """))}{RenderUnlisted(node.Unlisted, controls, now)}
             """))
         { IsOwner = controls.IsOwner };
+    }
+
+    /// <summary><paramref name="held"/> must list the models most at risk first.</summary>
+    private static Html RenderHeld(
+        IReadOnlyList<ModelRow> held, DashboardActionControls controls, DateTimeOffset now) =>
+        held.Count == 0 ? Html.None : Html.Of($"""
+            <section class="models" aria-labelledby="models">
+            <h2 id="models">Models you keep alive</h2>
+            {ModelList.Render([.. held.Take(MaxShown)], controls, now)}
+            {(held.Count <= MaxShown ? Html.None : Html.Of($"""
+                <p class="more"><a href="/models?show=here">{held.Count - MaxShown} more at equal or lower risk</a></p>
+                """))}
+            {ModelReplicaCountDiagram.RenderLegend()}
+            </section>
+            """);
+
+    private static Html RenderUnlisted(
+        IReadOnlyList<ModelInfo> models, DashboardActionControls controls, DateTimeOffset now) =>
+        models.Count == 0 ? Html.None : Html.Of($"""
+        <section class="models" aria-labelledby="unlisted">
+        <h2 id="unlisted">On this node, but not in the catalogue</h2>
+        {ModelList.Render([.. models.Take(MaxShown).Select(model => new ModelRow(model, null, null))], controls, now)}
+        {(models.Count <= MaxShown ? Html.None : Html.Of($"""
+            <p class="more"><a href="/models?show=here">{models.Count - MaxShown} more among this node's models</a></p>
+            """))}
+        </section>
+        """);
+
+    private static Html RenderContribution(StatusReply node, UploadTotal uploaded, DateTimeOffset now)
+    {
+        var since = DateTimeOffset.FromUnixTimeMilliseconds(uploaded.SinceMs).ToOffset(now.Offset);
+        return Html.Of($"""
+            <section class="card given" aria-labelledby="given">
+            <h2 id="given">Your contribution</h2>
+            <p class="figure">{ByteSize.Format((ulong)Math.Max(0, uploaded.Bytes))} <span>uploaded</span></p>
+            <p>You hold {Plural.Format(node.ModelsHeld, "model")} for the network
+            ({ByteSize.Format(node.BytesHeld)}).</p>
+            <p class="small">Counted since {since.ToString("d MMMM yyyy", CultureInfo.InvariantCulture)}.</p>
+            </section>
+            """);
     }
 }

@@ -74,11 +74,12 @@ internal sealed partial class RemoteSignInEndpoint(
         return SignInPage.SendSignedInAsync(context, sessions.Start(context, password));
     }
 
-    private Task SignOutAsync(HttpContext context) => DashboardPageSender.ChangeAsync(context, _ =>
+    private Task SignOutAsync(HttpContext context)
     {
         sessions.End(context);
-        return Task.FromResult(DashboardActionResult.Overview);
-    });
+        DashboardPageSender.Redirect(context, "/");
+        return Task.CompletedTask;
+    }
 
     private async Task<bool> MatchesAsync(PasswordHash password, string attempt, CancellationToken cancellation)
     {

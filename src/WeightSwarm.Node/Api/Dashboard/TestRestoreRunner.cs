@@ -1,7 +1,6 @@
-using Grpc.Core;
 using WeightSwarm.Node.Api.Control;
+using WeightSwarm.Node.Export.Restore;
 using WeightSwarm.Node.Platform.Runtime;
-using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Dashboard;
 
@@ -9,7 +8,7 @@ namespace WeightSwarm.Node.Api.Dashboard;
 /// Runs test restores started from the dashboard. They continue after the page is closed, and <c>health</c> reports the
 /// outcome.
 /// </summary>
-internal sealed class TestRestoreRunner(RestoreHandler restoring, Clock clock) : IDisposable
+internal sealed class TestRestoreRunner(TestRestoreService testRestores, ModelLookup lookup, Clock clock) : IDisposable
 {
     private static readonly TimeSpan _earlyFailureWindow = TimeSpan.FromMilliseconds(500);
 
@@ -22,8 +21,7 @@ internal sealed class TestRestoreRunner(RestoreHandler restoring, Clock clock) :
     /// <exception cref="CommandException">The restore could not be started.</exception>
     public async Task StartAsync()
     {
-        var request = new RestoreRequest { Drill = true };
-        if (!IsRunning) _running = restoring.RestoreAsync(request, new NullEventWriter(), _stopping.Token);
+        if (!IsRunning) _running = RunAsync(_stopping.Token);
         // Report an immediate failure now; a later outcome is stored with the model.
         await await Task.WhenAny(_running, Task.Delay(_earlyFailureWindow, clock.Time));
     }
@@ -34,13 +32,9 @@ internal sealed class TestRestoreRunner(RestoreHandler restoring, Clock clock) :
         _stopping.Dispose();
     }
 
-    private sealed class NullEventWriter : IServerStreamWriter<RestoreEvent>
+    private async Task RunAsync(CancellationToken stopping)
     {
-        public WriteOptions? WriteOptions { get; set; }
-
-        public Task WriteAsync(RestoreEvent message) => Task.CompletedTask;
-
-        // The interface's default implementation throws if the token can be cancelled.
-        public Task WriteAsync(RestoreEvent message, CancellationToken cancellationToken) => Task.CompletedTask;
+        var entry = testRestores.PickRandom(await lookup.ListCataloguedAsync(stopping), into: "");
+        await testRestores.RunAsync(entry, into: "", report: _ => { }, stopping);
     }
 }

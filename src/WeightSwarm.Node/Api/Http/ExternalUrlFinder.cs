@@ -14,6 +14,16 @@ internal sealed class ExternalUrlFinder(
 {
     private Uri? ConfiguredUrl => settings.Latest.GetAll<Uri>(SettingTable.DashboardUrl).FirstOrDefault();
 
+    public bool ServesLan => options.LanPort is not null;
+
+    /// <summary>Creates a reply with only the dashboard's addresses.</summary>
+    public DashboardReply DescribeDashboard(UserLocation user) => new()
+    {
+        Port = (uint)port.Loopback,
+        Listen = options.DashboardListen is { } listen ? $"{new IPEndPoint(listen.Address, port.Dashboard)}" : "",
+        Url = FindDashboardUrl(user),
+    };
+
     public string FindDashboardUrl(UserLocation user) =>
         options.DashboardListen is not { } listen ? ""
         : ConfiguredUrl?.GetLeftPart(UriPartial.Authority) ?? FormatUrl(FindHost(listen.Address, user), port.Dashboard);

@@ -1,14 +1,19 @@
 using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.Node.Networking.Pausing;
+using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Diagnostics;
 
 namespace WeightSwarm.Node.Api.Http;
 
 /// <summary>Writes the metrics that repeat what <c>doctor</c> and <c>health</c> report.</summary>
-internal static class RiskMetrics
+internal sealed class RiskMetrics(DiagnosticResultCache diagnostics, WorkPauseGate gate, Clock clock)
 {
-    /// <summary>Adds the current problems; <paramref name="all"/> is null until the first check has run.</summary>
-    public static void AddDiagnostics(PrometheusTextBuilder page, IReadOnlyList<Diagnostic>? all)
+    public void Add(PrometheusTextBuilder page, SwarmSnapshot? snapshot)
     {
+        // Null until the first check has run.
+        var all = diagnostics.All;
         if (all is not null)
         {
             page.Add(MetricDefinitions.NeedAttention, all.Count(problem => problem.Kind.Severity > Severity.Note));
@@ -17,9 +22,11 @@ internal static class RiskMetrics
         }
         page.Add(MetricDefinitions.LastCopies, (all ?? []).Where(problem => problem.Kind == DiagnosticKinds.ModelAtRisk)
             .Sum(problem => problem.Items.Count - problem.Deferred.Count));
+        page.Add(MetricDefinitions.Paused, gate.IsPaused ? 1 : 0);
+        if (snapshot?.GetReachability(clock.Now) is { } reach) AddNetwork(page, reach);
     }
 
-    public static void AddNetwork(PrometheusTextBuilder page, PeerReachability reach)
+    private static void AddNetwork(PrometheusTextBuilder page, PeerReachability reach)
     {
         var report = ModelHealthReport.Compute(reach);
         page.Add(MetricDefinitions.Models, Enum.GetValues<ModelLossRisk>()

@@ -1,23 +1,41 @@
+using Grpc.Core;
 using Microsoft.AspNetCore.Builder;
 using WeightSwarm.Node.Api.Control;
+using WeightSwarm.Node.Api.Dashboard.Listing;
 using WeightSwarm.Node.Api.Dashboard.Markup;
 using WeightSwarm.Node.Api.Http;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Settings;
+using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Dashboard.Adding;
 
-/// <summary>Serves /add: the form that adds a model, and the downloads that it started.</summary>
+/// <summary>Serves /add, whose forms look up a model, add it and cancel its download.</summary>
 internal sealed class AddModelPage(
-    ModelDownloadHandler downloads, DownloadTimeEstimator estimator, DashboardAuthenticator auth) : IHttpRouteProvider
+    ModelDownloadHandler downloads, DownloadTimeEstimator estimator, LiveSettings settings, TimeProvider time)
+    : IHttpRouteProvider
 {
+    // Hugging Face's rate limit lasts minutes, but reverse proxies time out after one minute.
+    private static readonly TimeSpan _lookupTimeout = TimeSpan.FromSeconds(50);
+
     public const string Path = "/add";
 
-    public void Map(WebApplication app) => app.MapGet(Path, context => DashboardPageSender.SendAsync(
-        context,
-        async _ => await ReadAsync(new DashboardActionControls(auth.IsOwner(context.Request)), FormValues.None)));
+    private Uri Hub => settings.Latest.Get<Uri>(SettingTable.DashboardHub);
 
-    public Task<DashboardPage> ReadAsync(DashboardActionControls controls, FormValues form)
+    public void Map(WebApplication app)
     {
-        var jobs = estimator.Estimate(downloads.List().Jobs);
+        app.MapPage(Path, (_, controls) => ReadAsync(controls, FormValues.None));
+        app.MapAction("look-up", LookUpAsync, (form, _) => ReadAsync(DashboardActionControls.Owner, form));
+        app.MapAction("add", AddAsync, (form, _) => ReadAsync(DashboardActionControls.Owner, form));
+        app.MapAction("cancel", (form, _) => CancelAsync(form));
+    }
+
+    public IReadOnlyList<JobWithTransferRate> ListJobs() => estimator.Estimate(downloads.List().Jobs);
+
+    private Task<DashboardPage> ReadAsync(DashboardActionControls controls, FormValues form)
+    {
+        var jobs = ListJobs();
         return Task.FromResult(new DashboardPage("Add a model", Html.Of($"""
             <h1 class="title">Add a model</h1>
             <div class="stack">
@@ -29,6 +47,86 @@ internal sealed class AddModelPage(
             {DownloadJobsSection.RenderAll(jobs, controls)}
             </div>
             """))
-        { IsOwner = controls.IsOwner, RefreshSeconds = 2 });
+        { RefreshSeconds = 2 });
+    }
+
+    private async Task<DashboardActionResult> LookUpAsync(FormValues form, CancellationToken cancellation) =>
+        DashboardActionResult.Show(AddModelPreviewPage.Render(await PreviewAsync(form, cancellation), form));
+
+    /// <summary>Starts the download, unless the model differs from the one that the owner was shown.</summary>
+    private async Task<DashboardActionResult> AddAsync(FormValues form, CancellationToken cancellation)
+    {
+        var preview = await PreviewAsync(form, cancellation);
+        if (form["terms"] != AddModelPreviewPage.GetTerms(preview))
+            return DashboardActionResult.Show(AddModelPreviewPage.Render(preview, form) with
+            {
+                Problem = new CommandException(
+                    CommandExitCode.Failure, "changed",
+                    "nothing was added, because the model has changed since you looked it up, or the network has "
+                        + "changed between public and private: check again"),
+            });
+        using var call = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        var events = new FirstEventCapturingWriter();
+        var adding = downloads.AddAsync(AddModelForm.ToRequest(form, Hub), events, call.Token);
+        await await Task.WhenAny(adding, events.First);
+        // The job belongs to the daemon, and continues without the call.
+        await call.CancelAsync();
+        await adding.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return DashboardActionResult.Redirect((await events.First).Result is { } existing
+            ? new CatalogueQuery(existing.Model.Name).ToUrl() : Path);
+    }
+
+    private async Task<DashboardActionResult> CancelAsync(FormValues form)
+    {
+        // Job numbers are reused, and the page may be old.
+        if (downloads.List().Jobs.Any(
+            job => job.State != "done" && $"{job.Number}" == form["job"] && job.Model == form["model"]))
+        {
+            await downloads.CancelAsync(new CancelJobRequest { Job = form["job"] });
+            return DashboardActionResult.Redirect(Path);
+        }
+        throw new CommandException(
+            CommandExitCode.NotFound, "no-such-job", $"the download of {form["model"]} has already ended");
+    }
+
+    private async Task<PreviewReply> PreviewAsync(FormValues form, CancellationToken cancellation)
+    {
+        using var timeout = new CancellationTokenSource(_lookupTimeout, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, timeout.Token);
+        var command = $"`weightswarm add {ShellQuoting.Quote(form["model"])}`";
+        try
+        {
+            return await downloads.PreviewAsync(AddModelForm.ToRequest(form, Hub), either.Token);
+        }
+        catch (OperationCanceledException) when (timeout.IsCancellationRequested)
+        {
+            throw new CommandException(
+                CommandExitCode.Incomplete, "timeout",
+                $"{Hub.Host} is not responding, or its rate limit was reached: try again in a few minutes");
+        }
+        catch (CommandException e) when (e.Code == "gated")
+        {
+            // The message ends with "and add it again".
+            throw new CommandException(
+                e.Exit, e.Code, $"{e.Message} with {command}. The dashboard does not handle access tokens");
+        }
+    }
+
+    private sealed class FirstEventCapturingWriter : IServerStreamWriter<AddEvent>
+    {
+        private readonly TaskCompletionSource<AddEvent> _first =
+            new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public Task<AddEvent> First => _first.Task;
+
+        public WriteOptions? WriteOptions { get; set; }
+
+        public Task WriteAsync(AddEvent message) => WriteAsync(message, CancellationToken.None);
+
+        public Task WriteAsync(AddEvent message, CancellationToken cancellationToken)
+        {
+            _first.TrySetResult(message);
+            return Task.CompletedTask;
+        }
     }
 }

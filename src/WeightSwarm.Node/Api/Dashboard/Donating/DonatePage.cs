@@ -1,17 +1,25 @@
 using Microsoft.AspNetCore.Builder;
+using WeightSwarm.Node.Api.Control;
 using WeightSwarm.Node.Api.Dashboard.Markup;
 using WeightSwarm.Node.Api.Http;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Diagnostics;
+using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Dashboard.Donating;
 
-/// <summary>Serves /donate, the form on which the owner chooses a folder and how much space to donate.</summary>
-internal sealed class DonatePage(DonatableFolderFinder folders, DashboardAuthenticator auth) : IHttpRouteProvider
+/// <summary>Serves /donate, and handles the forms that donate disk space or take it back.</summary>
+internal sealed class DonatePage(
+    DonatedSpaceHandler donations, DonationReporter reporter, DonatableFolderFinder folders) : IHttpRouteProvider
 {
-    public void Map(WebApplication app) => app.MapGet("/donate", context => DashboardPageSender.SendAsync(
-        context,
-        async _ => await ReadAsync(new DashboardActionControls(auth.IsOwner(context.Request)), FormValues.None)));
+    public void Map(WebApplication app)
+    {
+        app.MapPage("/donate", (_, controls) => ReadAsync(controls, FormValues.None));
+        app.MapAction("donate", DonateAsync, (form, _) => ReadAsync(DashboardActionControls.Owner, form));
+        app.MapAction("take-back", (form, stop) => ChangeAsync(form, form.GetExact("path"), 0, stop));
+    }
 
-    public async Task<DashboardPage> ReadAsync(DashboardActionControls controls, FormValues form)
+    private async Task<DashboardPage> ReadAsync(DashboardActionControls controls, FormValues form)
     {
         var permitted = controls.IsOwner ? await folders.ListAsync() : [];
         var chosen = permitted.Count == 1 ? permitted[0].Path : form.GetExact("path");
@@ -32,7 +40,7 @@ internal sealed class DonatePage(DonatableFolderFinder folders, DashboardAuthent
             </div>
             """))
         // Polling would keep idle disks from spinning down.
-        { IsOwner = controls.IsOwner, RefreshSeconds = 0 };
+        { RefreshSeconds = 0 };
     }
 
     private static Html RenderChoice(DonatableFolder folder, bool isChosen) => Html.Of($"""
@@ -41,4 +49,37 @@ internal sealed class DonatePage(DonatableFolderFinder folders, DashboardAuthent
         <span><bdi class="path">{folder.Path}</bdi><span class="small">Space for {ByteSize.Format(folder.MaxBytes)}{(
             folder.QuotaBytes > 0 ? $"; {ByteSize.Format(folder.QuotaBytes)} donated now" : "")}</span></span></label>
         """);
+
+    private Task<DashboardActionResult> DonateAsync(FormValues form, CancellationToken cancellation) =>
+        ByteSize.TryParseUnsigned(form["size"], out var bytes) && bytes > 0
+            ? ChangeAsync(form, form.IsFromLocalScript ? form["path"] : form.GetExact("path"), bytes, cancellation)
+            : throw CommandException.Usage(
+                "bad-size", $"'{form["size"]}' is not a valid size: use a value such as 500 GB or 1.5 TB");
+
+    /// <summary>
+    /// Browsers and remote users may choose only folders from <see cref="DonatableFolderFinder"/>. A local script may
+    /// name any: one that can sign in has access to the control socket, and so could run <c>donate</c> itself.
+    /// </summary>
+    private async Task<DashboardActionResult> ChangeAsync(
+        FormValues form, string path, ulong bytes, CancellationToken cancellation)
+    {
+        var isPermitted = form.IsFromLocalScript || path.Length == 0
+            || reporter.ListDonations().Any(donation => donation.Path == path)
+            || (await folders.ListAsync()).Any(folder => folder.Path == path);
+        if (!isPermitted)
+            throw new CommandException(
+                CommandExitCode.Refused, "not-permitted",
+                $"'{path}' is not one of the folders that the dashboard may donate: choose a listed one, or run " +
+                "`weightswarm donate SIZE FOLDER` on the node");
+        var reply = await donations.DonateAsync(new DonateRequest { Bytes = bytes, Path = path }, cancellation);
+        // Scripts take the redirect to mean success.
+        return reply.Warnings.Count == 0 || form.IsFromLocalScript ? DashboardActionResult.Overview
+            : DashboardActionResult.Show(new DashboardPage("Donation changed", Html.Of($"""
+                <section class="answer care"><h1>Done, with a warning</h1>
+                {Html.Each(reply.Warnings, warning => Html.Of($"""
+                    <p class="lead">{ShellCommandMarkup.Inline(SentenceFormatter.Capitalise(warning))}.</p>
+                    """))}
+                <p><a href="/">Back to the overview</a></p></section>
+                """)));
+    }
 }

@@ -5,25 +5,31 @@ using WeightSwarm.Node.Api.Dashboard.Sections;
 using WeightSwarm.Node.Api.Http;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Settings;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Dashboard.Limits;
 
 /// <summary>Serves /limits: the rate limits, their schedule and the monthly cap.</summary>
-internal sealed class LimitsPage(BandwidthLimitHandler limits, DashboardAuthenticator auth, Clock clock)
-    : IHttpRouteProvider
+internal sealed class LimitsPage(BandwidthLimitHandler limits, Clock clock) : IHttpRouteProvider
 {
-    public const string Path = "/limits", Unlimited = "unlimited";
+    private static readonly DashboardActionResult _done = DashboardActionResult.Redirect(Path);
 
-    public void Map(WebApplication app) => app.MapGet(Path, context => DashboardPageSender.SendAsync(
-        context, async cancellation => await ReadAsync(
-            new DashboardActionControls(auth.IsOwner(context.Request)), FormValues.None, cancellation)));
+    private const string Path = "/limits", Unlimited = "unlimited";
+
+    public void Map(WebApplication app)
+    {
+        app.MapPage(Path, (context, controls) => ReadAsync(controls, FormValues.None, context.RequestAborted));
+        app.MapAction("limits", SetAsync, (form, stop) => ReadAsync(DashboardActionControls.Owner, form, stop));
+        app.MapAction("schedule", ScheduleAsync, (form, stop) => ReadAsync(DashboardActionControls.Owner, form, stop));
+        app.MapAction("unschedule", UnscheduleAsync);
+    }
 
     /// <summary>
     /// Formats the initial values of the limits form: the upload and download rates that apply when no scheduled rule
     /// does, and the monthly traffic cap.
     /// </summary>
-    public static (string Up, string Down, string Monthly) FormatDefaults(LimitsReply current)
+    private static (string Up, string Down, string Monthly) FormatDefaults(LimitsReply current)
     {
         var rules = current.Rules.Where(rule => rule.When.Count == 0).ToList();
         var cap = current.InForce.Monthly.CapBytes;
@@ -32,7 +38,7 @@ internal sealed class LimitsPage(BandwidthLimitHandler limits, DashboardAuthenti
             FormatRate(rules.Find(rule => rule.HasDown)?.Down ?? 0), cap == 0 ? Unlimited : ByteSize.Format(cap));
     }
 
-    public async Task<DashboardPage> ReadAsync(
+    private async Task<DashboardPage> ReadAsync(
         DashboardActionControls controls, FormValues form, CancellationToken cancellation)
     {
         var current = await limits.ShowLimitsAsync(cancellation);
@@ -55,8 +61,7 @@ internal sealed class LimitsPage(BandwidthLimitHandler limits, DashboardAuthenti
             </section>
             {RenderSchedule(current, controls, scheduled)}
             </div>
-            """))
-        { IsOwner = controls.IsOwner };
+            """));
     }
 
     private static Html RenderSchedule(LimitsReply current, DashboardActionControls controls, FormValues form) =>
@@ -93,4 +98,47 @@ internal sealed class LimitsPage(BandwidthLimitHandler limits, DashboardAuthenti
     }
 
     private static string FormatRate(ulong rate) => rate == 0 ? Unlimited : $"{ByteSize.Format(rate)}/s";
+
+    /// <summary>
+    /// Saves only the limits whose form fields were edited, because saving the others would store rounded values and
+    /// override the configuration file. An empty field means unlimited.
+    /// </summary>
+    private async Task<DashboardActionResult> SetAsync(FormValues form, CancellationToken cancellation)
+    {
+        var shown = FormatDefaults(await limits.ShowLimitsAsync(cancellation));
+        var request = new SetLimitsRequest();
+        if (IsEdited("up", shown.Up)) request.Up = Parse(SettingValueType.Rate, form["up"]);
+        if (IsEdited("down", shown.Down)) request.Down = Parse(SettingValueType.Rate, form["down"]);
+        if (IsEdited("monthly", shown.Monthly)) request.Monthly = Parse(SettingValueType.Size, form["monthly"]);
+        if (request.HasUp || request.HasDown || request.HasMonthly) await limits.SetLimitsAsync(request, cancellation);
+        return _done;
+
+        bool IsEdited(string name, string value) => form.Has(name) && form[name] != value;
+    }
+
+    private async Task<DashboardActionResult> ScheduleAsync(FormValues form, CancellationToken cancellation)
+    {
+        var request = new SetLimitsRequest { When = { SplitTimes(form["when"]) } };
+        if (form["up"].Length > 0) request.Up = Parse(SettingValueType.Rate, form["up"]);
+        if (form["down"].Length > 0) request.Down = Parse(SettingValueType.Rate, form["down"]);
+        if (!request.HasUp && !request.HasDown)
+            throw CommandException.Usage("no-rate", "a schedule rule needs an upload rate, a download rate or both");
+        await limits.SetLimitsAsync(request, cancellation);
+        return _done;
+    }
+
+    private async Task<DashboardActionResult> UnscheduleAsync(FormValues form, CancellationToken cancellation)
+    {
+        await limits.ClearLimitsAsync(new ClearLimitsRequest { When = { SplitTimes(form["times"]) } }, cancellation);
+        return _done;
+    }
+
+    // Never empty, which would mean "always" or "every rule".
+    private static string[] SplitTimes(string text) => text.Split(';', StringSplitOptions.TrimEntries);
+
+    private static ulong Parse(SettingValueType type, string text) =>
+        text.Length == 0 || text.Equals(Unlimited, StringComparison.OrdinalIgnoreCase) ? 0
+        : Convert.ToUInt64(
+            type.Read(text) ?? throw CommandException.Usage("bad-limit", type.FormatError(text)),
+            CultureInfo.InvariantCulture);
 }

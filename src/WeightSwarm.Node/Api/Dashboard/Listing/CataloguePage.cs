@@ -9,14 +9,12 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Api.Dashboard.Listing;
 
 /// <summary>Serves /models: one page of the catalogue, searched, filtered and sorted.</summary>
-internal sealed class CataloguePage(
-    ModelCommandHandler models, ModelHealthHandler health, StatusHandler status, DashboardAuthenticator auth,
-    Clock clock) : IHttpRouteProvider
+internal sealed class CataloguePage(ModelLookup lookup, ModelHealthHandler health, StatusHandler status, Clock clock)
+    : IHttpRouteProvider
 {
-    public void Map(WebApplication app) => app.MapGet("/models", context => DashboardPageSender.SendAsync(
-        context, async cancellation => Render(
-            await ReadAsync(cancellation), CatalogueQuery.Parse(context.Request.Query),
-            new DashboardActionControls(auth.IsOwner(context.Request)), clock.Time.GetLocalNow())));
+    public void Map(WebApplication app) => app.MapPage("/models", async (context, controls) => Render(
+        await ReadAsync(context.RequestAborted), CatalogueQuery.Parse(context.Request.Query), controls,
+        clock.Time.GetLocalNow()));
 
     private async Task<IReadOnlyList<ModelRow>> ReadAsync(CancellationToken cancellation)
     {
@@ -27,7 +25,7 @@ internal sealed class CataloguePage(
         var (reads, isAccepted) = (node.Reads.ToDictionary(read => read.InfoHashV2), ModelRow.AcceptsSingleCopy(node));
         return
         [
-            .. (await models.ListAsync(cancellation)).Models.Select(model => new ModelRow(
+            .. (await lookup.ListAsync(cancellation)).Models.Select(model => new ModelRow(
                 model, copies.GetValueOrDefault(model.InfoHashV2), reads.GetValueOrDefault(model.InfoHashV2))
             { IsSingleCopyAccepted = isAccepted }),
         ];
@@ -42,8 +40,7 @@ internal sealed class CataloguePage(
                 <p>The catalogue has no models yet. <a href="/add">Add the first one</a>.</p>
                 """))}
             </section>
-            """))
-        { IsOwner = controls.IsOwner };
+            """));
 
     private static Html RenderResults(
         List<ModelRow> found, CatalogueQuery query, DashboardActionControls controls, DateTimeOffset now)

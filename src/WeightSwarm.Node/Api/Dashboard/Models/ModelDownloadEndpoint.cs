@@ -18,7 +18,7 @@ namespace WeightSwarm.Node.Api.Dashboard.Models;
 /// </summary>
 internal sealed class ModelDownloadEndpoint(
     SwarmHandle swarm, ModelMetadataProvider contents, ModelFileRequestHandler files,
-    VerifiedFileStreamer pieces, DashboardAuthenticator auth) : IHttpRouteProvider
+    VerifiedFileStreamer pieces) : IHttpRouteProvider
 {
     public static string GetArchiveUrl(string model) => $"/models/{model}/zip";
 
@@ -33,7 +33,7 @@ internal sealed class ModelDownloadEndpoint(
 
     private async Task SendAsync(HttpContext context, Func<HttpContext, List<ServedModelFile>, Task> send)
     {
-        var isOwner = auth.IsOwner(context.Request);
+        var isOwner = DashboardWriteAuthorizer.IsOwner(context);
         try
         {
             if (!isOwner)
@@ -58,7 +58,7 @@ internal sealed class ModelDownloadEndpoint(
 
     private static CommandException? ToExpectedError(Exception e) => e is ModelEndpointException
         ? new CommandException(CommandExitCode.Incomplete, "unavailable", e.Message)
-        : ControlErrorInterceptor.ToExpectedError(e);
+        : ControlService.ToExpectedError(e);
 
     private async Task<List<ServedModelFile>> ListFilesAsync(string model, CancellationToken cancellation)
     {

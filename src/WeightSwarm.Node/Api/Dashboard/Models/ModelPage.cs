@@ -1,7 +1,9 @@
 using Microsoft.AspNetCore.Builder;
 using WeightSwarm.Node.Api.Control;
 using WeightSwarm.Node.Api.Dashboard.Markup;
+using WeightSwarm.Node.Api.Dashboard.Sections;
 using WeightSwarm.Node.Api.Http;
+using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
@@ -12,14 +14,13 @@ namespace WeightSwarm.Node.Api.Dashboard.Models;
 /// <summary>Serves a model's page, at /models/ followed by its info-hash.</summary>
 internal sealed class ModelPage(
     ModelCommandHandler models, ReplicationPlanHandler planning, ModelHealthHandler health,
-    CommitFileVerificationCache proofs, StopSharingHandler unsharing, NodeStore store, SwarmHandle swarm,
-    DashboardAuthenticator auth, Clock clock)
+    CommitFileVerificationCache proofs, StopSharingHandler unsharing, NodeStore store, SwarmHandle swarm, Clock clock)
     : IHttpRouteProvider
 {
-    public void Map(WebApplication app) => app.MapGet("/models/{model}", context => DashboardPageSender.SendAsync(
-        context, async cancellation => await ReadAsync(
-            $"{context.Request.RouteValues["model"]}", new DashboardActionControls(auth.IsOwner(context.Request)),
-            cancellation)));
+    private const int MaxFiles = 300;
+
+    public void Map(WebApplication app) => app.MapPage("/models/{model}", (context, controls) =>
+        ReadAsync($"{context.Request.RouteValues["model"]}", controls, context.RequestAborted));
 
     private async Task<DashboardPage> ReadAsync(
         string model, DashboardActionControls controls, CancellationToken cancellation)
@@ -40,9 +41,9 @@ internal sealed class ModelPage(
             {ModelStatusHeadline.Render(show, copies)}
             {ModelHoldersSection.Render(why, show, places, view.Self.ToString(), copies)}
             <div class="cards">
-            {LocalCopySection.Render(show.Model, handle, unsharing.FindRule(found.Entry), controls)}
-            {RestoreInstructionsSection.Render(show, handle, controls)}
-            {ModelFilesSection.Render(show, controls)}
+            {RenderLocalCopy(show.Model, handle, unsharing.FindRule(found.Entry), controls)}
+            {RenderDownload(show, handle, controls)}
+            {RenderFiles(show, controls)}
             {(copies is null ? Html.None : ReplicaCountHistorySection.Render(
                 [.. store.CopyHistory.GetHistory(found.Entry.ModelId)
                     .Where(row => row.SinceMs <= now.ToUnixTimeMilliseconds())],
@@ -51,7 +52,70 @@ internal sealed class ModelPage(
             {ModelProvenanceSection.Render(
                 show, show.ProofKept ? proofs.GetOrStartCheck(id) : null, copies?.Origin, now)}
             </div>
-            """))
-        { IsOwner = controls.IsOwner };
+            """));
     }
+
+    /// <summary>
+    /// <paramref name="name"/> identifies the model in suggested commands. If the user has removed the model,
+    /// <paramref name="removalRule"/> is the number of the rule that stops this node from fetching it again.
+    /// </summary>
+    private static Html RenderLocalCopy(
+        ModelInfo model, string name, int? removalRule, DashboardActionControls controls)
+    {
+        var id = DashboardActionControls.Hidden("model", model.InfoHashV2);
+        return Html.Of($"""
+            <section class="card local" aria-labelledby="local">
+            <h2 id="local">On this node</h2>
+            {(removalRule is { } rule ? Html.Of($"""
+                <p>You removed this model, so this node does not fetch it.{(model.SlicesHeld == 0 ? ""
+                    : " Its parts stay here until other nodes have enough audited copies.")}</p>
+                {controls.Form("allow", "Allow it again", $"weightswarm accept {rule}", id)}
+                """) : model.Pinned ? Html.Of($"""
+                <p>Pinned: this node keeps a whole copy. Unpinning deletes nothing.</p>
+                {controls.Form("unpin", "Unpin", $"weightswarm unpin {ShellQuoting.Quote(name)}", id)}
+                """) : Html.Of($"""
+                <p>Pin it to keep a whole copy here, however many other nodes have one.</p>
+                {controls.Form("pin", "Pin", $"weightswarm pin {ShellQuoting.Quote(name)}", id)}
+                """))}
+            {(model.SlicesHeld > 0 || model.Pinned ? ModelList.RenderRemoveButton(model, controls) : Html.None)}
+            </section>
+            """);
+    }
+
+    /// <summary>Renders the ways to get a model, given by name or id, as plain files.</summary>
+    private static Html RenderDownload(ShowReply show, string name, DashboardActionControls controls) => Html.Of($"""
+        <section class="card restore" aria-labelledby="restore">
+        <h2 id="restore">Download</h2>
+        {(!controls.IsOwner ? Html.None : Html.Of($"""
+            <p class="go"><a class="button" href="{ModelDownloadEndpoint.GetArchiveUrl(show.Model.InfoHashV2)}"
+                >Download as ZIP, {ByteSize.Format(show.Model.Bytes)}</a></p>
+            <p class="small">Single files are under Files; their downloads can be resumed.</p>
+            """))}
+        <p>Restore the model as plain, verified files on the node:</p>
+        {ShellCommandMarkup.Line($"weightswarm restore {ShellQuoting.Quote(name)} FOLDER")}
+        {(show.Magnet.Length == 0 ? Html.None : Html.Of($"""
+            <p class="small">Without WeightSwarm: <a href="{show.Magnet}">open it in another BitTorrent client</a></p>
+            """))}
+        </section>
+        """);
+
+    private static Html RenderFiles(ShowReply show, DashboardActionControls controls) => Html.Of($"""
+        <section class="card" aria-labelledby="files">
+        <h2 id="files">Files</h2>
+        <p class="small">{Plural.Format(show.Model.Files, "file")}, {ByteSize.Format(show.Model.Bytes)}</p>
+        {(show.Files.Count == 0 ? Html.Of($"<p>No reachable node currently has the file list.</p>") : Html.Of($"""
+            <details id="list"><summary>Show files</summary>
+            <table><thead><tr><th scope="col">File</th><th scope="col">Size</th></tr></thead><tbody>{Html.Each(
+                show.Files.OrderByDescending(file => file.Bytes).Take(MaxFiles),
+                file => Html.Of($"""
+                    <tr><td><bdi>{(!controls.IsOwner ? Html.Of($"{file.Path}") : Html.Of($"""
+                        <a href="{ModelDownloadEndpoint.GetFileUrl(show.Model.InfoHashV2, file.Path)}">{file.Path}</a>
+                        """))}</bdi></td><td>{ByteSize.Format(file.Bytes)}</td></tr>
+                    """))}</tbody></table>
+            {(show.Files.Count <= MaxFiles ? Html.None
+                : Html.Of($"<p>And {Plural.Format(show.Files.Count - MaxFiles, "smaller file")}.</p>"))}
+            </details>
+            """))}
+        </section>
+        """);
 }

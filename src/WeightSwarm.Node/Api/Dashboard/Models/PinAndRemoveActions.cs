@@ -1,5 +1,7 @@
+using Microsoft.AspNetCore.Builder;
 using WeightSwarm.Node.Api.Control;
 using WeightSwarm.Node.Api.Dashboard.Markup;
+using WeightSwarm.Node.Api.Http;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
@@ -10,21 +12,30 @@ namespace WeightSwarm.Node.Api.Dashboard.Models;
 /// <summary>Handles the buttons that pin, unpin or remove a model on this node, or undo its removal.</summary>
 internal sealed class PinAndRemoveActions(
     PinHandler pins, StopSharingHandler unsharing, ModelDeclineRuleHandler rules, SwarmHandle swarm,
-    NodeStore store)
+    NodeStore store) : IHttpRouteProvider
 {
-    public async Task<DashboardActionResult> PinAsync(FormValues form, CancellationToken cancellation) =>
+    public void Map(WebApplication app)
+    {
+        app.MapAction("pin", PinAsync);
+        app.MapAction("unpin", UnpinAsync);
+        app.MapAction("review-removal", ReviewRemovalAsync);
+        app.MapAction("remove", RemoveAsync);
+        app.MapAction("allow", AllowAsync);
+    }
+
+    private async Task<DashboardActionResult> PinAsync(FormValues form, CancellationToken cancellation) =>
         RedirectTo((await pins.PinAsync(new PinRequest { Model = GetId(form) }, cancellation)).Model);
 
-    public async Task<DashboardActionResult> UnpinAsync(FormValues form, CancellationToken cancellation) =>
+    private async Task<DashboardActionResult> UnpinAsync(FormValues form, CancellationToken cancellation) =>
         RedirectTo((await pins.UnpinAsync(new PinRequest { Model = GetId(form) }, cancellation)).Model);
 
-    public async Task<DashboardActionResult> ReviewRemovalAsync(FormValues form, CancellationToken cancellation) =>
+    private async Task<DashboardActionResult> ReviewRemovalAsync(FormValues form, CancellationToken cancellation) =>
         DashboardActionResult.Show(await RenderChoiceAsync(GetId(form), cancellation));
 
     /// <summary>
     /// Removes a model from this node. If that could delete the last copy, first asks the user to accept the loss.
     /// </summary>
-    public async Task<DashboardActionResult> RemoveAsync(FormValues form, CancellationToken cancellation)
+    private async Task<DashboardActionResult> RemoveAsync(FormValues form, CancellationToken cancellation)
     {
         var (id, now) = (GetId(form), form["now"] == "yes");
         // Other copies may have gone, or the model been withdrawn, since the choice was shown.
@@ -39,7 +50,7 @@ internal sealed class PinAndRemoveActions(
     }
 
     /// <summary>Deletes the decline rule that removing a model added, so that this node may fetch it again.</summary>
-    public async Task<DashboardActionResult> AllowAsync(FormValues form, CancellationToken cancellation)
+    private async Task<DashboardActionResult> AllowAsync(FormValues form, CancellationToken cancellation)
     {
         var snapshot = await swarm.GetSnapshotAsync(cancellation);
         var entry = ModelLookup.FindEntry(snapshot, store, GetId(form));

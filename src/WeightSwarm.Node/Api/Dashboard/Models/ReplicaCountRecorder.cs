@@ -8,36 +8,31 @@ namespace WeightSwarm.Node.Api.Dashboard.Models;
 
 /// <summary>Records each model's copy count for the history chart on its page.</summary>
 internal sealed partial class ReplicaCountRecorder(
-    SwarmHandle swarm, Clock clock, NodeStore store,
-    ILogger<ReplicaCountRecorder> log)
-    : BackgroundLoop
+    SwarmHandle swarm, Clock clock, NodeStore store, ILogger<ReplicaCountRecorder> log) : PeriodicLoop(clock)
 {
-    protected override async Task ExecuteAsync(CancellationToken stopping)
+    private bool _hadCharter;
+
+    protected override long IntervalMs => _hadCharter ? swarm.Timings.StartupQuietMs : TimingProfile.Real.PlanMs;
+
+    protected override async Task RunOnceAsync(CancellationToken stopping)
     {
-        while (true)
+        var snapshot = await swarm.GetSnapshotAsync(stopping);
+        // A node that has just started or joined needs one interval to learn what the others hold.
+        var isSettled = _hadCharter;
+        _hadCharter = snapshot?.Charter is not null;
+        // A row dated by a clock that is ahead would expire the whole history.
+        if (!isSettled || snapshot is not { ClockSuspectReason: null, View: { } view }) return;
+        var now = Clock.Now;
+        try
         {
-            // A node that has just started has not yet learned what the others hold.
-            var timings = swarm.Charter?.Policy.Timings;
-            var wait = TimeSpan.FromMilliseconds(timings?.StartupQuietMs ?? TimingProfile.Real.PlanMs);
-            await Task.Delay(wait, clock.Time, stopping);
-            if (timings is null) continue;
-            // A row dated by a clock that is ahead would expire the whole history.
-            var view = await swarm.QueryAsync(
-                core => core is { ClockSuspectReason: null } ? core.View : null, stopping);
-            if (view is null) continue;
-            // Counting a large catalogue is slow, so do it off the core's thread.
-            var now = clock.Now;
-            try
-            {
-                store.CopyHistory.Record(
-                    ModelHealthReport.FromView(view, now).Models.Where(model => model.Entry.Slices > 0)
-                        .Select(model => (model.Entry.ModelId, model.Counted)),
-                    now.UnixMs);
-            }
-            catch (NodeStoreException e) when (e is not DatabaseCorruptException)
-            {
-                LogRecordFailed(e.Message);
-            }
+            store.CopyHistory.Record(
+                ModelHealthReport.FromView(view, now).Models.Where(model => model.Entry.Slices > 0)
+                    .Select(model => (model.Entry.ModelId, model.Counted)),
+                now.UnixMs);
+        }
+        catch (NodeStoreException e) when (e is not DatabaseCorruptException)
+        {
+            LogRecordFailed(e.Message);
         }
     }
 

@@ -1,0 +1,60 @@
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Node.Lifecycle.Networks;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>Handles <c>network create</c> and <c>network join</c>.</summary>
+internal sealed class JoinNetworkHandler(
+    NetworkMembershipManager membership, NetworkCommandHandler network, CatalogueSubmissionHandler offers,
+    JoinConnectivityProbe probe, NodeStore store) : IControlHandler
+{
+    public IEnumerable<Rpc> Rpcs => [new("CreateNetwork", CreateNetworkAsync), new("JoinNetwork", JoinNetworkAsync)];
+
+    public async Task<NetworkReply> CreateNetworkAsync(CreateNetworkRequest request, CancellationToken cancellation)
+    {
+        if (request.Name.Length is 0 or > 64 || request.Name.Any(char.IsControl))
+            throw CommandException.Usage("bad-name",
+                $"the network's name has {request.Name.Length} characters; it must have 1 to 64");
+        await membership.CreateAsync(request.Name, request.FromCurrent, basis => Apply(request, basis), cancellation);
+        return await ShowNewNetworkAsync(cancellation);
+    }
+
+    public async Task<NetworkReply> JoinNetworkAsync(JoinNetworkRequest request, CancellationToken cancellation)
+    {
+        var (changed, targets) = await membership.JoinAsync(
+            request.Invite, request.At, request.LeaveCurrent, request.Offer, cancellation);
+        var outcome = await probe.RunAsync(targets, cancellation);
+        if (!changed && request.Offer is { } selection) await offers.OfferAsync(selection, cancellation);
+        var reply = await ShowNewNetworkAsync(cancellation);
+        reply.Join = outcome;
+        return reply;
+    }
+
+    private static ReplicationPolicy Apply(CreateNetworkRequest request, ReplicationPolicy defaults)
+    {
+        var timings = request.Pace.Length == 0 ? defaults.Timings : TimingProfile.FindByName(request.Pace)
+            ?? throw CommandException.Usage(
+                "bad-pace", $"--pace must be real (normal timers) or drill (short test timers), not '{request.Pace}'");
+        var slice = request.SliceBytes == 0 ? defaults.SliceBytes : (long)request.SliceBytes;
+        if (slice is < 1 << 20 or > 1L << 40)
+            throw CommandException.Usage("bad-slice", $"--slice {request.SliceBytes} is outside 1 MiB to 1 TiB");
+        return NetworkCommandHandler.Apply(request.Copies, request.Domains, defaults) with
+        {
+            Timings = timings,
+            SliceBytes = slice,
+            IsPrivate = defaults.IsPrivate || request.Private,
+            RebalancesWhenFull = !request.FromCurrent || defaults.RebalancesWhenFull,
+            RescuesSingleCopies = !request.FromCurrent || defaults.RescuesSingleCopies,
+        };
+    }
+
+    private async Task<NetworkReply> ShowNewNetworkAsync(CancellationToken cancellation)
+    {
+        var reply = await network.ShowNetworkAsync(cancellation);
+        reply.HasLocalModels = store.Entries.List().Count > 0;
+        return reply;
+    }
+}
