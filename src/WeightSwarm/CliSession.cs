@@ -1,5 +1,8 @@
+using Google.Protobuf;
+using Grpc.Core;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Cli.Output.Json;
 
 namespace WeightSwarm.Cli;
 
@@ -8,6 +11,9 @@ internal sealed class CliSession(
     Terminal terminal, bool json, bool isWide, string? stateOption, CancellationToken cancellation)
 {
     public Terminal Terminal => terminal;
+
+    /// <summary>The last word of the command's path, such as "join" for <c>network join</c>.</summary>
+    public string CommandName { get; init; } = "";
 
     public bool Json => json;
 
@@ -42,7 +48,8 @@ internal sealed class CliSession(
     public string DaemonFolder =>
         StateFolderResolver.ResolveForClient(stateOption, terminal.Environment, IsRoot, Directory.Exists);
 
-    public CliSession WithTerminal(Terminal other) => new(other, json, isWide, stateOption, cancellation);
+    public CliSession WithTerminal(Terminal other) =>
+        new(other, json, isWide, stateOption, cancellation) { CommandName = CommandName };
 
     /// <summary>A hint to print after Ctrl-C; empty for none.</summary>
     public string AfterInterrupt { get; set; } = "";
@@ -56,20 +63,38 @@ internal sealed class CliSession(
     public Task<DaemonConnection> ConnectAsync() =>
         DaemonConnection.OpenAsync(DaemonFolder, terminal.Clock, cancellation);
 
-    /// <summary>
-    /// Prints the result on stdout, as text or, with <c>--json</c>, as one JSON object whose "schema" field is
-    /// <c>weightswarm.SCHEMA/1</c>.
-    /// </summary>
-    public void Print(string schema, Action<Utf8JsonWriter> fields, Action<TextOutput> text)
+    /// <summary>Connects to the daemon for a single call.</summary>
+    /// <exception cref="CliException">The daemon is unreachable.</exception>
+    public async Task<TReply> CallAsync<TReply>(Func<DaemonConnection, AsyncUnaryCall<TReply>> call)
     {
-        if (json) JsonOutput.Write(terminal.Out, schema, fields);
+        using var daemon = await ConnectAsync();
+        return await call(daemon);
+    }
+
+    /// <summary>Makes a single call to the daemon and prints the reply.</summary>
+    public async Task<ExitCode> PrintReplyAsync<TReply>(
+        Func<DaemonConnection, AsyncUnaryCall<TReply>> call, Action<TextOutput, TReply> writeText)
+        where TReply : IMessage
+    {
+        var reply = await CallAsync(call);
+        return Print(reply, text => writeText(text, reply));
+    }
+
+    /// <summary>
+    /// Prints a result on stdout as text or, with <c>--json</c>, as the message, whose type must have a
+    /// <c>json_schema</c> option. Returns <see cref="ExitCode.Ok"/>.
+    /// </summary>
+    public ExitCode Print(IMessage result, Action<TextOutput> writeText)
+    {
+        if (json) JsonOutput.Write(terminal.Out, result, CommandName);
         else
         {
-            var output = terminal.CreateOutput(isWide);
-            text(output);
-            output.WriteHiddenColumns();
+            var text = terminal.CreateOutput(isWide);
+            writeText(text);
+            text.WriteHiddenColumns();
         }
         terminal.Out.Flush();
+        return ExitCode.Ok;
     }
 
     /// <summary>Asks a yes-or-no question on stderr. Enter gives the default, and the end of input means no.</summary>

@@ -1,9 +1,11 @@
+using Google.Protobuf;
 using Grpc.Core;
-using WeightSwarm.Cli.Commands;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Cli.Output.Json;
 using WeightSwarm.Cli.Service;
 using WeightSwarm.Cli.Usage;
+using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli;
 
@@ -57,6 +59,12 @@ internal sealed class CommandLine(Terminal terminal, HostMachine machine, Daemon
         return await parsed.InvokeAsync(configuration, cancellation);
     }
 
+    /// <summary>Sets the action of a command that makes one call to the daemon and prints the reply.</summary>
+    public Command BindCall<TReply>(
+        Command command, Func<DaemonConnection, ParseResult, AsyncUnaryCall<TReply>> call,
+        Action<TextOutput, TReply> writeText) where TReply : IMessage =>
+        Bind(command, (parsed, session) => session.PrintReplyAsync(daemon => call(daemon, parsed), writeText));
+
     /// <summary>Sets the action of a command that has no options of its own.</summary>
     public Command Bind(Command command, Func<CliSession, Task<ExitCode>> run) =>
         Bind(command, (_, session) => run(session));
@@ -75,7 +83,10 @@ internal sealed class CommandLine(Terminal terminal, HostMachine machine, Daemon
         {
             var json = parsed.GetValue(_json);
             var output = terminal with { Commands = CreateSuggestedCommands(parsed.GetValue(_state), json) };
-            var session = new CliSession(output, json, parsed.GetValue(_wide), parsed.GetValue(_state), cancellation);
+            var session = new CliSession(output, json, parsed.GetValue(_wide), parsed.GetValue(_state), cancellation)
+            {
+                CommandName = command.Name,
+            };
             try
             {
                 return (int)await run(parsed, session);
@@ -144,7 +155,10 @@ internal sealed class CommandLine(Terminal terminal, HostMachine machine, Daemon
 
     private static ExitCode Report(CliException error, bool json, Terminal output)
     {
-        if (json) JsonOutput.WriteError(output.Error, error.Code, error.Message, error.Details);
+        if (json)
+            JsonOutput.Write(
+                output.Error,
+                new ErrorOutput { Code = error.Code, Message = error.Message, Details = { error.Details } });
         else
         {
             var text = output.CreateErrorOutput();

@@ -42,10 +42,14 @@ internal sealed record Terminal
 
     /// <summary>Creates a text writer for stdout. Wide tables show all columns, whatever the terminal width.</summary>
     public TextOutput CreateOutput(bool isWide) =>
-        new(Out, OutIsTerminal && !NoColour, GetWrapWidth(OutIsTerminal)) { IsWide = isWide, Commands = Commands };
+        new(Out, Clock, OutIsTerminal && !NoColour, GetWrapWidth(OutIsTerminal))
+        {
+            IsWide = isWide,
+            Commands = Commands,
+        };
 
     public TextOutput CreateErrorOutput() =>
-        new(Error, colour: false, GetWrapWidth(ErrorIsTerminal)) { Commands = Commands };
+        new(Error, Clock, colour: false, GetWrapWidth(ErrorIsTerminal)) { Commands = Commands };
 
     private int GetWrapWidth(bool isTerminal) => isTerminal ? Columns : int.MaxValue;
 }

@@ -24,10 +24,9 @@ internal static class AcknowledgeCommand
         {
             var undo = new Option<bool>("--undo") { Description = $"Turn the {name} warning back on" };
             var command = new Command(name, description) { undo };
-            commandLine.Bind(
+            return commandLine.Bind(
                 command, parsed => new SingleCopyRequest { Acknowledged = !parsed.GetValue(undo), FewCopies = isFew },
                 RunAsync);
-            return command;
         }
     }
 
@@ -36,9 +35,8 @@ internal static class AcknowledgeCommand
         using var daemon = await session.ConnectAsync();
         session.BeginChange("weightswarm doctor");
         var reply = await daemon.Client.AcknowledgeSingleCopyAsync(request, daemon.Unary());
-        session.Print(
-            "acknowledge",
-            json => json.WriteBoolean(reply.FewCopies ? "few_copies" : "single_copy", reply.Acknowledged),
+        return session.Print(
+            reply,
             text => text.Hanging("", (reply.FewCopies, reply.Acknowledged) switch
             {
                 (true, true) => "Having no spare node is no longer reported as a problem. The loss of a copy is " +
@@ -48,6 +46,5 @@ internal static class AcknowledgeCommand
                     "problem. Damage and loss are still reported, and `weightswarm health` still shows the risk.",
                 _ => "From now on, having a single copy is reported as a problem again.",
             }));
-        return ExitCode.Ok;
     }
 }

@@ -23,6 +23,9 @@ internal static class CommonOptions
         globs is { Length: > 0 } ? globs : HuggingFaceReferenceDetector.GetPath(model) is { Length: > 0 } path
             ? [$"{path}/**"] : [];
 
+    /// <summary>Makes a path absolute; null if it is null or empty.</summary>
+    public static string? ToAbsolute(string? path) => path is { Length: > 0 } ? Path.GetFullPath(path) : null;
+
     /// <summary>The --copies option; 0 if omitted.</summary>
     public static Option<uint> Copies(string description)
     {

@@ -1,4 +1,6 @@
+using Google.Protobuf;
 using WeightSwarm.Cli.Usage;
+using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
@@ -13,26 +15,26 @@ internal static class CompletionCommand
         return commandLine.Bind(command, parsed => parsed.GetRequiredValue(shell), (name, session) =>
         {
             var program = CommandHelpInfo.From(commandLine.Root);
-            return Print(session, "completion", "script", name switch
+            var script = name switch
             {
                 "bash" => BashCompletion.Generate(program),
                 "zsh" => ZshCompletion.Generate(program),
                 _ => FishCompletion.Generate(program),
-            });
+            };
+            return Print(session, new CompletionOutput { Script = script }, script);
         });
     }
 
     public static Command CreateManual(CommandLine commandLine)
     {
         var command = new Command("manual", "Print the manual page, for 'man -l -'");
-        return commandLine.Bind(command, session => Print(
-            session, "manual", "page",
-            ManualPage.Generate(CommandHelpInfo.From(commandLine.Root), VersionCommand.ProgramVersion)));
+        return commandLine.Bind(command, session =>
+        {
+            var page = ManualPage.Generate(CommandHelpInfo.From(commandLine.Root), VersionCommand.ProgramVersion);
+            return Print(session, new ManualOutput { Page = page }, page);
+        });
     }
 
-    private static Task<ExitCode> Print(CliSession session, string schema, string field, string text)
-    {
-        session.Print(schema, json => json.WriteString(field, text), _ => session.Terminal.Out.Write(text));
-        return Task.FromResult(ExitCode.Ok);
-    }
+    private static Task<ExitCode> Print(CliSession session, IMessage result, string text) =>
+        Task.FromResult(session.Print(result, _ => session.Terminal.Out.Write(text)));
 }

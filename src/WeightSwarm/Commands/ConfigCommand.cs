@@ -58,8 +58,7 @@ internal static class ConfigCommand
 
     private static async Task<ExitCode> ReloadAsync(CliSession session)
     {
-        using var daemon = await session.ConnectAsync();
-        var reply = await daemon.Client.ReloadSettingsAsync(new ReloadSettingsRequest(), daemon.Unary());
+        var reply = await session.CallAsync(daemon => daemon.Client.ReloadSettingsAsync(new(), daemon.Unary()));
         if (reply.Faults.Count > 0)
             throw new CliException(ExitCode.Usage, "configuration", "nothing was changed: the configuration has errors")
             {
@@ -71,7 +70,7 @@ internal static class ConfigCommand
 
     private static Task<ExitCode> PrintSampleAsync(CliSession session)
     {
-        session.Print("config-sample", json => json.WriteString("text", SampleConfig.Generate()), text =>
+        session.Print(new ConfigSampleOutput { Text = SampleConfig.Generate() }, text =>
         {
             foreach (var line in SampleConfig.Generate().TrimEnd('\n').Split('\n')) text.Unwrapped(line);
         });

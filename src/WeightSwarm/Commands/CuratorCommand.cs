@@ -10,7 +10,7 @@ internal static class CuratorCommand
     public static Command Create(CommandLine commandLine)
     {
         var list = new Command("list", "List who may add models and how much each has added");
-        commandLine.Bind(list, ListAsync);
+        commandLine.BindCall(list, (daemon, _) => daemon.Client.ListCuratorsAsync(new(), daemon.Unary()), WriteText);
         return new Command("curator", "Manage who may add to the catalogue besides the founder")
         {
             CreateAdd(commandLine), CreateRemove(commandLine), list,
@@ -45,13 +45,13 @@ internal static class CuratorCommand
         {
             node, scope, budget, term,
         };
-        return commandLine.Bind(command, parsed => new AddCuratorRequest
+        return commandLine.BindCall(command, (daemon, parsed) => daemon.Client.AddCuratorAsync(new()
         {
             Node = parsed.GetRequiredValue(node),
             Scope = parsed.GetValue(scope) ?? "",
             BudgetBytes = parsed.GetValue(budget),
             TermS = parsed.GetValue(term),
-        }, AddAsync);
+        }, daemon.Unary()), WriteText);
     }
 
     private static Command CreateRemove(CommandLine commandLine)
@@ -88,54 +88,16 @@ internal static class CuratorCommand
         return 0;
     }
 
-    private static async Task<ExitCode> ListAsync(CliSession session)
-    {
-        using var daemon = await session.ConnectAsync();
-        return Print(session, await daemon.Client.ListCuratorsAsync(new ListCuratorsRequest(), daemon.Unary()));
-    }
-
-    private static async Task<ExitCode> AddAsync(AddCuratorRequest request, CliSession session)
-    {
-        using var daemon = await session.ConnectAsync();
-        return Print(session, await daemon.Client.AddCuratorAsync(request, daemon.Unary()));
-    }
-
     private static async Task<ExitCode> RemoveAsync(RemoveCuratorRequest request, CliSession session)
     {
-        using var daemon = await session.ConnectAsync();
-        var reply = await daemon.Client.RemoveCuratorAsync(request, daemon.Unary());
+        var reply = await session.CallAsync(daemon => daemon.Client.RemoveCuratorAsync(request, daemon.Unary()));
         session.PrintMessage(
             $"{Plural.Format(reply.TakenOver, "model")} now curated by the founder, {reply.Dropped} dropped from the " +
             "catalogue; no copies were deleted");
-        return Print(session, reply);
+        return session.Print(reply, text => WriteText(text, reply));
     }
 
-    private static ExitCode Print(CliSession session, CuratorsReply reply)
-    {
-        session.Print("curators", json =>
-        {
-            json.WriteNumber("taken_over", reply.TakenOver);
-            json.WriteNumber("dropped", reply.Dropped);
-            json.WriteObjects("curators", reply.Curators, Write);
-        }, text => WriteText(text, reply, session.Terminal.Clock));
-        return ExitCode.Ok;
-    }
-
-    private static void Write(Utf8JsonWriter json, CuratorInfo curator)
-    {
-        json.WriteString("node_id", curator.NodeId);
-        json.WriteBoolean("founder", curator.Founder);
-        json.WriteBoolean("self", curator.Self);
-        json.WriteString("scope", curator.Scope);
-        json.WriteNumber("budget_bytes", curator.BudgetBytes);
-        json.WriteTime("expires", curator.ExpiresMs);
-        json.WriteBoolean("expired", curator.Expired);
-        json.WriteNumber("models", curator.Entries);
-        json.WriteNumber("bytes", curator.Bytes);
-        json.WriteNumber("over_budget", curator.OverBudget);
-    }
-
-    private static void WriteText(TextOutput text, CuratorsReply reply, TimeProvider clock)
+    private static void WriteText(TextOutput text, CuratorsReply reply)
     {
         var table = new Table("CURATOR", "SCOPE", ">MODELS", ">SIZE", ">?BUDGET", ">?OVER IT", "UNTIL");
         foreach (var curator in reply.Curators)
@@ -145,7 +107,7 @@ internal static class CuratorCommand
                 curator.Scope.Length == 0 ? "all" : curator.Scope + "*", TableCell.FromNumber(curator.Entries),
                 ByteSize.FormatCompact(curator.Bytes), curator.BudgetBytes == 0
                     ? "-" : ByteSize.FormatCompact(curator.BudgetBytes),
-                TableCell.FromNumber(curator.OverBudget), FormatExpiry(curator, clock));
+                TableCell.FromNumber(curator.OverBudget), FormatExpiry(curator, text.Clock));
         text.Table(table);
     }
 

@@ -1,3 +1,4 @@
+using Google.Protobuf.Collections;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.V1;
 
@@ -36,21 +37,22 @@ internal static class DeclineModelsCommand
             if (new Option[] { licence, larger, name, hazard }.All(option => result.GetResult(option) is null))
                 result.AddError("specify --licence, --larger-than, --name or --hazard");
         });
-        return commandLine.Bind(command, parsed => new DeclineRequest
+        return commandLine.BindCall(command, (daemon, parsed) => daemon.Client.DeclineAsync(new()
         {
             Licence = parsed.GetValue(licence) ?? "",
             LargerThan = parsed.GetValue(larger),
             Name = parsed.GetValue(name) ?? "",
             Hazard = parsed.GetValue(hazard) ?? "",
             Reason = parsed.GetValue(reason) ?? "",
-        }, DeclineAsync);
+        }, daemon.Unary()), WriteNewRule);
     }
 
     public static Command CreateDeclined(CommandLine commandLine)
     {
         var command = new Command("declined", "List this node's decline rules; each describes models that it must " +
             "not store, and 'weightswarm accept N' removes one");
-        return commandLine.Bind(command, ListAsync);
+        return commandLine.BindCall(
+            command, (daemon, _) => daemon.Client.DeclinedAsync(new(), daemon.Unary()), WriteList);
     }
 
     public static Command CreateAccept(CommandLine commandLine)
@@ -67,37 +69,58 @@ internal static class DeclineModelsCommand
             },
         };
         var command = new Command("accept", "Remove a decline rule (for proposals, see 'proposals accept')") { number };
-        return commandLine.Bind(command, parsed => parsed.GetValue(number), AcceptAsync);
+        return commandLine.BindCall(
+            command,
+            (daemon, parsed) => daemon.Client.AcceptAsync(new() { Number = parsed.GetValue(number) }, daemon.Unary()),
+            WriteRemovedRule);
     }
 
-    private static async Task<ExitCode> DeclineAsync(DeclineRequest request, CliSession session)
+    private static void WriteRemovedRule(TextOutput text, DeclinedReply reply)
     {
-        using var daemon = await session.ConnectAsync();
-        var reply = await daemon.Client.DeclineAsync(request, daemon.Unary());
-        DeclinedModelsReport.Print("decline", session, reply, text => DeclinedModelsReport.WriteNewRule(text, reply));
-        return ExitCode.Ok;
-    }
-
-    private static async Task<ExitCode> ListAsync(CliSession session)
-    {
-        using var daemon = await session.ConnectAsync();
-        var reply = await daemon.Client.DeclinedAsync(new DeclinedRequest(), daemon.Unary());
-        DeclinedModelsReport.Print("declined", session, reply, text => DeclinedModelsReport.WriteList(text, reply));
-        return ExitCode.Ok;
-    }
-
-    private static async Task<ExitCode> AcceptAsync(uint number, CliSession session)
-    {
-        using var daemon = await session.ConnectAsync();
-        var reply = await daemon.Client.AcceptAsync(new AcceptRequest { Number = number }, daemon.Unary());
-        DeclinedModelsReport.Print("accept", session, reply, text =>
-        {
-            text.Line($"Removed rule {reply.Number}; {Plural.Format(reply.Rules.Count, "rule")} left.");
-            if (reply.Rules.Count > 0) DeclinedModelsReport.WriteList(text, reply);
-        });
-        return ExitCode.Ok;
+        text.Line($"Removed rule {reply.Number}; {Plural.Format(reply.Rules.Count, "rule")} left.");
+        if (reply.Rules.Count > 0) WriteList(text, reply);
     }
 
     private static Option<string> CreateTextOption(string name, string help, string description) =>
         new(name) { Description = description, HelpName = help };
+
+    /// <summary>Prints a new rule, the models that it matches, and how to remove any that are already stored.</summary>
+    private static void WriteNewRule(TextOutput text, DeclinedReply reply)
+    {
+        if (reply.Rules.FirstOrDefault(rule => rule.Number == reply.Number) is not { } added) return;
+        text.Line($"Rule {added.Number}: this node declines models that match: {added.Words}{FormatReason(added)}.");
+        text.Line(added.Models.Count == 0
+            ? "It matches no catalogued models."
+            : $"It matches {Plural.Format(added.Models.Count, "catalogued model")}: {FormatModels(added.Models)}");
+        if (added.Held.Count == 0) return;
+        text.Line();
+        text.Line("This node already stores matching models. It keeps and shares them, and the network still counts " +
+            "them:");
+        foreach (var held in added.Held)
+            text.Line(
+                $"  {held.Model}@{DisplayFormatter.Abbreviate(held.Revision)}: {Plural.Format(held.Slices, "part")}, "
+                + ByteSize.FormatCompact(held.Bytes) + (held.InPlace ? ", your own files" : ""));
+        if (added.Held.Any(held => !held.InPlace))
+            text.Line("To move a donated folder's data to other nodes and empty it: weightswarm donate 0 PATH");
+    }
+
+    private static void WriteList(TextOutput text, DeclinedReply reply)
+    {
+        if (reply.Rules.Count == 0)
+        {
+            text.Line("No decline rules.");
+            return;
+        }
+        var table = new Table(">RULE", "DECLINES", ">?MODELS", ">?HELD", "REASON");
+        foreach (var rule in reply.Rules)
+            table.Add(
+                TableCell.FromNumber(rule.Number), rule.Words, TableCell.FromNumber((ulong)rule.Models.Count),
+                TableCell.FromNumber((ulong)rule.Held.Count), DisplayFormatter.OrDash(rule.Reason));
+        text.Table(table);
+    }
+
+    private static string FormatReason(DeclineInfo rule) => rule.Reason.Length == 0 ? "" : $" ({rule.Reason})";
+
+    private static string FormatModels(RepeatedField<string> models) =>
+        string.Join(", ", models.Take(5)) + (models.Count > 5 ? $" and {models.Count - 5} more" : "");
 }

@@ -31,23 +31,21 @@ internal static class DoctorCommand
         var (diagnostics, notChecked) = await DiagnoseAsync(session, machine);
         diagnostics = [.. diagnostics.Select(diagnostic => DiagnosticReport.CompleteCommands(session, diagnostic))];
         var needAttention = DiagnosticReport.CountActionable(diagnostics);
-        session.Print("doctor",
-            json =>
-            {
-                json.WriteBoolean("all_well", needAttention == 0);
-                json.WriteNumber("need_you", needAttention);
-                DiagnosticReport.WriteFields(json, diagnostics);
-                json.WriteStrings("not_looked_at", notChecked);
-            },
-            text =>
-            {
-                var now = session.Terminal.Clock.GetUtcNow();
-                DiagnosticReport.WriteSummary(text, diagnostics);
-                DiagnosticReport.WriteActionable(text, diagnostics, now);
-                DiagnosticReport.WriteNotes(text, diagnostics, now);
-                if (notChecked.Count > 0) text.Line();
-                foreach (var what in notChecked) text.Hanging("Not checked: ", what);
-            });
+        var output = new DoctorOutput
+        {
+            AllWell = needAttention == 0,
+            NeedYou = needAttention,
+            Troubles = { diagnostics },
+            NotLookedAt = { notChecked },
+        };
+        session.Print(output, text =>
+        {
+            DiagnosticReport.WriteSummary(text, diagnostics);
+            DiagnosticReport.WriteActionable(text, diagnostics, text.Now);
+            DiagnosticReport.WriteNotes(text, diagnostics, text.Now);
+            if (notChecked.Count > 0) text.Line();
+            foreach (var what in notChecked) text.Hanging("Not checked: ", what);
+        });
         return needAttention > 0 ? ExitCode.NeedsAttention : ExitCode.Ok;
     }
 
@@ -57,8 +55,7 @@ internal static class DoctorCommand
         var warnings = (await check.CheckEnabledAsync()).Select(DiagnosticMapper.Map);
         try
         {
-            using var daemon = await session.ConnectAsync();
-            var reply = await daemon.Client.StatusAsync(new StatusRequest(), daemon.Unary(_timeout));
+            var reply = await session.CallAsync(daemon => daemon.Client.StatusAsync(new(), daemon.Unary(_timeout)));
             return new Findings([.. reply.Troubles, .. CheckDaemonVersion(reply, check), .. warnings], []);
         }
         catch (CliException e) when (e.ExitCode == ExitCode.DaemonUnreachable)

@@ -67,11 +67,9 @@ internal static class DonateCommand
     }
 
     public static Command CreateDonations(CommandLine commandLine) =>
-        commandLine.Bind(new Command("donations", "List the donated folders"), async session =>
-        {
-            await ListAsync("donations", session);
-            return ExitCode.Ok;
-        });
+        commandLine.BindCall(
+            new Command("donations", "List the donated folders"),
+            (daemon, _) => daemon.Client.DonationsAsync(new(), daemon.Unary()), DonatedFolderReport.Write);
 
     private static async Task<ExitCode> RunAsync(Options options, CliSession session, HostMachine machine)
     {
@@ -84,8 +82,8 @@ internal static class DonateCommand
             DeadlineS = options.DeadlineS,
             TakeOver = options.TakeOver,
         };
-        DonatedFolderReport.Print("donate", session, await DonateAsync(request, options.Yes, session, machine));
-        return ExitCode.Ok;
+        var reply = await DonateAsync(request, options.Yes, session, machine);
+        return session.Print(reply, text => DonatedFolderReport.Write(text, reply));
     }
 
     /// <summary>
@@ -104,19 +102,12 @@ internal static class DonateCommand
 
     private static async Task<ExitCode> ShowAsync(CliSession session)
     {
-        var reply = await ListAsync("donate", session);
+        var reply = await session.CallAsync(daemon => daemon.Client.DonationsAsync(new(), daemon.Unary()));
+        session.Print(reply, text => DonatedFolderReport.Write(text, reply));
         if (reply.Donations.Count == 0) return ExitCode.Ok;
         var path = reply.Donations is [var only] ? ShellQuoting.Quote(only.Path) : "PATH";
         session.PrintHint($"To resize it: weightswarm donate SIZE {path}");
         session.PrintHint($"To take the space back: weightswarm donate 0 {path}");
         return ExitCode.Ok;
-    }
-
-    private static async Task<DonationsReply> ListAsync(string schema, CliSession session)
-    {
-        using var daemon = await session.ConnectAsync();
-        var reply = await daemon.Client.DonationsAsync(new DonationsRequest(), daemon.Unary());
-        DonatedFolderReport.Print(schema, session, reply);
-        return reply;
     }
 }

@@ -6,11 +6,6 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>drain</c>: starts, shows or cancels moving the data stored for the network to other nodes.</summary>
 internal static class DrainCommand
 {
-    /// <param name="Action">Start, show or cancel.</param>
-    /// <param name="DeadlineS">Seconds until data is deleted without waiting for other nodes; 0 for never.</param>
-    /// <param name="ShouldConfirm">Whether to ask for confirmation when interactive.</param>
-    private sealed record Options(DrainAction Action, ulong DeadlineS, bool ShouldConfirm);
-
     public static Command Create(CommandLine commandLine)
     {
         var deadline = CommonOptions.Deadline();
@@ -25,18 +20,15 @@ internal static class DrainCommand
                     "permanently deleted",
                 DrainAction.Cancel),
         };
-        return commandLine.Bind(
-            command,
-            parsed => new Options(
-                DrainAction.Start, parsed.GetValue(deadline),
-                ShouldConfirm: !parsed.GetValue(yes) && parsed.GetResult(deadline) is null or { Implicit: true }),
-            RunAsync);
+        return commandLine.Bind(command, (parsed, session) => StartAsync(
+            new DrainRequest { Action = DrainAction.Start, DeadlineS = parsed.GetValue(deadline) },
+            shouldConfirm: !parsed.GetValue(yes) && parsed.GetResult(deadline) is null or { Implicit: true }, session));
     }
 
-    private static async Task<ExitCode> RunAsync(Options options, CliSession session)
+    private static async Task<ExitCode> StartAsync(DrainRequest request, bool shouldConfirm, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
-        if (options.ShouldConfirm && session.CanAsk)
+        if (shouldConfirm && session.CanAsk)
         {
             var now = await daemon.Client.DrainAsync(new DrainRequest { Action = DrainAction.Show }, daemon.Unary());
             if (now.Draining)
@@ -47,14 +39,11 @@ internal static class DrainCommand
             }
             Confirm(session, now);
         }
-        var request = new DrainRequest { Action = options.Action, DeadlineS = options.DeadlineS };
-        Print(session, await daemon.Client.DrainAsync(request, daemon.Unary()));
-        return ExitCode.Ok;
+        return Print(session, await daemon.Client.DrainAsync(request, daemon.Unary()));
     }
 
-    private static void Print(CliSession session, DrainReply reply) => session.Print("drain",
-        json => NodeDrainReport.WriteDrain(json, reply),
-        text => NodeDrainReport.WriteDrain(text, reply, session.Terminal.Clock.GetUtcNow()));
+    private static ExitCode Print(CliSession session, DrainReply reply) =>
+        session.Print(reply, text => NodeDrainReport.WriteDrain(text, reply));
 
     private static void Confirm(CliSession session, DrainReply now)
     {
@@ -72,9 +61,9 @@ internal static class DrainCommand
     }
 
     private static Command CreateSubcommand(
-        CommandLine commandLine, string name, string description, DrainAction action)
-    {
-        var command = new Command(name, description);
-        return commandLine.Bind(command, _ => new Options(action, 0, ShouldConfirm: false), RunAsync);
-    }
+        CommandLine commandLine, string name, string description, DrainAction action) =>
+        commandLine.BindCall(
+            new Command(name, description),
+            (daemon, _) => daemon.Client.DrainAsync(new() { Action = action }, daemon.Unary()),
+            NodeDrainReport.WriteDrain);
 }

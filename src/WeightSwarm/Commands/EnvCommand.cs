@@ -47,18 +47,13 @@ internal static class EnvCommand
         var access = await GetRemoteAccessAsync(daemon, user);
         // The programs that load models run outside the node's container.
         var url = user.InContainer && access is { EndpointUrl.Length: > 0, EndpointPrivate: false }
-            ? access.EndpointUrl : FormattableString.Invariant($"http://127.0.0.1:{reply.Ports.Http}");
+            ? access.EndpointUrl : RemoteAccessReport.GetLocalUrl(reply.Ports.Http);
         var lines = _tools.First(one => tool is null || one.Tool == tool).Lines(url);
         var hub = await GetFallbackHubAsync(daemon);
         // Gated and private models load from the fallback hub only with the user's token.
         if (hub.Length > 0) lines = [.. lines.Where(line => line != WithholdToken)];
-        session.Print("env",
-            json =>
-            {
-                json.WriteString("url", url);
-                if (hub.Length > 0) json.WriteString("fallback", hub);
-                json.WriteStrings("lines", lines);
-            },
+        session.Print(
+            new EnvOutput { Url = url, Fallback = hub, Lines = { lines } },
             _ => session.Terminal.Out.Write(string.Concat(lines.Select(line => $"{line}\n"))));
         // Under eval, the hints would appear in every new shell.
         if (session.Terminal.OutIsTerminal || user.InContainer) RemoteAccessReport.PrintEndpointHint(session, access);

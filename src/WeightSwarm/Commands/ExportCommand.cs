@@ -64,7 +64,7 @@ internal static class ExportCommand
         };
         return commandLine.Bind(command, parsed => new Options(
             parsed.GetRequiredValue(model), parsed.GetRequiredValue(to),
-            parsed.GetValue(folder) is { Length: > 0 } path ? Path.GetFullPath(path) : null,
+            CommonOptions.ToAbsolute(parsed.GetValue(folder)),
             CommonOptions.SelectFiles(parsed.GetRequiredValue(model), parsed.GetValue(files)), parsed.GetValue(copy)),
             RunAsync);
     }
@@ -140,37 +140,36 @@ internal static class ExportCommand
         // Name the revision if it is not the main one in the Hugging Face cache or in the catalogue.
         var revision = to == "hf-cache" && (!model.Newest || outcome.ConflictingMetadataFiles.Count > 0)
             ? model.Commit : "";
-        session.Print("export",
-            json =>
-            {
-                ModelJsonFields.WriteObject(json, model.Model);
-                json.WriteString("to", to);
-                json.WriteString("folder", folder);
-                json.WriteString("name", layout.Name);
-                json.WriteOptional("revision", revision);
-                json.WriteNumber("files", layout.Files.Length);
-                json.WriteNumber("bytes", bytes);
-                json.WriteNumber("linked", outcome.Linked);
-                json.WriteNumber("copied", outcome.Copied);
-                json.WriteNumber("kept", outcome.Kept);
-                json.WriteStrings("left_out", layout.LeftOut);
-            },
-            text =>
-            {
-                var how = outcome.Copied > 0
-                    ? $"{outcome.Copied} copied" + (outcome.Linked > 0 ? $" and {outcome.Linked} linked" : "")
-                    : outcome.Linked > 0 ? "linked, using no extra disk space" : "all already present";
-                text.Line($"{model.Model.Name} is in {folder}: {Plural.Format(layout.Files.Length, "file")}, "
-                    + $"{ByteSize.FormatCompact(bytes)}, {how}");
-                if (outcome.UserFilesCopied > 0)
-                    text.Line(
-                        "Large files that you added were copied, because editing a hard link would change the " +
-                        "originals. Only read-only files that belong to your user are linked.");
-                foreach (var path in layout.LeftOut)
-                    text.Line(
-                        $"Not exported, although the model may need it: {path}. To get it, run `weightswarm restore " +
-                        $"{ShellQuoting.Quote(model.Model.InfoHashV2)} DIR --files {ShellQuoting.Quote(path)}`");
-                text.Line(formatUsage(revision.Length == 0 ? layout.Name : $"{layout.Name}, revision {revision}"));
-            });
+        var output = new ExportOutput
+        {
+            Model = model.Model,
+            To = to,
+            Folder = folder,
+            Name = layout.Name,
+            Revision = revision,
+            Files = layout.Files.Length,
+            Bytes = bytes,
+            Linked = outcome.Linked,
+            Copied = outcome.Copied,
+            Kept = outcome.Kept,
+            LeftOut = { layout.LeftOut },
+        };
+        session.Print(output, text =>
+        {
+            var how = outcome.Copied > 0
+                ? $"{outcome.Copied} copied" + (outcome.Linked > 0 ? $" and {outcome.Linked} linked" : "")
+                : outcome.Linked > 0 ? "linked, using no extra disk space" : "all already present";
+            text.Line($"{model.Model.Name} is in {folder}: {Plural.Format(layout.Files.Length, "file")}, "
+                + $"{ByteSize.FormatCompact(bytes)}, {how}");
+            if (outcome.UserFilesCopied > 0)
+                text.Line(
+                    "Large files that you added were copied, because editing a hard link would change the " +
+                    "originals. Only read-only files that belong to your user are linked.");
+            foreach (var path in layout.LeftOut)
+                text.Line(
+                    $"Not exported, although the model may need it: {path}. To get it, run `weightswarm restore " +
+                    $"{ShellQuoting.Quote(model.Model.InfoHashV2)} DIR --files {ShellQuoting.Quote(path)}`");
+            text.Line(formatUsage(revision.Length == 0 ? layout.Name : $"{layout.Name}, revision {revision}"));
+        });
     }
 }

@@ -32,9 +32,7 @@ internal static class FindCommand
         using var daemon = await session.ConnectAsync();
         var request = await CreateRequestAsync(query, session);
         var reply = await daemon.Client.FindAsync(request, daemon.Unary(_timeout));
-        session.Print("find",
-            json => WriteJson(json, reply), text => ModelSearchReport.Write(text, reply));
-        return ExitCode.Ok;
+        return session.Print(reply, text => ModelSearchReport.Write(text, reply));
     }
 
     private static async Task<FindRequest> CreateRequestAsync(string query, CliSession session)
@@ -51,22 +49,5 @@ internal static class FindCommand
         var sha256 = await ProgressDisplay.ShowAsync(
             session.Terminal, report => CliFileHasher.ComputeAsync(query, report, session.Cancellation));
         return new FindRequest { Sha256 = sha256 };
-    }
-
-    private static void WriteJson(Utf8JsonWriter json, FindReply reply)
-    {
-        json.WriteString("by", reply.By);
-        json.WriteNumber("unread", reply.Unread);
-        json.WriteObjects("found", reply.Found, (item, found) =>
-        {
-            ModelJsonFields.WriteObject(item, found.Model);
-            item.WriteBoolean("superseded", found.Superseded);
-            if (found.Watched)
-            {
-                item.WriteNumber("copies", found.Copies);
-                item.WriteNumber("online", found.Online);
-            }
-            item.WriteObjects("files", found.Files, ModelJsonFields.WriteFile);
-        });
     }
 }

@@ -1,4 +1,3 @@
-using WeightSwarm.Cli.Output;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -11,9 +10,8 @@ internal static class InviteCommand
 
     private static async Task<ExitCode> RunAsync(CliSession session)
     {
-        using var daemon = await session.ConnectAsync();
-        var reply = await daemon.Client.InviteAsync(new InviteRequest(), daemon.Unary());
-        session.Print("invite", json => WriteFields(json, reply), text => text.Unwrapped(reply.Invite));
+        var reply = await session.CallAsync(daemon => daemon.Client.InviteAsync(new(), daemon.Unary()));
+        session.Print(reply, text => text.Unwrapped(reply.Invite));
         if (reply.Warning.Length > 0) session.PrintHint(reply.Warning);
         if (reply.At.Length > 0 && !session.Json)
         {
@@ -25,13 +23,5 @@ internal static class InviteCommand
             session.PrintHint(
                 "Keep this invite secret: anyone who has it can join the network and download every model");
         return ExitCode.Ok;
-    }
-
-    private static void WriteFields(Utf8JsonWriter json, InviteReply reply)
-    {
-        json.WriteString("invite", reply.Invite);
-        if (reply.Addresses.Count > 0) json.WriteStrings("addresses", reply.Addresses);
-        if (reply.At.Length > 0) json.WriteString("at", reply.At);
-        if (reply.Warning.Length > 0) json.WriteString("warning", reply.Warning);
     }
 }

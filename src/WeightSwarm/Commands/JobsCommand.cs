@@ -10,45 +10,13 @@ internal static class JobsCommand
     {
         var job = new Argument<string>("JOB") { Description = "Job number or model name" };
         var cancel = new Command("cancel", "Cancel a job and delete its partial download") { job };
-        commandLine.Bind(cancel, parsed => parsed.GetRequiredValue(job), CancelAsync);
+        commandLine.BindCall(
+            cancel,
+            (daemon, parsed) => daemon.Client.CancelJobAsync(
+                new() { Job = parsed.GetRequiredValue(job) }, daemon.Unary()),
+            WriteText);
         var command = new Command("jobs", "List current downloads and those of the past week") { cancel };
-        return commandLine.Bind(command, ListAsync);
-    }
-
-    private static async Task<ExitCode> ListAsync(CliSession session)
-    {
-        using var daemon = await session.ConnectAsync();
-        return Print(session, await daemon.Client.JobsAsync(new JobsRequest(), daemon.Unary()));
-    }
-
-    private static async Task<ExitCode> CancelAsync(string job, CliSession session)
-    {
-        using var daemon = await session.ConnectAsync();
-        return Print(session, await daemon.Client.CancelJobAsync(
-            new CancelJobRequest { Job = job }, daemon.Unary()));
-    }
-
-    private static ExitCode Print(CliSession session, JobsReply reply)
-    {
-        session.Print("jobs", json => json.WriteObjects("jobs", reply.Jobs, Write), text => WriteText(text, reply));
-        return ExitCode.Ok;
-    }
-
-    private static void Write(Utf8JsonWriter json, JobInfo job)
-    {
-        json.WriteNumber("number", job.Number);
-        json.WriteString("model", job.Model);
-        json.WriteString("revision", job.Revision);
-        json.WriteString("hub", job.Hub);
-        json.WriteString("state", job.State);
-        json.WriteOptional("phase", job.Phase);
-        json.WriteOptional("reason", job.Reason);
-        json.WriteOptional("code", job.Code);
-        json.WriteNumber("bytes", job.Bytes);
-        json.WriteNumber("phase_bytes_done", job.BytesDone);
-        json.WriteNumber("phase_bytes", job.BytesTotal);
-        json.WriteTime("started_at", job.StartedMs);
-        json.WriteTime("ended_at", job.EndedMs);
+        return commandLine.BindCall(command, (daemon, _) => daemon.Client.JobsAsync(new(), daemon.Unary()), WriteText);
     }
 
     private static void WriteText(TextOutput text, JobsReply reply)

@@ -13,22 +13,12 @@ internal static class LabelsCommand
         {
             CreateSet(commandLine), CreateClear(commandLine),
         };
-        return commandLine.Bind(command, ShowAsync);
+        return commandLine.BindCall(
+            command, (daemon, _) => daemon.Client.ShowLabelsAsync(new(), daemon.Unary()), WriteText);
     }
 
-    private static async Task<ExitCode> ShowAsync(CliSession session)
-    {
-        using var daemon = await session.ConnectAsync();
-        NodeLabelsReport.Print(session, await daemon.Client.ShowLabelsAsync(new ShowLabelsRequest(), daemon.Unary()));
-        return ExitCode.Ok;
-    }
-
-    private static async Task<ExitCode> SetAsync(SetLabelsRequest request, CliSession session)
-    {
-        using var daemon = await session.ConnectAsync();
-        NodeLabelsReport.Print(session, await daemon.Client.SetLabelsAsync(request, daemon.Unary()));
-        return ExitCode.Ok;
-    }
+    private static Task<ExitCode> SetAsync(SetLabelsRequest request, CliSession session) =>
+        session.PrintReplyAsync(daemon => daemon.Client.SetLabelsAsync(request, daemon.Unary()), WriteText);
 
     private static Command CreateSet(CommandLine commandLine)
     {
@@ -86,4 +76,24 @@ internal static class LabelsCommand
         result.AddError($"'{text}' is not an autonomous system number: use a format such as AS3320");
         return null;
     }
+
+    private static void WriteText(TextOutput text, LabelsReply reply)
+    {
+        text.Field("Operator", FormatLabel(reply.Operator, (uint)reply.SameOperator.Count));
+        text.Field("Site", FormatLabel(reply.Site, (uint)reply.SameSite.Count));
+        text.Field("ASN", FormatLabel(reply.Asn == 0 ? "" : $"AS{reply.Asn}", reply.OthersInAsn));
+        text.Field("Country", FormatLabel(reply.Country, reply.OthersInCountry));
+        text.Line(reply.Domains switch
+        {
+            "subnet" => "Copies on nodes with the same operator, site or subnet count as one.",
+            "node" => "In this network each node's copy counts separately, whatever the node's labels.",
+            _ => "These labels are published once this node joins a network.",
+        });
+        if (reply.Domains == "subnet")
+            text.Line("The network tries to keep no more than half of a model's copies with any one internet " +
+                "provider, and no more than two thirds in any one country.");
+    }
+
+    private static string FormatLabel(string label, uint others) => label.Length == 0 ? "-"
+        : others == 0 ? label : $"{label} (shared with {Plural.Format(others, "other node")})";
 }

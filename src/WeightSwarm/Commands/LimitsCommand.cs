@@ -7,46 +7,14 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>limits</c>: shows, sets and clears bandwidth limits, their schedules and the monthly cap.</summary>
 internal static class LimitsCommand
 {
-    /// <param name="Up">Bytes per second; 0 for unlimited, null for no change.</param>
-    /// <param name="Down">Bytes per second; 0 for unlimited, null for no change.</param>
-    /// <param name="When">Time windows; empty for the default limit.</param>
-    /// <param name="Monthly">Bytes per calendar month; 0 for unlimited, null for no change.</param>
-    private sealed record SetLimitsOptions(ulong? Up, ulong? Down, string[] When, ulong? Monthly);
-
     public static Command Create(CommandLine commandLine)
     {
         var command = new Command("limits", "Show the bandwidth limits and their schedule")
         {
             CreateSet(commandLine), CreateClear(commandLine),
         };
-        return commandLine.Bind(command, ShowAsync);
-    }
-
-    private static async Task<ExitCode> ShowAsync(CliSession session)
-    {
-        using var daemon = await session.ConnectAsync();
-        BandwidthLimitsReport.Print(
-            session, await daemon.Client.ShowLimitsAsync(new ShowLimitsRequest(), daemon.Unary()));
-        return ExitCode.Ok;
-    }
-
-    private static async Task<ExitCode> SetAsync(SetLimitsOptions options, CliSession session)
-    {
-        using var daemon = await session.ConnectAsync();
-        var request = new SetLimitsRequest { When = { options.When } };
-        if (options.Up is { } up) request.Up = up;
-        if (options.Down is { } down) request.Down = down;
-        if (options.Monthly is { } monthly) request.Monthly = monthly;
-        BandwidthLimitsReport.Print(session, await daemon.Client.SetLimitsAsync(request, daemon.Unary()));
-        return ExitCode.Ok;
-    }
-
-    private static async Task<ExitCode> ClearAsync(string[] when, CliSession session)
-    {
-        using var daemon = await session.ConnectAsync();
-        var request = new ClearLimitsRequest { When = { when } };
-        BandwidthLimitsReport.Print(session, await daemon.Client.ClearLimitsAsync(request, daemon.Unary()));
-        return ExitCode.Ok;
+        return commandLine.BindCall(
+            command, (daemon, _) => daemon.Client.ShowLimitsAsync(new(), daemon.Unary()), BandwidthLimitsReport.Write);
     }
 
     private static Command CreateSet(CommandLine commandLine)
@@ -73,9 +41,14 @@ internal static class LimitsCommand
             else if (result.GetResult(when) is not null)
                 result.AddError("--when applies only to --up and --down: use --monthly without it");
         });
-        return commandLine.Bind(command, parsed => new SetLimitsOptions(
-            parsed.GetValue(up), parsed.GetValue(down), parsed.GetValue(when) ?? [], parsed.GetValue(monthly)),
-            SetAsync);
+        return commandLine.BindCall(command, (daemon, parsed) =>
+        {
+            var request = new SetLimitsRequest { When = { parsed.GetValue(when) ?? [] } };
+            if (parsed.GetValue(up) is { } upRate) request.Up = upRate;
+            if (parsed.GetValue(down) is { } downRate) request.Down = downRate;
+            if (parsed.GetValue(monthly) is { } cap) request.Monthly = cap;
+            return daemon.Client.SetLimitsAsync(request, daemon.Unary());
+        }, BandwidthLimitsReport.Write);
     }
 
     private static Command CreateClear(CommandLine commandLine)
@@ -83,7 +56,11 @@ internal static class LimitsCommand
         var when = CreateWhenOption("Remove only the limits that were set with --when TIMES (default: all limits and " +
             "the monthly cap)");
         var command = new Command("clear", "Remove bandwidth limits") { when };
-        return commandLine.Bind(command, parsed => parsed.GetValue(when) ?? [], ClearAsync);
+        return commandLine.BindCall(
+            command,
+            (daemon, parsed) => daemon.Client.ClearLimitsAsync(
+                new() { When = { parsed.GetValue(when) ?? [] } }, daemon.Unary()),
+            BandwidthLimitsReport.Write);
     }
 
     private static Option<string[]> CreateWhenOption(string description) =>

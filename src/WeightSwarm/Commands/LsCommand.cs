@@ -6,8 +6,6 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>ls</c>: lists the catalogue and how much of each model this node stores.</summary>
 internal static class LsCommand
 {
-    private sealed record Options(string[] Disks, bool Verify);
-
     public static Command Create(CommandLine commandLine)
     {
         var from = OfflineDiskCommands.CreateOption();
@@ -23,20 +21,9 @@ internal static class LsCommand
             if (result.GetResult(verify) is { Implicit: false } && result.GetResult(from) is null)
                 result.AddError("--verify requires --from; use `weightswarm verify` to check this node's data");
         });
-        return commandLine.Bind(
-            command, parsed => new Options(parsed.GetValue(from) ?? [], parsed.GetValue(verify)), RunAsync);
-    }
-
-    private static async Task<ExitCode> RunAsync(Options options, CliSession session)
-    {
-        if (options.Disks.Length > 0)
-            return await OfflineDiskCommands.ListAsync(options.Disks, options.Verify, session);
-        using var daemon = await session.ConnectAsync();
-        var reply = await daemon.Client.ListAsync(new ListRequest(), daemon.Unary());
-        session.Print("ls",
-            json => json.WriteObjects("models", reply.Models, ModelJsonFields.Write),
-            text => WriteText(text, reply));
-        return ExitCode.Ok;
+        return commandLine.Bind(command, (parsed, session) => parsed.GetValue(from) is { Length: > 0 } disks
+            ? OfflineDiskCommands.ListAsync(disks, parsed.GetValue(verify), session)
+            : session.PrintReplyAsync(daemon => daemon.Client.ListAsync(new(), daemon.Unary()), WriteText));
     }
 
     private static void WriteText(TextOutput text, ListReply reply)

@@ -100,11 +100,8 @@ internal static class NetworkCommand
         return reply;
     }
 
-    private static async Task<ExitCode> ShowAsync(CliSession session)
-    {
-        using var daemon = await session.ConnectAsync();
-        return Print(session, await daemon.Client.ShowNetworkAsync(new ShowNetworkRequest(), daemon.Unary()));
-    }
+    private static async Task<ExitCode> ShowAsync(CliSession session) =>
+        Print(session, await session.CallAsync(daemon => daemon.Client.ShowNetworkAsync(new(), daemon.Unary())));
 
     /// <summary>
     /// Runs <c>network</c> without a subcommand. Unlike <c>network show</c>, succeeds if the node has no network.
@@ -212,19 +209,12 @@ internal static class NetworkCommand
 
     public static ExitCode Print(CliSession session, NetworkReply reply, LeavePreview? left = null)
     {
-        session.Print("network",
-            json =>
-            {
-                NetworkReport.WriteFields(json, reply.Network);
-                if (reply.Join is { } outcome) NetworkReport.WriteJoinFields(json, outcome);
-                if (left is not null) NetworkReport.WriteLeft(json, left);
-            },
-            text =>
-            {
-                NetworkReport.WriteText(text, reply.Network);
-                if (reply.Join is { } outcome) text.Field("Members", outcome.Reached ? "connected" : "none reached");
-                text.Notes([.. reply.Join?.Advice ?? [], .. reply.Notes]);
-            });
+        session.Print(new NetworkOutput { Reply = reply, Left = left }, text =>
+        {
+            NetworkReport.WriteText(text, reply.Network);
+            if (reply.Join is { } outcome) text.Field("Members", outcome.Reached ? "connected" : "none reached");
+            text.Notes([.. reply.Join?.Advice ?? [], .. reply.Notes]);
+        });
         if (left is null || session.Json) return ExitCode.Ok;
         session.PrintMessage("To return to the previous network:");
         session.Terminal.CreateErrorOutput().Unwrapped($"  weightswarm network join {left.Invite}");

@@ -17,9 +17,8 @@ internal static class NotifyCommand
 
     private static async Task<ExitCode> ShowAsync(CliSession session)
     {
-        using var daemon = await session.ConnectAsync();
-        var reply = await daemon.Client.ShowReceiversAsync(new ShowReceiversRequest(), daemon.Unary());
-        NotificationReport.Print(session, reply);
+        var reply = await session.CallAsync(daemon => daemon.Client.ShowReceiversAsync(new(), daemon.Unary()));
+        session.Print(reply, text => WriteText(text, reply));
         session.PrintHint(reply.Receivers.Count == 0
             ? "To get notifications: weightswarm notify add you@example.org (or an https://… webhook, or " +
                 "/path/to/a/program)"
@@ -29,17 +28,8 @@ internal static class NotifyCommand
 
     private static async Task<ExitCode> AddAsync(AddReceiverRequest request, CliSession session)
     {
-        using var daemon = await session.ConnectAsync();
-        NotificationReport.Print(session, await daemon.Client.AddReceiverAsync(request, daemon.Unary()));
+        await session.PrintReplyAsync(daemon => daemon.Client.AddReceiverAsync(request, daemon.Unary()), WriteText);
         session.PrintHint("To send a test message: weightswarm notify test");
-        return ExitCode.Ok;
-    }
-
-    private static async Task<ExitCode> RemoveAsync(string address, CliSession session)
-    {
-        using var daemon = await session.ConnectAsync();
-        var request = new RemoveReceiverRequest { Address = address };
-        NotificationReport.Print(session, await daemon.Client.RemoveReceiverAsync(request, daemon.Unary()));
         return ExitCode.Ok;
     }
 
@@ -52,7 +42,7 @@ internal static class NotifyCommand
             throw new CliException(
                 ExitCode.NotFound, "no-receiver",
                 "no recipients are configured: add one with `weightswarm notify add ADDRESS`");
-        NotificationReport.PrintTest(session, reply);
+        PrintTest(session, reply);
         return reply.Receivers.All(receiver => receiver.Problem.Length == 0) ? ExitCode.Ok : ExitCode.Failure;
     }
 
@@ -89,7 +79,11 @@ internal static class NotifyCommand
     {
         var address = CreateAddressArgument("Address of the recipient, or a unique part of it");
         var command = new Command("remove", "Remove a recipient") { address };
-        return commandLine.Bind(command, parsed => parsed.GetValue(address)!, RemoveAsync);
+        return commandLine.BindCall(
+            command,
+            (daemon, parsed) => daemon.Client.RemoveReceiverAsync(
+                new() { Address = parsed.GetRequiredValue(address) }, daemon.Unary()),
+            WriteText);
     }
 
     private static Argument<string> CreateAddressArgument(string description) =>
@@ -98,4 +92,39 @@ internal static class NotifyCommand
     private static string ResolveAddress(string text) =>
         text.StartsWith("./", StringComparison.Ordinal) || text.StartsWith("../", StringComparison.Ordinal)
             ? Path.GetFullPath(text) : text;
+
+    /// <summary>Prints each recipient's response to a test message.</summary>
+    private static void PrintTest(CliSession session, ReceiversReply reply)
+    {
+        var receivers = reply.Receivers.Select(receiver => new TestedReceiver
+        {
+            Address = receiver.Address,
+            Kind = receiver.Kind,
+            Delivered = receiver.Problem.Length == 0,
+            Answer = receiver.Answer,
+        }).ToList();
+        session.Print(new NotifyTestOutput { Receivers = { receivers } }, text =>
+        {
+            foreach (var receiver in receivers)
+            {
+                text.Line($"{receiver.Address}: {(receiver.Delivered ? "delivered" : "not delivered")}");
+                text.Hanging("  ", $"{receiver.Answer}.");
+            }
+        });
+    }
+
+    private static void WriteText(TextOutput text, ReceiversReply reply)
+    {
+        if (reply.Receivers.Count == 0) text.Line("No notification recipients are configured.");
+        foreach (var receiver in reply.Receivers)
+        {
+            text.Line(receiver.Address);
+            var description = receiver.ForLife ? "heartbeat every five minutes while this node is running"
+                : receiver.ToldMs == 0 ? "receives problem reports; none sent yet"
+                : "receives problem reports; the last was sent " +
+                    DisplayFormatter.FormatAge(receiver.ToldMs, text.Now);
+            text.Hanging("  ", description + (receiver.IsConfigured ? " (from the configuration)" : ""));
+            if (receiver.Problem.Length > 0) text.Hanging("  ", $"Delivery is failing: {receiver.Problem}.");
+        }
+    }
 }

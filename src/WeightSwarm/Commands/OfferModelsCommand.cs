@@ -81,12 +81,11 @@ internal static class OfferModelsCommand
             ? await AskAsync(daemon, session)
             : selection is null ? await ListAsync(daemon) : await OfferAsync(daemon, session, selection);
         var network = await GetNetworkAsync(daemon);
-        session.Print("offers", json => CatalogueSubmissionReport.WriteFields(json, reply), text =>
+        return session.Print(reply, text =>
         {
             if (!shouldAsk && reply.Models.Count > 0) CatalogueSubmissionReport.WriteTable(text, reply.Models);
             CatalogueSubmissionReport.WriteSummary(text, reply, network);
         });
-        return ExitCode.Ok;
     }
 
     private static async Task<OffersReply> AskAsync(DaemonConnection daemon, CliSession session)

@@ -36,13 +36,7 @@ internal static class OpenDashboardCommand
         var reply = await daemon.Client.OpenWebAsync(new OpenWebRequest { User = user }, daemon.Unary());
         var isElsewhere = user.InContainer || user.SshClient.Length > 0 || !HasDesktop(session.CallerEnvironment);
         var useRemote = isElsewhere && reply.RemoteAddress.Length > 0;
-        session.Print("open",
-            json =>
-            {
-                json.WriteString("address", reply.Address);
-                if (reply.RemoteAddress.Length > 0) json.WriteString("remote_address", reply.RemoteAddress);
-            },
-            text => text.Unwrapped(useRemote ? reply.RemoteAddress : reply.Address));
+        session.Print(reply, text => text.Unwrapped(useRemote ? reply.RemoteAddress : reply.Address));
         if (printOnly || session.Json) return ExitCode.Ok;
         if (useRemote) session.PrintHint("Open this link in your browser.");
         else if (user.InContainer)

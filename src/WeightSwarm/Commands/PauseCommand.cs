@@ -15,24 +15,30 @@ internal static class PauseCommand
             CustomParser = CommonOptions.ParseDuration,
         };
         var command = new Command("pause", "Pause uploads, downloads and checks; stored data is kept") { duration };
-        return commandLine.Bind(command, parsed => parsed.GetValue(duration), PauseAsync);
+        return commandLine.BindCall(
+            command,
+            (daemon, parsed) => daemon.Client.PauseAsync(new() { Seconds = parsed.GetValue(duration) }, daemon.Unary()),
+            WriteText);
     }
 
     public static Command CreateResume(CommandLine commandLine) =>
-        commandLine.Bind(new Command("resume", "Resume after a pause"), ResumeAsync);
+        commandLine.BindCall(
+            new Command("resume", "Resume after a pause"),
+            (daemon, _) => daemon.Client.ResumeAsync(new(), daemon.Unary()), WriteText);
 
-    private static async Task<ExitCode> PauseAsync(ulong seconds, CliSession session)
+    private static void WriteText(TextOutput text, PauseReply reply)
     {
-        using var daemon = await session.ConnectAsync();
-        var request = new PauseRequest { Seconds = seconds };
-        PauseReport.Print(session, "pause", await daemon.Client.PauseAsync(request, daemon.Unary()));
-        return ExitCode.Ok;
-    }
-
-    private static async Task<ExitCode> ResumeAsync(CliSession session)
-    {
-        using var daemon = await session.ConnectAsync();
-        PauseReport.Print(session, "resume", await daemon.Client.ResumeAsync(new ResumeRequest(), daemon.Unary()));
-        return ExitCode.Ok;
+        if (reply.Reasons.Count == 0)
+        {
+            text.Line("Not paused: uploads, downloads and checks are running.");
+            return;
+        }
+        foreach (var reason in reply.Reasons) text.Line($"Paused {reason.Text}: {reason.Remedy}.");
+        text.Line("Uploads, downloads and checks are suspended. Stored copies are kept, and the network still counts " +
+            "them.");
+        if (reply.ModelsOnlyHere > 0)
+            text.Line("This node has the only complete online copy of " +
+                $"{Plural.Format(reply.ModelsOnlyHere, "model")}; others cannot download " +
+                $"{(reply.ModelsOnlyHere == 1 ? "it" : "them")} until it resumes.");
     }
 }

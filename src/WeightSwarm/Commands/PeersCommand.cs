@@ -7,51 +7,9 @@ namespace WeightSwarm.Cli.Commands;
 internal static class PeersCommand
 {
     public static Command Create(CommandLine commandLine) =>
-        commandLine.Bind(new Command("peers", "List the other nodes in the network"), RunAsync);
-
-    private static async Task<ExitCode> RunAsync(CliSession session)
-    {
-        using var daemon = await session.ConnectAsync();
-        var reply = await daemon.Client.PeersAsync(new PeersRequest(), daemon.Unary());
-        session.Print("peers",
-            json =>
-            {
-                json.WriteObjects("peers", reply.Peers, WritePeer);
-                json.WriteObjects("bans", reply.Bans, WriteBan);
-            },
-            text => WriteText(text, reply));
-        return ExitCode.Ok;
-    }
-
-    private static void WritePeer(Utf8JsonWriter json, PeerInfo peer)
-    {
-        json.WriteString("node_id", peer.NodeId);
-        json.WriteOptional("address", peer.Address);
-        json.WriteBoolean("neighbour", peer.Neighbour);
-        json.WriteBoolean("relayed", peer.Relayed);
-        json.WriteBoolean("connected", peer.Connected);
-        json.WriteString("liveness", peer.Liveness);
-        json.WriteNumber("absent_seconds", peer.AbsentS);
-        json.WriteNumber("donated_bytes", peer.DonatedBytes);
-        json.WriteNumber("free_bytes", peer.FreeBytes);
-        json.WriteOptional("version", peer.Version);
-        json.WriteNumber("slices_held", peer.SlicesHeld);
-        json.WriteNumber("rtt_ms", peer.RttMs);
-        json.WriteNumber("score", peer.Score);
-        json.WriteOptional("operator", peer.Operator);
-        json.WriteOptional("site", peer.Site);
-        json.WriteOptional("asn", peer.Asn);
-        json.WriteOptional("country", peer.Country);
-    }
-
-    private static void WriteBan(Utf8JsonWriter json, BanInfo ban)
-    {
-        json.WriteString("node_id", ban.NodeId);
-        json.WriteString("address", ban.Address);
-        json.WriteNumber("seconds_left", ban.SecondsLeft);
-        json.WriteNumber("times", ban.Times);
-        json.WriteString("reason", ban.Reason);
-    }
+        commandLine.BindCall(
+            new Command("peers", "List the other nodes in the network"),
+            (daemon, _) => daemon.Client.PeersAsync(new(), daemon.Unary()), WriteText);
 
     private static void WriteText(TextOutput text, PeersReply reply)
     {

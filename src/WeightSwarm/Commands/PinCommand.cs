@@ -6,8 +6,6 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>pin [MODEL]</c> and <c>unpin MODEL</c>: choose the models that this node keeps whole.</summary>
 internal static class PinCommand
 {
-    private sealed record Options(string Model, bool Pin);
-
     public static Command CreatePin(CommandLine commandLine)
     {
         var model = new Argument<string?>("MODEL")
@@ -16,7 +14,10 @@ internal static class PinCommand
             Arity = ArgumentArity.ZeroOrOne,
         };
         var command = new Command("pin", "Keep a whole copy of a model in this node's donated space") { model };
-        return commandLine.Bind(command, parsed => new Options(parsed.GetValue(model) ?? "", Pin: true), RunAsync);
+        return commandLine.BindCall(
+            command,
+            (daemon, parsed) => daemon.Client.PinAsync(new() { Model = parsed.GetValue(model) ?? "" }, daemon.Unary()),
+            (text, reply) => WriteText(text, reply, pin: true));
     }
 
     public static Command CreateUnpin(CommandLine commandLine)
@@ -26,19 +27,11 @@ internal static class PinCommand
         {
             model,
         };
-        return commandLine.Bind(command, parsed => new Options(parsed.GetRequiredValue(model), Pin: false), RunAsync);
-    }
-
-    private static async Task<ExitCode> RunAsync(Options options, CliSession session)
-    {
-        using var daemon = await session.ConnectAsync();
-        var request = new PinRequest { Model = options.Model };
-        var reply = options.Pin ? await daemon.Client.PinAsync(request, daemon.Unary())
-            : await daemon.Client.UnpinAsync(request, daemon.Unary());
-        session.Print(
-            "pins", json => json.WriteObjects("models", reply.Pinned, ModelJsonFields.Write),
-            text => WriteText(text, reply, options.Pin));
-        return ExitCode.Ok;
+        return commandLine.BindCall(
+            command,
+            (daemon, parsed) => daemon.Client.UnpinAsync(
+                new() { Model = parsed.GetRequiredValue(model) }, daemon.Unary()),
+            (text, reply) => WriteText(text, reply, pin: false));
     }
 
     private static void WriteText(TextOutput text, PinsReply reply, bool pin)

@@ -32,8 +32,9 @@ internal static class PingCommand
         var seconds = requestedSeconds == 0 ? DefaultSeconds : Math.Min(requestedSeconds, MaxSeconds);
         try
         {
-            using var daemon = await session.ConnectAsync();
-            await daemon.Client.PingAsync(new PingRequest(), daemon.Unary(TimeSpan.FromSeconds(seconds)));
+            return await session.PrintReplyAsync(
+                daemon => daemon.Client.PingAsync(new(), daemon.Unary(TimeSpan.FromSeconds(seconds))),
+                (text, _) => text.Line("The daemon is responding."));
         }
         catch (CliException e)
         {
@@ -46,9 +47,6 @@ internal static class PingCommand
                     ExitCode.Failure, "timed-out",
                     $"the daemon did not respond within {seconds} s: run `weightswarm doctor`");
         }
-        session.Print(
-            "ping", json => json.WriteBoolean("responding", true), text => text.Line("The daemon is responding."));
-        return ExitCode.Ok;
     }
 
     private static CliException ToFailure(CliException error) => new(ExitCode.Failure, error.Code, error.Message);

@@ -31,42 +31,11 @@ internal static class PlanCommand
         var command = new Command("plan", "Show what this node will do next, and why") { whatIf, seed };
         return commandLine.Bind(command, (parsed, session) => parsed.GetValue(whatIf) is { Length: > 0 } scenario
             ? SimulateAsync(new WhatIfRequest { Question = scenario, Seed = parsed.GetValue(seed) }, session)
-            : ShowAsync(session));
+            : session.PrintReplyAsync(daemon => daemon.Client.PlanAsync(new(), daemon.Unary()), WriteText));
     }
 
-    private static async Task<ExitCode> SimulateAsync(WhatIfRequest request, CliSession session)
-    {
-        using var daemon = await session.ConnectAsync();
-        WhatIfPlanPrinter.Print(session, await daemon.Client.WhatIfAsync(request, daemon.Unary()));
-        return ExitCode.Ok;
-    }
-
-    private static async Task<ExitCode> ShowAsync(CliSession session)
-    {
-        using var daemon = await session.ConnectAsync();
-        var reply = await daemon.Client.PlanAsync(new PlanRequest(), daemon.Unary());
-        session.Print("plan",
-            json =>
-            {
-                json.WriteNumber("view_version", reply.ViewVersion);
-                json.WriteObjects("lines", reply.Lines, WriteLine);
-            },
-            text => WriteText(text, reply));
-        return ExitCode.Ok;
-    }
-
-    private static void WriteLine(Utf8JsonWriter json, PlanLine line)
-    {
-        json.WriteString("action", line.Action);
-        json.WriteString("model", line.Model);
-        json.WriteString("revision", line.Revision);
-        json.WriteNumber("first_slice", line.FirstSlice);
-        json.WriteNumber("last_slice", line.LastSlice);
-        json.WriteNumber("bytes", line.Bytes);
-        json.WriteString("urgency", line.Urgency);
-        json.WriteString("reason", line.Reason);
-        json.WriteNullable("due_in_ms", line.DueInMs < 0 ? null : line.DueInMs);
-    }
+    private static Task<ExitCode> SimulateAsync(WhatIfRequest request, CliSession session) =>
+        session.PrintReplyAsync(daemon => daemon.Client.WhatIfAsync(request, daemon.Unary()), WhatIfPlanPrinter.Write);
 
     private static void WriteText(TextOutput text, PlanReply reply)
     {

@@ -13,7 +13,8 @@ internal static class ProposalsCommand
         {
             CreateAccept(commandLine), CreateRefuse(commandLine),
         };
-        return commandLine.Bind(command, ListAsync);
+        return commandLine.BindCall(
+            command, (daemon, _) => daemon.Client.ProposalsAsync(new(), daemon.Unary()), WriteText);
     }
 
     private static Command CreateAccept(CommandLine commandLine)
@@ -44,63 +45,23 @@ internal static class ProposalsCommand
         {
             model, reason,
         };
-        return commandLine.Bind(command, parsed => new RefuseProposalRequest
+        return commandLine.BindCall(command, (daemon, parsed) => daemon.Client.RefuseProposalAsync(new()
         {
             Model = parsed.GetRequiredValue(model),
             Reason = parsed.GetRequiredValue(reason),
-        }, RefuseAsync);
-    }
-
-    private static async Task<ExitCode> ListAsync(CliSession session)
-    {
-        using var daemon = await session.ConnectAsync();
-        return Print(session, await daemon.Client.ProposalsAsync(new ProposalsRequest(), daemon.Unary()));
+        }, daemon.Unary()), WriteText);
     }
 
     private static async Task<ExitCode> AcceptAsync(AcceptProposalRequest request, CliSession session)
     {
-        using var daemon = await session.ConnectAsync();
-        var reply = await daemon.Client.AcceptProposalAsync(request, daemon.Unary());
+        var reply = await session.CallAsync(daemon => daemon.Client.AcceptProposalAsync(request, daemon.Unary()));
         session.PrintMessage(
             $"{request.Model} is now in the catalogue; 'weightswarm health {ShellQuoting.Quote(request.Model)}' " +
             "shows its copies");
-        return Print(session, reply);
+        return session.Print(reply, text => WriteText(text, reply));
     }
 
-    private static async Task<ExitCode> RefuseAsync(RefuseProposalRequest request, CliSession session)
-    {
-        using var daemon = await session.ConnectAsync();
-        return Print(session, await daemon.Client.RefuseProposalAsync(request, daemon.Unary()));
-    }
-
-    private static ExitCode Print(CliSession session, ProposalsReply reply)
-    {
-        session.Print(
-            "proposals", json => json.WriteObjects("proposals", reply.Proposals, Write),
-            text => WriteText(text, reply, session.Terminal.Clock.GetUtcNow()));
-        return ExitCode.Ok;
-    }
-
-    private static void Write(Utf8JsonWriter json, ProposalInfo proposal)
-    {
-        json.WriteString("name", proposal.Name);
-        json.WriteString("revision", proposal.Revision);
-        json.WriteString("info_hash_v2", proposal.InfoHashV2);
-        json.WriteNumber("bytes", proposal.Bytes);
-        json.WriteNumber("files", proposal.Files);
-        json.WriteString("licence", proposal.Licence);
-        json.WriteNumber("copies", proposal.Copies);
-        json.WriteOptional("origin", proposal.Origin);
-        json.WriteStrings("hazards", proposal.Hazards);
-        json.WriteString("proposer", proposal.Proposer);
-        json.WriteBoolean("own", proposal.Own);
-        json.WriteTime("proposed", proposal.ProposedMs);
-        json.WriteOptional("note", proposal.Note);
-        json.WriteOptional("refusal", proposal.Refusal);
-        json.WriteBoolean("queued", proposal.Queued);
-    }
-
-    private static void WriteText(TextOutput text, ProposalsReply reply, DateTimeOffset now)
+    private static void WriteText(TextOutput text, ProposalsReply reply)
     {
         if (reply.Proposals.Count == 0)
         {
@@ -113,7 +74,7 @@ internal static class ProposalsCommand
                 proposal.Name, DisplayFormatter.Abbreviate(proposal.Revision), ByteSize.FormatCompact(proposal.Bytes),
                 DisplayFormatter.OrDash(proposal.Licence), proposal.Own
                     ? "this node" : DisplayFormatter.Abbreviate(proposal.Proposer),
-                DisplayFormatter.FormatAge(proposal.ProposedMs, now), FormatState(proposal));
+                DisplayFormatter.FormatAge(proposal.ProposedMs, text.Now), FormatState(proposal));
         text.Table(table);
     }
 

@@ -15,15 +15,6 @@ namespace WeightSwarm.Cli.Commands;
 /// </summary>
 internal static class RestoreCommand
 {
-    /// <param name="Model">The model; may be empty in a test restore, for any model.</param>
-    /// <param name="Folder">Absolute path; may be empty in a test restore, for the daemon's default.</param>
-    /// <param name="Files">Globs; empty for all files.</param>
-    /// <param name="Verify">Compare existing files without downloading.</param>
-    /// <param name="Drill">Run a test restore and delete its files.</param>
-    /// <param name="Disks">Donated disks to read instead of calling the daemon.</param>
-    private sealed record Options(
-        string Model, string Folder, string[] Files, bool Verify, bool Drill, string[] Disks);
-
     public static Command Create(CommandLine commandLine)
     {
         var syntax = new RestoreCommandSyntax();
@@ -36,75 +27,64 @@ internal static class RestoreCommand
         {
             if (syntax.Validate(result) is { } problem) result.AddError(problem);
         });
-        return commandLine.Bind(command, syntax.Read, RunAsync);
+        return commandLine.Bind(command, (parsed, session) => parsed.GetValue(syntax.From) is { Length: > 0 } disks
+            ? RunFromDisksAsync(syntax.Read(parsed), disks, session) : RunAsync(syntax.Read(parsed), session));
     }
 
-    private static async Task<ExitCode> RunAsync(Options options, CliSession session)
+    private static async Task<ExitCode> RunAsync(RestoreRequest request, CliSession session)
     {
-        if (options.Disks.Length > 0) return await RunFromDisksAsync(options, session);
         using var daemon = await session.ConnectAsync();
-        var leavesFiles = options is { Verify: false, Drill: false };
+        var leavesFiles = request is { Verify: false, Drill: false };
         if (leavesFiles) session.AfterInterrupt = "run the same command again to resume";
         var (result, isOverCap) = await ProgressDisplay
-            .ShowAsync(session.Terminal, report => RestoreAsync(daemon, options, session, report));
+            .ShowAsync(session.Terminal, report => RestoreAsync(daemon, request, session, report));
         if (isOverCap)
             session.PrintHint(
                 "The monthly traffic cap is reached. A restore runs anyway, and what it downloads adds to the total " +
                 "that `weightswarm limits` shows.");
-        if (options.Verify) return RestoreVerificationReport.Print(session, result);
-        if (options.Drill) PrintDrill(session, result);
+        if (request.Verify) return RestoreVerificationReport.Print(session, result);
+        if (request.Drill) PrintDrill(session, result);
         else PrintRestored(session, result);
         return ExitCode.Ok;
     }
 
-    private static async Task<ExitCode> RunFromDisksAsync(Options options, CliSession session)
+    private static async Task<ExitCode> RunFromDisksAsync(RestoreRequest request, string[] disks, CliSession session)
     {
-        if (!options.Verify) session.AfterInterrupt = "run the same command to resume";
+        if (!request.Verify) session.AfterInterrupt = "run the same command to resume";
         List<string> warnings = [];
-        var result = await OfflineDiskCommands.RestoreAsync(CreateRequest(options), options.Disks, warnings, session);
-        if (options.Verify) return RestoreVerificationReport.Print(session, result);
+        var result = await OfflineDiskCommands.RestoreAsync(request, disks, warnings, session);
+        if (request.Verify) return RestoreVerificationReport.Print(session, result);
         PrintRestored(session, result, warnings);
         return ExitCode.Ok;
     }
 
-    private static RestoreRequest CreateRequest(Options options) => new()
+    private static void PrintRestored(CliSession session, RestoreResult result, List<string>? diskWarnings = null)
     {
-        Model = options.Model,
-        Folder = options.Folder,
-        Verify = options.Verify,
-        Drill = options.Drill,
-        Files = { options.Files },
-    };
-
-    private static void PrintRestored(
-        CliSession session, RestoreResult result, List<string>? warnings = null) => session.Print("restore",
-        json =>
+        var output = new RestoreOutput
         {
-            ModelJsonFields.WriteObject(json, result.Model);
-            json.WriteString("folder", result.Folder);
-            json.WriteNumber("files", result.Files);
-            json.WriteNumber("bytes", result.Bytes);
-            json.WriteNumber("elapsed_ms", result.Milliseconds);
-            GitCommitProofReport.WriteObject(json, result.Proof);
-            if (warnings is not null) json.WriteStrings("warnings", warnings);
-        },
-        text =>
+            Model = result.Model,
+            Folder = result.Folder,
+            Files = result.Files,
+            Bytes = result.Bytes,
+            ElapsedMs = result.Milliseconds,
+            Proof = GitCommitProofReport.GetIfValid(result.Proof),
+            FromDisks = diskWarnings is not null,
+            Warnings = { diskWarnings ?? [] },
+        };
+        session.Print(output, text =>
         {
             text.Line($"Restored {result.Model.Name}@{result.Model.Revision}: {Plural.Format(result.Files, "file")}, " +
                 $"{ByteSize.FormatCompact(result.Bytes)}, all verified, in "
                 + result.Folder + (result.FilesKept == 0 ? "" : $"; {result.FilesKept} already present"));
             if (GitCommitProofReport.FormatResult("They", result.Proof) is { Length: > 0 } proof) text.Line(proof);
         });
+    }
 
     private static void PrintDrill(CliSession session, RestoreResult result)
     {
         var drill = result.Drill ?? throw DaemonErrorMapper.NoResult("restore --drill");
-        session.Print("restore-drill",
-            json =>
-            {
-                ModelJsonFields.WriteObject(json, result.Model);
-                TestRestoreReport.WriteObject(json, "drill", drill);
-            },
+        session.Print(
+            new RestoreDrillOutput { Model = result.Model, Drill = drill },
             text => text.Line($"Test restore of {result.Model.Name}@{result.Model.Revision}: " +
                 $"{TestRestoreReport.Format(drill)}, {ByteSize.FormatCompact(drill.Bytes)} verified, temporary files " +
                 "removed"));
@@ -115,30 +95,30 @@ internal static class RestoreCommand
     /// owns the target folder, or if the user lacks access to that folder. It also runs every test restore.
     /// </summary>
     private static async Task<(RestoreResult Result, bool IsOverCap)> RestoreAsync(
-        DaemonConnection daemon, Options options, CliSession session, ProgressDisplay.ProgressCallback report)
+        DaemonConnection daemon, RestoreRequest request, CliSession session, ProgressDisplay.ProgressCallback report)
     {
         var daemonUser = FileOwner.GetUserId(daemon.SocketPath);
-        if (options.Drill || (session.SudoUser?.Id ?? FileOwner.CurrentUserId) == daemonUser)
-            return await RestoreInDaemonAsync(daemon, options, report);
-        var writer = RestoreTargetPermissions.Choose(options.Folder, options.Verify, session);
+        if (request.Drill || (session.SudoUser?.Id ?? FileOwner.CurrentUserId) == daemonUser)
+            return await RestoreInDaemonAsync(daemon, request, report);
+        var writer = RestoreTargetPermissions.Choose(request.Folder, request.Verify, session);
         // The daemon must not follow a user's links with its own rights, nor write as root where a user can add links.
-        if (writer.IsDenied && !options.Verify
+        if (writer.IsDenied && !request.Verify
             && (writer.HasUserLink || daemonUser == 0 && CliSession.IsRoot && !writer.IsRootOnly))
             throw writer.CreateDeniedError();
         var isDaemonsFolder = daemonUser != 0 && writer.FolderOwner == daemonUser && !writer.HasUserLink;
         try
         {
             if (!writer.IsDenied && !isDaemonsFolder)
-                return await RestoreHereAsync(daemon, options, writer.User, session, report);
+                return await RestoreHereAsync(daemon, request, writer.User, session, report);
         }
         catch (RpcException e) when (e.StatusCode == StatusCode.Unimplemented)
         {
             // An older daemon can only write the files itself.
         }
-        var created = CliSession.IsRoot && !options.Verify ? new RestoredFileOwnerChanger(options.Folder) : null;
+        var created = CliSession.IsRoot && !request.Verify ? new RestoredFileOwnerChanger(request.Folder) : null;
         try
         {
-            var restored = await RestoreInDaemonAsync(daemon, options, report);
+            var restored = await RestoreInDaemonAsync(daemon, request, report);
             created?.TransferOwnership(restored.Result.Made, daemonUser, session.SudoUser?.Id ?? 0);
             return restored;
         }
@@ -149,10 +129,10 @@ internal static class RestoreCommand
     }
 
     private static async Task<(RestoreResult Result, bool IsOverCap)> RestoreHereAsync(
-        DaemonConnection daemon, Options options, UnixUser? user, CliSession session,
+        DaemonConnection daemon, RestoreRequest request, UnixUser? user, CliSession session,
         ProgressDisplay.ProgressCallback report)
     {
-        var (request, clock) = (CreateRequest(options), session.Terminal.Clock);
+        var clock = session.Terminal.Clock;
         var started = clock.GetTimestamp();
         report("locating", 0, 0);
         // The call is opened first, because the user may have no access to the socket.
@@ -160,7 +140,7 @@ internal static class RestoreCommand
         try
         {
             var client = await StreamingRestoreClient.OpenAsync(call, request, session.Cancellation);
-            var isOverCap = client.IsOverCap && !options.Verify;
+            var isOverCap = client.IsOverCap && !request.Verify;
             using var rights = UnixUserImpersonation.Become(user);
             var result = await client.RunAsync(request, clock, at => report(
                     FormatPhase(at.Phase, at.Sources, at.File, isOverCap), (ulong)at.Bytes, (ulong)at.TotalBytes),
@@ -175,9 +155,9 @@ internal static class RestoreCommand
     }
 
     private static async Task<(RestoreResult Result, bool IsOverCap)> RestoreInDaemonAsync(
-        DaemonConnection daemon, Options options, ProgressDisplay.ProgressCallback report)
+        DaemonConnection daemon, RestoreRequest request, ProgressDisplay.ProgressCallback report)
     {
-        using var call = daemon.Client.Restore(CreateRequest(options), daemon.Streaming());
+        using var call = daemon.Client.Restore(request, daemon.Streaming());
         RestoreResult? result = null;
         var isOverCap = false;
         await foreach (var step in call.ResponseStream.ReadAllAsync())
@@ -229,11 +209,18 @@ internal static class RestoreCommand
 
         public RestoreCommandSyntax() => Model.Arity = ArgumentArity.ZeroOrOne;
 
-        public Options Read(ParseResult parsed) => new(
-            parsed.GetValue(Model) ?? "", ToAbsolute(parsed.GetValue(Folder) ?? parsed.GetValue(Into)),
-            parsed.GetValue(Drill) ? []
-                : CommonOptions.SelectFiles(parsed.GetValue(Model) ?? "", parsed.GetValue(Files)),
-            parsed.GetValue(Verify), parsed.GetValue(Drill), parsed.GetValue(From) ?? []);
+        public RestoreRequest Read(ParseResult parsed)
+        {
+            var (model, isDrill) = (parsed.GetValue(Model) ?? "", parsed.GetValue(Drill));
+            return new RestoreRequest
+            {
+                Model = model,
+                Folder = CommonOptions.ToAbsolute(parsed.GetValue(Folder) ?? parsed.GetValue(Into)) ?? "",
+                Files = { isDrill ? [] : CommonOptions.SelectFiles(model, parsed.GetValue(Files)) },
+                Verify = parsed.GetValue(Verify),
+                Drill = isDrill,
+            };
+        }
 
         public string? Validate(CommandResult result)
         {
@@ -248,7 +235,5 @@ internal static class RestoreCommand
             return IsGiven(Verify) || IsGiven(Files)
                 ? "--drill always restores every file, so it cannot be used with --verify or --files" : null;
         }
-
-        private static string ToAbsolute(string? path) => string.IsNullOrEmpty(path) ? "" : Path.GetFullPath(path);
     }
 }

@@ -1,4 +1,6 @@
 using WeightSwarm.Cli.Service;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
@@ -24,15 +26,10 @@ internal static class ServiceCommand
         if (options.DryRun)
         {
             var (unit, folders) = await installer.PreviewAsync(options.Folders, options.Reads);
-            session.Print("service",
-                json =>
-                {
-                    json.WriteString("unit", unit);
-                    json.WriteString("folders", folders);
-                },
+            return session.Print(
+                new ServicePreviewOutput { Unit = unit, Folders = folders },
                 _ => session.Terminal.Out.Write(
                     folders.Length == 0 ? unit : $"{unit}\n# {SystemdFolderAccessDropIn.Path}\n{folders}"));
-            return ExitCode.Ok;
         }
         var isNew = !installer.IsInstalled;
         await installer.InstallAsync(options.Folders, options.Reads, start: !options.NoStart);
@@ -102,25 +99,20 @@ internal static class ServiceCommand
 
     private static async Task<ExitCode> PrintStatusAsync(CliSession session, ServiceInstaller installer)
     {
-        var (installed, path) = (installer.IsInstalled, installer.UnitPath);
-        var (active, enabled) = (await installer.QueryAsync("is-active"), await installer.QueryAsync("is-enabled"));
-        session.Print("service",
-            json =>
-            {
-                json.WriteBoolean("installed", installed);
-                json.WriteString("unit_path", path);
-                json.WriteString("user", ServiceInstaller.User);
-                json.WriteString("state_folder", SystemdServiceUnit.StateFolder);
-                json.WriteString("active", active);
-                json.WriteString("enabled", enabled);
-            },
-            text =>
-            {
-                text.Field("Unit", $"{path}{(installed ? "" : " is not installed")}");
-                text.Field("Service", $"{active}, {enabled}");
-                text.Field(
-                    "Runs", $"as user {ServiceInstaller.User}, with its state in {SystemdServiceUnit.StateFolder}");
-            });
-        return ExitCode.Ok;
+        var service = new ServiceOutput
+        {
+            Installed = installer.IsInstalled,
+            UnitPath = installer.UnitPath,
+            User = ServiceInstaller.User,
+            StateFolder = SystemdServiceUnit.StateFolder,
+            Active = await installer.QueryAsync("is-active"),
+            Enabled = await installer.QueryAsync("is-enabled"),
+        };
+        return session.Print(service, text =>
+        {
+            text.Field("Unit", $"{service.UnitPath}{(service.Installed ? "" : " is not installed")}");
+            text.Field("Service", $"{service.Active}, {service.Enabled}");
+            text.Field("Runs", $"as user {service.User}, with its state in {service.StateFolder}");
+        });
     }
 }

@@ -62,8 +62,7 @@ internal static class SetNetworkRulesCommand
         };
         if (options.MakeRoom is not null) request.MakeRoom = options.MakeRoom == "on";
         if (options.Rescue is not null) request.Rescue = options.Rescue == "on";
-        using var daemon = await session.ConnectAsync();
-        var reply = await daemon.Client.SetNetworkAsync(request, daemon.Unary());
+        var reply = await session.CallAsync(daemon => daemon.Client.SetNetworkAsync(request, daemon.Unary()));
         var ignored = request.MakeRoom && !reply.Network.MakeRoom ? "--make-room"
             : request.Rescue && !reply.Network.Rescue ? "--rescue" : null;
         return ignored is null ? NetworkCommand.Print(session, reply)
@@ -82,25 +81,14 @@ internal static class SetNetworkRulesCommand
             Model = options.Model,
             Copies = options.Copies == "default" ? 0 : ParseCopies(options.Copies),
         };
-        using var daemon = await session.ConnectAsync();
-        var reply = await daemon.Client.SetModelCopiesAsync(request, daemon.Unary());
-        session.Print("model-copies",
-            json =>
-            {
-                json.WriteString("name", reply.Name);
-                json.WriteString("revision", reply.Revision);
-                json.WriteNumber("target_copies", reply.TargetCopies);
-                json.WriteBoolean("follows_network", reply.FollowsNetwork);
-                json.WriteStrings("notes", reply.Notes);
-            },
-            text =>
-            {
-                text.Field("Model", $"{reply.Name}@{DisplayFormatter.Abbreviate(reply.Revision)}");
-                text.Field(
-                    "Copies", $"{reply.TargetCopies} wanted{(reply.FollowsNetwork ? " (the network's default)" : "")}");
-                text.Notes(reply.Notes);
-            });
-        return ExitCode.Ok;
+        var reply = await session.CallAsync(daemon => daemon.Client.SetModelCopiesAsync(request, daemon.Unary()));
+        return session.Print(reply, text =>
+        {
+            text.Field("Model", $"{reply.Name}@{DisplayFormatter.Abbreviate(reply.Revision)}");
+            text.Field(
+                "Copies", $"{reply.TargetCopies} wanted{(reply.FollowsNetwork ? " (the network's default)" : "")}");
+            text.Notes(reply.Notes);
+        });
     }
 
     private static uint ParseCopies(string text) => uint.TryParse(text, out var copies) && copies is >= 1 and <= 64

@@ -58,8 +58,8 @@ internal static class ShowModelCommand
         });
         return commandLine.Bind(command, parsed => new Options(
             parsed.GetRequiredValue(model), parsed.GetValue(magnet),
-            ToAbsolute(parsed.GetValue(torrent)), parsed.GetValue(version1), parsed.GetValue(proof),
-            ToAbsolute(parsed.GetValue(objects))), RunAsync);
+            CommonOptions.ToAbsolute(parsed.GetValue(torrent)), parsed.GetValue(version1), parsed.GetValue(proof),
+            CommonOptions.ToAbsolute(parsed.GetValue(objects))), RunAsync);
     }
 
     private static async Task<ExitCode> RunAsync(Options options, CliSession session)
@@ -81,16 +81,20 @@ internal static class ShowModelCommand
             GitProofRepositoryWriter.Write(folder, reply.Proof);
             session.PrintMessage($"wrote {folder}; inspect it with 'git --git-dir {folder} log'");
         }
-        session.Print("show", json => WriteJson(json, reply, options), text =>
+        var output = new ShowOutput
+        {
+            Reply = reply,
+            Torrent = options.Torrent ?? "",
+            WithProof = options.Proof,
+            Proof = GitCommitProofReport.GetIfValid(reply.Proof),
+        };
+        return session.Print(output, text =>
         {
             if (options.Proof) GitCommitProofReport.Write(text, reply.Model, reply.Proof);
             else if (options.Magnet) text.Unwrapped(reply.Magnet);
-            else if (options.Torrent is null) WriteText(text, reply, session.Terminal.Clock.GetUtcNow());
+            else if (options.Torrent is null) WriteText(text, reply);
         });
-        return ExitCode.Ok;
     }
-
-    private static string? ToAbsolute(string? path) => path is { Length: > 0 } ? Path.GetFullPath(path) : null;
 
     private static async Task WriteTorrentAsync(string file, ShowReply reply, CliSession session)
     {
@@ -103,30 +107,7 @@ internal static class ShowModelCommand
         session.PrintMessage($"wrote {file}");
     }
 
-    private static void WriteJson(Utf8JsonWriter json, ShowReply reply, Options options)
-    {
-        ModelJsonFields.WriteObject(json, reply.Model);
-        json.WriteWeightMetadata(reply.Facts);
-        ModelDependencyFormatter.Write(json, reply.Needed);
-        json.WriteTime("last_read_at", reply.Read?.ReadMs ?? 0);
-        json.WriteNumber("slices_doubted", reply.Read?.SlicesDoubted ?? 0);
-        json.WriteString("magnet", reply.Magnet);
-        json.WriteString("torrent", options.Torrent);
-        if (options.Proof) GitCommitProofReport.WriteObject(json, reply.Proof);
-        json.WriteObjects("files", reply.Files, ModelJsonFields.WriteFile);
-        json.WriteObjects("holders", reply.Holders, (item, holder) =>
-        {
-            item.WriteString("node_id", holder.NodeId);
-            item.WriteNumber("slices", holder.Slices);
-            item.WriteNumber("slices_verified", holder.SlicesVerified);
-            item.WriteBoolean("online", holder.Online);
-            item.WriteBoolean("counted", holder.Counted);
-            item.WriteBoolean("in_place", holder.InPlace);
-            item.WriteNumber("absent_seconds", holder.AbsentS);
-        });
-    }
-
-    private static void WriteText(TextOutput text, ShowReply reply, DateTimeOffset now)
+    private static void WriteText(TextOutput text, ShowReply reply)
     {
         var model = reply.Model;
         text.Field("Name", model.Name);
@@ -134,7 +115,7 @@ internal static class ShowModelCommand
         var unlisted = UncataloguedModelMessages.Explain(model);
         text.Field("State", unlisted.Length > 0 ? MissingFilesFormatter.AppendLabel(unlisted, model.Missing)
             : $"{MissingFilesFormatter.AppendLabel(model.State, model.Missing)}; added " +
-                $"{DisplayFormatter.FormatAge(model.AddedMs, now)}");
+                $"{DisplayFormatter.FormatAge(model.AddedMs, text.Now)}");
         text.Field("ID", model.InfoHashV2);
         text.Field("ID, v1", model.InfoHashV1);
         text.Field("Size", $"{ByteSize.FormatCompact(model.Bytes)} in {Plural.Format(model.Files, "file")}, stored as "
@@ -153,7 +134,7 @@ internal static class ShowModelCommand
         text.Field("Kept here", $"{model.SlicesHeld} of {Plural.Format(model.Slices, "part")}, " +
             $"{ByteSize.FormatCompact(model.BytesHeld)}{(model.InPlace ? ", in your own folder" : "")}" +
             (model.Pinned ? ", pinned" : ""));
-        if (reply.Read is { } read) text.Field("Last read", LastReadTimesReport.Format(read, now));
+        if (reply.Read is { } read) text.Field("Last read", LastReadTimesReport.Format(read, text.Now));
         if (reply.ProofKept)
             text.Field("Proof",
                 $"'weightswarm show {ShellQuoting.Quote(model.Name)} --proof' shows which commit the files belong to");

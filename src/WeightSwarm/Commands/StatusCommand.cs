@@ -15,18 +15,15 @@ internal static class StatusCommand
 
     private static async Task<ExitCode> RunAsync(CliSession session)
     {
-        using var daemon = await session.ConnectAsync();
-        var reply = await daemon.Client.StatusAsync(new StatusRequest(), daemon.Unary());
-        session.Print("status", json => StatusJsonFields.Write(json, reply), text =>
+        var reply = await session.CallAsync(daemon => daemon.Client.StatusAsync(new(), daemon.Unary()));
+        return session.Print(reply, text =>
         {
             StatusSummaryPrinter.Write(
                 text, reply,
-                [.. reply.Troubles.Select(diagnostic => DiagnosticReport.CompleteCommands(session, diagnostic))],
-                session.Terminal.Clock);
+                [.. reply.Troubles.Select(diagnostic => DiagnosticReport.CompleteCommands(session, diagnostic))]);
             if (!text.IsWide) return;
             text.Line();
-            NodeDetailsPrinter.Write(text, reply, session.Terminal.Clock);
+            NodeDetailsPrinter.Write(text, reply);
         });
-        return ExitCode.Ok;
     }
 }

@@ -1,5 +1,6 @@
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Node.Api.Control;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -40,9 +41,7 @@ internal static class UnshareCommand
         // No timeout: deleting terabytes can take minutes.
         var reply = await daemon.Client.UnshareAsync(
             new UnshareRequest { Model = model, Now = options.Now }, daemon.Streaming());
-        session.Print(
-            "unshare", json => StopSharingReport.WriteJson(json, reply), text => StopSharingReport.Write(text, reply));
-        return ExitCode.Ok;
+        return session.Print(reply, text => WriteText(text, reply));
     }
 
     /// <summary>Shows what would be lost and asks for confirmation on a terminal. Returns the model's id.</summary>
@@ -56,8 +55,20 @@ internal static class UnshareCommand
                 $"the running daemon is too old for --now: it has stopped sharing {preview.Name}, but deletes it " +
                 "only after other nodes have copied it. Restart it with this version, then repeat the command");
         if (!preview.InDonation || session.Json) return preview.InfoHashV2;
-        StopSharingReport.WriteLoss(session.Terminal.CreateErrorOutput(), preview);
+        var text = session.Terminal.CreateErrorOutput();
+        text.Line(StopSharingMessages.DescribeDeletion(preview));
+        text.Line(StopSharingMessages.DescribeOtherCopies(preview));
         return options.Yes || !session.CanAsk || session.Confirm("Delete it?") ? preview.InfoHashV2
             : throw new CliException(ExitCode.Failure, "not-confirmed", "nothing was changed");
+    }
+
+    private static void WriteText(TextOutput text, UnshareReply reply)
+    {
+        text.Line($"{reply.Name}@{reply.Revision} is no longer shared by this node");
+        foreach (var effect in StopSharingMessages.DescribeEffects(reply)) text.Line(effect);
+        if (reply is { Deletes: false, InDonation: true })
+            text.Line($"To free the space without waiting: `weightswarm unshare {reply.InfoHashV2[..12]} --now`");
+        text.Line($"This node will not fetch {(reply.RuleCoversName ? "any revision of it" : "it")} again. To remove " +
+            $"that rule: weightswarm accept {reply.Rule}");
     }
 }

@@ -27,7 +27,7 @@ internal static class VerifyCommand
         session.AfterInterrupt = "the daemon verifies all data periodically; 'weightswarm status' shows when";
         var result = await ProgressDisplay
             .ShowAsync(session.Terminal, report => VerifyAsync(daemon, model, report));
-        session.Print("verify", json => WriteJson(json, result), text => WriteText(text, result));
+        session.Print(result, text => WriteText(text, result));
         return result.Models.All(read => read.Bad.Count == 0 && read.SlicesDoubted == 0)
             ? ExitCode.Ok : ExitCode.VerificationFailed;
     }
@@ -43,39 +43,6 @@ internal static class VerifyCommand
             if (step.Progress is { } at) report($"reading {at.Model}", at.BytesDone, at.BytesTotal);
         }
         return result ?? throw DaemonErrorMapper.NoResult("verify");
-    }
-
-    private static void WriteJson(Utf8JsonWriter json, VerifyResult result)
-    {
-        json.WriteObjects("models", result.Models, (item, model) =>
-        {
-            item.WriteString("name", model.Model.Name);
-            item.WriteString("revision", model.Model.Revision);
-            item.WriteString("info_hash_v2", model.Model.InfoHashV2);
-            item.WriteString("folder", model.Folder);
-            item.WriteNumber("slices", model.Slices);
-            item.WriteNumber("slices_doubted", model.SlicesDoubted);
-            item.WriteNumber("bytes", model.Bytes);
-            item.WriteObjects("bad", model.Bad, WriteBad);
-        });
-        json.WriteStartObject("summary");
-        json.WriteNumber("models", result.Models.DistinctBy(model => model.Model.InfoHashV2).Count());
-        json.WriteNumber("bytes", result.Models.Sum(model => (decimal)model.Bytes));
-        json.WriteNumber("bad_pieces", result.Models.Sum(model => model.Bad.Count));
-        json.WriteNumber("bad_bytes", result.Models.SelectMany(model => model.Bad).Sum(bad => (decimal)bad.Bytes));
-        json.WriteEndObject();
-        json.WriteNumber("elapsed_ms", result.Milliseconds);
-    }
-
-    private static void WriteBad(Utf8JsonWriter json, BadPieceInfo bad)
-    {
-        json.WriteString("path", bad.Path);
-        json.WriteNumber("slice", bad.Slice);
-        json.WriteNumber("piece", bad.Piece);
-        json.WriteNumber("bytes", bad.Bytes);
-        json.WriteString("fault", bad.Fault);
-        json.WriteString("detail", bad.Detail);
-        json.WriteBoolean("mending", bad.Mending);
     }
 
     private static void WriteText(TextOutput text, VerifyResult result)

@@ -1,5 +1,6 @@
 using System.Reflection;
 using System.Runtime.InteropServices;
+using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
@@ -18,16 +19,13 @@ internal static class VersionCommand
 
     private static Task<ExitCode> RunAsync(CliSession session)
     {
-        var parts = Parts;
-        session.Print("version",
-            json =>
-            {
-                json.WriteString("version", parts[0]);
-                json.WriteString("commit", parts.ElementAtOrDefault(1));
-                json.WriteString("runtime", RuntimeInformation.FrameworkDescription);
-                json.WriteString("platform", RuntimeInformation.RuntimeIdentifier);
-            },
-            text => text.Line($"weightswarm {parts[0]}"));
-        return Task.FromResult(ExitCode.Ok);
+        var output = new VersionOutput
+        {
+            Version = ProgramVersion,
+            Commit = Parts.ElementAtOrDefault(1) ?? "",
+            Runtime = RuntimeInformation.FrameworkDescription,
+            Platform = RuntimeInformation.RuntimeIdentifier,
+        };
+        return Task.FromResult(session.Print(output, text => text.Line($"weightswarm {output.Version}")));
     }
 }

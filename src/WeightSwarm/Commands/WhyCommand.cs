@@ -11,44 +11,11 @@ internal static class WhyCommand
         var model = CommonOptions.Model();
         var command = new Command(
             "why", "Explain how a model's copies are counted; show where they are and what happens next") { model };
-        return commandLine.Bind(command, parsed => parsed.GetRequiredValue(model), RunAsync);
-    }
-
-    private static async Task<ExitCode> RunAsync(string model, CliSession session)
-    {
-        using var daemon = await session.ConnectAsync();
-        var reply = await daemon.Client.WhyAsync(new WhyRequest { Model = model }, daemon.Unary());
-        session.Print("why",
-            json =>
-            {
-                ModelJsonFields.WriteObject(json, reply.Model);
-                json.WriteOptional("origin_state", reply.Origin);
-                if (reply.NotWatched.Length > 0) json.WriteString("not_watched", reply.NotWatched);
-                json.WriteObjects("slices", reply.Slices, WriteSlice);
-            },
-            text => WriteText(text, reply));
-        return ExitCode.Ok;
-    }
-
-    private static void WriteSlice(Utf8JsonWriter json, WhySlice slice)
-    {
-        json.WriteNumber("slice", slice.Slice);
-        json.WriteNumber("durable", slice.Durable);
-        json.WriteNumber("verified", slice.Verified);
-        json.WriteNumber("claimed", CountUnaudited(slice));
-        json.WriteNumber("recent", slice.Recent);
-        json.WriteNumber("online", slice.Online);
-        json.WriteNumber("claims", slice.Claims);
-        json.WriteNumber("need", slice.Need);
-        json.WriteObjects("copies", slice.Copies, (item, copy) =>
-        {
-            item.WriteString("node_id", copy.NodeId);
-            item.WriteBoolean("counted", copy.Counted);
-            item.WriteBoolean("claim", copy.Claim);
-            item.WriteBoolean("verified", copy.Verified);
-            item.WriteOptional("reason", copy.Reason);
-        });
-        json.WriteString("next", slice.Next);
+        return commandLine.BindCall(
+            command,
+            (daemon, parsed) => daemon.Client.WhyAsync(
+                new() { Model = parsed.GetRequiredValue(model) }, daemon.Unary()),
+            WriteText);
     }
 
     private static void WriteText(TextOutput text, WhyReply reply)
@@ -91,8 +58,6 @@ internal static class WhyCommand
 
     private static bool EqualsExceptIndex(WhySlice one, WhySlice other) =>
         new WhySlice(other) { Slice = one.Slice }.Equals(one);
-
-    private static uint CountUnaudited(WhySlice slice) => slice.Durable - Math.Min(slice.Durable, slice.Verified);
 
     /// <summary>Formats a slice's status: "2 copies, 1 audited, 2 online; 1 in progress; 1 more wanted".</summary>
     private static string FormatCopies(WhySlice slice)

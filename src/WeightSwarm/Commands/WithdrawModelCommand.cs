@@ -1,3 +1,4 @@
+using WeightSwarm.Cli.Output;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.V1;
 
@@ -12,25 +13,18 @@ internal static class WithdrawModelCommand
         var command = new Command(
             "withdraw",
             "Remove a model from the catalogue; existing copies are kept, but no new ones are made") { model };
-        return commandLine.Bind(command, parsed => parsed.GetRequiredValue(model), RunAsync);
+        return commandLine.BindCall(
+            command,
+            (daemon, parsed) => daemon.Client.WithdrawAsync(
+                new() { Model = parsed.GetRequiredValue(model) }, daemon.Unary()),
+            WriteText);
     }
 
-    private static async Task<ExitCode> RunAsync(string model, CliSession session)
-    {
-        using var daemon = await session.ConnectAsync();
-        var reply = await daemon.Client.WithdrawAsync(
-            new WithdrawRequest { Model = model }, daemon.Unary());
-        session.Print("withdraw", json =>
-        {
-            json.WriteString("name", reply.Name);
-            json.WriteString("revision", reply.Revision);
-            json.WriteNumber("other_curators", reply.Others);
-        }, text => text.Line(reply.Others > 0
+    private static void WriteText(TextOutput text, WithdrawReply reply) =>
+        text.Line(reply.Others > 0
             ? $"{reply.Name}@{reply.Revision} stays in the catalogue: {Plural.Format(reply.Others, "other curator")} " +
                 "also added it"
             : $"{reply.Name}@{reply.Revision} is withdrawn: existing copies are kept, but no new ones are made. " +
                 "Holders can free the space with `weightswarm unshare " +
-                $"{ShellQuoting.Quote($"{reply.Name}@{reply.Revision}")} --now`"));
-        return ExitCode.Ok;
-    }
+                $"{ShellQuoting.Quote($"{reply.Name}@{reply.Revision}")} --now`");
 }

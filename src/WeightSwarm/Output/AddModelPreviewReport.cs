@@ -10,8 +10,7 @@ internal static class AddModelPreviewReport
     /// <summary>Prints the preview and returns the exit code of the first problem.</summary>
     public static ExitCode Print(CliSession session, PreviewReply preview)
     {
-        session.Print(
-            "add-preview", json => json.WriteObjects("models", preview.Models, Write), text => Write(text, preview));
+        session.Print(preview, text => Write(text, preview));
         return preview.Models.FirstOrDefault(model => model.Problem is not null) is { } bad
             ? (ExitCode)bad.Problem.ExitCode
             : ExitCode.Ok;
@@ -50,25 +49,5 @@ internal static class AddModelPreviewReport
             : model.Name.Length == 0 ? $"This seems to be {model.Alike}, which is already in the catalogue"
             : model.Alike.Length > 0 ? $"{name}: seems to be {model.Alike}, which is already in the catalogue"
             : $"{name}: new to the catalogue";
-    }
-
-    private static void Write(Utf8JsonWriter json, PreviewInfo model)
-    {
-        json.WriteString("path", model.Path);
-        json.WriteOptional("name", model.Name);
-        json.WriteOptional("revision", model.Revision);
-        json.WriteOptional("licence", model.Licence);
-        json.WriteNumber("files", model.Files);
-        json.WriteNumber("bytes", model.Bytes);
-        json.WriteBoolean("held", model.Held);
-        json.WriteOptional("alike", model.Alike);
-        json.WriteObjects("left_out", model.LeftOut, (item, left) =>
-        {
-            item.WriteString("path", left.Path);
-            item.WriteString("reason", left.Reason);
-        });
-        json.WriteStrings("notes", model.Notes);
-        ModelDependencyFormatter.Write(json, model.Needed);
-        json.WriteOptional("problem", model.Problem?.Message ?? "");
     }
 }

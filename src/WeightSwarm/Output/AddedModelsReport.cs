@@ -6,34 +6,17 @@ namespace WeightSwarm.Cli.Output;
 internal static class AddedModelsReport
 {
     /// <summary>Prints the added models. In JSON, one is the top-level object; several form a "models" list.</summary>
-    public static ExitCode Print(CliSession session, IReadOnlyList<AddResult> results)
-    {
-        session.Print("add",
-            json =>
-            {
-                if (results is [var only]) Write(json, only);
-                else json.WriteObjects("models", results, Write);
-            },
-            text => WriteAll(text, results));
-        return ExitCode.Ok;
-    }
+    public static ExitCode Print(CliSession session, IReadOnlyList<AddResult> results) => session.Print(
+        results is [var only] ? only : new AddOutput { Models = { results } }, text => WriteAll(text, results));
 
     /// <summary>Prints the models that <c>adopt</c> shared. The JSON output also lists those that it skipped.</summary>
     public static void PrintAdopted(
-        CliSession session, IReadOnlyList<AddResult> results, IReadOnlyList<DiscoveredModelRow> skipped) =>
-            session.Print(
-        "adopt",
-        json =>
-        {
-            json.WriteObjects("models", results, Write);
-            json.WriteObjects("skipped", skipped, (item, row) =>
-            {
-                item.WriteOptional("name", row.Model.Name);
-                item.WriteString("path", row.Model.Path);
-                item.WriteString("reason", row.PrivateReason);
-            });
-        },
-        text => WriteAll(text, results));
+        CliSession session, IReadOnlyList<AddResult> results, IReadOnlyList<DiscoveredModelRow> skipped)
+    {
+        var models = skipped.Select(
+            row => new SkippedModel { Name = row.Model.Name, Path = row.Model.Path, Reason = row.PrivateReason });
+        session.Print(new AdoptOutput { Models = { results }, Skipped = { models } }, text => WriteAll(text, results));
+    }
 
     private static void WriteAll(TextOutput text, IReadOnlyList<AddResult> results)
     {
@@ -43,20 +26,6 @@ internal static class AddedModelsReport
             .DistinctBy(needed => needed.Model))
             text.Line($"It also needs {ModelDependencyFormatter.FormatName(needed)}: " +
                 $"{ModelDependencyFormatter.FormatRemedy(needed)}");
-    }
-
-    private static void Write(Utf8JsonWriter json, AddResult result)
-    {
-        ModelJsonFields.WriteObject(json, result.Model);
-        json.WriteWeightMetadata(result.Facts);
-        json.WriteBoolean("existing", result.Existing);
-        json.WriteBoolean("held", result.Held);
-        json.WriteBoolean("proposed", result.Proposed);
-        json.WriteBoolean("preserved", result.Preserved);
-        json.WriteNumber("holders", result.Holders);
-        SpaceShortfallReport.WriteField(json, result.SpaceNeededBytes);
-        json.WriteStrings("notes", result.Notes);
-        ModelDependencyFormatter.Write(json, result.Needed);
     }
 
     private static void Write(TextOutput text, AddResult result)

@@ -5,22 +5,6 @@ namespace WeightSwarm.Cli.Output;
 /// <summary>Prints the local models that this node has submitted, or could submit, to the catalogue.</summary>
 internal static class CatalogueSubmissionReport
 {
-    public static void WriteFields(Utf8JsonWriter writer, OffersReply reply)
-    {
-        writer.WriteObjects("models", reply.Models, (json, model) =>
-        {
-            json.WriteString("name", model.Name);
-            json.WriteString("revision", model.Revision);
-            json.WriteString("info_hash_v2", model.InfoHashV2);
-            json.WriteNumber("bytes", model.Bytes);
-            json.WriteNumber("slices", model.Slices);
-            json.WriteNumber("slices_held", model.SlicesHeld);
-            json.WriteString("state", model.State);
-            json.WriteOptional("restriction", model.Restriction);
-        });
-        writer.WriteBoolean("caught_up", reply.CaughtUp);
-    }
-
     public static void WriteTable(TextOutput text, IEnumerable<OfferInfo> models)
     {
         var table = new Table(">#", "MODEL", "?REVISION", ">SIZE", "HERE", "STATE");

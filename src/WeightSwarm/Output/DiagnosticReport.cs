@@ -45,20 +45,6 @@ internal static class DiagnosticReport
         return adjusted;
     }
 
-    public static void WriteFields(Utf8JsonWriter writer, IEnumerable<TroubleInfo> diagnostics) =>
-        writer.WriteObjects("troubles", diagnostics, (item, diagnostic) =>
-        {
-            item.WriteString("name", diagnostic.Name);
-            item.WriteString("gravity", diagnostic.Gravity);
-            item.WriteOptional("about", diagnostic.About);
-            item.WriteString("text", diagnostic.Text);
-            item.WriteOptional("remedy", diagnostic.Remedy);
-            item.WriteOptional("command", diagnostic.Command);
-            item.WriteTime("since", diagnostic.SinceMs);
-            item.WriteOptional("brief", diagnostic.Brief);
-            if (diagnostic.NextStep) item.WriteBoolean("next_step", true);
-        });
-
     /// <summary>
     /// Writes the problems that need attention and their remedies, numbered if there are several. Unless
     /// <paramref name="now"/> is null, also writes each diagnostic's identifier and when it was seen.

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using WeightSwarm.Node.Import.Adopt;
+using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
 
@@ -8,8 +9,10 @@ internal static class DiscoveredModelsReport
     public static ExitCode Print(
         CliSession session, LocalModelSearchResult search, ImmutableArray<DiscoveredModelRow> rows)
     {
-        session.Print("adopt-scan", json => Write(json, search, rows), text => Write(text, search, rows));
-        return ExitCode.Ok;
+        var folders = search.Stores.Select(searched =>
+            new ScannedFolder { Tool = searched.Store.Tool, Path = searched.Store.Path, Problem = searched.Problem });
+        var output = new AdoptScanOutput { Models = { rows.Select(ToMessage) }, LookedIn = { folders } };
+        return session.Print(output, text => Write(text, search, rows));
     }
 
     /// <summary>Writes a table of models numbered from 1.</summary>
@@ -59,38 +62,25 @@ internal static class DiscoveredModelsReport
         return table;
     }
 
-    private static void Write(
-        Utf8JsonWriter json, LocalModelSearchResult search, ImmutableArray<DiscoveredModelRow> rows)
+    private static ScannedModel ToMessage(DiscoveredModelRow row) => new()
     {
-        json.WriteObjects("models", rows, Write);
-        json.WriteObjects("looked_in", search.Stores, (item, searched) =>
-        {
-            item.WriteString("tool", searched.Store.Tool);
-            item.WriteString("path", searched.Store.Path);
-            item.WriteOptional("problem", searched.Problem);
-        });
-    }
-
-    private static void Write(Utf8JsonWriter json, DiscoveredModelRow row)
-    {
-        var (model, status) = row;
-        json.WriteOptional("name", model.Name);
-        json.WriteOptional("revision", model.Revision);
-        json.WriteOptional("licence", model.Licence);
-        json.WriteString("tool", model.Store.Tool);
-        json.WriteString("path", model.Path);
-        json.WriteNumber("files", model.Files.Length);
-        json.WriteNumber("bytes", model.Bytes);
-        json.WriteBoolean("has_weights", model.HasWeights);
-        json.WriteStrings("missing", model.Missing);
-        json.WriteOptional("problem", model.Problem);
-        json.WriteString("standing", status.Standing);
-        json.WriteNumber("copies", status.Copies);
-        json.WriteOptional("target_copies", status.TargetCopies);
-        json.WriteOptional("catalogued_as", status.Model.Length == 0 ? "" : $"{status.Model}@{status.Revision}");
-        json.WriteBoolean("is_part", status.IsPart);
-        json.WriteBoolean("is_too_small", status.IsTooSmall);
-        json.WriteOptional("unreadable", status.Unreadable);
-        json.WriteOptional("private_reason", row.PrivateReason);
-    }
+        Name = row.Model.Name,
+        Revision = row.Model.Revision,
+        Licence = row.Model.Licence,
+        Tool = row.Model.Store.Tool,
+        Path = row.Model.Path,
+        Files = row.Model.Files.Length,
+        Bytes = row.Model.Bytes,
+        HasWeights = row.Model.HasWeights,
+        Missing = { row.Model.Missing },
+        Problem = row.Model.Problem,
+        Standing = row.Status.Standing,
+        Copies = row.Status.Copies,
+        TargetCopies = row.Status.TargetCopies,
+        CataloguedAs = row.Status.Model.Length == 0 ? "" : $"{row.Status.Model}@{row.Status.Revision}",
+        IsPart = row.Status.IsPart,
+        IsTooSmall = row.Status.IsTooSmall,
+        Unreadable = row.Status.Unreadable,
+        PrivateReason = row.PrivateReason,
+    };
 }

@@ -12,6 +12,9 @@ internal static class DisplayFormatter
 
     public static string OrDash(string text) => text.Length == 0 ? "-" : text;
 
+    /// <summary>Names the source of a rule or recipient. Commands cannot remove those from the configuration.</summary>
+    public static string FormatSource(bool isConfigured) => isConfigured ? "configuration" : "command";
+
     /// <summary>Formats Unix milliseconds as ISO 8601 in UTC.</summary>
     public static string FormatIsoTime(ulong unixMs) =>
         DateTimeOffset.FromUnixTimeMilliseconds((long)unixMs)

@@ -2,33 +2,11 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>Prints the proof that a model's files match a git commit, as text and JSON.</summary>
+/// <summary>Prints the proof that a model's files match a git commit.</summary>
 internal static class GitCommitProofReport
 {
-    /// <summary>
-    /// Writes the JSON object "proof", which reports that a model's files match its Git commit; null if that is not
-    /// proven.
-    /// </summary>
-    public static void WriteObject(Utf8JsonWriter json, ProofInfo? proof) =>
-        json.WriteObject("proof", proof is { Problem.Length: 0 } ? proof : null, WriteFields);
-
-    private static void WriteFields(Utf8JsonWriter json, ProofInfo proof)
-    {
-        json.WriteString("commit", proof.Commit);
-        json.WriteString("title", proof.Title);
-        json.WriteString("author", proof.Author);
-        json.WriteTime("authored_at", proof.AuthoredMs);
-        json.WriteString("committer", proof.Committer);
-        json.WriteTime("committed_at", proof.CommittedMs);
-        json.WriteBoolean("signed", proof.Signed);
-        json.WriteNumber("parents", proof.Parents);
-        json.WriteNumber("files", proof.Files);
-        json.WriteNumber("bytes", proof.Bytes);
-        json.WriteNumber("files_by_sha256", proof.FilesBySha256);
-        json.WriteNumber("bytes_by_sha256", proof.BytesBySha256);
-        json.WriteNumber("files_compared", proof.FilesCompared);
-        json.WriteNumber("bytes_compared", proof.BytesCompared);
-    }
+    /// <summary>Returns the proof, or null if it does not prove that the files match the commit.</summary>
+    public static ProofInfo? GetIfValid(ProofInfo? proof) => proof is { Problem.Length: 0 } ? proof : null;
 
     /// <summary>Writes the commit, the files it covers, and how to confirm it independently.</summary>
     public static void Write(TextOutput text, ModelInfo model, ProofInfo proof)

@@ -7,20 +7,6 @@ internal static class LastReadTimesReport
 {
     private const int MaxShown = 10;
 
-    public static void WriteFields(Utf8JsonWriter json, IReadOnlyCollection<ModelReadInfo> reads)
-    {
-        json.WriteTime("oldest_read_at", FindOldest(reads)?.ReadMs ?? 0);
-        json.WriteObjects("reads", reads, (item, read) =>
-        {
-            item.WriteString("name", read.Name);
-            item.WriteString("revision", read.Revision);
-            item.WriteString("info_hash_v2", read.InfoHashV2);
-            item.WriteNumber("slices", read.Slices);
-            item.WriteNumber("slices_doubted", read.SlicesDoubted);
-            item.WriteTime("last_read_at", read.ReadMs);
-        });
-    }
-
     /// <summary>Writes one line per model, least recently read first.</summary>
     public static void WriteText(TextOutput text, IReadOnlyCollection<ModelReadInfo> reads, DateTimeOffset now)
     {
@@ -40,7 +26,4 @@ internal static class LastReadTimesReport
             : $"; {Plural.Format(read.SlicesDoubted, "part")} possibly damaged, being re-verified and repaired";
         return DisplayFormatter.FormatAge(read.ReadMs, now) + suspect;
     }
-
-    private static ModelReadInfo? FindOldest(IEnumerable<ModelReadInfo> reads) =>
-        reads.Where(read => read.ReadMs > 0).MinBy(read => read.ReadMs);
 }

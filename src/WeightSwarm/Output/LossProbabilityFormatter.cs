@@ -34,21 +34,6 @@ internal static class LossProbabilityFormatter
         : $"The chance of loss assumes that {lifetime.Words}, that nodes leave independently of each other, and that " +
             "new members join about as often.";
 
-    /// <summary>Writes the assumed node lifetime as JSON, or nothing if the daemon did not report it.</summary>
-    public static void WriteLifetime(Utf8JsonWriter json, LifetimeInfo? lifetime)
-    {
-        if (lifetime is null) return;
-        json.WriteStartObject("lifetime");
-        if (lifetime.Days > 0) json.WriteNumber("days", lifetime.Days);
-        else json.WriteNull("days");
-        json.WriteBoolean("measured", lifetime.Measured);
-        json.WriteNumber("nodes", lifetime.Nodes);
-        json.WriteNumber("departed", lifetime.Departed);
-        json.WriteNumber("observed_days", lifetime.ObservedDays);
-        json.WriteString("words", lifetime.Words);
-        json.WriteEndObject();
-    }
-
     private static double RoundToTwoDigits(double number)
     {
         var unit = Math.Pow(10, Math.Max(0, Math.Floor(Math.Log10(number)) - 1));

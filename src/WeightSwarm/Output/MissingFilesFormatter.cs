@@ -27,13 +27,6 @@ internal static class MissingFilesFormatter
 
     private const int MaxListed = 3;
 
-    /// <summary>Writes the JSON fields "incomplete" and "missing" (the file names, where known).</summary>
-    public static void Write(Utf8JsonWriter writer, MissingFiles? missing)
-    {
-        writer.WriteBoolean("incomplete", missing is not null);
-        writer.WriteStrings("missing", missing?.Paths ?? []);
-    }
-
     /// <summary>Appends "incomplete" to a model's state or risk level if it has missing files.</summary>
     public static string AppendLabel(string state, MissingFiles? missing) =>
         missing is null ? state : $"{state}, {IncompleteLabel}";

@@ -9,14 +9,6 @@ internal static class ModelDependencyFormatter
     /// <summary>Whether the network has lost the dependency or never had it, and is not fetching it.</summary>
     public static bool IsMissing(NeededInfo needed) => needed.State is "none" or "lost";
 
-    public static void Write(Utf8JsonWriter writer, IEnumerable<NeededInfo> needed) =>
-        writer.WriteObjects("needed", needed, (item, model) =>
-        {
-            item.WriteString("name", model.Model);
-            item.WriteStrings("parts", model.Parts);
-            item.WriteString("state", model.State);
-        });
-
     /// <summary>Formats a dependency's name and roles, such as "ORG/MODEL (base model, tokenizer)".</summary>
     public static string FormatName(NeededInfo needed) =>
         $"{needed.Model} ({string.Join(", ", needed.Parts.Select(part => part.Replace('-', ' ')))})";

@@ -5,9 +5,9 @@ namespace WeightSwarm.Cli.Output;
 /// <summary>The technical details that <c>status --wide</c> adds.</summary>
 internal static class NodeDetailsPrinter
 {
-    public static void Write(TextOutput text, StatusReply reply, TimeProvider clock)
+    public static void Write(TextOutput text, StatusReply reply)
     {
-        var now = clock.GetUtcNow();
+        var now = text.Now;
         text.Field("Node", reply.NodeId);
         text.Field("Daemon", $"version {reply.Version}, started {DisplayFormatter.FormatAge(reply.StartedMs, now)}");
         text.Field("State in", reply.StateFolder);
@@ -31,7 +31,7 @@ internal static class NodeDetailsPrinter
         if (reply.Audits is { } audits)
             text.Field("Audits", $"{audits.CopiesPassed} passed, {audits.CopiesFailed} failed, {audits.CopiesSlow} " +
                 "slow (recent audits of other nodes' copies)");
-        if (reply.Limits is { } limits) text.Field("Limits", BandwidthLimitsReport.Format(limits, clock));
+        if (reply.Limits is { } limits) text.Field("Limits", BandwidthLimitsReport.Format(limits, text.Clock));
         LastReadTimesReport.WriteText(text, reply.Reads, now);
         text.Line();
         DonatedFolderReport.WriteText(text, reply.Donations);

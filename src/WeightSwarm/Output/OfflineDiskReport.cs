@@ -9,14 +9,13 @@ internal static class OfflineDiskReport
     public static void Print(
         CliSession session, IReadOnlyList<ModelCompletenessReport> models, bool verified, IEnumerable<string> warnings)
     {
-        session.Print("ls-disks",
-            json =>
-            {
-                json.WriteBoolean("verified", verified);
-                json.WriteObjects("models", models, (item, model) => WriteJson(item, model, verified));
-                json.WriteStrings("warnings", warnings);
-            },
-            text => WriteText(text, models, verified, session.IsWide));
+        var output = new ListDisksOutput
+        {
+            Verified = verified,
+            Models = { models.Select(model => ToMessage(model, verified)) },
+            Warnings = { warnings },
+        };
+        session.Print(output, text => WriteText(text, models, verified));
         foreach (var model in models.Where(model => model.Problem.Length > 0))
             session.PrintHint(
                 $"{model.Folders[0]}: {model.Problem}. Try another disk that stores part of this model: each has the " +
@@ -48,8 +47,7 @@ internal static class OfflineDiskReport
         _ => verified ? "complete" : "unchecked",
     };
 
-    private static void WriteText(
-        TextOutput text, IReadOnlyList<ModelCompletenessReport> models, bool verified, bool isWide)
+    private static void WriteText(TextOutput text, IReadOnlyList<ModelCompletenessReport> models, bool verified)
     {
         if (models.Count == 0)
         {
@@ -63,7 +61,7 @@ internal static class OfflineDiskReport
                 DisplayFormatter.Abbreviate(model.Id),
                 FormatSize(model.Entry?.Bytes), FormatSize(model.PresentBytes), GetState(model, verified));
         text.Table(table);
-        foreach (var model in isWide ? models : [])
+        foreach (var model in text.IsWide ? models : [])
         {
             text.Line();
             text.Line($"{model.Entry?.Model ?? model.Id}:");
@@ -74,27 +72,24 @@ internal static class OfflineDiskReport
 
     private static string FormatSize(long? bytes) => bytes is null ? "-" : ByteSize.FormatCompact((ulong)bytes);
 
-    private static void WriteJson(Utf8JsonWriter json, ModelCompletenessReport model, bool verified)
+    private static ModelOnDisks ToMessage(ModelCompletenessReport model, bool verified)
     {
-        json.WriteString("name", model.Entry?.Model);
-        json.WriteString("revision", model.Entry?.Revision);
-        json.WriteString("info_hash_v2", model.Id);
-        json.WriteOptional("licence", model.Entry?.Licence ?? "");
-        json.WriteOptional("source", model.Entry?.Source ?? "");
-        json.WriteOptional("origin", model.Entry?.Origin ?? "");
-        json.WriteNullable("bytes", model.Entry?.Bytes);
-        json.WriteNullable("bytes_found", model.PresentBytes);
-        json.WriteString("state", GetState(model, verified));
-        json.WriteOptional("problem", model.Problem);
-        json.WriteStrings("folders", model.Folders);
-        if (model.Missing is null) json.WriteNull("missing_ranges");
-        else json.WriteObjects("missing_ranges", model.Missing, WriteRange);
-    }
-
-    private static void WriteRange(Utf8JsonWriter json, MissingFileRange range)
-    {
-        json.WriteString("path", range.Path);
-        json.WriteNumber("offset", range.Offset);
-        json.WriteNumber("bytes", range.Bytes);
+        var message = new ModelOnDisks
+        {
+            Name = model.Entry?.Model ?? "",
+            Revision = model.Entry?.Revision ?? "",
+            InfoHashV2 = model.Id,
+            Licence = model.Entry?.Licence ?? "",
+            Source = model.Entry?.Source ?? "",
+            Origin = model.Entry?.Origin ?? "",
+            State = GetState(model, verified),
+            Problem = model.Problem,
+            Folders = { model.Folders },
+        };
+        if (model.Entry is { } entry) message.Bytes = entry.Bytes;
+        if (model.PresentBytes is { } found) message.BytesFound = found;
+        message.MissingRanges.Add((model.Missing ?? []).Select(
+            range => new MissingBytes { Path = range.Path, Offset = range.Offset, Bytes = range.Bytes }));
+        return message;
     }
 }

@@ -20,36 +20,26 @@ internal static class RemoteAccessReport
         };
     }
 
+    public static string GetLocalUrl(uint port) => FormattableString.Invariant($"http://127.0.0.1:{port}");
+
     public static void Print(CliSession session, DashboardReply reply)
     {
-        var local = FormattableString.Invariant($"http://127.0.0.1:{reply.Port}");
-        session.Print("dashboard",
-            json =>
-            {
-                json.WriteString("local_url", local);
-                json.WriteOptional("listen", reply.Listen);
-                json.WriteOptional("url", reply.Url);
-                json.WriteBoolean("has_password", reply.HasPassword);
-                json.WriteBoolean("has_token", reply.HasToken);
-                json.WriteNumber("sessions", reply.Sessions);
-            },
-            text =>
-            {
-                text.Field("local", local);
-                text.Field("remote", reply.Listen.Length == 0 ? "off" : !reply.HasPassword ? "closed"
-                    : $"{reply.Url} (listening on {reply.Listen})".TrimStart());
-                text.Field("password", (reply.HasPassword ? "set" : "none")
-                    + (reply.PasswordFile.Length > 0 ? $", from {reply.PasswordFile}" : ""));
-                text.Field("token", reply.HasToken ? "set" : "none");
-                text.Field("signed in", Plural.Format(reply.Sessions, "browser"));
-            });
+        session.Print(reply, text =>
+        {
+            text.Field("local", GetLocalUrl(reply.Port));
+            text.Field("remote", reply.Listen.Length == 0 ? "off" : !reply.HasPassword ? "closed"
+                : $"{reply.Url} (listening on {reply.Listen})".TrimStart());
+            text.Field("password", (reply.HasPassword ? "set" : "none")
+                + (reply.PasswordFile.Length > 0 ? $", from {reply.PasswordFile}" : ""));
+            text.Field("token", reply.HasToken ? "set" : "none");
+            text.Field("signed in", Plural.Format(reply.Sessions, "browser"));
+        });
         PrintNextSteps(session, reply);
     }
 
     public static void PrintToken(CliSession session, DashboardReply reply)
     {
-        session.Print(
-            "dashboard-token", json => json.WriteString("token", reply.Token), text => text.Unwrapped(reply.Token));
+        session.Print(new DashboardTokenOutput { Token = reply.Token }, text => text.Unwrapped(reply.Token));
         session.PrintHint(
             $"Send this as a bearer token to {reply.Url}/metrics. It gives read-only access, and is not shown again.");
         PrintNextSteps(session, reply);

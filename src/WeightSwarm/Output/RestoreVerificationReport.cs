@@ -10,24 +10,19 @@ internal static class RestoreVerificationReport
     /// <summary>Prints the result and returns success only if every file is intact.</summary>
     public static ExitCode Print(CliSession session, RestoreResult result)
     {
-        session.Print("restore-verify",
-            json =>
-            {
-                ModelJsonFields.WriteObject(json, result.Model);
-                json.WriteString("folder", result.Folder);
-                json.WriteObjects("files", result.Verdicts, (item, file) =>
-                {
-                    item.WriteString("path", file.Path);
-                    item.WriteNumber("bytes", file.Bytes);
-                    item.WriteString("state", file.State);
-                    item.WriteOptional("detail", file.Detail);
-                });
-                json.WriteStartObject("summary");
-                foreach (var state in _states) json.WriteNumber(state.Replace('-', '_'), CountFiles(result, state));
-                json.WriteEndObject();
-                GitCommitProofReport.WriteObject(json, result.Proof);
-            },
-            text => WriteText(text, result));
+        var output = new RestoreVerifyOutput
+        {
+            Model = result.Model,
+            Folder = result.Folder,
+            Files = { result.Verdicts },
+            Intact = CountFiles(result, "intact"),
+            Corrupt = CountFiles(result, "corrupt"),
+            Missing = CountFiles(result, "missing"),
+            WrongSize = CountFiles(result, "wrong-size"),
+            Unreadable = CountFiles(result, "unreadable"),
+            Proof = GitCommitProofReport.GetIfValid(result.Proof),
+        };
+        session.Print(output, text => WriteText(text, result));
         return result.Verdicts.All(file => file.State == "intact") ? ExitCode.Ok : ExitCode.VerificationFailed;
     }
 

@@ -6,7 +6,7 @@ namespace WeightSwarm.Cli.Output;
 internal static class SettingsReport
 {
     public static void Print(CliSession session, SettingsReply reply, bool isRunning) => session.Print(
-        "config", json => WriteFields(json, reply, isRunning), text =>
+        new ConfigOutput { Settings = reply, Running = isRunning }, text =>
         {
             text.Line($"Configuration file: {FormatFile(reply)}");
             if (!isRunning) text.Line("These are the settings that a daemon would start with, not a running daemon's.");
@@ -30,14 +30,15 @@ internal static class SettingsReport
     {
         var isNewer = running is not null && read.HasFile
             && new DateTimeOffset(File.GetLastWriteTimeUtc(read.File)).ToUnixTimeMilliseconds() > (long)running.ReadMs;
-        session.Print("config-check", json =>
+        var output = new ConfigCheckOutput
         {
-            json.WriteOptional("file", read.File);
-            json.WriteBoolean("exists", read.HasFile);
-            WriteFaults(json, "errors", read.Faults);
-            json.WriteBoolean("reload_needed", isNewer);
-            WriteFaults(json, "errors_of_last_reload", running?.Faults ?? []);
-        }, text =>
+            File = read.File,
+            Exists = read.HasFile,
+            Errors = { read.Faults },
+            ReloadNeeded = isNewer,
+            ErrorsOfLastReload = { running?.Faults ?? [] },
+        };
+        session.Print(output, text =>
         {
             foreach (var fault in read.Faults) text.Line(FormatFault(fault));
             if (read.Faults.Count == 0) text.Line($"{FormatFile(read)}: no errors");
@@ -58,7 +59,7 @@ internal static class SettingsReport
 
     /// <summary>Confirms a reload and lists the settings that need a restart.</summary>
     public static void PrintReload(CliSession session, SettingsReply reply) => session.Print(
-        "config", json => WriteFields(json, reply, isRunning: true), text =>
+        new ConfigOutput { Settings = reply, Running = true }, text =>
         {
             text.Line($"Reloaded the settings. Configuration file: {FormatFile(reply)}");
             WritePendingRestart(text, reply);
@@ -84,40 +85,4 @@ internal static class SettingsReport
         { Overruled: { } overruled } => $"{setting.Place}; overrides {overruled.Value} ({overruled.Place})",
         _ => setting.Place,
     };
-
-    private static void WriteFields(Utf8JsonWriter json, SettingsReply reply, bool isRunning)
-    {
-        json.WriteOptional("file", reply.File);
-        json.WriteBoolean("exists", reply.HasFile);
-        json.WriteBoolean("running", isRunning);
-        json.WriteTime("read_at", reply.ReadMs);
-        json.WriteObjects("settings", reply.Settings, (item, setting) =>
-        {
-            item.WriteString("name", setting.Name);
-            item.WriteOptional("item", setting.Item);
-            item.WriteOptional("value", setting.Value);
-            item.WriteString("source", setting.Source);
-            item.WriteString("place", setting.Place);
-            item.WriteObject("after_restart", setting.Restart, WriteSourcedValue);
-            item.WriteObject("overruled", setting.Overruled, WriteSourcedValue);
-            item.WriteOptional("problem", setting.Problem);
-        });
-        WriteFaults(json, "errors", reply.Faults);
-    }
-
-    private static void WriteSourcedValue(Utf8JsonWriter json, SettingWritten written)
-    {
-        json.WriteOptional("value", written.Value);
-        json.WriteString("place", written.Place);
-    }
-
-    private static void WriteFaults(Utf8JsonWriter json, string name, IEnumerable<SettingFaultInfo> faults) =>
-        json.WriteObjects(name, faults, (item, fault) =>
-        {
-            item.WriteString("place", fault.Place);
-            item.WriteOptional("line", fault.Line);
-            item.WriteOptional("setting", fault.Setting);
-            item.WriteOptional("value", fault.Value);
-            item.WriteString("message", fault.Message);
-        });
 }

@@ -3,11 +3,6 @@ namespace WeightSwarm.Cli.Output;
 /// <summary>Prints how much more donated space the network needs, if any, for <c>add</c> and <c>health</c>.</summary>
 internal static class SpaceShortfallReport
 {
-    public static void WriteField(Utf8JsonWriter json, ulong bytes)
-    {
-        if (bytes > 0) json.WriteNumber("space_needed_bytes", bytes);
-    }
-
     public static void WriteText(TextOutput text, ulong bytes)
     {
         if (bytes > 0)

@@ -11,8 +11,7 @@ internal static class StatusSummaryPrinter
     // Lower rates are just gossip traffic.
     private const ulong MinBytesPerSecond = 10_000;
 
-    public static void Write(
-        TextOutput text, StatusReply reply, IReadOnlyCollection<TroubleInfo> diagnostics, TimeProvider clock)
+    public static void Write(TextOutput text, StatusReply reply, IReadOnlyCollection<TroubleInfo> diagnostics)
     {
         DiagnosticReport.WriteSummary(text, diagnostics);
         DiagnosticReport.WriteActionable(text, diagnostics, now: null);
@@ -22,7 +21,7 @@ internal static class StatusSummaryPrinter
         text.Line();
         text.Field("Your disk", FormatDisk(reply));
         text.Field("Now", FormatActivity(reply, diagnostics));
-        foreach (var fetch in reply.Fetches.Take(MaxFetches)) text.Field("Fetching", FormatFetch(fetch, clock));
+        foreach (var fetch in reply.Fetches.Take(MaxFetches)) text.Field("Fetching", FormatFetch(fetch, text.Clock));
         if (reply.Fetches.Count > MaxFetches)
             text.Field("Fetching", $"{reply.Fetches.Count - MaxFetches} more: `weightswarm plan` lists them");
         if (reply.Limits?.Monthly is { } month) text.Field("This month", TrafficFormatter.FormatMonth(month));

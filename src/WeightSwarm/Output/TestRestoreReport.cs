@@ -5,17 +5,6 @@ namespace WeightSwarm.Cli.Output;
 /// <summary>Formats a test restore for <c>restore --drill</c> and <c>health</c>.</summary>
 internal static class TestRestoreReport
 {
-    public static void WriteObject(Utf8JsonWriter json, string name, DrillInfo drill)
-    {
-        json.WriteStartObject(name);
-        json.WriteTime("at", drill.AtMs);
-        json.WriteNumber("seconds", drill.Milliseconds / 1000m);
-        json.WriteNumber("bytes", drill.Bytes);
-        json.WriteBoolean("ok", drill.Ok);
-        json.WriteString("outcome", drill.Outcome);
-        json.WriteEndObject();
-    }
-
     /// <summary>Returns "ok in 12.3 s", or the reason for the failure.</summary>
     public static string Format(DrillInfo drill)
     {

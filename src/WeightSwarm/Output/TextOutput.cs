@@ -1,4 +1,5 @@
 using Spectre.Console;
+using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Cli.Output;
 
@@ -6,7 +7,7 @@ namespace WeightSwarm.Cli.Output;
 /// Writes human-readable lines and tables that fit the terminal, with optional colour. <c>width</c> is the number of
 /// characters per line; <see cref="int.MaxValue"/> disables wrapping.
 /// </summary>
-internal sealed class TextOutput(TextWriter destination, bool colour, int width = int.MaxValue)
+internal sealed class TextOutput(TextWriter destination, TimeProvider clock, bool colour, int width = int.MaxValue)
 {
     private const string Indent = "  ";
 
@@ -17,6 +18,11 @@ internal sealed class TextOutput(TextWriter destination, bool colour, int width 
 
     // Used only for coloured text: creating the console takes longer than printing a page.
     private IAnsiConsole Coloured => field ??= CreateColourConsole(destination);
+
+    /// <summary>The clock for ages and local times in the output.</summary>
+    public TimeProvider Clock => clock;
+
+    public DateTimeOffset Now => clock.GetUtcNow();
 
     /// <summary>Whether tables show all columns regardless of the terminal width.</summary>
     public bool IsWide { get; init; }

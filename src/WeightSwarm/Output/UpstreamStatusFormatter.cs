@@ -20,15 +20,4 @@ internal static class UpstreamStatusFormatter
 
     /// <summary>Formats the model's status at its download origin for a table cell; a dash if unknown.</summary>
     public static string FormatState(ModelHealth model) => model.Origin?.State.Replace('-', ' ') ?? "-";
-
-    public static void Write(Utf8JsonWriter json, OriginInfo origin)
-    {
-        json.WriteString("state", origin.State);
-        json.WriteString("host", origin.Host);
-        json.WriteOptional("detail", origin.Detail);
-        json.WriteTime("since", origin.SinceMs);
-        json.WriteTime("looked_at", origin.LookedMs);
-        json.WriteNumber("seen_by", origin.SeenBy);
-        json.WriteNumber("extra_copies", origin.ExtraCopies);
-    }
 }

@@ -5,33 +5,6 @@ namespace WeightSwarm.Cli.Output;
 /// <summary>Prints the metadata of a model's weights.</summary>
 internal static class WeightMetadataPrinter
 {
-    /// <summary>
-    /// Writes the weight metadata as the JSON field "facts", which is null if the files were not inspected. If unknown,
-    /// "parameters" and a data type's "bytes" are 0, and "architecture" is null.
-    /// </summary>
-    public static void WriteWeightMetadata(this Utf8JsonWriter writer, ModelFactsInfo? facts) =>
-        writer.WriteObject("facts", facts, WriteFields);
-
-    private static void WriteFields(Utf8JsonWriter writer, ModelFactsInfo facts)
-    {
-        writer.WriteNumber("parameters", facts.Parameters);
-        writer.WriteObjects("dtypes", facts.Dtypes, (item, dtype) =>
-        {
-            item.WriteString("dtype", dtype.Dtype);
-            item.WriteNumber("parameters", dtype.Parameters);
-            item.WriteNumber("bytes", dtype.Bytes);
-        });
-        writer.WriteOptional("architecture", facts.Architecture);
-        writer.WriteStartObject("shards");
-        writer.WriteNumber("present", facts.ShardsPresent);
-        writer.WriteNumber("expected", facts.ShardsExpected);
-        writer.WriteStrings("missing", facts.MissingShards);
-        writer.WriteEndObject();
-        writer.WriteStrings("hazards", facts.Hazards);
-        writer.WriteNumber("broken_files", facts.BrokenFiles);
-        writer.WriteStrings("made_from", facts.MadeFrom);
-    }
-
     /// <summary>Writes the metadata as text, or nothing if the files were not inspected.</summary>
     public static void WriteWeightMetadata(this TextOutput text, ModelFactsInfo? facts)
     {

@@ -5,51 +5,7 @@ namespace WeightSwarm.Cli.Output;
 /// <summary>Prints the result of <c>plan --what-if</c>.</summary>
 internal static class WhatIfPlanPrinter
 {
-    public static void Print(CliSession session, WhatIfReply reply) => session.Print(
-        "plan-what-if", json => WriteJson(json, reply), text => WriteText(text, reply));
-
-    private static void WriteJson(Utf8JsonWriter json, WhatIfReply reply)
-    {
-        json.WriteString("assumption", reply.Assumption);
-        json.WriteNumber("draws", reply.Draws);
-        json.WriteNumber("seed", reply.Seed);
-        json.WriteNumber("nodes_gone", reply.NodesGone);
-        json.WriteNumber("nodes", reply.Nodes);
-        json.WriteObjects("models", reply.Models, (item, model) =>
-        {
-            item.WriteString("name", model.Name);
-            item.WriteString("revision", model.Revision);
-            item.WriteString("info_hash_v2", model.InfoHashV2);
-            item.WriteNumber("copies_now", model.CopiesNow);
-            if (model.HasDrawsLost) item.WriteNumber("draws_lost", model.DrawsLost);
-            item.WriteObject("median", model.Median, WriteOutcome);
-            item.WriteObject("worst", model.Worst, WriteOutcome);
-        });
-        json.WriteObject("median", reply.Median, WriteTotals);
-        json.WriteObject("worst", reply.Worst, WriteTotals);
-    }
-
-    private static void WriteOutcome(Utf8JsonWriter json, WhatIfOutcome outcome)
-    {
-        json.WriteNumber("target_copies", outcome.TargetCopies);
-        json.WriteNumber("copies", outcome.Copies);
-        json.WriteNumber("copies_repaired", outcome.CopiesRepaired);
-        json.WriteString("risk", outcome.Risk);
-        json.WriteNumber("bytes_to_copy", outcome.BytesToCopy);
-        json.WriteNumber("bytes_unplaced", outcome.BytesUnplaced);
-    }
-
-    private static void WriteTotals(Utf8JsonWriter json, WhatIfTotals totals)
-    {
-        json.WriteNumber("thin", totals.Thin);
-        json.WriteNumber("endangered", totals.Endangered);
-        json.WriteNumber("critical", totals.Critical);
-        json.WriteNumber("lost", totals.Lost);
-        json.WriteNumber("bytes_to_copy", totals.BytesToCopy);
-        json.WriteNumber("bytes_unplaced", totals.BytesUnplaced);
-    }
-
-    private static void WriteText(TextOutput text, WhatIfReply reply)
+    public static void Write(TextOutput text, WhatIfReply reply)
     {
         text.Line($"If {reply.Assumption}{FormatNodesGone(reply)}:");
         text.Line();

@@ -138,8 +138,7 @@ internal sealed class FolderAccessGranter(CliSession session, HostMachine machin
         for (var started = clock.GetTimestamp(); ; await Task.Delay(_pollInterval, clock, session.Cancellation))
             try
             {
-                using var daemon = await session.ConnectAsync();
-                await daemon.Client.DonationsAsync(new DonationsRequest(), daemon.Unary());
+                await session.CallAsync(daemon => daemon.Client.DonationsAsync(new(), daemon.Unary()));
                 return;
             }
             catch (RpcException e) when (

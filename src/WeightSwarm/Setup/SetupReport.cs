@@ -20,35 +20,36 @@ internal static class SetupReport
     /// </summary>
     public static void Print(
         CliSession session, StatusReply status, Reachability reachability, string? user,
-        IReadOnlyList<string> warnings) =>
-        session.Print("setup",
-            json =>
-            {
-                NetworkReport.WriteFields(json, status.Network);
-                DonatedFolderReport.WriteFields(json, status.Donations);
-                json.WriteOptional("user", user ?? "");
-                json.WriteBoolean("single_copy", HasSingleCopy(status));
-                json.WriteString("reachability", reachability.State);
-                json.WriteStrings("advice", reachability.Advice);
-                json.WriteStrings("warnings", warnings);
-            },
-            text =>
-            {
-                NetworkReport.WriteText(text, status.Network);
-                text.Field("Donated", status.Donations.Count == 0 ? "nothing" : FormatDonations(status.Donations));
-                foreach (var warning in warnings) text.Field("Warning", warning);
-                if (user is not null) text.Field("Access", $"{user} can run weightswarm without sudo");
-                if (HasSingleCopy(status))
-                    text.Field("Copies", "one of each model; you have turned off the single-copy warning");
-                text.Field("Reachable", reachability.Text);
-                text.Notes(reachability.Advice);
-                text.Line();
-                // Unlike other lines, an unwrapped one does not get the sudo that the user no longer needs.
-                Action<string> suggest = user is not null && user == session.SudoUser?.Name
-                    ? text.Unwrapped : line => text.Line(line);
-                if (status.Donations.Count > 0) suggest("Next, add a model: `weightswarm add ORG/MODEL`");
-                else text.Line("Next, share a model that is on this machine: `weightswarm add FOLDER`");
-                if (status is { Network.CharterKnown: true, NodesKnown: 0 } && !HasSingleCopy(status))
-                    suggest("For a second copy, invite someone: `weightswarm invite`");
-            });
+        IReadOnlyList<string> warnings)
+    {
+        var output = new SetupOutput
+        {
+            Network = status.Network,
+            Donations = { status.Donations },
+            User = user ?? "",
+            SingleCopy = HasSingleCopy(status),
+            Reachability = reachability.State,
+            Advice = { reachability.Advice },
+            Warnings = { warnings },
+        };
+        session.Print(output, text =>
+        {
+            NetworkReport.WriteText(text, status.Network);
+            text.Field("Donated", status.Donations.Count == 0 ? "nothing" : FormatDonations(status.Donations));
+            foreach (var warning in warnings) text.Field("Warning", warning);
+            if (user is not null) text.Field("Access", $"{user} can run weightswarm without sudo");
+            if (HasSingleCopy(status))
+                text.Field("Copies", "one of each model; you have turned off the single-copy warning");
+            text.Field("Reachable", reachability.Text);
+            text.Notes(reachability.Advice);
+            text.Line();
+            // Unlike other lines, an unwrapped one does not get the sudo that the user no longer needs.
+            Action<string> suggest = user is not null && user == session.SudoUser?.Name
+                ? text.Unwrapped : line => text.Line(line);
+            if (status.Donations.Count > 0) suggest("Next, add a model: `weightswarm add ORG/MODEL`");
+            else text.Line("Next, share a model that is on this machine: `weightswarm add FOLDER`");
+            if (status is { Network.CharterKnown: true, NodesKnown: 0 } && !HasSingleCopy(status))
+                suggest("For a second copy, invite someone: `weightswarm invite`");
+        });
+    }
 }

@@ -151,7 +151,8 @@ public class HealthTests
         health.Whole = 1;
         var reply = new HealthReply { Models = { health } };
         using var terminal = new StringWriter();
-        new ModelHealthTextReport(reply, TimeProvider.System).Write(new TextOutput(terminal, colour: false, 100));
+        new ModelHealthTextReport(reply, TimeProvider.System)
+            .Write(new TextOutput(terminal, TimeProvider.System, colour: false, 100));
         var piped = (await FakeDaemon.Run(reply, "health")).Out;
 
         Assert.Matches(@"COPIES +WHOLE +RISK +ONLINE.*\norg/model +3 of 3 +1 +safe +2 ", terminal.ToString());

@@ -64,7 +64,7 @@ public sealed class TableTests
         table.Add(name, "x");
         table.Add("four", "x");
         using var text = new StringWriter { NewLine = "\n" };
-        new TextOutput(text, colour: false, 40).Table(table);
+        new TextOutput(text, TimeProvider.System, colour: false, 40).Table(table);
         Assert.Equal($"NAME   STATE\n{name}   x\nfour   x\n", text.ToString());
     }
 
@@ -84,7 +84,7 @@ public sealed class TableTests
             foreach (var name in names)
                 table.Add(name, "5fa94bdc1dc1", "1.5 GB", name, "held by others, not by this one");
             using var text = new StringWriter { NewLine = "\n" };
-            new TextOutput(text, colour: false, width).Table(table);
+            new TextOutput(text, TimeProvider.System, colour: false, width).Table(table);
             Assert.All(text.ToString().Split('\n'), line => Assert.InRange(TextWrapper.GetWidth(line), 0, width));
             var letters = string.Concat(text.ToString().Where(c => !char.IsWhiteSpace(c)));
             Assert.All(names, name => Assert.Contains(name, letters, StringComparison.Ordinal));
@@ -97,7 +97,7 @@ public sealed class TableTests
         table.Add("meta-llama/Llama-3.1-8B-Instruct", "16 GB", "llama3.1", "kept here: all of it, checked today");
         table.Add("org/m", "1.21 GB", "apache-2.0", "-");
         using var text = new StringWriter { NewLine = "\n" };
-        var output = new TextOutput(text, colour: false, width) { IsWide = isWide };
+        var output = new TextOutput(text, TimeProvider.System, colour: false, width) { IsWide = isWide };
         output.Table(table);
         output.WriteHiddenColumns();
         return text.ToString();
