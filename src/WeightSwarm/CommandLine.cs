@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Grpc.Core;
+using WeightSwarm.Cli.Commands;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Cli.Output.Json;

@@ -1,5 +1,4 @@
 using WeightSwarm.Cli.Service;
-using WeightSwarm.Node.State.Store;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;

@@ -1,5 +1,4 @@
 using Spectre.Console;
-using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Cli.Output;
 

@@ -1,6 +1,4 @@
 using Google.Protobuf;
-using WeightSwarm.Core.Replication.Planning.Counting;
-using WeightSwarm.Node.Networking.Tunnels;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output.Json;

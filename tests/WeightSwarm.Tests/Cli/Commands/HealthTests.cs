@@ -16,7 +16,7 @@ public class HealthTests
     };
 
     [Fact]
-    public async Task Health_PrintsCopiesAndACountForEveryRisk() => Assert.Equal($$"""
+    public async Task Health_PrintsCopiesAndACountForEveryRisk() => AssertJson.Equal($$"""
         {
           "schema": "weightswarm.health/1",
           "models": [

@@ -493,6 +493,6 @@ public class JsonOutputTests
     {
         var result = await FakeDaemon.Run(replies, [.. args, "--json"]);
         Assert.Equal((0, ""), (result.Code, result.Error));
-        Assert.Equal(expected + "\n", result.Out);
+        AssertJson.Equal(expected + "\n", result.Out);
     }
 }

@@ -40,7 +40,7 @@ public class LabelsTests
             OthersInAsn = 2,
         };
         var run = await FakeDaemon.Run(reply, "labels", "--json");
-        Assert.Equal($$"""
+        AssertJson.Equal($$"""
             {
               "schema": "weightswarm.labels/1",
               "operator": "acme",

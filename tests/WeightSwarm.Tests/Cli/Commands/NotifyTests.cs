@@ -24,7 +24,7 @@ public sealed class NotifyTests
     public async Task Notify_WithoutArguments_ListsRecipients()
     {
         var run = await FakeDaemon.Run(new ReceiversReply { Receivers = { _mail, _hook } }, "notify", "--json");
-        Assert.Equal("""
+        AssertJson.Equal("""
             {
               "schema": "weightswarm.notify/1",
               "receivers": [

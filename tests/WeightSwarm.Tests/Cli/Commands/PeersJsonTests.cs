@@ -67,6 +67,6 @@ public class PeersJsonTests
     {
         var result = await FakeDaemon.Run(reply, [.. args, "--json"]);
         Assert.Equal((0, ""), (result.Code, result.Error));
-        Assert.Equal(expected + "\n", result.Out);
+        AssertJson.Equal(expected + "\n", result.Out);
     }
 }

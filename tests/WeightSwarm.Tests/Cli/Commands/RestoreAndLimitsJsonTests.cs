@@ -124,9 +124,9 @@ public class RestoreAndLimitsJsonTests
         health.LastDrill = CreateDrill();
         var reply = new HealthReply { Models = { health } };
         var json = await FakeDaemon.Run(reply, "health", "--json");
-        Assert.Contains(
-            "\"last_drill\": {\n        \"at\": \"2024-05-06T07:08:09.010Z\",\n        \"seconds\": 12.345,", json.Out,
-            StringComparison.Ordinal);
+        Assert.Matches(
+            @"""last_drill"": \{\n {8}""at"": ""2024-05-06T07:08:09\.010Z"",[^}]*\n {8}""seconds"": 12\.345\n",
+            json.Out);
         var text = await FakeDaemon.Run(reply, "health");
         Assert.Matches(@"\na/a: last test restore \d+ days ago: ok in 12\.3 s\n", text.Out);
     }
@@ -156,6 +156,6 @@ public class RestoreAndLimitsJsonTests
     {
         var result = await FakeDaemon.Run(reply, [.. args, "--json"]);
         Assert.Equal((code, ""), (result.Code, result.Error));
-        Assert.Equal(expected + "\n", result.Out);
+        AssertJson.Equal(expected + "\n", result.Out);
     }
 }

@@ -10,7 +10,7 @@ public class VerifyTests
     {
         var result = await FakeDaemon.Run(CreateResult(CreateBadPiece()), "verify", "--json");
         Assert.Equal((6, ""), (result.Code, result.Error));
-        Assert.Equal($$"""
+        AssertJson.Equal($$"""
             {
               "schema": "weightswarm.verify/1",
               "models": [
