@@ -14,20 +14,9 @@ namespace WeightSwarm.Cli.Commands;
 /// </summary>
 internal static class AddCommand
 {
-    /// <param name="Path">Absolute path.</param>
-    /// <param name="Name">ORG/MODEL; empty to infer it from the folder.</param>
-    /// <param name="Licence">The licence as typed; empty to read it from the model card.</param>
-    /// <param name="Revision">Empty to infer it from the folder or derive it from the content.</param>
-    /// <param name="Copies">0 for the network's default.</param>
-    /// <param name="Force">Add the model even if a weight file is malformed.</param>
-    /// <param name="Origin">Base URL of the files; empty for none.</param>
-    internal sealed record Options(
-        string Path, string Name, string Licence, string Revision, uint Copies, bool Force, string Origin)
+    /// <param name="Request">The options that the daemon applies; each model's request is a copy of it.</param>
+    internal sealed record Options(AddRequest Request)
     {
-        public string[] Include { get; init; } = [];
-
-        public string[] Exclude { get; init; } = [];
-
         /// <summary>Hugging Face model names as typed. If there are any, the local path is ignored.</summary>
         public string[] Models { get; init; } = [];
 
@@ -93,15 +82,22 @@ internal static class AddCommand
         return commandLine.Bind(command, parsed =>
         {
             var models = HuggingFaceAddRunner.MergeListFile(parsed.GetValue(path) ?? [], parsed.GetValue(from) ?? "");
-            return new Options(
-                Path.GetFullPath(models[0]), parsed.GetValue(name) ?? "", parsed.GetValue(licence) ?? "",
-                parsed.GetValue(revision) ?? "", parsed.GetValue(copies), parsed.GetValue(force),
-                parsed.GetValue(origin) ?? "")
+            var request = new AddRequest
             {
-                Include = parsed.GetValue(include) ?? [],
-                Exclude = parsed.GetValue(exclude) ?? [],
+                Path = Path.GetFullPath(models[0]),
+                Name = parsed.GetValue(name) ?? "",
+                Licence = parsed.GetValue(licence) ?? "",
+                Revision = parsed.GetValue(revision) ?? "",
+                Copies = parsed.GetValue(copies),
+                Force = parsed.GetValue(force),
+                Origin = parsed.GetValue(origin) ?? "",
+                Include = { parsed.GetValue(include) ?? [] },
+                Exclude = { parsed.GetValue(exclude) ?? [] },
+            };
+            return new Options(request)
+            {
                 Models = HuggingFaceAddRunner.SelectRemoteModels(
-                    models, parsed.GetValue(name) ?? "", parsed.GetValue(hub) is { Length: > 0 }),
+                    models, request.Name, parsed.GetValue(hub) is { Length: > 0 }),
                 Hub = parsed.GetValue(hub) ?? "",
                 Files = parsed.GetValue(files) ?? [],
                 WithNeeded = parsed.GetValue(withNeeded),
@@ -116,18 +112,18 @@ internal static class AddCommand
         if (options.Models.Length > 0) return await HuggingFaceAddRunner.RunAsync(options, session);
         if (options.Hub.Length > 0 && !options.WithNeeded || options.Files.Length > 0)
             throw CliException.Usage(
-                $"--hub and --files apply only to Hugging Face models, but '{options.Path}' is a path");
+                $"--hub and --files apply only to Hugging Face models, but '{options.Request.Path}' is a path");
         // A dry run changes nothing, not even the sandbox.
         if (options.DryRun) return await AddPathAsync(options, session);
         return await new FolderAccessGranter(session, machine, options.Yes)
-            .ReadAsync(options.Path, () => CreateFilter(options), () => AddPathAsync(options, session));
+            .ReadAsync(options.Request.Path, () => CreateFilter(options.Request), () => AddPathAsync(options, session));
     }
 
-    private static ModelFileFilter CreateFilter(Options options)
+    private static ModelFileFilter CreateFilter(AddRequest request)
     {
         try
         {
-            return new ModelFileFilter(options.Include, options.Exclude);
+            return new ModelFileFilter([.. request.Include], [.. request.Exclude]);
         }
         catch (ArgumentException e)
         {
@@ -140,12 +136,12 @@ internal static class AddCommand
         using var daemon = await session.ConnectAsync();
         var shouldConfirm = ShouldConfirm(options, session);
         // An older daemon ignores patterns and would publish everything; it rejects the preview instead.
-        var needsPreview = options.DryRun || shouldConfirm || options.WithNeeded || options.Name.Length == 0
-            || options.Include.Length + options.Exclude.Length > 0;
+        var needsPreview = options.DryRun || shouldConfirm || options.WithNeeded || options.Request.Name.Length == 0
+            || options.Request.Include.Count + options.Request.Exclude.Count > 0;
         if (!needsPreview)
             return AddedModelsReport.Print(
-                session, [await AddAsync(daemon, session, CreateRequest(options, options.Path))]);
-        var preview = await daemon.Client.PreviewAsync(CreateRequest(options, options.Path), daemon.Streaming());
+                session, [await AddAsync(daemon, session, options.Request)]);
+        var preview = await daemon.Client.PreviewAsync(options.Request, daemon.Streaming());
         var needed = await FindNeededAsync(daemon, session, options, preview);
         var shown = preview.Clone();
         if (options.WithNeeded) shown.Models.AddRange(needed);
@@ -162,8 +158,7 @@ internal static class AddCommand
                     throw new CliException((ExitCode)problem.ExitCode, problem.Code, problem.Message);
                 var isConfirmed = !model.NameGuessed || shouldConfirm
                     || await LocalModelSurvey.IsNameKnownAsync(daemon, session, model);
-                var request = CreateRequest(options, model.Path);
-                request.NameUnconfirmed = !isConfirmed;
+                var request = new AddRequest(options.Request) { Path = model.Path, NameUnconfirmed = !isConfirmed };
                 results.Add(await AddAsync(daemon, session, request));
             }
             catch (Exception e) when (preview.Models.Count > 1
@@ -229,19 +224,6 @@ internal static class AddCommand
             return result ?? throw DaemonErrorMapper.NoResult("add");
         });
     }
-
-    private static AddRequest CreateRequest(Options options, string path) => new()
-    {
-        Path = path,
-        Name = options.Name,
-        Licence = options.Licence,
-        Revision = options.Revision,
-        Copies = options.Copies,
-        Force = options.Force,
-        Origin = options.Origin,
-        Include = { options.Include },
-        Exclude = { options.Exclude },
-    };
 
     private static Option<string> CreateTextOption(string name, string helpName, string description) => new(name)
     {

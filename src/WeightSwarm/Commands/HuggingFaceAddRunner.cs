@@ -56,12 +56,12 @@ internal static class HuggingFaceAddRunner
         var requests = options.Models
             .Select(model => CreateRequest(options, model, session)).ToList();
         var asks = AddCommand.ShouldConfirm(options, session);
-        if (options.DryRun || asks || options.WithNeeded || options.Exclude.Length > 0)
+        if (options.DryRun || asks || options.WithNeeded || options.Request.Exclude.Count > 0)
         {
             var preview = new PreviewReply();
             foreach (var request in requests)
                 preview.MergeFrom(await JobWaitReasonPrinter.PreviewAsync(daemon, session, request));
-            if (options.Exclude.Length > 0 && !preview.HubExclude)
+            if (options.Request.Exclude.Count > 0 && !preview.HubExclude)
                 throw CliException.Usage(
                     "the running daemon is too old for --exclude, and would publish every file: restart it with " +
                     "`sudo systemctl restart weightswarm`");
@@ -77,11 +77,8 @@ internal static class HuggingFaceAddRunner
     }
 
     /// <summary>Creates a request to add a dependency, with all files of its latest revision.</summary>
-    public static AddRequest CreateDependencyRequest(AddCommand.Options options, string model, CliSession session)
-    {
-        var own = options with { Licence = "", Revision = "", Origin = "", Force = false, Include = [], Exclude = [] };
-        return CreateRequest(own with { Files = [] }, model, session);
-    }
+    public static AddRequest CreateDependencyRequest(AddCommand.Options options, string model, CliSession session) =>
+        CreateRequest(options with { Request = new() { Copies = options.Request.Copies }, Files = [] }, model, session);
 
     /// <summary>
     /// Downloads and adds models, and prints their results after those of models added earlier by this command.
@@ -207,8 +204,9 @@ internal static class HuggingFaceAddRunner
         AddCommand.Options options, string model, CliSession session)
     {
         var isTorrent = TorrentArgument.IsTorrent(model);
-        var unsupported = options.Origin.Length > 0 ? "--origin"
-            : options.Include.Length > 0 ? "--include" : isTorrent && options.Exclude.Length > 0 ? "--exclude"
+        var request = options.Request;
+        var unsupported = request.Origin.Length > 0 ? "--origin"
+            : request.Include.Count > 0 ? "--include" : isTorrent && request.Exclude.Count > 0 ? "--exclude"
             : isTorrent && options.WithNeeded ? "--with-needed"
             : isTorrent && options.Hub.Length > 0 ? "--hub" : isTorrent && options.Files.Length > 0 ? "--files" : null;
         if (unsupported is not null)
@@ -217,28 +215,18 @@ internal static class HuggingFaceAddRunner
                     : $"{unsupported} applies only to folders, and '{model}' is not a path: use --files to select " +
                         "files from Hugging Face");
         if (isTorrent)
-            return new AddRequest
+            return new AddRequest(request)
             {
                 // Makes a daemon without torrent support report that the path does not exist.
                 Path = "torrent:" + model,
-                Name = options.Name,
-                Licence = options.Licence,
-                Revision = options.Revision,
-                Copies = options.Copies,
-                Force = options.Force,
                 FromTorrent = TorrentArgument.ToSource(model),
             };
         var environment = session.CallerEnvironment;
         var proxy = ProxyEnvironmentVariables.FromEnvironment(environment);
-        return new AddRequest
+        return new AddRequest(request)
         {
             // Makes a daemon without Hugging Face support report an invalid path.
             Path = model,
-            Licence = options.Licence,
-            Revision = options.Revision,
-            Copies = options.Copies,
-            Force = options.Force,
-            Exclude = { options.Exclude },
             FromHub = new HubSource
             {
                 Model = model,

@@ -11,15 +11,6 @@ namespace WeightSwarm.Cli.Commands;
 /// </summary>
 internal static class ShowModelCommand
 {
-    /// <param name="Model">The model to show.</param>
-    /// <param name="Magnet">Print only the magnet link.</param>
-    /// <param name="Torrent">Absolute path to write the .torrent to, or null.</param>
-    /// <param name="Version1">Use the v1 torrent for the magnet link and .torrent.</param>
-    /// <param name="Proof">Verify that the files match the model's commit, and print the result.</param>
-    /// <param name="Objects">Absolute path to write the git objects to, or null.</param>
-    private sealed record Options(
-        string Model, bool Magnet, string? Torrent, bool Version1, bool Proof, string? Objects);
-
     public static Command Create(CommandLine commandLine)
     {
         var model = CommonOptions.Model();
@@ -56,27 +47,29 @@ internal static class ShowModelCommand
             if (result.GetResult(objects) is { Implicit: false } && !result.GetValue(proof))
                 result.AddError("--objects requires --proof");
         });
-        return commandLine.Bind(command, parsed => new Options(
-            parsed.GetRequiredValue(model), parsed.GetValue(magnet),
-            CommonOptions.ToAbsolute(parsed.GetValue(torrent)), parsed.GetValue(version1), parsed.GetValue(proof),
-            CommonOptions.ToAbsolute(parsed.GetValue(objects))), RunAsync);
+        return commandLine.Bind(command, (parsed, session) =>
+        {
+            var torrentFile = CommonOptions.ToAbsolute(parsed.GetValue(torrent));
+            var objectsFolder = CommonOptions.ToAbsolute(parsed.GetValue(objects));
+            var request = new ShowRequest
+            {
+                Model = parsed.GetRequiredValue(model),
+                WithMetainfo = torrentFile is not null,
+                Version1 = parsed.GetValue(version1),
+                WithProof = parsed.GetValue(proof),
+                WithObjects = objectsFolder is not null,
+            };
+            return RunAsync(request, parsed.GetValue(magnet), torrentFile, objectsFolder, session);
+        });
     }
 
-    private static async Task<ExitCode> RunAsync(Options options, CliSession session)
+    private static async Task<ExitCode> RunAsync(
+        ShowRequest request, bool magnetOnly, string? torrentFile, string? objectsFolder, CliSession session)
     {
-        using var daemon = await session.ConnectAsync();
-        var request = new ShowRequest
-        {
-            Model = options.Model,
-            WithMetainfo = options.Torrent is not null,
-            Version1 = options.Version1,
-            WithProof = options.Proof,
-            WithObjects = options.Objects is not null,
-        };
-        var reply = await daemon.Client.ShowAsync(request, daemon.Unary());
-        if (options.Torrent is { } file) await WriteTorrentAsync(file, reply, session);
-        if (options.Proof && reply.Proof is null) throw DaemonErrorMapper.NoResult("show --proof");
-        if (options.Objects is { } folder)
+        var reply = await session.CallAsync(daemon => daemon.Client.ShowAsync(request, daemon.Unary()));
+        if (torrentFile is { } file) await WriteTorrentAsync(file, reply, session);
+        if (request.WithProof && reply.Proof is null) throw DaemonErrorMapper.NoResult("show --proof");
+        if (objectsFolder is { } folder)
         {
             GitProofRepositoryWriter.Write(folder, reply.Proof);
             session.PrintMessage($"wrote {folder}; inspect it with 'git --git-dir {folder} log'");
@@ -84,15 +77,15 @@ internal static class ShowModelCommand
         var output = new ShowOutput
         {
             Reply = reply,
-            Torrent = options.Torrent ?? "",
-            WithProof = options.Proof,
+            Torrent = torrentFile ?? "",
+            WithProof = request.WithProof,
             Proof = GitCommitProofReport.GetIfValid(reply.Proof),
         };
         return session.Print(output, text =>
         {
-            if (options.Proof) GitCommitProofReport.Write(text, reply.Model, reply.Proof);
-            else if (options.Magnet) text.Unwrapped(reply.Magnet);
-            else if (options.Torrent is null) WriteText(text, reply);
+            if (request.WithProof) GitCommitProofReport.Write(text, reply.Model, reply.Proof);
+            else if (magnetOnly) text.Unwrapped(reply.Magnet);
+            else if (torrentFile is null) WriteText(text, reply);
         });
     }
 
