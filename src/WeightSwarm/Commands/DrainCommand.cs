@@ -30,14 +30,14 @@ internal static class DrainCommand
         using var daemon = await session.ConnectAsync();
         if (shouldConfirm && session.CanAsk)
         {
-            var now = await daemon.Client.DrainAsync(new DrainRequest { Action = DrainAction.Show }, daemon.Unary());
-            if (now.Draining)
+            var drain = await daemon.Client.DrainAsync(new DrainRequest { Action = DrainAction.Show }, daemon.Unary());
+            if (drain.Draining)
             {
-                Print(session, now);
+                Print(session, drain);
                 session.PrintHint("To stop draining and keep the remaining data: weightswarm drain cancel");
                 return ExitCode.Ok;
             }
-            Confirm(session, now);
+            Confirm(session, drain);
         }
         return Print(session, await daemon.Client.DrainAsync(request, daemon.Unary()));
     }
@@ -45,16 +45,16 @@ internal static class DrainCommand
     private static ExitCode Print(CliSession session, DrainReply reply) =>
         session.Print(reply, text => NodeDrainReport.WriteDrain(text, reply));
 
-    private static void Confirm(CliSession session, DrainReply now)
+    private static void Confirm(CliSession session, DrainReply drain)
     {
         var text = session.Terminal.CreateErrorOutput();
-        text.Line(now.SlicesLeft == 0
+        text.Line(drain.SlicesLeft == 0
             ? "This node stores no data for the network. While draining, it will not accept any."
-            : $"This node hands its {ByteSize.FormatCompact(now.BytesLeft)} of network data over to other nodes, " +
+            : $"This node hands its {ByteSize.FormatCompact(drain.BytesLeft)} of network data over to other nodes, " +
                 "then deletes it here. It takes as long as they need to copy it; no new data is accepted in the " +
                 "meantime.");
-        if (now.SlicesInPlace > 0) text.Line("Your own files are kept and remain shared.");
-        text.Notes(now.Advice);
+        if (drain.SlicesInPlace > 0) text.Line("Your own files are kept and remain shared.");
+        text.Notes(drain.Advice);
         text.Line("You can stop at any time with: weightswarm drain cancel");
         if (!session.Confirm("Start draining?"))
             throw new CliException(ExitCode.Failure, "not-confirmed", "nothing was changed");

@@ -80,9 +80,9 @@ internal static class ExportCommand
         session.AfterInterrupt = "run the same command again to resume";
         try
         {
-            var outcome = await ProgressDisplay.ShowAsync(session.Terminal, report => Task.Run(
+            var counts = await ProgressDisplay.ShowAsync(session.Terminal, report => Task.Run(
                 () => Write(layout, folder, options.Copy, FileOwner.GetUserId(daemon.SocketPath), report, session)));
-            Print(session, options.To, folder, model, layout, outcome, target.FormatUsage);
+            Print(session, options.To, folder, model, layout, counts, target.FormatUsage);
             return ExitCode.Ok;
         }
         catch (CliException e) when (e.Code == ExportFileVerifier.Corrupt)
@@ -134,11 +134,11 @@ internal static class ExportCommand
 
     private static void Print(
         CliSession session, string to, string folder, LocateReply model, ToolCacheLayout layout,
-        ToolCacheWriter.ExportFileCounts outcome, Func<string, string> formatUsage)
+        ToolCacheWriter.ExportFileCounts counts, Func<string, string> formatUsage)
     {
         var bytes = layout.Files.Aggregate(0UL, (sum, file) => sum + file.Source.Bytes);
         // Name the revision if it is not the main one in the Hugging Face cache or in the catalogue.
-        var revision = to == "hf-cache" && (!model.Newest || outcome.ConflictingMetadataFiles.Count > 0)
+        var revision = to == "hf-cache" && (!model.Newest || counts.ConflictingMetadataFiles.Count > 0)
             ? model.Commit : "";
         var output = new ExportOutput
         {
@@ -149,19 +149,19 @@ internal static class ExportCommand
             Revision = revision,
             Files = layout.Files.Length,
             Bytes = bytes,
-            Linked = outcome.Linked,
-            Copied = outcome.Copied,
-            Kept = outcome.Kept,
+            Linked = counts.Linked,
+            Copied = counts.Copied,
+            Kept = counts.Kept,
             LeftOut = { layout.LeftOut },
         };
         session.Print(output, text =>
         {
-            var how = outcome.Copied > 0
-                ? $"{outcome.Copied} copied" + (outcome.Linked > 0 ? $" and {outcome.Linked} linked" : "")
-                : outcome.Linked > 0 ? "linked, using no extra disk space" : "all already present";
+            var how = counts.Copied > 0
+                ? $"{counts.Copied} copied" + (counts.Linked > 0 ? $" and {counts.Linked} linked" : "")
+                : counts.Linked > 0 ? "linked, using no extra disk space" : "all already present";
             text.Line($"{model.Model.Name} is in {folder}: {Plural.Format(layout.Files.Length, "file")}, "
                 + $"{ByteSize.FormatCompact(bytes)}, {how}");
-            if (outcome.UserFilesCopied > 0)
+            if (counts.UserFilesCopied > 0)
                 text.Line(
                     "Large files that you added were copied, because editing a hard link would change the " +
                     "originals. Only read-only files that belong to your user are linked.");

@@ -1,4 +1,3 @@
-using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Platform.Linux;
@@ -9,6 +8,8 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>find WHAT</c>: finds a model by name, commit, hash or file.</summary>
 internal static class FindCommand
 {
+    private const int Sha256Digits = 64;
+
     // File lists may have to be fetched from other nodes.
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(45);
 
@@ -32,7 +33,7 @@ internal static class FindCommand
         using var daemon = await session.ConnectAsync();
         var request = await CreateRequestAsync(query, session);
         var reply = await daemon.Client.FindAsync(request, daemon.Unary(_timeout));
-        return session.Print(reply, text => ModelSearchReport.Write(text, reply));
+        return session.Print(reply, text => WriteText(text, reply));
     }
 
     private static async Task<FindRequest> CreateRequestAsync(string query, CliSession session)
@@ -47,7 +48,71 @@ internal static class FindCommand
             && ThirdPartyTorrent.Parse(TorrentArgument.ToSource(query).Metainfo.Memory, out _) is { } torrent)
             return new FindRequest { Text = torrent.InfoHashes[^1] };
         var sha256 = await ProgressDisplay.ShowAsync(
-            session.Terminal, report => CliFileHasher.ComputeAsync(query, report, session.Cancellation));
+            session.Terminal, report => HashFileAsync(query, report, session.Cancellation));
         return new FindRequest { Sha256 = sha256 };
+    }
+
+    /// <summary>
+    /// Returns a file's SHA-256 in hex. If the file name is itself a hash, as in model caches, returns that without
+    /// reading the file, because the result is only used as a search key. The daemon may be unable to read the
+    /// file, so it is hashed in this process.
+    /// </summary>
+    private static async Task<string> HashFileAsync(
+        string path, ProgressDisplay.ProgressCallback report, CancellationToken cancellation)
+    {
+        var real = File.ResolveLinkTarget(path, returnFinalTarget: true)?.FullName ?? path;
+        if (GetHashFromName(real) is { } known) return known;
+        using var file = FileHasher.Open(path);
+        var (phase, bytes) = ($"reading {Path.GetFileName(path)}", RandomAccess.GetLength(file));
+        void Report(ReadOnlySpan<byte> block, long offset) =>
+            report(phase, (ulong)(offset + block.Length), (ulong)bytes);
+        return (await Task.Run(() => FileHasher.Compute(file, bytes, Report, cancellation), cancellation)).ToString();
+    }
+
+    private static string? GetHashFromName(string path)
+    {
+        var name = Path.GetFileName(path);
+        var digits = name.StartsWith("sha256-", StringComparison.Ordinal) ? name["sha256-".Length..] : name;
+        return digits.Length == Sha256Digits && digits.All(char.IsAsciiHexDigitLower) ? digits : null;
+    }
+
+    private static void WriteText(TextOutput text, FindReply reply)
+    {
+        if (DescribeMatch(reply.By) is { Length: > 0 } reason) text.Line(reason);
+        foreach (var found in reply.Found)
+        {
+            var model = found.Model;
+            text.Line(
+                $"{model.Name}@{DisplayFormatter.Abbreviate(model.Revision)}, {ByteSize.FormatCompact(model.Bytes)}: " +
+                FormatState(found) + (found.Superseded ? "; superseded by another entry of this commit" : ""));
+            foreach (var file in found.Files)
+                text.Line($"  contains {file.Path}, {ByteSize.FormatCompact(file.Bytes)}");
+            if (!found.Watched || found.Copies > 0) text.Line($"  {FormatRestoreCommand(found)}");
+        }
+        if (reply.Unread > 0)
+            text.Line(
+                $"Not searched: {Plural.Format(reply.Unread, "model")} with no file list available from any node");
+    }
+
+    private static string DescribeMatch(string by) => by switch
+    {
+        "other-revision" => "This revision is not in the network, but another one is:",
+        "source" => "The network has this model under another name:",
+        "relative" => "This model is not in the network, but these derive from it or need it:",
+        _ => "",
+    };
+
+    private static string FormatState(FoundInfo found) =>
+        !found.Watched ? "this node does not know how many copies exist"
+        : found.Copies == 0 ? "no complete copy is left"
+        : $"{(found.Copies == 1 ? "1 copy" : $"{found.Copies} copies")}, {found.Online} online now"
+            + (found.Model.State == "withdrawn" ? "; withdrawn, so restore it while copies remain" : "");
+
+    private static string FormatRestoreCommand(FoundInfo found)
+    {
+        var name = found.Superseded ? DisplayFormatter.Abbreviate(found.Model.InfoHashV2)
+            : ShellQuoting.Quote($"{found.Model.Name}@{DisplayFormatter.Abbreviate(found.Model.Revision)}");
+        var files = string.Concat(found.Files.Select(file => $" --files {ShellQuoting.Quote(file.Path)}"));
+        return $"weightswarm restore {name} DIR{files}";
     }
 }

@@ -11,8 +11,8 @@ internal static class HealthCommand
         var model = CommonOptions.Model();
         model.Arity = ArgumentArity.ZeroOrOne;
         var command = new Command("health", "Show the number of copies and the risk level of each model") { model };
-        WatchMode.Bind(commandLine, command, (parsed, session) => RunAsync(parsed.GetValue(model) ?? "", session));
-        return command;
+        return WatchMode.Bind(
+            commandLine, command, (parsed, session) => RunAsync(parsed.GetValue(model) ?? "", session));
     }
 
     private static async Task<ExitCode> RunAsync(string name, CliSession session)

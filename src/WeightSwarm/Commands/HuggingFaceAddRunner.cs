@@ -89,14 +89,14 @@ internal static class HuggingFaceAddRunner
         IReadOnlyList<AddResult> earlier)
     {
         var jobs = new ConcurrentDictionary<string, JobInfo>();
-        var notices = session.Terminal.ErrorIsTerminal ? null : new JobWaitReasonPrinter(session);
+        var printer = session.Terminal.ErrorIsTerminal ? null : new JobWaitReasonPrinter(session);
         try
         {
             // Start all jobs now, so that the terminal can be closed before the first one finishes.
             var outcomes = await ProgressDisplay.ShowAsync(session.Terminal, report => Task.WhenAll(requests.Select(
                 request => AddAsync(daemon, request, job =>
                 {
-                    notices?.Observe(job);
+                    printer?.Observe(job);
                     Report(report, jobs, request.Path, job);
                 }))));
             return Print(session, requests, outcomes, earlier);

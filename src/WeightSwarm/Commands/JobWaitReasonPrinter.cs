@@ -23,7 +23,7 @@ internal sealed class JobWaitReasonPrinter(CliSession session)
     /// </summary>
     public static async Task<PreviewReply> PreviewAsync(DaemonConnection daemon, CliSession session, AddRequest request)
     {
-        var notices = new JobWaitReasonPrinter(session);
+        var printer = new JobWaitReasonPrinter(session);
         using var call = daemon.Client.PreviewAsync(request, daemon.Streaming());
         while (await Task.WhenAny(call.ResponseAsync, Task.Delay(_pollInterval)) != call.ResponseAsync)
         {
@@ -31,7 +31,7 @@ internal sealed class JobWaitReasonPrinter(CliSession session)
             {
                 foreach (var job in (await daemon.Client.JobsAsync(new JobsRequest(), daemon.Unary())).Jobs)
                     if (job.Preview && request.Path.Contains(job.Model, StringComparison.OrdinalIgnoreCase))
-                        notices.Observe(job);
+                        printer.Observe(job);
             }
             catch (RpcException)
             {

@@ -129,7 +129,7 @@ internal static class NetworkCommand
     {
         var name = new Argument<string>("NAME") { Description = "Name of the network" };
         var copies = CommonOptions.Copies("Number of copies to keep of each model, 1 to 64 (default: 5)");
-        var timings = new Option<string>("--pace")
+        var pace = new Option<string>("--pace")
         {
             Description = "Timing profile, such as how long to wait before replacing an offline node's copies: " +
                 "'real' for normal use, or 'drill' to shorten the waits to minutes for testing (default: real)",
@@ -160,13 +160,13 @@ internal static class NetworkCommand
         var yes = NetworkLeaveCommand.CreateYesOption();
         var command = new Command("create", "Create a network; this node keeps the key that controls its rules")
         {
-            name, copies, timings, domains, slice, isPrivate, fromCurrent, yes,
+            name, copies, pace, domains, slice, isPrivate, fromCurrent, yes,
         };
         return commandLine.Bind(command, (parsed, session) => CreateAsync(new CreateNetworkRequest
         {
             Name = parsed.GetRequiredValue(name),
             Copies = parsed.GetValue(copies),
-            Pace = parsed.GetValue(timings) ?? "",
+            Pace = parsed.GetValue(pace) ?? "",
             Domains = parsed.GetValue(domains) ?? "",
             SliceBytes = parsed.GetValue(slice),
             Private = parsed.GetValue(isPrivate),

@@ -68,7 +68,7 @@ internal static class OfferModelsCommand
         var reply = mayAsk && session.CanAsk ? await AskAsync(daemon, session) : await ListAsync(daemon);
         if (reply.Models.Count == 0) return;
         if (reply.CaughtUp || reply.Models.Any(model => model.State == "offered"))
-            CatalogueSubmissionReport.WriteSummary(
+            WriteSummary(
                 session.Terminal.CreateErrorOutput(), reply, await GetNetworkAsync(daemon));
         else session.PrintHint("To offer this node's models to the catalogue: weightswarm network offer");
     }
@@ -83,8 +83,8 @@ internal static class OfferModelsCommand
         var network = await GetNetworkAsync(daemon);
         return session.Print(reply, text =>
         {
-            if (!shouldAsk && reply.Models.Count > 0) CatalogueSubmissionReport.WriteTable(text, reply.Models);
-            CatalogueSubmissionReport.WriteSummary(text, reply, network);
+            if (!shouldAsk && reply.Models.Count > 0) WriteTable(text, reply.Models);
+            WriteSummary(text, reply, network);
         });
     }
 
@@ -94,8 +94,8 @@ internal static class OfferModelsCommand
         var network = await GetNetworkAsync(daemon);
         var choices = reply.Models.Where(m => m is { State: "not-offered", SlicesHeld: > 0 }).ToImmutableArray();
         if (choices.IsEmpty || !network.CharterKnown) return reply;
-        CatalogueSubmissionReport.WriteTable(session.Terminal.CreateErrorOutput(), choices);
-        session.PrintMessage(CatalogueSubmissionReport.DescribeAudience(network));
+        WriteTable(session.Terminal.CreateErrorOutput(), choices);
+        session.PrintMessage(DescribeAudience(network));
         var answer = ModelsToSharePrompt.ReadSelection(session, "Offer", choices.Length);
         var chosen = ModelsToSharePrompt.ParseSelection(answer, choices) ?? throw CliException.Usage(
             $"'{answer}' is not a valid selection, so nothing was offered; run 'weightswarm network offer' to try " +
@@ -132,4 +132,41 @@ internal static class OfferModelsCommand
 
     private static async Task<NetworkInfo> GetNetworkAsync(DaemonConnection daemon) =>
         (await daemon.Client.ShowNetworkAsync(new ShowNetworkRequest(), daemon.Unary())).Network;
+
+    private static void WriteTable(TextOutput text, IEnumerable<OfferInfo> models)
+    {
+        var table = new Table(">#", "MODEL", "?REVISION", ">SIZE", "HERE", "STATE");
+        foreach (var (index, model) in models.Index())
+            table.Add(
+                $"{index + 1}", model.Name, DisplayFormatter.Abbreviate(model.Revision),
+                ByteSize.FormatCompact(model.Bytes), model.SlicesHeld == model.Slices
+                    ? "all" : $"{model.SlicesHeld} of {Plural.Format(model.Slices, "part")}",
+                model.State.Replace('-', ' ') + (model.Restriction.Length > 0 ? $" (was {model.Restriction})" : ""));
+        text.Table(table);
+    }
+
+    private static void WriteSummary(TextOutput text, OffersReply reply, NetworkInfo network)
+    {
+        var byState = reply.Models.ToLookup(model => model.State);
+        if (reply.Models.Count == 0) text.Line("This node has no models to offer to the catalogue.");
+        Write("catalogued", "now in the catalogue.");
+        Write("offered", "offered to the catalogue. To check the status: weightswarm proposals");
+        Write("refused", "refused by a curator. To ask again: weightswarm network offer MODEL");
+        Write("not-offered", "not offered. To offer: weightswarm network offer MODEL, or --all");
+        if (byState["not-offered"].Any(model => model.Restriction == "private"))
+            text.Line("Models from a private network are offered only if you name them or use --all " +
+                "--include-private.");
+        if (reply.Models.Count > 0) text.Line(DescribeAudience(network));
+
+        void Write(string state, string message)
+        {
+            if (byState.Contains(state))
+                text.Line($"{Plural.Format((ulong)byState[state].Count(), "model")} {message}");
+        }
+    }
+
+    private static string DescribeAudience(NetworkInfo network) =>
+        !network.CharterKnown ? "Unless the network is private, anyone can fetch and keep what you offer."
+        : network.Private ? $"Any current or future member of {network.Name} can fetch and keep what you offer."
+        : $"{network.Name} is public: anyone can fetch and keep what you offer.";
 }

@@ -11,6 +11,8 @@ namespace WeightSwarm.Cli.Commands;
 /// </summary>
 internal static class ShowModelCommand
 {
+    private const int MaxRows = 20;
+
     public static Command Create(CommandLine commandLine)
     {
         var model = CommonOptions.Model();
@@ -71,7 +73,7 @@ internal static class ShowModelCommand
         if (request.WithProof && reply.Proof is null) throw DaemonErrorMapper.NoResult("show --proof");
         if (objectsFolder is { } folder)
         {
-            GitProofRepositoryWriter.Write(folder, reply.Proof);
+            WriteGitRepository(folder, reply.Proof);
             session.PrintMessage($"wrote {folder}; inspect it with 'git --git-dir {folder} log'");
         }
         var output = new ShowOutput
@@ -133,9 +135,74 @@ internal static class ShowModelCommand
                 $"'weightswarm show {ShellQuoting.Quote(model.Name)} --proof' shows which commit the files belong to");
         text.Field("Magnet", $"'weightswarm show {ShellQuoting.Quote(model.Name)} --magnet' prints the link");
         text.Line();
-        ModelContentsReport.WriteFiles(text, reply.Files);
+        WriteFiles(text, reply.Files);
         text.Line();
-        if (unlisted.Length == 0) ModelContentsReport.WriteHolders(text, reply.Holders);
+        if (unlisted.Length == 0) WriteHolders(text, reply.Holders);
         else text.Line(UncataloguedModelMessages.FormatWarning(model));
+    }
+
+    /// <summary>
+    /// Writes a table of the model's files in the given order. If the table must be truncated, shows the largest files
+    /// instead.
+    /// </summary>
+    private static void WriteFiles(TextOutput text, IReadOnlyList<V1.FileInfo> files)
+    {
+        var shown = text.GetShownCount(files.Count, MaxRows);
+        if (shown < files.Count) files = [.. files.OrderByDescending(file => file.Bytes)];
+        var table = new Table(">SIZE", "?SHA-256", "FILE");
+        foreach (var file in files.Take(shown))
+            table.Add(
+                ByteSize.FormatCompact(file.Bytes), DisplayFormatter.OrDash(DisplayFormatter.Abbreviate(file.Sha256)),
+                file.Path);
+        text.Table(table);
+        if (shown == files.Count) return;
+        var bytes = files.Skip(shown).Aggregate(0UL, (sum, file) => sum + file.Bytes);
+        text.Line(
+            $"And {Plural.Format(files.Count - shown, "more file")}, {ByteSize.FormatCompact(bytes)} in total; " +
+            "--wide lists all.");
+    }
+
+    /// <summary>
+    /// Writes a table of the nodes that store the model. On a terminal, nodes whose copies do not count towards the
+    /// replica target come first, then offline nodes.
+    /// </summary>
+    private static void WriteHolders(TextOutput text, IReadOnlyList<HolderInfo> holders)
+    {
+        var shown = text.GetShownCount(holders.Count, MaxRows);
+        if (text.IsTerminal)
+            holders = [.. holders.OrderBy(h => h.Counted).ThenBy(h => h.Online).ThenByDescending(h => h.AbsentS)];
+        var table = new Table("KEPT BY", ">PARTS", "?>CHECKED", "?COUNTS", "LAST SEEN");
+        foreach (var holder in holders.Take(shown))
+            table.Add(
+                $"{DisplayFormatter.Abbreviate(holder.NodeId)}{(holder.InPlace ? " (own folder)" : "")}",
+                TableCell.FromNumber(holder.Slices), TableCell.FromNumber(holder.SlicesVerified),
+                holder.Counted ? "yes" : "no",
+                holder.Online ? "online" : $"{DurationFormatter.Format(TimeSpan.FromSeconds(holder.AbsentS))} ago");
+        text.Table(table);
+        if (shown == holders.Count) return;
+        var rest = holders.Skip(shown).ToList();
+        text.Line(
+            $"And {Plural.Format(rest.Count, "more node")} ({rest.Count(h => h.Counted)} counted, " +
+            $"{rest.Count(h => h.Online)} online); --wide lists all.");
+    }
+
+    /// <summary>Writes the proof as a bare git repository. Throws if the folder exists and is not empty.</summary>
+    private static void WriteGitRepository(string folder, ProofInfo proof)
+    {
+        if (Directory.Exists(folder) && Directory.EnumerateFileSystemEntries(folder).Any())
+            throw new CliException(
+                ExitCode.Refused, "exists", $"{folder} is not empty: specify a new or empty folder");
+        foreach (var item in proof.Objects)
+        {
+            // Git's layout: the first two digits of the id name the folder.
+            var place = Path.Combine(folder, "objects", item.Id[..2]);
+            Directory.CreateDirectory(place);
+            File.WriteAllBytes(Path.Combine(place, item.Id[2..]), item.Content.ToByteArray());
+        }
+        Directory.CreateDirectory(Path.Combine(folder, "refs", "heads"));
+        File.WriteAllText(Path.Combine(folder, "refs", "heads", "main"), proof.Commit + "\n");
+        File.WriteAllText(Path.Combine(folder, "HEAD"), "ref: refs/heads/main\n");
+        // Mark the repository as shallow so that git does not look for parent commits.
+        File.WriteAllText(Path.Combine(folder, "shallow"), proof.Commit + "\n");
     }
 }

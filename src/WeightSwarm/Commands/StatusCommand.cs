@@ -9,8 +9,7 @@ internal static class StatusCommand
     public static Command Create(CommandLine commandLine)
     {
         var command = new Command("status", "Show this node's status and current activity");
-        WatchMode.Bind(commandLine, command, (_, session) => RunAsync(session));
-        return command;
+        return WatchMode.Bind(commandLine, command, (_, session) => RunAsync(session));
     }
 
     private static async Task<ExitCode> RunAsync(CliSession session)

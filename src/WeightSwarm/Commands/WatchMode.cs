@@ -15,7 +15,7 @@ internal static class WatchMode
     private static readonly TimeSpan _refreshInterval = TimeSpan.FromSeconds(2);
 
     /// <summary>Sets a read-only command's handler, and adds a --watch option that runs it repeatedly.</summary>
-    public static void Bind(
+    public static Command Bind(
         CommandLine commandLine, Command command, Func<ParseResult, CliSession, Task<ExitCode>> run)
     {
         var watch = new Option<bool>("--watch", "-w")
@@ -23,7 +23,7 @@ internal static class WatchMode
             Description = "Refresh every 2 seconds until Ctrl-C (terminal only)",
         };
         command.Add(watch);
-        commandLine.Bind(command, (parsed, session) =>
+        return commandLine.Bind(command, (parsed, session) =>
             parsed.GetValue(watch) ? RunAsync(session, screen => run(parsed, screen)) : run(parsed, session));
     }
 

@@ -64,7 +64,7 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
 
     private static IEnumerable<ModelHealth> SortWorstFirst(IEnumerable<ModelHealth> models) => models
         .OrderBy(model => Array.IndexOf(_worstFirst, model.Risk))
-        .ThenByDescending(UpstreamStatusFormatter.HasChanged).ThenBy(model => model.Missing is null)
+        .ThenByDescending(HasOriginChanged).ThenBy(model => model.Missing is null)
         .ThenBy(model => model.Counted).ThenByDescending(model => model.LossWithinAYear)
         .ThenBy(model => model.Name, StringComparer.Ordinal);
 
@@ -72,7 +72,7 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
     {
         var shown = text.GetShownCount(models.Count, MaxRows);
         var rows = text.IsTerminal
-            ? models.Take(shown) : models.OrderByDescending(UpstreamStatusFormatter.HasChanged);
+            ? models.Take(shown) : models.OrderByDescending(HasOriginChanged);
         text.Line();
         text.Table(BuildTable(rows, text.IsWide, text.IsTerminal));
         if (shown < models.Count)
@@ -107,13 +107,13 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
     /// <summary>Lists the models whose availability at the URL they came from has changed, most recent first.</summary>
     private void WriteOrigins(TextOutput text, DateTimeOffset now)
     {
-        var changed = reply.Models.Where(UpstreamStatusFormatter.HasChanged)
+        var changed = reply.Models.Where(HasOriginChanged)
             .OrderByDescending(m => m.Origin.SinceMs)
             .ToList();
         var shown = text.IsWide ? changed.Count : MaxOriginsShown;
         if (changed.Count > 0) text.Line();
         foreach (var model in changed.Take(shown))
-            text.Line($"{GetName(model)} {UpstreamStatusFormatter.DescribeChange(model, now)}");
+            text.Line($"{GetName(model)} {DescribeOriginChange(model, now)}");
         if (changed.Count > shown)
             text.Line("The original site has also changed for " +
                 $"{Plural.Format(changed.Count - shown, "more model")}; see `weightswarm health --wide`");
@@ -152,7 +152,7 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
         var table = new Table(["MODEL", "COPIES", .. whole, "RISK", .. online, .. origin, .. estimate, .. more]);
         foreach (var model in rows)
         {
-            TableCell[] state = origin.Length > 0 ? [UpstreamStatusFormatter.FormatState(model)] : [];
+            TableCell[] state = origin.Length > 0 ? [FormatOriginState(model)] : [];
             TableCell[] wholeCopies = showsWhole ? [TableCell.FromNumber(model.Whole)] : [];
             TableCell[] onlineCopies = online.Length > 0 ? [TableCell.FromNumber(model.Online)] : [];
             TableCell[] chance = isEstimated ? [LossProbabilityFormatter.Format(model, reply.Lifetime)] : [];
@@ -242,4 +242,20 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
             "as a copy.");
         if (reply.Lifetime is { } lifetime) text.Line(LossProbabilityFormatter.DescribeBasis(lifetime));
     }
+
+    /// <summary>
+    /// Whether the model's availability at the URL it came from has changed so that it gets extra replicas.
+    /// </summary>
+    private static bool HasOriginChanged(ModelHealth model) => model.Origin is { ExtraCopies: > 0 };
+
+    /// <summary>
+    /// Describes what changed at the model's download origin, and the resulting target number of copies. Phrased to
+    /// follow the model's name.
+    /// </summary>
+    private static string DescribeOriginChange(ModelHealth model, DateTimeOffset now) =>
+        $"{model.Origin.Words}, first noticed {DisplayFormatter.FormatAge(model.Origin.SinceMs, now)}. The network " +
+            $"now aims for {model.TargetCopies} copies instead of {model.TargetCopies - model.Origin.ExtraCopies}.";
+
+    /// <summary>Formats the model's status at its download origin for a table cell; a dash if unknown.</summary>
+    private static string FormatOriginState(ModelHealth model) => model.Origin?.State.Replace('-', ' ') ?? "-";
 }

@@ -75,16 +75,16 @@ internal static class SetupCommand
     {
         RejectConflicts(options);
         var prompt = new SetupPrompt(session, options.Yes);
-        var access = new GroupMembershipStep(session, machine, prompt);
+        var membership = new GroupMembershipStep(session, machine, prompt);
         DiskSpaceDonationStep.Validate(options);
-        await access.ValidateAsync(options.User);
+        await membership.ValidateAsync(options.User);
         session.AfterInterrupt = SetupPrompt.AfterInterrupt;
         var status = await GetStatusAsync(session);
         if (!prompt.HasAnswers) RequireAnswers(options, status);
 
         var join = await new NetworkStep(session, prompt).RunAsync(options, status.Network);
         var warnings = await new DiskSpaceDonationStep(session, machine, prompt).RunAsync(options, status);
-        var user = await access.RunAsync(options.User);
+        var user = await membership.RunAsync(options.User);
         // Opening a folder to the service restarts it.
         await AcknowledgeSingleCopyAsync(options.SingleCopy, await GetStatusAsync(session), session, prompt);
         var reachability = await ReachabilityCheck.RunAsync(session, join);
