@@ -9,68 +9,97 @@ namespace WeightSwarm.Cli;
 /// </summary>
 internal static class CliCommandFactory
 {
-    private static readonly OrderedDictionary<string, Func<CommandLine, Command>> _factories = new()
-    {
-        ["setup"] = SetupCommand.Create,
-        ["daemon"] = DaemonCommand.Create,
-        ["network"] = NetworkCommand.Create,
-        ["invite"] = InviteCommand.Create,
-        ["donate"] = DonateCommand.Create,
-        ["donations"] = DonateCommand.CreateDonations,
-        ["drain"] = DrainCommand.Create,
-        ["unshare"] = UnshareCommand.Create,
-        ["labels"] = LabelsCommand.Create,
-        ["add"] = AddCommand.Create,
-        ["adopt"] = AdoptLocalModelsCommand.Create,
-        ["jobs"] = JobsCommand.Create,
-        ["proposals"] = ProposalsCommand.Create,
-        ["withdraw"] = WithdrawModelCommand.Create,
-        ["ls"] = LsCommand.Create,
-        ["find"] = FindCommand.Create,
-        ["show"] = ShowModelCommand.Create,
-        ["health"] = HealthCommand.Create,
-        ["status"] = StatusCommand.Create,
-        ["doctor"] = DoctorCommand.Create,
-        ["open"] = OpenDashboardCommand.Create,
-        ["peers"] = PeersCommand.Create,
-        ["plan"] = PlanCommand.Create,
-        ["why"] = WhyCommand.Create,
-        ["decline"] = DeclineModelsCommand.Create,
-        ["declined"] = DeclineModelsCommand.CreateDeclined,
-        ["accept"] = DeclineModelsCommand.CreateAccept,
-        ["restore"] = RestoreCommand.Create,
-        ["export"] = ExportCommand.Create,
-        ["verify"] = VerifyCommand.Create,
-        ["limits"] = LimitsCommand.Create,
-        ["env"] = EnvCommand.Create,
-        ["config"] = ConfigCommand.Create,
-        ["notify"] = NotifyCommand.Create,
-        ["pause"] = PauseCommand.Create,
-        ["resume"] = PauseCommand.CreateResume,
-        ["acknowledge"] = AcknowledgeCommand.Create,
-        ["pin"] = PinCommand.CreatePin,
-        ["unpin"] = PinCommand.CreateUnpin,
-        ["service"] = ServiceCommand.Create,
-        ["version"] = VersionCommand.Create,
-        ["completion"] = CompletionCommand.Create,
-        ["manual"] = CompletionCommand.CreateManual,
-        ["ping"] = PingCommand.Create,
-        ["dashboard"] = DashboardCommand.Create,
-    };
+    private static readonly (string Heading, Registration[] Commands)[] _groups =
+    [
+        ("Get started",
+        [
+            new("setup", SetupCommand.Create),
+            new("network", NetworkCommand.Create),
+            new("invite", InviteCommand.Create),
+            new("donate", DonateCommand.Create),
+            new("add", AddCommand.Create),
+        ]),
+        ("Monitor the node",
+        [
+            new("open", OpenDashboardCommand.Create),
+            new("status", StatusCommand.Create),
+            new("doctor", DoctorCommand.Create),
+            new("acknowledge", AcknowledgeCommand.Create),
+            new("notify", NotifyCommand.Create),
+            new("health", HealthCommand.Create),
+            new("ls", LsCommand.Create, Alias: "list"),
+            new("show", ShowModelCommand.Create, Alias: "info"),
+            new("jobs", JobsCommand.Create),
+            new("peers", PeersCommand.Create),
+            new("donations", DonateCommand.CreateDonations),
+        ]),
+        ("Restore, use and verify models",
+        [
+            new("restore", RestoreCommand.Create, Alias: "get"),
+            new("env", EnvCommand.Create),
+            new("export", ExportCommand.Create),
+            new("find", FindCommand.Create),
+            new("verify", VerifyCommand.Create),
+        ]),
+        ("Control what this node shares",
+        [
+            new("adopt", AdoptLocalModelsCommand.Create),
+            new("pin", PinCommand.CreatePin),
+            new("unpin", PinCommand.CreateUnpin),
+            // "rm" does not mean `withdraw`: cleaning up a disk must not remove a model from the network.
+            new("unshare", UnshareCommand.Create, Alias: "rm"),
+            new("limits", LimitsCommand.Create),
+            new("pause", PauseCommand.Create),
+            new("resume", PauseCommand.CreateResume),
+            new("decline", DeclineModelsCommand.Create),
+            new("declined", DeclineModelsCommand.CreateDeclined),
+            new("accept", DeclineModelsCommand.CreateAccept),
+            new("drain", DrainCommand.Create),
+        ]),
+        ("Curate the catalogue",
+        [
+            new("proposals", ProposalsCommand.Create),
+            new("withdraw", WithdrawModelCommand.Create),
+        ]),
+        ("Inspect copy placement",
+        [
+            new("why", WhyCommand.Create),
+            new("plan", PlanCommand.Create),
+            new("labels", LabelsCommand.Create),
+        ]),
+        ("Set up this machine",
+        [
+            new("daemon", DaemonCommand.Create),
+            new("ping", PingCommand.Create),
+            new("service", ServiceCommand.Create),
+            new("config", ConfigCommand.Create),
+            new("dashboard", DashboardCommand.Create),
+            new("completion", CompletionCommand.Create),
+            new("manual", CompletionCommand.CreateManual),
+            new("version", VersionCommand.Create),
+        ]),
+    ];
 
-    private static readonly Dictionary<string, string> _aliases = new()
-    {
-        ["rm"] = "unshare",
-        ["list"] = "ls",
-        ["info"] = "show",
-        ["get"] = "restore",
-    };
+    private static IEnumerable<Registration> Registrations => _groups.SelectMany(group => group.Commands);
 
     public static IEnumerable<Command> CreateAll(CommandLine commandLine) =>
-        _factories.Values.Select(create => create(commandLine));
+        Registrations.Select(registration => Create(registration, commandLine));
 
     /// <summary>Creates the commands whose names or aliases appear among the arguments.</summary>
     public static IEnumerable<Command> CreateNamed(CommandLine commandLine, string[] args) => args
-        .Select(word => _aliases.GetValueOrDefault(word, word))
-        .Intersect(_factories.Keys).Select(name => _factories[name](commandLine));
+        .SelectMany(word => Registrations.Where(command => word == command.Name || word == command.Alias))
+        .DistinctBy(registration => registration.Name).Select(registration => Create(registration, commandLine));
+
+    /// <summary>Returns the heading under which the top-level help lists a command.</summary>
+    public static string GetHeading(Command command) =>
+        _groups.First(group => group.Commands.Any(registration => registration.Name == command.Name)).Heading;
+
+    private static Command Create(Registration registration, CommandLine commandLine)
+    {
+        var command = registration.Create(commandLine);
+        if (registration.Alias is { } alias) command.Aliases.Add(alias);
+        return command;
+    }
+
+    private sealed record Registration(string Name, Func<CommandLine, Command> Create, string? Alias = null);
 }

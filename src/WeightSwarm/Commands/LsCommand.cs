@@ -15,7 +15,6 @@ internal static class LsCommand
             Arity = ArgumentArity.Zero,
         };
         var command = new Command("ls", "List the catalogued models") { from, verify };
-        command.Aliases.Add("list");
         command.Validators.Add(result =>
         {
             if (result.GetResult(verify) is { Implicit: false } && result.GetResult(from) is null)

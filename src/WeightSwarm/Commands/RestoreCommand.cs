@@ -22,7 +22,6 @@ internal static class RestoreCommand
         {
             syntax.Model, syntax.Folder, syntax.Files, syntax.Verify, syntax.Drill, syntax.Into, syntax.From,
         };
-        command.Aliases.Add("get");
         command.Validators.Add(result =>
         {
             if (syntax.Validate(result) is { } problem) result.AddError(problem);

@@ -43,7 +43,6 @@ internal static class ShowModelCommand
         {
             model, magnet, torrent, version1, proof, objects,
         };
-        command.Aliases.Add("info");
         command.Validators.Add(result =>
         {
             if (result.GetResult(objects) is { Implicit: false } && !result.GetValue(proof))

@@ -26,8 +26,6 @@ internal static class UnshareCommand
         {
             model, now, yes,
         };
-        // Not an alias of `withdraw`: cleaning up a disk must not remove a model from the network.
-        command.Aliases.Add("rm");
         return commandLine.Bind(
             command, parsed => new Options(parsed.GetRequiredValue(model), parsed.GetValue(now), parsed.GetValue(yes)),
             RunAsync);
