@@ -6,26 +6,6 @@ namespace WeightSwarm.Cli.Usage;
 /// <summary>The top-level help, which groups commands by task. Subcommands use the default help action.</summary>
 internal sealed class TopLevelHelpAction(Terminal terminal, HelpAction others) : SynchronousCommandLineAction
 {
-    private static readonly (string Heading, string[] Commands)[] _groups =
-    [
-        ("Get started", ["setup", "network", "invite", "donate", "add"]),
-        ("Monitor the node",
-            [
-                "open", "status", "doctor", "acknowledge", "notify", "health", "ls", "show", "jobs", "peers",
-                "donations",
-            ]),
-        ("Restore, use and verify models", ["restore", "env", "export", "find", "verify"]),
-        ("Control what this node shares",
-            [
-                "adopt", "pin", "unpin", "unshare", "limits", "pause", "resume", "decline", "declined", "accept",
-                "drain",
-            ]),
-        ("Curate the catalogue", ["proposals", "withdraw"]),
-        ("Inspect copy placement", ["why", "plan", "labels"]),
-        ("Set up this machine",
-            ["daemon", "ping", "service", "config", "dashboard", "completion", "manual", "version"]),
-    ];
-
     /// <summary>Replaces the parser's default top-level help.</summary>
     public static void Attach(RootCommand root, Terminal terminal)
     {
@@ -47,15 +27,11 @@ internal sealed class TopLevelHelpAction(Terminal terminal, HelpAction others) :
     {
         var text = terminal.CreateOutput(isWide: false);
         text.Line(root.Description ?? "");
-        var others = root.Subcommands.Select(command => command.Name)
-            .Except(_groups.SelectMany(group => group.Commands));
-        foreach (var (heading, names) in _groups.Append(("Other commands", [.. others])))
+        foreach (var group in root.Subcommands.Where(command => !command.Hidden).GroupBy(CliCommandFactory.GetHeading))
         {
-            var known = root.Subcommands.Where(command => names.Contains(command.Name) && !command.Hidden).ToList();
-            if (known.Count == 0) continue;
             text.Line();
-            text.Line($"{heading}:");
-            foreach (var command in known.OrderBy(command => Array.IndexOf(names, command.Name)))
+            text.Line($"{group.Key}:");
+            foreach (var command in group)
                 text.Hanging(
                     $"  {string.Join(", ", command.Aliases.Prepend(command.Name)),-13} ", GetShortDescription(command));
         }
