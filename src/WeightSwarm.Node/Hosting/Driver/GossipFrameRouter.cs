@@ -15,8 +15,7 @@ namespace WeightSwarm.Node.Hosting.Driver;
 /// </summary>
 internal sealed class GossipFrameRouter(
     GossipStreamTable sessions, PeerMetadataServer content, AuditMessageExchange exchange,
-    PossessionProofServer possessionProofs, TunnelAcceptor tunnels, SwarmHandle swarm,
-    TimedAuditResponder timed, DownloadProofResponder progress, ReplicaWorkQueue fetches)
+    AuditResponder audits, TunnelAcceptor tunnels, SwarmHandle swarm, ReplicaWorkQueue fetches)
 {
     /// <summary>Passes a frame to its handler. An unrequested response counts as a protocol violation.</summary>
     public void Route(SessionId session, Frame frame)
@@ -40,7 +39,7 @@ internal sealed class GossipFrameRouter(
             case Frame.KindOneofCase.ContentGet: content.Serve(frame.ContentGet, stream.Send); break;
             case Frame.KindOneofCase.Call: _ = OnCallAsync(stream, frame.Call); break;
             case Frame.KindOneofCase.TunnelOffer: tunnels.OnOffer(stream.Peer, frame.TunnelOffer); break;
-            case Frame.KindOneofCase.Challenge: RouteChallenge(stream, frame.Challenge); break;
+            case Frame.KindOneofCase.Challenge: audits.Serve(frame.Challenge, stream.Peer, stream.Send); break;
         }
     }
 
@@ -55,12 +54,5 @@ internal sealed class GossipFrameRouter(
             CancellationToken.None);
         foreach (var address in addresses)
             fetches.Post(new ReplicaWorkQueue.DialBackRequested(model, new IPEndPoint(address, (int)call.Port)));
-    }
-
-    private void RouteChallenge(GossipStream stream, Challenge challenge)
-    {
-        if (challenge.Spans > 0) timed.Serve(challenge, stream.Peer, stream.Send);
-        else if (!challenge.Parts.IsEmpty) progress.Serve(challenge, stream.Peer, stream.Send);
-        else possessionProofs.Serve(challenge, stream.Peer, stream.Send);
     }
 }

@@ -18,8 +18,7 @@ namespace WeightSwarm.Node.Hosting.Driver;
 /// </summary>
 internal sealed class SwarmEventLoop(
     Clock clock, SwarmHandle swarm, NodeStore store, GossipStreamTable sessions, GossipFrameRouter router,
-    ReplicaWorkQueue fetches, PreDeletionProofRequester releaseProofs, AuditChallengeSender audits,
-    TimedAuditSender timed, DownloadProofRequester progress, GossipAdmissionControl gate) : BackgroundLoop
+    ReplicaWorkQueue fetches, AuditSender audits, GossipAdmissionControl gate) : BackgroundLoop
 {
     private const int MaxInputsPerBatch = 256;
     private const long ScoreSaveIntervalMs = 60_000;
@@ -223,10 +222,10 @@ internal sealed class SwarmEventLoop(
             case CoreOutput.ContentFrameReceived content: router.Route(content.Session, content.Frame); break;
             case CoreOutput.StartFetchRequest start: fetches.Start(start.Model, start.Slice); break;
             case CoreOutput.StopFetchRequest stop: fetches.Stop(stop.Model, stop.Slice); break;
-            case CoreOutput.PossessionChallengeRequest request: releaseProofs.Enqueue(request); break;
+            case CoreOutput.PossessionChallengeRequest request: audits.Enqueue(request); break;
             case CoreOutput.AuditChallengeRequest request: audits.Enqueue(request); break;
-            case CoreOutput.TimedAuditRequest request: timed.Enqueue(request); break;
-            case CoreOutput.DownloadProofChallengeRequest request: progress.Enqueue(request); break;
+            case CoreOutput.TimedAuditRequest request: audits.Enqueue(request); break;
+            case CoreOutput.DownloadProofChallengeRequest request: audits.Enqueue(request); break;
             case CoreOutput.TrashSliceRequest release: fetches.MoveToTrash(release); break;
             case CoreOutput.EvictSliceRequest evict: fetches.Evict(evict.Model, evict.Slice); break;
         }

@@ -1,36 +1,59 @@
+using WeightSwarm.Core.Gossip.Admission;
 using WeightSwarm.Core.Protocol.Proofs;
 
 namespace WeightSwarm.Node.Storage.Audits;
 
 /// <summary>
-/// Limits how often each peer may challenge this node to prove that it stores data, because an answer costs up to eight
-/// piece reads. Allows an initial burst, then one challenge every two seconds. A challenge for a single 16 KiB block
-/// counts as a quarter, so that a peer can finish auditing a node with many replicas on schedule. Thread-safe.
+/// Limits how often peers may challenge this node, because each answer costs disk reads. Thread-safe.
 /// </summary>
 internal sealed class ChallengeRateLimiter(TimeProvider time)
 {
-    public const int Burst = 64;
+    public const int Burst = 64, TimedBurst = 8;
 
-    private const int MaxPeers = 4096, FullCost = 4;
-    private static readonly TimeSpan _refill = TimeSpan.FromSeconds(2) / FullCost;
+    /// <summary>The burst of all peers' timed audits: eight hours' worth, as they come three times a day.</summary>
+    public const int TotalTimedBurst = 96;
+
+    private const int MaxPeers = 4096;
+
+    // A token is one millisecond, and a challenge costs the time that it takes to earn another.
+    private const long CostMs = 2_000, TimedCostMs = 90 * 60_000, TotalTimedCostMs = 5 * 60_000;
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<NodeId, (long SinceStamp, int Spent)> _peers = [];
+    private readonly long _started = time.GetTimestamp();
+    private readonly Dictionary<NodeId, TokenBucket> _peers = [], _timedPeers = [];
+    private TokenBucket _totalTimed;
 
-    /// <summary>Counts one challenge against a peer's limit. Returns false if the limit has been reached.</summary>
+    private long NowMs => (long)time.GetElapsedTime(_started).TotalMilliseconds;
+
+    /// <summary>
+    /// Counts a challenge for up to eight pieces; false if the peer has reached its limit. One for a single 16 KiB
+    /// block counts as a quarter, so that a peer can finish auditing a node with many replicas on schedule.
+    /// </summary>
     public bool TryTake(NodeId peer, int leaves = ChallengeLeafSelector.MaxLeaves)
     {
-        var cost = leaves == 1 ? 1 : FullCost;
+        lock (_lock) return TryTake(_peers, peer, Burst * CostMs, leaves == 1 ? CostMs / 4 : CostMs);
+    }
+
+    /// <summary>
+    /// Counts a timed audit, which hashes up to 64 MiB. Returns false beyond 1 GiB a day per peer or 19 GB in total.
+    /// </summary>
+    public bool TryTakeTimed(NodeId peer)
+    {
+        var total = GetRate(TotalTimedBurst * TotalTimedCostMs);
         lock (_lock)
-        {
-            var now = time.GetTimestamp();
-            var (since, spent) = _peers.GetValueOrDefault(peer, (now, 0));
-            var refilled = (int)Math.Min(spent, time.GetElapsedTime(since, now) / _refill);
-            if (refilled > 0) (since, spent) = (now, spent - refilled);
-            if (spent + cost > Burst * FullCost) return false;
-            if (_peers.Count >= MaxPeers && !_peers.ContainsKey(peer)) _peers.Clear();
-            _peers[peer] = (spent == 0 ? now : since, spent + cost);
-            return true;
-        }
+            return _totalTimed.Has(total, TotalTimedCostMs, NowMs)
+                && TryTake(_timedPeers, peer, TimedBurst * TimedCostMs, TimedCostMs)
+                && _totalTimed.TryTake(total, TotalTimedCostMs, NowMs);
+    }
+
+    private static TokenBucketRate GetRate(long burstMs) => new(burstMs, MilliPerSecond: 1_000_000);
+
+    private bool TryTake(Dictionary<NodeId, TokenBucket> buckets, NodeId peer, long burstMs, long costMs)
+    {
+        // Flooding the table with new keys resets it, but the total budget of timed audits still applies.
+        if (!buckets.TryGetValue(peer, out var bucket) && buckets.Count >= MaxPeers) buckets.Clear();
+        if (!bucket.TryTake(GetRate(burstMs), costMs, NowMs)) return false;
+        buckets[peer] = bucket;
+        return true;
     }
 }

@@ -1,5 +1,4 @@
 using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
@@ -11,7 +10,7 @@ namespace WeightSwarm.Node.Storage.Audits;
 /// from the manifest, which is fetched from a peer and hash-checked if it is not local. No model data is fetched.
 /// Thread-safe.
 /// </summary>
-internal sealed class MerkleLeafMapCache(ReplicaTable replica, PeerMetadataFetcher fetcher, SwarmHandle swarm)
+internal sealed class MerkleLeafMapCache(ReplicaTable table, PeerMetadataFetcher fetcher, SwarmHandle swarm)
 {
     private const int MaxCached = 64;
 
@@ -23,11 +22,12 @@ internal sealed class MerkleLeafMapCache(ReplicaTable replica, PeerMetadataFetch
     /// </summary>
     public async Task<SliceMerkleLeafMap?> GetAsync(Hash256 model, CancellationToken cancellation)
     {
-        var (entry, holders) = await swarm.QueryAsync(core => FindEntry(core, model), cancellation);
-        if (entry is null) return null;
+        var snapshot = await swarm.GetSnapshotAsync(cancellation);
+        if (snapshot?.View?.Find(model) is not { Entry: var entry } seen) return null;
         lock (_lock)
             if (_cache.TryGetValue((model, entry.PiecesPerSlice), out var cached))
                 return cached;
+        var holders = seen.Holders.Select(holder => holder.Node).Where(node => node != snapshot.Self).ToList();
         if (await GetManifestAsync(entry, holders, cancellation) is not { } manifest) return null;
         var layout = SliceMerkleLeafMap.Create(manifest, entry);
         // Answers cannot be verified if the manifest does not match the entry.
@@ -43,14 +43,9 @@ internal sealed class MerkleLeafMapCache(ReplicaTable replica, PeerMetadataFetch
     private async Task<Manifest?> GetManifestAsync(
         CatalogueEntry entry, IReadOnlyList<NodeId> holders, CancellationToken cancellation)
     {
-        if (replica.GetContent(entry.ModelId) is { } content && content.Entry.ManifestHash == entry.ManifestHash)
+        if (table.GetContent(entry.ModelId) is { } content && content.Entry.ManifestHash == entry.ManifestHash)
             return content.Manifest;
         var bytes = await fetcher.GetAsync(entry.ManifestHash, Manifest.MaxBytes, holders, cancellation);
         return bytes is null ? null : Manifest.Parse(bytes).Manifest;
     }
-
-    private static (CatalogueEntry? Entry, IReadOnlyList<NodeId> Holders) FindEntry(SwarmCore? core, Hash256 model) =>
-        core?.View?.Find(model) is { } seen
-            ? (seen.Entry, [.. seen.Holders.Select(h => h.Node).Where(n => n != core.Self)])
-            : (null, []);
 }

@@ -9,7 +9,7 @@ public sealed class ChallengeRateLimiterTests
 {
     private readonly FakeTimeProvider _time = new();
 
-    private static NodeId CreatePeerId(byte number) => new(Hash256.Compute([number]));
+    private static NodeId CreatePeerId(int number) => new(Hash256.Compute([(byte)number]));
 
     [Fact]
     public void TryTake_AfterBurst_RejectsOnlyThatPeerUntilRefilled()
@@ -43,5 +43,40 @@ public sealed class ChallengeRateLimiterTests
         _time.Advance(TimeSpan.FromHours(5));
         for (var i = 0; i < ChallengeRateLimiter.Burst; i++) Assert.True(budget.TryTake(CreatePeerId(1)));
         Assert.False(budget.TryTake(CreatePeerId(1)));
+    }
+
+    [Fact]
+    public void TryTakeTimed_OnePeer_AllowsBurstThenOnePerNinetyMinutes()
+    {
+        var budget = new ChallengeRateLimiter(_time);
+        for (var i = 0; i < ChallengeRateLimiter.TimedBurst; i++) Assert.True(budget.TryTakeTimed(CreatePeerId(1)));
+        Assert.False(budget.TryTakeTimed(CreatePeerId(1)));
+        Assert.True(budget.TryTakeTimed(CreatePeerId(2)));
+        _time.Advance(TimeSpan.FromMinutes(89));
+        Assert.False(budget.TryTakeTimed(CreatePeerId(1)));
+        _time.Advance(TimeSpan.FromMinutes(1));
+        Assert.True(budget.TryTakeTimed(CreatePeerId(1)));
+        Assert.False(budget.TryTakeTimed(CreatePeerId(1)));
+    }
+
+    [Fact]
+    public void TryTakeTimed_ManyPeers_AreBoundByTotalBudget()
+    {
+        var budget = new ChallengeRateLimiter(_time);
+        Assert.Equal(
+            ChallengeRateLimiter.TotalTimedBurst,
+            Enumerable.Range(0, 100).Count(n => budget.TryTakeTimed(CreatePeerId(n))));
+        _time.Advance(TimeSpan.FromMinutes(10));
+        Assert.Equal(2, Enumerable.Range(0, 100).Count(n => budget.TryTakeTimed(CreatePeerId(n))));
+        // Ten days of constant requests: one is granted every five minutes.
+        var granted = 0;
+        for (var minute = 0; minute < 14_400; minute++)
+        {
+            _time.Advance(TimeSpan.FromMinutes(1));
+            for (var n = 0; n < 100; n++)
+                if (budget.TryTakeTimed(CreatePeerId(n)))
+                    granted++;
+        }
+        Assert.InRange(granted, 2_800, 2_881);
     }
 }

@@ -1,0 +1,122 @@
+using System.Threading.Channels;
+using Google.Protobuf;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Proofs;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Storage.Audits;
+
+/// <summary>
+/// Sends the challenges that the protocol state machine requests, and always reports the outcome to it. Each kind has
+/// its own queue, so that unanswered challenges of one kind do not delay the others.
+/// </summary>
+internal sealed partial class AuditSender(
+    PeerChallenger challenger, SwarmHandle swarm, NodeStore store, Clock clock,
+    ILogger<AuditSender> log) : BackgroundLoop
+{
+    private const int MaxConcurrent = 16, LeavesPerProof = 3;
+
+    private readonly Channel<Job> _audits = Channel.CreateUnbounded<Job>(), _proofs = Channel.CreateUnbounded<Job>();
+    private readonly Channel<Job> _progress = Channel.CreateUnbounded<Job>(), _timed = Channel.CreateUnbounded<Job>();
+
+    private delegate Task<CoreInput> Job(CancellationToken stopping);
+
+    /// <summary>Queues a scheduled audit of a replica. A failure is kept as evidence.</summary>
+    public void Enqueue(CoreOutput.AuditChallengeRequest request) =>
+        _audits.Writer.TryWrite(stopping => RunAsync(request, stopping));
+
+    /// <summary>
+    /// Queues a request for proof that a peer stores a slice, before this node deletes either its own replica of that
+    /// slice, or other data to make space for fetching it.
+    /// </summary>
+    public void Enqueue(CoreOutput.PossessionChallengeRequest request) =>
+        _proofs.Writer.TryWrite(stopping => RunAsync(request, stopping));
+
+    public void Enqueue(CoreOutput.DownloadProofChallengeRequest request) =>
+        _progress.Writer.TryWrite(stopping => RunAsync(request, stopping));
+
+    public void Enqueue(CoreOutput.TimedAuditRequest request) =>
+        _timed.Writer.TryWrite(stopping => RunAsync(request, stopping));
+
+    protected override Task ExecuteAsync(CancellationToken stopping) => Parallel.ForEachAsync(
+        [_audits, _proofs, _progress, _timed],
+        new ParallelOptions { MaxDegreeOfParallelism = 4, CancellationToken = stopping }, RunAllAsync);
+
+    private async ValueTask RunAllAsync(Channel<Job> queue, CancellationToken stopping)
+    {
+        // Checking a timed audit makes this node read as much data as the peer does.
+        var limit = queue == _timed ? 1 : MaxConcurrent;
+        await Parallel.ForEachAsync(
+            queue.Reader.ReadAllAsync(stopping),
+            new ParallelOptions { MaxDegreeOfParallelism = limit, CancellationToken = stopping },
+            async (job, token) => swarm.Post(await job(token)));
+    }
+
+    private async Task<CoreInput> RunAsync(CoreOutput.AuditChallengeRequest request, CancellationToken stopping)
+    {
+        var copy = request.Copy;
+        var challenge = new PossessionChallenge(request.Nonce, copy.Model, copy.Slice, request.Leaves);
+        var (verdict, answer) = await challenger.ChallengeAsync(
+            copy.Holder, challenge, TimeSpan.FromMilliseconds(request.TimeoutMs), stopping);
+        if (verdict.Outcome is StorageChallengeOutcome.Failed or StorageChallengeOutcome.NotHeld && answer is not null)
+            StoreEvidence(copy, challenge, verdict, answer);
+        return new CoreInput.AuditEnded(copy, request.Nonce, verdict.Outcome, verdict.Fault);
+    }
+
+    private async Task<CoreInput> RunAsync(CoreOutput.PossessionChallengeRequest request, CancellationToken stopping)
+    {
+        var challenge = new PossessionChallenge(request.Nonce, request.Model, request.Slice, LeavesPerProof);
+        var (verdict, _) = await challenger.ChallengeAsync(
+            request.Holder, challenge, TimeSpan.FromMilliseconds(request.TimeoutMs), stopping);
+        if (verdict.Fault.Length > 0) LogNoProof(request.Holder.ShortId, request.Slice, verdict.Fault);
+        return new CoreInput.PossessionChallengeEnded(
+            request.Holder, request.Model, request.Slice, request.Nonce, verdict.Outcome, verdict.TicketMs);
+    }
+
+    private async Task<CoreInput> RunAsync(CoreOutput.DownloadProofChallengeRequest request, CancellationToken stopping)
+    {
+        var claim = request.Claim;
+        var verdict = await challenger.ChallengeAsync(
+            claim.Holder, new DownloadProofChallenge(request.Nonce, claim.Model, claim.Slice, request.Parts),
+            TimeSpan.FromMilliseconds(request.TimeoutMs), stopping);
+        if (verdict.Outcome == StorageChallengeOutcome.Failed)
+            LogNoProgress(claim.Holder.ShortId, claim.Slice, claim.Model.ToString(), verdict.Fault);
+        return new CoreInput.DownloadProofChallengeEnded(claim, request.Nonce, verdict.Outcome);
+    }
+
+    private async Task<CoreInput> RunAsync(CoreOutput.TimedAuditRequest request, CancellationToken stopping)
+    {
+        var copy = request.Copy;
+        var outcome = await challenger.ChallengeAsync(
+            copy.Holder, new TimedAuditChallenge(request.Nonce, copy.Model, copy.Slice, request.Spans),
+            TimeSpan.FromMilliseconds(request.TimeoutMs), stopping);
+        if (outcome == TimedAuditOutcome.Different)
+            LogDifferent(copy.Holder.ShortId, store.Entries.Get(copy.Model)?.Model ?? $"{copy.Model}", copy.Slice);
+        return new CoreInput.TimedAuditEnded(copy, request.Nonce, outcome);
+    }
+
+    private void StoreEvidence(ReplicaKey copy, PossessionChallenge challenge, ChallengeVerdict verdict, Answer answer)
+    {
+        var fault = verdict.Fault.Length > 0 ? verdict.Fault : "the node denies holding the slice";
+        LogFault(copy.Holder.ShortId, copy.Model.ToString(), copy.Slice, fault);
+        store.Audits.SaveEvidence(new FailedAuditEvidence(
+            copy, clock.Now.UnixMs, fault, challenge.ToMessage().ToByteArray(), answer.ToByteArray()));
+    }
+
+    [LoggerMessage(3020, LogLevel.Warning, "{Holder} fails an audit of slice {Slice} of {Model}: {Fault}")]
+    private partial void LogFault(string holder, string model, int slice, string fault);
+
+    [LoggerMessage(3010, LogLevel.Information, "{Holder} gave no valid proof of possession for slice {Slice}: {Fault}")]
+    private partial void LogNoProof(string holder, int slice, string fault);
+
+    [LoggerMessage(3060, LogLevel.Warning,
+        "{Claimant} claims to be fetching slice {Slice} of {Model} but sent an invalid proof of progress: {Fault}")]
+    private partial void LogNoProgress(string claimant, int slice, string model, string fault);
+
+    [LoggerMessage(3040, LogLevel.Warning,
+        "{Holder}'s hash of {Model} slice {Slice} differs from this node's; auditing that peer's copy")]
+    private partial void LogDifferent(string holder, string model, int slice);
+}

@@ -1,0 +1,141 @@
+using System.Security.Cryptography;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Core.Protocol.Proofs;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Networking.Pausing;
+using WeightSwarm.Node.Networking.Torrents;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Torrent;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Storage.Audits;
+
+/// <summary>
+/// Reads from disk the data that answers a challenge. Thread-safe.
+/// </summary>
+internal sealed partial class SliceProver(
+    ReplicaTable table, ReplicaWorkQueue queue, TorrentEngineHost host, WorkPauseGate gate, ILogger<SliceProver> log)
+{
+    private const int BufferBytes = 1 << 20;
+
+    /// <summary>Returns a model's metadata; null if it is not loaded, or if a pause forbids reading it.</summary>
+    public ValidatedModelMetadata? FindReadable(Hash256 model) => gate.IsPaused ? null : table.GetContent(model);
+
+    /// <summary>Builds a Merkle proof for each challenged leaf, or returns null if the files cannot be read.</summary>
+    public List<MerkleLeafProof>? Prove(PossessionChallenge challenge)
+    {
+        if (gate.IsPaused || !table.Models.TryGetValue(challenge.Model, out var replica)) return null;
+        var content = replica.Content;
+        var layout = SliceMerkleLeafMap.Create(content.Metainfo, content.Entry.PiecesPerSlice);
+        try
+        {
+            var places = ChallengeLeafSelector.Select(
+                layout, challenge.Nonce, challenge.Model, challenge.Slice, challenge.Leaves);
+            var proofs = places.Select(place => PossessionProof.Prove(
+                content.Metainfo, layout, place,
+                table.ReadPiece(challenge.Model, layout.GetPieceIndex(place)))).ToList();
+            // The challenger does not report its verdict, so check the proofs here too.
+            if (proofs.Count > 0 && PossessionProof.FindFault(layout, places, proofs) is not null)
+                queue.ReportFailedAudit(replica, challenge.Slice);
+            return proofs;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            LogNotReadable(content.Entry.Model, challenge.Slice, e.Message);
+            if (e is not (PieceHashesUnavailableException or VolumeNotRespondingException)
+                && !DiskErrorClassifier.IsOutOfDescriptors(e)
+                && !(e is IOException io && DiskErrorClassifier.IsLocked(io)))
+                queue.ReportFailedAudit(replica, challenge.Slice);
+            return null;
+        }
+    }
+
+    /// <summary>
+    /// Proves the progress of a fetch. The torrent engine may have verified a piece that it has not written yet, so the
+    /// proof is checked first and never returned if it is invalid.
+    /// </summary>
+    public async Task<(AnswerState State, MerkleLeafProof? Proof)> ProveAsync(
+        DownloadProofChallenge challenge, CancellationToken stopping)
+    {
+        if (table.GetContent(challenge.Model) is not { } content) return (AnswerState.NotHeld, null);
+        var layout = SliceMerkleLeafMap.Create(content.Metainfo, content.Entry.PiecesPerSlice);
+        if (challenge.SelectLeaf(layout) is not { } place
+            || !table.HasPiece(challenge.Model, layout.GetPieceIndex(place)))
+            return (AnswerState.NotHeld, null);
+        if (gate.IsPaused) return (AnswerState.Busy, null);
+        try
+        {
+            if (TryBuildProof(challenge, content, layout, place) is { } proof) return (AnswerState.Held, proof);
+            await host.Engine.FlushAsync(table.GetTorrentKey(challenge.Model), stopping);
+            proof = TryBuildProof(challenge, content, layout, place);
+            return proof is null ? (AnswerState.Busy, null) : (AnswerState.Held, proof);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or TorrentEngineException)
+        {
+            LogNotReadable(content.Entry.Model, challenge.Slice, e.Message);
+            return (AnswerState.Busy, null);
+        }
+    }
+
+    /// <summary>
+    /// Computes SHA-256 over a timed challenge's nonce followed by the requested byte ranges, in order. Returns it with
+    /// the number of bytes read; null if the files cannot be read.
+    /// </summary>
+    public (Hash256 Hash, long Bytes)? Hash(
+        ValidatedModelMetadata content, TimedAuditChallenge challenge, CancellationToken cancellation)
+    {
+        var layout = SliceMerkleLeafMap.Create(content.Metainfo, content.Entry.PiecesPerSlice);
+        var runs = HashChallengeRangeSelector.Select(
+            layout, challenge.Nonce, challenge.Model, challenge.Slice, challenge.Spans);
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        hash.AppendData(challenge.Nonce.ToArray());
+        var buffer = new byte[BufferBytes];
+        try
+        {
+            foreach (var run in runs)
+            {
+                var start = run.FirstLeaf * PieceLength.LeafBytes;
+                var end = Math.Min(
+                    layout.GetFile(run.File).Bytes, (run.FirstLeaf + run.Leaves) * PieceLength.LeafBytes);
+                for (var offset = start; offset < end; offset += BufferBytes)
+                {
+                    cancellation.ThrowIfCancellationRequested();
+                    var part = buffer.AsMemory(0, (int)Math.Min(BufferBytes, end - offset));
+                    table.Read(challenge.Model, run.File, offset, part);
+                    hash.AppendData(part.Span);
+                }
+            }
+            return (new Hash256(hash.GetHashAndReset()), HashChallengeRangeSelector.CountBytes(layout, runs));
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            LogNotReadable(content.Entry.Model, challenge.Slice, e.Message);
+            return null;
+        }
+    }
+
+    /// <summary>Builds the challenged leaf's Merkle proof; null if the engine has not written its piece yet.</summary>
+    private MerkleLeafProof? TryBuildProof(
+        DownloadProofChallenge challenge, ValidatedModelMetadata content, SliceMerkleLeafMap layout,
+        MerkleLeafPosition place)
+    {
+        try
+        {
+            var piece = table.ReadPiece(challenge.Model, layout.GetPieceIndex(place));
+            var proof = PossessionProof.Prove(content.Metainfo, layout, place, piece);
+            return PossessionProof.FindFault(layout, [place], [proof]) is null ? proof : null;
+        }
+        catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException or EndOfStreamException)
+        {
+            // The file has not been written yet, or not up to this offset.
+            return null;
+        }
+    }
+
+    [LoggerMessage(3003, LogLevel.Warning, "{Model}: cannot read slice {Slice} for a peer's audit: {Problem}")]
+    private partial void LogNotReadable(string model, int slice, string problem);
+}
