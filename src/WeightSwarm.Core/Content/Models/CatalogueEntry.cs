@@ -94,6 +94,14 @@ public sealed record CatalogueEntry
 
     /// <summary>Returns the index of the slice that contains a torrent piece.</summary>
     public int GetSliceIndex(int piece) => piece / PiecesPerSlice;
+
+    /// <summary>Returns the slices that overlap a range of pieces, in order.</summary>
+    public IEnumerable<int> GetSlices(int firstPiece, int pieces)
+    {
+        if (pieces == 0) return [];
+        var first = GetSliceIndex(firstPiece);
+        return Enumerable.Range(first, GetSliceIndex(firstPiece + pieces - 1) - first + 1);
+    }
 }
 
 /// <summary>Whether a catalogue entry covers all of a Git commit's files or only some.</summary>

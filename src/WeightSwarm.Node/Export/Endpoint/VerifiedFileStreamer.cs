@@ -141,7 +141,7 @@ internal sealed partial class VerifiedFileStreamer(
         // That read bypassed the page cache, so the bad bytes may be there.
         await HungFolderGuard.RunAsync(model.Disk, () =>
         {
-            using var cached = File.OpenHandle(Path.Combine(model.Root, model.Files.GetFile(piece).Path));
+            using var cached = File.OpenHandle(model.Folder.Locate(piece).Path);
             LinuxFileSyscalls.DropCached(cached, 0, 0);
         });
     }

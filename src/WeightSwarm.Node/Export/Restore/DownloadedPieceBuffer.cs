@@ -139,16 +139,16 @@ internal sealed class DownloadedPieceBuffer : IDisposable
 
     private async Task ForwardAsync(int piece, CancellationToken cancellation)
     {
-        var (metainfo, file) = (_content.Metainfo, _files.Files.GetFile(piece));
+        var metainfo = _content.Metainfo;
         var bytes = _piece.AsMemory(0, (int)metainfo.GetPieceBytes(piece));
-        var path = Path.Combine(_files.Root, file.Path);
+        var (path, offset) = _files.Locate(piece);
         if (!_files.TryRead(metainfo, piece, bytes.Span))
             throw new CommandException(
                 CommandExitCode.Failure, "disk",
                 $"{_content.Entry.Model}: {path} failed verification after writing; check its volume and run " +
                 "the same command again");
         await _sender.SendAsync(piece, bytes, cancellation);
-        _ = Posix.PunchHole(path, (piece - file.FirstPiece) * metainfo.PieceLength, metainfo.PieceLength);
+        _ = Posix.PunchHole(path, offset, metainfo.PieceLength);
         _window.Complete(piece);
         SentBytes += bytes.Length;
     }

@@ -1,5 +1,6 @@
 using Microsoft.Win32.SafeHandles;
 using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Lifecycle.Recovery;
@@ -10,9 +11,14 @@ namespace WeightSwarm.Node.Lifecycle.Recovery;
 /// </summary>
 internal sealed class FolderPieceReader(Metainfo metainfo, string folder, int slicePieces) : IDisposable
 {
-    private (MetainfoFileEntry? File, int Slice) _position;
+    private readonly LocalPieceSource _files = new(
+        Path.Combine(folder, metainfo.Name),
+        ModelDiskLayout.CreateSplit(
+            metainfo, slicePieces, file => Directory.Exists(Path.Combine(folder, metainfo.Name, file.Path))));
+
+    // The last file stays open, because a survey of a disk asks about every piece.
+    private (string? Path, int Slice) _position;
     private SafeFileHandle? _handle;
-    private int _firstPiece;
     private long _length;
 
     public string Folder => folder;
@@ -27,9 +33,10 @@ internal sealed class FolderPieceReader(Metainfo metainfo, string folder, int sl
     /// <summary>Whether the file system has data in the piece's range. Reads none of it.</summary>
     public bool HasData(int piece)
     {
-        if (Seek(piece) is not { } handle) return false;
-        var end = GetOffset(piece) + metainfo.GetPieceBytes(piece);
-        return end <= _length && SparseFiles.FindData(handle, GetOffset(piece)) < end;
+        var (path, offset) = _files.Locate(piece);
+        if (Seek(path, piece / slicePieces) is not { } handle) return false;
+        var end = offset + metainfo.GetPieceBytes(piece);
+        return end <= _length && SparseFiles.FindData(handle, offset) < end;
     }
 
     /// <summary>Fills a buffer of the piece's size; false if the piece is absent or unreadable.</summary>
@@ -38,13 +45,7 @@ internal sealed class FolderPieceReader(Metainfo metainfo, string folder, int sl
         if (!HasData(piece)) return false;
         try
         {
-            for (var done = 0; done < buffer.Length;)
-            {
-                var read = RandomAccess.Read(_handle!, buffer[done..], GetOffset(piece) + done);
-                if (read == 0) return false;
-                done += read;
-            }
-            return true;
+            return LocalPieceSource.TryFill(_handle!, _files.Locate(piece).Offset, buffer);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -55,20 +56,11 @@ internal sealed class FolderPieceReader(Metainfo metainfo, string folder, int sl
 
     public void Dispose() => _handle?.Dispose();
 
-    private long GetOffset(int piece) => (piece - _firstPiece) * metainfo.PieceLength;
-
-    private SafeFileHandle? Seek(int piece)
+    private SafeFileHandle? Seek(string path, int slice)
     {
-        var (file, slice) = (metainfo.Files[metainfo.GetFileIndex(piece)], piece / slicePieces);
-        if (_position == (file, slice)) return _handle;
+        if (_position == (path, slice)) return _handle;
         _handle?.Dispose();
-        (_position, _handle, _firstPiece) = ((file, slice), null, file.FirstPiece);
-        var path = Path.Combine(folder, metainfo.Name, file.Path);
-        if (Directory.Exists(path))
-        {
-            path = string.Create(CultureInfo.InvariantCulture, $"{path}/slice-{slice:D5}");
-            _firstPiece = Math.Max(file.FirstPiece, slice * slicePieces);
-        }
+        (_position, _handle) = ((path, slice), null);
         try
         {
             var stamp = LinuxFileSyscalls.Stat(path, followLinks: true, out var error);

@@ -1,3 +1,4 @@
+using Microsoft.Win32.SafeHandles;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Platform.Linux;
 
@@ -9,22 +10,45 @@ internal sealed record LocalPieceSource(string Root, ModelDiskLayout Files)
     /// <summary>The donated folder or the user's folder whose disk has the files.</summary>
     public string Disk { get; init; } = Root;
 
+    /// <summary>Returns the absolute path of a piece's file, and the piece's byte offset in it.</summary>
+    public (string Path, long Offset) Locate(int piece)
+    {
+        var file = Files.GetFile(piece);
+        return (Path.Combine(Root, file.Path), Files.GetOffset(file, piece));
+    }
+
+    /// <summary>Reads unverified bytes from a piece's file, at an offset from the start of the piece.</summary>
+    /// <exception cref="IOException">The file is missing, truncated or unreadable.</exception>
+    /// <exception cref="UnauthorizedAccessException">Read access is denied.</exception>
+    public void Read(int piece, long offset, Span<byte> bytes)
+    {
+        var (path, start) = Locate(piece);
+        using var file = File.OpenHandle(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
+        if (!TryFill(file, start + offset, bytes))
+            throw new EndOfStreamException($"{path} ends at {RandomAccess.GetLength(file)}");
+    }
+
     /// <summary>Reads a piece into a buffer of exactly its size; false if absent, damaged or unreadable.</summary>
     public bool TryRead(Metainfo metainfo, int piece, Span<byte> bytes)
     {
-        var file = Files.GetFile(piece);
-        var path = Path.Combine(Root, file.Path);
         try
         {
-            if (FileChangeStamp.Read(path) is not { Kind: FileKind.File }) return false;
-            using var stream = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite, 0);
-            stream.Position = (piece - file.FirstPiece) * metainfo.PieceLength;
-            stream.ReadExactly(bytes);
+            if (FileChangeStamp.Read(Locate(piece).Path) is not { Kind: FileKind.File }) return false;
+            Read(piece, offset: 0, bytes);
             return PieceHashCheck.IsIntact(metainfo, piece, bytes);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             return false;
         }
+    }
+
+    /// <summary>Fills a buffer from an open file; false if the file ends first.</summary>
+    public static bool TryFill(SafeFileHandle file, long offset, Span<byte> bytes)
+    {
+        var done = 0;
+        while (done < bytes.Length && RandomAccess.Read(file, bytes[done..], offset + done) is > 0 and var read)
+            done += read;
+        return done == bytes.Length;
     }
 }

@@ -25,10 +25,11 @@ internal sealed class ModelDiskLayout
     public const string SliceSizeFileName = ".slice-pieces";
 
     private readonly ImmutableArray<StoredModelFile> _withPieces;
+    private readonly long _pieceLength;
 
-    private ModelDiskLayout(ImmutableArray<StoredModelFile> all, int slicePieces)
+    private ModelDiskLayout(ImmutableArray<StoredModelFile> all, long pieceLength, int slicePieces)
     {
-        (All, SlicePieces) = (all, slicePieces);
+        (All, _pieceLength, SlicePieces) = (all, pieceLength, slicePieces);
         _withPieces = [.. all.Where(file => file.Pieces > 0)];
     }
 
@@ -65,12 +66,23 @@ internal sealed class ModelDiskLayout
 
     /// <summary>Creates the layout in which every file is stored whole.</summary>
     public static ModelDiskLayout CreateWhole(Metainfo metainfo) =>
-        new([.. metainfo.Files.Select(CreateWhole)], slicePieces: 0);
+        new([.. metainfo.Files.Select(CreateWhole)], metainfo.PieceLength, slicePieces: 0);
 
     /// <summary>Creates the layout with files split at the boundaries between model slices.</summary>
-    public static ModelDiskLayout CreatePerSlice(Metainfo metainfo, CatalogueEntry entry) => new(
-        [.. metainfo.Files.SelectMany(file => CreatePerSlice(file, metainfo.PieceLength, entry))],
-        entry.PiecesPerSlice);
+    public static ModelDiskLayout CreatePerSlice(Metainfo metainfo, CatalogueEntry entry) => CreateSplit(
+        metainfo, entry.PiecesPerSlice, file => entry.GetSlices(file.FirstPiece, file.Pieces).Count() > 1);
+
+    /// <summary>Creates the layout with the chosen files split every <paramref name="slicePieces"/> pieces.</summary>
+    public static ModelDiskLayout CreateSplit(Metainfo metainfo, int slicePieces, Func<MetainfoFileEntry, bool> isSplit)
+    {
+        var files = metainfo.Files.SelectMany(
+            file => isSplit(file) ? Split(file, metainfo.PieceLength, slicePieces) : [CreateWhole(file)]);
+        return new([.. files], metainfo.PieceLength, slicePieces);
+    }
+
+    /// <summary>Returns a piece's byte offset in a file: 0 for an earlier piece, its size for a later one.</summary>
+    public long GetOffset(StoredModelFile file, int piece) =>
+        Math.Clamp((piece - file.FirstPiece) * _pieceLength, 0, file.Bytes);
 
     public StoredModelFile GetFile(int piece)
     {
@@ -98,25 +110,15 @@ internal sealed class ModelDiskLayout
     private static StoredModelFile CreateWhole(MetainfoFileEntry file) =>
         new(file.Path, file.Bytes, file.FirstPiece, file.Pieces);
 
-    private static IEnumerable<StoredModelFile> CreatePerSlice(
-        MetainfoFileEntry file, long pieceLength, CatalogueEntry entry)
+    private static IEnumerable<StoredModelFile> Split(MetainfoFileEntry file, long pieceLength, int slicePieces)
     {
-        var end = file.FirstPiece + file.Pieces;
-        if (file.Pieces == 0 || entry.GetSliceIndex(file.FirstPiece) == entry.GetSliceIndex(end - 1))
+        for (var piece = file.FirstPiece; piece < file.FirstPiece + file.Pieces;)
         {
-            yield return CreateWhole(file);
-            yield break;
-        }
-        for (var piece = file.FirstPiece; piece < end;)
-        {
-            var slice = entry.GetSliceIndex(piece);
-            var (first, count) = entry.GetPieceRange(slice);
-            var next = Math.Min(end, first + count);
-            var bytes = Math.Min(file.Bytes, (next - file.FirstPiece) * pieceLength)
-                - (piece - file.FirstPiece) * pieceLength;
+            var count = Math.Min(file.FirstPiece + file.Pieces - piece, slicePieces - piece % slicePieces);
+            var bytes = Math.Min(file.Bytes - (piece - file.FirstPiece) * pieceLength, count * pieceLength);
             yield return new StoredModelFile(
-                FormattableString.Invariant($"{file.Path}/slice-{slice:D5}"), bytes, piece, next - piece);
-            piece = next;
+                FormattableString.Invariant($"{file.Path}/slice-{piece / slicePieces:D5}"), bytes, piece, count);
+            piece += count;
         }
     }
 }

@@ -48,9 +48,8 @@ internal sealed partial class CorruptPieceQuarantine(
         // Holes and missing or unreadable pieces have no bytes to keep.
         if (bad.Fault is not (PieceFault.HashMismatch or PieceFault.Truncated)) return;
         using var source = File.OpenHandle(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
-        var metainfo = model.Content.Metainfo;
-        var offset = (bad.Piece - model.Files.GetFile(bad.Piece).FirstPiece) * metainfo.PieceLength;
-        var bytes = Math.Min(metainfo.GetPieceBytes(bad.Piece), RandomAccess.GetLength(source) - offset);
+        var offset = model.Folder.Locate(bad.Piece).Offset;
+        var bytes = Math.Min(model.Content.Metainfo.GetPieceBytes(bad.Piece), RandomAccess.GetLength(source) - offset);
         // The engine pads a truncated file with zeros when it opens it.
         if (bytes <= 0 || IsAllZeros(source, offset, bytes)) return;
         if (!FreeSpace(folder, bytes, status)) throw new IOException("not enough space in the donated folder");

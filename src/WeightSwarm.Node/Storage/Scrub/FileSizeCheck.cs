@@ -51,13 +51,8 @@ internal static class FileSizeCheck
     private static bool IsHeld(StoredModelSnapshot model, StoredModelFile file) =>
         ListHeldSlices(model, file).Any();
 
-    private static IEnumerable<int> ListHeldSlices(StoredModelSnapshot model, StoredModelFile file)
-    {
-        if (file.Pieces == 0) return [];
-        var first = model.Content.Entry.GetSliceIndex(file.FirstPiece);
-        var last = model.Content.Entry.GetSliceIndex(file.FirstPiece + file.Pieces - 1);
-        return Enumerable.Range(first, last - first + 1).Where(model.Held.Contains);
-    }
+    private static IEnumerable<int> ListHeldSlices(StoredModelSnapshot model, StoredModelFile file) =>
+        model.Content.Entry.GetSlices(file.FirstPiece, file.Pieces).Where(model.Held.Contains);
 
     private static IEnumerable<BadPiece> FindAbsent(
         StoredModelSnapshot model, StoredModelFile file, IScrubReader reader)

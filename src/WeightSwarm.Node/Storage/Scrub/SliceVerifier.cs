@@ -38,6 +38,11 @@ internal sealed class SliceVerifier
             : new SliceVerifier(model, slice, first, reader, nowMs);
     }
 
+    /// <summary>Verifies a single piece; null if it is intact.</summary>
+    public static BadPiece? Verify(StoredModelSnapshot model, int piece, IScrubReader reader) =>
+        new SliceVerifier(model, model.Content.Entry.GetSliceIndex(piece), piece, reader, startedMs: 0)
+            .VerifyNextPiece().Bad;
+
     public StoredModelSnapshot Model { get; }
     public int Slice { get; }
     public int Piece { get; private set; }
@@ -66,7 +71,8 @@ internal sealed class SliceVerifier
     {
         try
         {
-            return CheckFile(piece) ?? CheckHash(piece);
+            var (path, offset) = Model.Folder.Locate(piece);
+            return CheckFile(piece, path, offset) ?? CheckHash(piece, path, offset);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -74,19 +80,19 @@ internal sealed class SliceVerifier
         }
     }
 
-    private BadPiece? CheckFile(int piece)
+    private BadPiece? CheckFile(int piece, string path, long offset)
     {
-        var (content, bytes) = _reader.Stat(GetPath(piece), Model.InPlace);
+        var (content, bytes) = _reader.Stat(path, Model.InPlace);
         if (content == PathEntryKind.Nothing) return CreateBadPiece(piece, PieceFault.Missing, "is missing");
         if (content == PathEntryKind.Other) return CreateBadPiece(piece, PieceFault.NotAFile, "is not a regular file");
-        var needed = GetOffset(piece) + Metainfo.GetPieceBytes(piece);
+        var needed = offset + Metainfo.GetPieceBytes(piece);
         return bytes < needed ? CreateBadPiece(piece, PieceFault.Truncated, $"ends after {bytes} bytes") : null;
     }
 
-    private BadPiece? CheckHash(int piece)
+    private BadPiece? CheckHash(int piece, string path, long offset)
     {
-        using var file = _reader.Open(GetPath(piece), Model.InPlace);
-        var (offset, left, leafBytes, zeros) = (GetOffset(piece), Metainfo.GetPieceBytes(piece), 0, true);
+        using var file = _reader.Open(path, Model.InPlace);
+        var (left, leafBytes, zeros) = (Metainfo.GetPieceBytes(piece), 0, true);
         while (left > 0)
         {
             var block = file.Read(offset, (int)Math.Min(left, UncachedDiskReader.BlockBytes));
@@ -103,13 +109,8 @@ internal sealed class SliceVerifier
 
     private BadPiece CreateBadPiece(int piece, PieceFault fault, string description)
     {
-        var file = Model.Files.GetFile(piece);
-        var detail = FormattableString.Invariant(
-            $"{Path.Combine(Model.Root, file.Path)} {description} (piece {piece}, at byte {GetOffset(piece)})");
-        return new BadPiece(piece, fault, file.Path, detail);
+        var (path, offset) = Model.Folder.Locate(piece);
+        var detail = FormattableString.Invariant($"{path} {description} (piece {piece}, at byte {offset})");
+        return new BadPiece(piece, fault, Model.Files.GetFile(piece).Path, detail);
     }
-
-    private string GetPath(int piece) => Path.Combine(Model.Root, Model.Files.GetFile(piece).Path);
-
-    private long GetOffset(int piece) => (piece - Model.Files.GetFile(piece).FirstPiece) * Metainfo.PieceLength;
 }

@@ -24,10 +24,17 @@ internal sealed record StoredModelSnapshot(
     /// <summary>The folder under which <see cref="HungFolderGuard"/> knows the model's disk.</summary>
     public string Disk { get; init; } = Key.Folder;
 
+    public LocalPieceSource Folder => new(Root, Files) { Disk = Disk };
+
     public bool IsEmpty => Held.IsEmpty && Suspect.IsEmpty && Repairing.IsEmpty;
 
     /// <summary>Whether the model is served from the user's own files, which are never written to.</summary>
     public bool InPlace => Donation is null;
+
+    /// <summary>Describes the user's own files in order to read them, without any slice states.</summary>
+    public static StoredModelSnapshot ForUserFiles(LocalModelKey key, ValidatedModelMetadata content) => new(
+        key, content, Donation: null, ModelDiskLayout.CreateWhole(content.Metainfo), key.Folder, SliceSet.Empty,
+        SliceSet.Empty, SliceSet.Empty);
 }
 
 /// <summary>Lists the models on this node's disks for verification, and receives the results.</summary>

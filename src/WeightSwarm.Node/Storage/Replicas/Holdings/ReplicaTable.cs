@@ -161,34 +161,21 @@ internal sealed class ReplicaTable
         for (var left = buffer; !left.IsEmpty;)
         {
             var at = piece + (int)(offset / metainfo.PieceLength);
-            var slice = replica.Entry.GetSliceIndex(at);
+            var (slice, start) = (replica.Entry.GetSliceIndex(at), offset % metainfo.PieceLength);
             var folder = replica.GetFolder(slice);
-            var file = folder.Files.GetFile(at);
-            var start = (piece - file.FirstPiece) * metainfo.PieceLength + offset;
+            var source = new LocalPieceSource(Path.Combine(folder.SaveFolder, metainfo.Name), folder.Files);
             // The next slice may be in another folder.
-            var (first, count) = replica.Entry.GetPieceRange(slice);
-            var end = Math.Min(file.Bytes, (first + count - file.FirstPiece) * metainfo.PieceLength);
+            var (file, (first, count)) = (folder.Files.GetFile(at), replica.Entry.GetPieceRange(slice));
+            var end = folder.Files.GetOffset(file, first + count) - folder.Files.GetOffset(file, at);
             var part = left[..(int)Math.Clamp(end - start, 0, left.Length)];
             if (part.IsEmpty) throw new EndOfStreamException($"{file.Path} ends at {file.Bytes}");
-            var path = Path.Combine(folder.SaveFolder, metainfo.Name, file.Path);
-            HungFolderGuard.Run(folder.Disk, () => ReadExactly(path, start, part.Span));
+            HungFolderGuard.Run(folder.Disk, () => source.Read(at, start, part.Span));
             // A slice that has just been moved may have been deleted from the old folder during the read.
             if (replica.GetFolder(slice) != folder) continue;
             offset += part.Length;
             left = left[part.Length..];
         }
         Interlocked.Add(ref _bytesProved, buffer.Length);
-    }
-
-    private static void ReadExactly(string path, long offset, Span<byte> buffer)
-    {
-        using var handle = File.OpenHandle(path);
-        for (var done = 0; done < buffer.Length;)
-        {
-            var read = RandomAccess.Read(handle, buffer[done..], offset + done);
-            if (read == 0) throw new EndOfStreamException($"{path} ends at {offset + done}");
-            done += read;
-        }
     }
 
     /// <summary>Reads a complete piece from disk, without verifying it.</summary>

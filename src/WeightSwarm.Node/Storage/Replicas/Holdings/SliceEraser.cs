@@ -34,7 +34,7 @@ internal static class SliceEraser
         long left = 0;
         foreach (var file in files.All.Where(f => f.Pieces > 0))
         {
-            var own = SliceFileMapper.GetSlices(entry, file.FirstPiece, file.Pieces).ToList();
+            var own = entry.GetSlices(file.FirstPiece, file.Pieces).ToList();
             if (!own.Any(slices.Contains)) continue;
             var path = Path.Combine(root, file.Path);
             if (!own.Any(kept.Contains)) File.Delete(path);

@@ -39,14 +39,6 @@ internal static class SliceFileMapper
     public static IEnumerable<int> GetSlices(Metainfo metainfo, CatalogueEntry entry, string relativePath)
     {
         var file = metainfo.Files.FirstOrDefault(f => f.Path == relativePath);
-        return file is null ? Enumerable.Range(0, entry.Slices) : GetSlices(entry, file.FirstPiece, file.Pieces);
-    }
-
-    /// <summary>Returns the slices that overlap a range of pieces, in order.</summary>
-    public static IEnumerable<int> GetSlices(CatalogueEntry entry, int firstPiece, int pieces)
-    {
-        if (pieces == 0) return [];
-        var first = entry.GetSliceIndex(firstPiece);
-        return Enumerable.Range(first, entry.GetSliceIndex(firstPiece + pieces - 1) - first + 1);
+        return file is null ? Enumerable.Range(0, entry.Slices) : entry.GetSlices(file.FirstPiece, file.Pieces);
     }
 }

@@ -1,4 +1,3 @@
-using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
@@ -89,9 +88,7 @@ internal sealed partial class ChangedFileVerifier(
             stopping.WaitHandle.WaitOne(_retryDelay);
             return null;
         }
-        var model = new StoredModelSnapshot(
-            key, content, Donation: null, ModelDiskLayout.CreateWhole(content.Metainfo), key.Folder, SliceSet.Empty,
-            SliceSet.Empty, SliceSet.Empty);
+        var model = StoredModelSnapshot.ForUserFiles(key, content);
         var (reader, files) = (readers(), model.Files.All.ToDictionary(file => file.Path));
         return stamps.FindAll(stamp => files.TryGetValue(stamp.Path, out var file)
             && Enumerable.Range(file.FirstPiece, file.Pieces).All(IsIntact));
@@ -100,8 +97,7 @@ internal sealed partial class ChangedFileVerifier(
         {
             while (!stopping.IsCancellationRequested)
             {
-                var bad = new SliceVerifier(model, content.Entry.GetSliceIndex(piece), piece, reader, startedMs: 0)
-                    .VerifyNextPiece().Bad;
+                var bad = SliceVerifier.Verify(model, piece, reader);
                 if (bad?.Fault != PieceFault.TooManyOpenFiles) return bad is null;
                 stopping.WaitHandle.WaitOne(_retryDelay);
             }

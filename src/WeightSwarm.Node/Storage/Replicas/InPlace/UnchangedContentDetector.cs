@@ -1,6 +1,4 @@
-using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Networking.Manifests;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Scrub;
@@ -13,7 +11,7 @@ namespace WeightSwarm.Node.Storage.Replicas.InPlace;
 /// verifies, the file's new metadata is stored. The regular scrub still reads every byte.
 /// </summary>
 internal sealed partial class UnchangedContentDetector(
-    NodeStore store, Func<IScrubReader> readers, Clock clock, ILogger<UnchangedContentDetector> log)
+    NodeStore store, Func<IScrubReader> readers, ILogger<UnchangedContentDetector> log)
 {
     // Maximum number of randomly chosen files to sample per model, so that a newly attached disk is served quickly.
     private const int MaxSampledFiles = 16;
@@ -49,19 +47,13 @@ internal sealed partial class UnchangedContentDetector(
 
     private HashSet<string> FindChanged(ValidatedModelMetadata content, LocalModelFolder local, HashSet<string> paths)
     {
-        var model = new StoredModelSnapshot(
-            local.Key, content, Donation: null, ModelDiskLayout.CreateWhole(content.Metainfo), local.Key.Folder,
-            local.Verified, SliceSet.Empty, SliceSet.Empty);
+        var model = StoredModelSnapshot.ForUserFiles(local.Key, content);
         var reader = readers();
         return model.Files.All.Where(file => file.Pieces > 0 && paths.Contains(file.Path) && !IsSampleIntact(file))
             .Select(file => file.Path).ToHashSet(StringComparer.Ordinal);
 
-        bool IsSampleIntact(StoredModelFile file)
-        {
-            var piece = file.FirstPiece + Random.Shared.Next(file.Pieces);
-            var reading = new SliceVerifier(model, content.Entry.GetSliceIndex(piece), piece, reader, clock.Now.UnixMs);
-            return reading.VerifyNextPiece().Bad is null;
-        }
+        bool IsSampleIntact(StoredModelFile file) =>
+            SliceVerifier.Verify(model, file.FirstPiece + Random.Shared.Next(file.Pieces), reader) is null;
     }
 
     [LoggerMessage(2023, LogLevel.Information,

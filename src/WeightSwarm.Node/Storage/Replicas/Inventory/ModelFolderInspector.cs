@@ -1,7 +1,6 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Linux;
-using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Scrub;
 
 namespace WeightSwarm.Node.Storage.Replicas.Inventory;
@@ -43,7 +42,7 @@ internal static class ModelFolderInspector
         var (entry, found) = (model.Content.Entry, new HashSet<int>());
         foreach (var file in model.Files.All.Where(file => file.Pieces > 0))
         {
-            var open = SliceFileMapper.GetSlices(entry, file.FirstPiece, file.Pieces)
+            var open = entry.GetSlices(file.FirstPiece, file.Pieces)
                 .Where(slice => slices.Contains(slice) && !found.Contains(slice)).ToList();
             var path = Path.Combine(model.Root, file.Path);
             if (open.Count == 0 || LinuxFileSyscalls.Stat(path, model.InPlace, out _) is not { Kind: FileKind.File })
@@ -79,9 +78,8 @@ internal static class ModelFolderInspector
     private static SliceFileRange GetRange(StoredModelSnapshot model, StoredModelFile file, int slice)
     {
         var (first, count) = model.Content.Entry.GetPieceRange(slice);
-        var pieceLength = model.Content.Metainfo.PieceLength;
         return new SliceFileRange(
-            slice, Path.Combine(model.Root, file.Path), Math.Max(0, first - file.FirstPiece) * pieceLength,
-            Math.Min(file.Bytes, (first + count - file.FirstPiece) * pieceLength));
+            slice, Path.Combine(model.Root, file.Path), model.Files.GetOffset(file, first),
+            model.Files.GetOffset(file, first + count));
     }
 }

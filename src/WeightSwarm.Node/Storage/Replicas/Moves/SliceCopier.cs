@@ -1,4 +1,3 @@
-using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
@@ -27,8 +26,7 @@ internal sealed class SliceCopier(
     public bool Copy(int slice)
     {
         var metainfo = source.Content.Metainfo.WithHashes();
-        var (from, to) =
-            (new LocalPieceSource(source.Root, source.Files), new LocalPieceSource(target.Root, target.Files));
+        var (from, to) = (source.Folder, target.Folder);
         var (isStarted, isComplete) = (Use(target, () => ModelFolderInspector.CountDataBytes(target, slice)) > 0, true);
         var (first, count) = source.Content.Entry.GetPieceRange(slice);
         for (var piece = first; piece < first + count; piece++)
@@ -75,14 +73,14 @@ internal sealed class SliceCopier(
     private void Write(int piece, ReadOnlySpan<byte> bytes)
     {
         var file = target.Files.GetFile(piece);
-        var path = Path.Combine(target.Root, file.Path);
+        var (path, offset) = target.Folder.Locate(piece);
         // Creating the parents of an unmounted folder would fill the disk underneath it.
         if (!Directory.Exists(target.Key.Folder)) throw new IOException($"{target.Key.Folder} is missing");
         Directory.CreateDirectory(Path.GetDirectoryName(path)!);
         FileWriteProtection.TryClear(path);
         using var handle = File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.Write, FileShare.ReadWrite);
         if (RandomAccess.GetLength(handle) < file.Bytes) RandomAccess.SetLength(handle, file.Bytes);
-        RandomAccess.Write(handle, bytes, (piece - file.FirstPiece) * target.Content.Metainfo.PieceLength);
+        RandomAccess.Write(handle, bytes, offset);
     }
 
     private void ThrowIfUnwanted()

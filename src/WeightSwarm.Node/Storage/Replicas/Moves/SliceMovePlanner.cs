@@ -97,7 +97,7 @@ internal sealed class SliceMovePlanner(
         Guid? GetHome(int slice) => moved.TryGetValue(slice, out var id) ? id
             : replica.Held.Contains(slice) ? replica.GetFolder(slice).Donation : null;
         foreach (var file in files)
-            if (SliceFileMapper.GetSlices(replica.Entry, file.FirstPiece, file.Pieces).Select(GetHome).Distinct()
+            if (replica.Entry.GetSlices(file.FirstPiece, file.Pieces).Select(GetHome).Distinct()
                     .ToList() is [{ } home] && order.Contains(home) && !usesSliceFiles(home))
                 GetWholeFiles(home).Add((file.PiecesRoot, file.Bytes));
         return wanted;

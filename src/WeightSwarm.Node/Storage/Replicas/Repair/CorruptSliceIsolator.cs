@@ -48,8 +48,7 @@ internal sealed class CorruptSliceIsolator(
         var slice = replica.Entry.GetSliceIndex(piece);
         if (replica[slice] != SliceState.Held) return;
         var model = replica.GetSnapshot(replica.GetFolder(slice));
-        var (_, bad) = await HungFolderGuard.RunAsync(
-            model.Disk, new SliceVerifier(model, slice, piece, readers(), startedMs: 0).VerifyNextPiece);
+        var bad = await HungFolderGuard.RunAsync(model.Disk, () => SliceVerifier.Verify(model, piece, readers()));
         // A file that cannot be opened for now says nothing about its contents.
         if (bad is { IsInconclusive: false, Fault: not PieceFault.AccessDenied })
             tracker.MarkSuspect(replica, slice, bad.Detail);

@@ -47,12 +47,10 @@ internal static class OnDiskMetainfoFactory
     private static long? GetNeededBytes(LocalReplica replica, ReplicaFolder folder, StoredModelFile file)
     {
         if (file.Pieces == 0) return 0;
-        var entry = replica.Entry;
-        var first = entry.GetSliceIndex(file.FirstPiece);
-        for (var slice = entry.GetSliceIndex(file.FirstPiece + file.Pieces - 1); slice >= first; slice--)
-            if (replica[slice] is SliceState.Held or SliceState.Trash && replica.GetFolder(slice) == folder)
-                return Math.Min(
-                    file.Bytes, ((slice + 1L) * entry.PiecesPerSlice - file.FirstPiece) * entry.PieceLength);
+        foreach (var slice in replica.Entry.GetSlices(file.FirstPiece, file.Pieces).Reverse())
+            if (replica[slice] is SliceState.Held or SliceState.Trash && replica.GetFolder(slice) == folder
+                && replica.Entry.GetPieceRange(slice) is var (first, count))
+                return folder.Files.GetOffset(file, first + count);
         return null;
     }
 
