@@ -12,6 +12,7 @@ using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Settings;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
 
 namespace WeightSwarm.Node.Hosting;
 
@@ -41,7 +42,7 @@ internal static class DaemonServices
     public static IServiceCollection AddMonitoring(this IServiceCollection services) => services
         .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<RecoveryMetadataUpdateLoop>())
         .AddSingleton<IDiagnosticSource, DonatedFolderDiagnostics>()
-        .AddSingleton<IDiagnosticSource, ReplicaDiagnostics>()
+        .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<ReplicaWarnings>())
         .AddSingleton<IDiagnosticSource, StateFolderDiagnostics>()
         .AddSingleton<IDiagnosticSource, ContainerVolumeDiagnostics>()
         .AddSingleton<IDiagnosticSource, DiskSpeedDiagnostics>()

@@ -2,6 +2,7 @@ using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Donations;
@@ -50,7 +51,7 @@ internal sealed partial class DonatedFolderRetirer(
         ImmutableArray<DonatedFolderStatus> donations, TimingProfile timings, CancellationToken stopping)
     {
         foreach (var status in donations.Where(s => !s.Donation.Returning))
-            warnings.Clear(new ReplicaWarnings.LeftoverFilesProblem(status.Donation.Path));
+            warnings.Clear(DiagnosticKinds.FilesLeftBehind, status.Donation.Path);
         foreach (var status in donations.Where(s => s.State == DonatedFolderState.Returning))
             await FinishReturnAsync(status, timings, stopping);
     }
@@ -65,8 +66,7 @@ internal sealed partial class DonatedFolderRetirer(
         var left = await LeaveBehindAsync(status, timings, stopping);
         if (left.Count > 0) WarnOfLeftFiles(donation.Path, left);
         if (table.ListFolders(donation.Id).Count > 0 || !ledger.Forget(donation.Id)) return;
-        warnings.ClearFolder(donation.Path);
-        warnings.Clear(new ReplicaWarnings.DiskFullProblem(donation.Id));
+        warnings.ClearDonation(donation.Path);
         if (left.Count == 0) LogReturned(donation.Path);
     }
 
@@ -149,11 +149,12 @@ internal sealed partial class DonatedFolderRetirer(
     {
         var more = left.Count > MaxListed ? $", and {left.Count - MaxListed} more" : "";
         var listed = string.Join(", ", left.Take(MaxListed)) + more;
-        warnings.Set(new ReplicaWarnings.LeftoverFilesProblem(path),
+        warnings.Set(new Diagnostic(
+            DiagnosticKinds.FilesLeftBehind, path,
             $"{path} is no longer donated, but these models were left in it because no other node can copy them: " +
             listed,
             $"These may be the last copies: `weightswarm ls --from {ShellQuoting.Quote(path)}` lists them, and " +
-            $"`weightswarm donate SIZE {ShellQuoting.Quote(path)}` makes this node manage them again",
+            $"`weightswarm donate SIZE {ShellQuoting.Quote(path)}` makes this node manage them again"),
             isResolved: () => !DonatedFolderStructure.HasModels(path));
         LogFilesLeft(path, listed);
     }

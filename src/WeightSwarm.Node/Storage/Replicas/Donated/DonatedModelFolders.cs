@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
@@ -36,7 +37,7 @@ internal sealed class DonatedModelFolders(
             var folder = await HungFolderGuard.RunAsync(
                 status.Donation.Path, () => OpenFolder(content, key, status));
             store.Models.Add(key, donation, []);
-            warnings.Clear(new ReplicaWarnings.FileIoProblem(key.Folder));
+            warnings.Clear(DiagnosticKinds.FilesRefused, key.Folder);
             await OnCreatedAsync(content, donation, key.Folder, stopping);
             return folder;
         }

@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
@@ -44,7 +45,7 @@ internal sealed partial class DonatedReplicaOpener(
     {
         if (!table.Unavailable.TryRemove(model, out var folders)) return false;
         foreach (var folder in folders)
-            warnings.Clear(new ReplicaWarnings.UnreadableFilesProblem(folder.Key.Folder));
+            warnings.Clear(DiagnosticKinds.FilesRefused, folder.Key.Folder);
         return true;
     }
 
@@ -72,10 +73,11 @@ internal sealed partial class DonatedReplicaOpener(
                 folder, local.Verified, store.Trash.GetRestorable(key), SliceSet.Create(store.Scrubs.ListSuspect(key)));
         AddUnavailable(new UnavailableFolder(key, donation, path));
         LogDenied(content.Entry.Model, path);
-        warnings.Set(
-            new ReplicaWarnings.UnreadableFilesProblem(key.Folder),
+        warnings.Set(new Diagnostic(
+            DiagnosticKinds.FilesRefused, key.Folder,
             $"{content.Entry.Model} is not served from {status.Donation.Path}: the daemon may not read {path}",
-            $"To serve it again, {DonatedFolderStructure.SuggestAccess(key.Folder, path)}", key.Model);
+            $"To serve it again, {DonatedFolderStructure.SuggestAccess(key.Folder, path)}"),
+            key.Model);
         return null;
     }
 

@@ -2,6 +2,7 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
@@ -67,7 +68,7 @@ internal sealed partial class ModelFolderEraser(
             if (left > 0) folder.Unfreed.UnionWith(slices.Slices.Except(kept.Slices));
             folder.Duplicates = folder.Duplicates.Except(slices);
             store.Trash.RemoveEmptied(folder.Key, slices.Slices);
-            warnings.Clear(new ReplicaWarnings.FileIoProblem(folder.SaveFolder));
+            warnings.Clear(DiagnosticKinds.FilesRefused, folder.SaveFolder);
             LogErased(replica.Entry.Model, slices.Count, folder.SaveFolder, left);
         }
         catch (Exception e) when (e is IOException and not NodeStoreException or UnauthorizedAccessException)

@@ -1,34 +1,40 @@
 using System.Collections.Concurrent;
+using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
-/// <summary>
-/// A problem with replicas on this machine. The text states what is affected and how. Text and remedy are sentences
-/// without a full stop, with commands in backticks. The model is null unless the warning is about one model.
-/// <c>IsResolved</c>, if given, returns whether the cause has gone.
-/// </summary>
-internal sealed record ReplicaWarning(
-    ReplicaWarnings.ReplicaProblem Subject, string Text, string Remedy, Hash256? Model, Func<bool>? IsResolved);
-
-/// <summary>Active warnings about this machine's replicas, at most one per subject. Thread-safe.</summary>
-internal sealed class ReplicaWarnings(TimeProvider time)
+/// <summary>Problems with this machine's replicas, at most one per kind and subject. Thread-safe.</summary>
+internal sealed class ReplicaWarnings(TimeProvider time) : IDiagnosticSource
 {
     // Errors whose cause cannot be checked are reported until they have not recurred for this long.
     private static readonly TimeSpan _openFilesQuietTime = TimeSpan.FromMinutes(2),
         _errorQuietTime = TimeSpan.FromDays(1);
 
-    private readonly ConcurrentDictionary<ReplicaProblem, ReplicaWarning> _warnings = new();
+    private readonly ConcurrentDictionary<(DiagnosticKind Kind, string About), Warning> _warnings = new();
 
-    internal IReadOnlyCollection<ReplicaWarning> All => [.. _warnings.Values];
+    internal IReadOnlyCollection<Diagnostic> All => [.. _warnings.Values.Select(warning => warning.Diagnostic)];
 
-    /// <summary>Sets or replaces the warning for a subject. Returns false if its text is unchanged.</summary>
-    internal bool Set(
-        ReplicaProblem subject, string text, string remedy, Hash256? model = null, Func<bool>? isResolved = null)
+    public Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation) =>
+        Task.FromResult<IEnumerable<Diagnostic>>(All);
+
+    internal static DiagnosticKind GetFileErrorKind(bool inPlace) =>
+        inPlace ? DiagnosticKinds.FolderChanged : DiagnosticKinds.FilesRefused;
+
+    /// <summary>Returns the subject of a problem with one slice in a model's folder.</summary>
+    internal static string FormatSlice(string folder, int slice) => $"{folder} slice {slice}";
+
+    /// <summary>
+    /// Raises or replaces a problem. Returns false if its text is unchanged. <paramref name="isResolved"/>, if given,
+    /// returns whether the cause has gone.
+    /// </summary>
+    internal bool Set(Diagnostic diagnostic, Hash256? model = null, Func<bool>? isResolved = null)
     {
-        var isNew = !_warnings.TryGetValue(subject, out var old) || old.Text != text;
-        _warnings[subject] = new ReplicaWarning(subject, text, remedy, model, isResolved);
+        var key = (diagnostic.Kind, diagnostic.About);
+        var isNew = _warnings.GetValueOrDefault(key)?.Diagnostic.Text != diagnostic.Text;
+        _warnings[key] = new Warning(diagnostic, model, isResolved);
         return isNew;
     }
 
@@ -37,40 +43,51 @@ internal sealed class ReplicaWarnings(TimeProvider time)
     /// <param name="problem">What failed; the error's message is appended.</param>
     /// <param name="error">The cause.</param>
     /// <param name="file">The affected file, if known.</param>
-    internal void SetFileError(string folder, string problem, Exception error, string? file = null)
+    /// <param name="inPlace">Whether the files are the user's own.</param>
+    internal void SetFileError(
+        string folder, string problem, Exception error, string? file = null, bool inPlace = false)
     {
         // The folder is reported as unavailable, and the operation is repeated when it returns.
         if (error is VolumeNotRespondingException) return;
-        var (subject, text) = (new FileIoProblem(folder), $"{problem}: {error.Message}");
+        var (kind, text) = (GetFileErrorKind(inPlace), $"{problem}: {error.Message}");
         if (DiskErrorClassifier.IsOutOfDescriptors(error)) SetTooManyOpenFiles(text);
         else if (DiskErrorClassifier.IsAccessDenied(error)
             && (file ?? FileAccessCheck.FindUnwritable(folder)) is { } path
             && FileAccessCheck.IsWriteDenied(path) && DonatedFolderStructure.SuggestAccess(folder, path) is { } fix)
-            Set(subject, text, $"To fix this, {fix}", isResolved: () => !FileAccessCheck.IsWriteDenied(path));
+            Set(new(kind, folder, text, $"To fix this, {fix}"), isResolved: () => !FileAccessCheck.IsWriteDenied(path));
         else
-            Set(subject, text,
+            Set(new(kind, folder, text,
                 $"Other nodes will replace any lost data; check `sudo dmesg`{ContainerEnvironment.OnHost} for " +
-                "disk errors",
+                "disk errors"),
                 isResolved: After(_errorQuietTime));
     }
 
     internal void SetTooManyOpenFiles(string detail) => Set(
-        new TooManyOpenFilesProblem(), $"The daemon has run out of file descriptors: {detail}",
-        $"No data is lost; {FileAccessCheck.OpenFileLimitRemedy}", isResolved: After(_openFilesQuietTime));
+        new(DiagnosticKinds.TooManyOpenFiles, "", $"The daemon has run out of file descriptors: {detail}",
+            $"No data is lost; {FileAccessCheck.OpenFileLimitRemedy}"),
+        isResolved: After(_openFilesQuietTime));
 
     /// <summary>Returns false if there was no such warning.</summary>
-    internal bool Clear(ReplicaProblem subject) => _warnings.TryRemove(subject, out _);
+    internal bool Clear(DiagnosticKind kind, string about) => _warnings.TryRemove((kind, about), out _);
 
     internal void ClearModel(Hash256 model) => ClearAll(warning => warning.Model == model);
 
-    /// <summary>Clears the warnings about a model's folder, or about all models in a donated folder.</summary>
-    internal void ClearFolder(string folder) => ClearAll(
-        warning => warning.Subject is ModelFolderProblem each && DonatedFolderPaths.IsWithin(each.Folder, folder));
+    /// <summary>Clears the warnings about a model's folder in a donation, and about its slices.</summary>
+    internal void ClearFolder(string folder) =>
+        // Such a folder is named after a hash, so no other folder's name starts with its name.
+        ClearAll(warning => warning.Diagnostic.About.StartsWith(folder, StringComparison.Ordinal));
+
+    /// <summary>Clears the warnings about a donated folder's space and models.</summary>
+    internal void ClearDonation(string path)
+    {
+        ClearFolder(DonatedFolderStructure.GetModelsFolder(path) + "/");
+        Clear(DiagnosticKinds.DiskFull, path);
+    }
 
     /// <summary>Clears the warnings whose cause has gone. May read file metadata.</summary>
     internal void ClearResolved() => ClearAll(warning => warning.IsResolved?.Invoke() == true);
 
-    private void ClearAll(Func<ReplicaWarning, bool> condition)
+    private void ClearAll(Func<Warning, bool> condition)
     {
         foreach (var entry in _warnings.Where(entry => condition(entry.Value))) _warnings.TryRemove(entry);
     }
@@ -81,25 +98,5 @@ internal sealed class ReplicaWarnings(TimeProvider time)
         return () => time.GetElapsedTime(started) >= quietTime;
     }
 
-    internal abstract record ReplicaProblem;
-
-    internal abstract record ModelFolderProblem(string Folder) : ReplicaProblem;
-
-    internal sealed record FileIoProblem(string Folder) : ModelFolderProblem(Folder);
-
-    internal sealed record UnreadableFilesProblem(string Folder) : ModelFolderProblem(Folder);
-
-    internal sealed record MissingFilesProblem(string Folder) : ModelFolderProblem(Folder);
-
-    internal sealed record CorruptSliceProblem(string Folder, int Slice) : ModelFolderProblem(Folder);
-
-    internal sealed record DiskFullProblem(Guid Donation) : ReplicaProblem;
-
-    /// <summary>A donated folder or the database was rolled back, so the folder is being verified again.</summary>
-    internal sealed record BackupRollbackProblem(string Folder) : ReplicaProblem;
-
-    internal sealed record TooManyOpenFilesProblem : ReplicaProblem;
-
-    /// <summary>Files remain in a folder that is no longer donated.</summary>
-    internal sealed record LeftoverFilesProblem(string Folder) : ReplicaProblem;
+    private sealed record Warning(Diagnostic Diagnostic, Hash256? Model, Func<bool>? IsResolved);
 }

@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 
@@ -33,12 +34,12 @@ internal sealed partial class StoredSliceTracker(
         }
         if (held.IsRepairing) LogRepaired(replica.Entry.Model, slice);
         replica.SetState(slice, SliceState.Held);
-        warnings.Clear(new ReplicaWarnings.FileIoProblem(folder.SaveFolder));
+        warnings.Clear(ReplicaWarnings.GetFileErrorKind(replica.InPlace), folder.SaveFolder);
         if (folder.Donation is { } donation)
         {
             ledger.Rollbacks.MarkChanged(donation);
             ledger.OnWriteSucceeded(donation);
-            warnings.Clear(new ReplicaWarnings.DiskFullProblem(donation));
+            warnings.Clear(DiagnosticKinds.DiskFull, folder.Disk);
         }
         if (held.Reservation is not { } reservation) return;
         // Data left by an earlier fetch of this slice is already counted, and so is data that was on disk during a
@@ -68,7 +69,7 @@ internal sealed partial class StoredSliceTracker(
     public void ClearSuspect(LocalModelKey key, int slice)
     {
         store.Scrubs.ClearSuspect(key, slice);
-        warnings.Clear(new ReplicaWarnings.CorruptSliceProblem(key.Folder, slice));
+        warnings.Clear(DiagnosticKinds.CopyDamaged, ReplicaWarnings.FormatSlice(key.Folder, slice));
     }
 
     private void Withdraw(LocalReplica replica, int slice, string reason, SliceState to)

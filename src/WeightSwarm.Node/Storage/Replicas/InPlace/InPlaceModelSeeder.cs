@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
@@ -48,7 +49,7 @@ internal sealed partial class InPlaceModelSeeder(
         foreach (var slice in adopt.Slices.Slices) store.Models.MarkSliceVerified(key, slice);
         foreach (var slice in store.Scrubs.ListSuspect(key)) tracker.ClearSuspect(key, slice);
         findings.Set(key, []);
-        warnings.Clear(new ReplicaWarnings.FileIoProblem(key.Folder));
+        warnings.Clear(DiagnosticKinds.FolderChanged, key.Folder);
         await ServeUnchangedAsync(
             adopt.Content, new LocalModelFolder(key, Donation: null, adopt.Slices, adopt.Files), [], adopt.Slices,
             stopping);
@@ -76,7 +77,7 @@ internal sealed partial class InPlaceModelSeeder(
         foreach (var local in store.Models.ListFolders(model).Where(m => m.InPlace))
         {
             store.ForgetFolder(local.Key);
-            warnings.Clear(new ReplicaWarnings.FileIoProblem(local.Key.Folder));
+            warnings.Clear(DiagnosticKinds.FolderChanged, local.Key.Folder);
             ModelSymlinkFolders.Remove(state, local.Key.Folder);
         }
         queue.SignalInPlace();
@@ -178,9 +179,11 @@ internal sealed partial class InPlaceModelSeeder(
         catch (Exception e) when (e is TorrentEngineException or IOException or UnauthorizedAccessException)
         {
             _changed[key.Model] = content;
-            warnings.Set(new ReplicaWarnings.FileIoProblem(key.Folder),
+            warnings.Set(new Diagnostic(
+                DiagnosticKinds.FolderChanged, key.Folder,
                 $"{content.Entry.Model}: no longer served from {key.Folder}: {e.Message}",
-                "Fix the problem, then run `weightswarm verify`", key.Model);
+                "Fix the problem, then run `weightswarm verify`"),
+                key.Model);
         }
     }
 
@@ -287,19 +290,20 @@ internal sealed partial class InPlaceModelSeeder(
     private void UpdateWarning(CatalogueEntry entry, LocalModelFolder local, ImmutableArray<FileChange> changes)
     {
         var key = local.Key;
-        var subject = new ReplicaWarnings.FileIoProblem(key.Folder);
         if (changes.IsEmpty)
         {
-            if (warnings.Clear(subject)) LogUnchanged(entry.Model, key.Folder);
+            if (warnings.Clear(DiagnosticKinds.FolderChanged, key.Folder)) LogUnchanged(entry.Model, key.Folder);
             return;
         }
         var folder = InPlaceModelFiles.GetDisk(key.Folder, local.Files);
         var more = changes.Length > MaxListed ? $", and {changes.Length - MaxListed} more" : "";
         var description = changes[0].IsHung ? "its volume is not responding"
             : string.Join(", ", changes.Take(MaxListed).Select(change => change.Reason)) + more;
-        var isNew = warnings.Set(
-            subject, $"{entry.Model}: no longer fully served from {folder}: {description}",
-            SuggestRemedy(entry, local, changes, isLinkFolder: folder != key.Folder), key.Model);
+        var isNew = warnings.Set(new Diagnostic(
+            DiagnosticKinds.FolderChanged, key.Folder,
+            $"{entry.Model}: no longer fully served from {folder}: {description}",
+            SuggestRemedy(entry, local, changes, isLinkFolder: folder != key.Folder)),
+            key.Model);
         if (isNew) LogChanged(entry.Model, folder, description);
     }
 

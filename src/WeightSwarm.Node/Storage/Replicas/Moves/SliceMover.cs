@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Dedup;
@@ -184,7 +185,7 @@ internal sealed partial class SliceMover(
         store.Models.MoveSlices(source.Key, target.Key, slices);
         ledger.Rollbacks.MarkChanged(target.Donation!.Value);
         ledger.OnWriteSucceeded(target.Donation.Value);
-        warnings.Clear(new ReplicaWarnings.FileIoProblem(target.SaveFolder));
+        warnings.Clear(DiagnosticKinds.FilesRefused, target.SaveFolder);
         foreach (var slice in slices.Slices) replica.SetFolder(slice, target);
         source.Duplicates = source.Duplicates.Union(slices);
         source.Scan.Changes++;

@@ -1,4 +1,5 @@
 using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Donations;
@@ -29,13 +30,15 @@ internal sealed class DiskFaultRecorder(
         {
             var file = error.File.Replace(replica.Folders[0].SaveFolder, folder.SaveFolder, StringComparison.Ordinal);
             if (error.NoSpace && folder.Donation is { } full)
-                warnings.Set(new ReplicaWarnings.DiskFullProblem(full),
+                warnings.Set(new Diagnostic(
+                    DiagnosticKinds.DiskFull, folder.Disk,
                     $"{replica.Entry.Model}: no space left for {file}; downloads are paused until space is freed",
-                    "Free some space on that volume, or delete files if it has run out of inodes: `df -h -i`");
+                    "Free some space on that volume, or delete files if it has run out of inodes: `df -h -i`"),
+                    isResolved: () => ledger.GetStatus(full)?.Donation.Path != folder.Disk);
             else
                 warnings.SetFileError(
                     folder.SaveFolder, $"{replica.Entry.Model}: {file}", new IOException(error.Message, error.Errno),
-                    file);
+                    file, replica.InPlace);
             if (isBadFile) continue;
             // With several candidates, verifying the suspect slices shows which disk is broken.
             BackOff(folder, error.IsDiskError && folders.Count == 1, $"{file}: {error.Message}");
@@ -45,7 +48,8 @@ internal sealed class DiskFaultRecorder(
     public void RecordFailedFlush(LocalReplica replica, LocalSlice slice, Exception problem)
     {
         warnings.SetFileError(
-            slice.Folder.SaveFolder, $"{replica.Entry.Model}: part {slice.Index} cannot be written to disk", problem);
+            slice.Folder.SaveFolder, $"{replica.Entry.Model}: part {slice.Index} cannot be written to disk", problem,
+            inPlace: replica.InPlace);
         if (!DiskErrorClassifier.IsOutOfDescriptors(problem))
             BackOff(slice.Folder, problem is IOException io && DiskErrorClassifier.IsDiskError(io), problem.Message);
     }

@@ -1,4 +1,5 @@
 using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Donated;
@@ -91,10 +92,10 @@ internal sealed partial class DonatedVolumeMonitor(
             stopping);
         if (recorded.Count == 0) return;
         LogOutOfStep(reason);
-        warnings.Set(
-            new ReplicaWarnings.BackupRollbackProblem(donation.Path),
+        warnings.Set(new Diagnostic(
+            DiagnosticKinds.Reverifying, donation.Path,
             $"Some copies on this node do not count in the network until they have been verified again: {reason}",
-            "These copies are being verified in the background; to finish sooner, run `weightswarm verify`",
+            "These copies are being verified in the background; to finish sooner, run `weightswarm verify`"),
             isResolved: () => table.ListFolders(donation.Id)
                 .TrueForAll(each => each.Replica.GetSlicesIn(each.Folder, each.Replica.Suspect).IsEmpty));
     }

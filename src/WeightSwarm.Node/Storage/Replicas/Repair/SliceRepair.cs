@@ -1,5 +1,6 @@
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Donations;
@@ -84,25 +85,26 @@ internal sealed partial class SliceRepair(
         {
             var file = Path.Combine(replica.GetRoot(folder), first.Path);
             if (willFetch || folder.Partial.Contains(slice))
-                warnings.Set(
-                    new ReplicaWarnings.MissingFilesProblem(path), $"{replica.Entry.Model}: {file} is missing",
+                warnings.Set(new Diagnostic(
+                    DiagnosticKinds.FilesMissing, path,
+                    $"{replica.Entry.Model}: {file} is missing",
                     $"If the folder is on a pool of disks, mount all of them{ContainerEnvironment.MountAdvice}. " +
-                    "The missing file is served again when it reappears, or is fetched from a node that has it",
+                    "The missing file is served again when it reappears, or is fetched from a node that has it"),
                     replica.Entry.ModelId,
                     () => IsOver() || HungFolderGuard.RunOr(false, folder.Disk, () => File.Exists(file)));
             return;
         }
         if (willFetch) return;
-        warnings.Set(
-            new ReplicaWarnings.CorruptSliceProblem(path, slice),
-            $"{replica.Entry.Model}: part {slice} is no longer shared from {path}: {first.Detail}",
-            replica.InPlace
+        warnings.Set(new Diagnostic(
+                DiagnosticKinds.CopyDamaged, ReplicaWarnings.FormatSlice(path, slice),
+                $"{replica.Entry.Model}: part {slice} is no longer shared from {path}: {first.Detail}",
+                replica.InPlace
                 ? "WeightSwarm never writes to your files, so restore the original data yourself, for example with " +
                     $"`weightswarm restore {ShellQuoting.Quote(replica.Entry.Model)} DIR`, then run " +
                     $"`weightswarm add {ShellQuoting.Quote(path)}`"
                 : replica.IsShared ? "Other nodes will replace this copy"
-                : "The model is not in the catalogue, so no other node can repair it; the undamaged data is kept",
-            replica.Entry.ModelId, replica.InPlace ? null : IsOver);
+                : "The model is not in the catalogue, so no other node can repair it; the undamaged data is kept"),
+                replica.Entry.ModelId, replica.InPlace ? null : IsOver);
     }
 
     [LoggerMessage(2070, LogLevel.Warning,

@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas;
 using WeightSwarm.Node.Storage.Replicas.Fetch;
@@ -94,7 +95,7 @@ public sealed class UnrecordedDataTests : IAsyncLifetime, IAsyncDisposable
         _rig.Queue.Post(stopping => _rig.Get<TorrentEngineEventHandler>().OnEventAsync(error, stopping));
         await _rig.Queue.ReconcileAsync();
         Assert.True(_rig.Loaded.Stopped);
-        Assert.IsType<ReplicaWarnings.TooManyOpenFilesProblem>(Assert.Single(_rig.Get<ReplicaWarnings>().All).Subject);
+        Assert.Equal(DiagnosticKinds.TooManyOpenFiles, Assert.Single(_rig.Get<ReplicaWarnings>().All).Kind);
         await _rig.TickAsync(afterMs: 180_000);
         Assert.Equal((false, 2), (_rig.Loaded.Stopped, _rig.Loaded.Held.Count));
         await _rig.TickUntilAsync(() => _rig.Get<ReplicaWarnings>().All.Count == 0, "the warning to end");
