@@ -72,7 +72,6 @@ internal static class StorageServices
         .AddSingleton<ChangedFileVerifier>()
         .AddSingleton<ReplicaRescanRunner>()
         .AddSingleton<LocalModelMetadataResolver>()
-        .AddSingleton<LocalReplicaLoader>()
         .AddSingleton<ReplicaReconciler>()
         .AddSingleton<DeleteModelOperation>()
         .AddSingleton<UncataloguedModelEvictor>()

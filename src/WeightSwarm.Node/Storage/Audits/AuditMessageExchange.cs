@@ -7,7 +7,7 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Storage.Audits;
 
 /// <summary>Sends audit and fetch-progress challenges, and matches answers to callers by nonce. Thread-safe.</summary>
-internal sealed class AuditMessageExchange(IPeerConnector connector, GossipStreamTable sessions, Clock clock)
+internal sealed class AuditMessageExchange(IPeerConnector connector, GossipStreamTable streams, Clock clock)
 {
     private readonly ConcurrentDictionary<Nonce, TaskCompletionSource<Answer>> _waiting = new();
 
@@ -31,7 +31,7 @@ internal sealed class AuditMessageExchange(IPeerConnector connector, GossipStrea
         // Register before sending, because the answer may arrive immediately.
         var waiting = WaitAsync(nonce, remaining, cancellation);
         var sent = clock.Time.GetTimestamp();
-        sessions.SendTo(peer, new Frame { Challenge = challenge });
+        streams.SendTo(peer, new Frame { Challenge = challenge });
         return (await waiting, clock.Time.GetElapsedTime(sent));
     }
 

@@ -32,15 +32,15 @@ internal sealed partial class DonatedFolderRetirer(
     public void MarkHandovers()
     {
         var returning = store.Donations.List().Where(d => d.Returning).Select(d => (Guid?)d.Id).ToHashSet();
-        var marks = store.Models.Flags;
-        var marked = marks.List(ModelFolderStateKey.Handover).ToHashSet();
+        var flags = store.Models.Flags;
+        var marked = flags.List(ModelFolderStateKey.Handover).ToHashSet();
         if (returning.Count == 0 && marked.Count == 0) return;
         foreach (var (replica, folder) in table.ListFolders())
         {
             var (key, isReturning) = (folder.Key, returning.Contains(folder.Donation));
-            if (!isReturning && marked.Contains(key)) marks.Clear(key, ModelFolderStateKey.Handover);
+            if (!isReturning && marked.Contains(key)) flags.Clear(key, ModelFolderStateKey.Handover);
             if (isReturning && replica.Listing == ModelCatalogueState.Catalogued && !marked.Contains(key))
-                marks.Set(key, ModelFolderStateKey.Handover);
+                flags.Set(key, ModelFolderStateKey.Handover);
         }
     }
 

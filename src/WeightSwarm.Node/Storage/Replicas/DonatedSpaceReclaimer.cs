@@ -18,7 +18,7 @@ namespace WeightSwarm.Node.Storage.Replicas;
 /// </summary>
 internal sealed class DonatedSpaceReclaimer(
     NodeStore store, DonationLedger ledger, SwarmHandle swarm, Clock clock, ReplicaTable table,
-    CapacityReporter capacity, FileDeduplicator deduplicator, UncataloguedModelEvictor unlisted, SliceMover mover,
+    CapacityReporter capacity, FileDeduplicator deduplicator, UncataloguedModelEvictor evictor, SliceMover mover,
     SliceTrashBin trash)
 {
     private readonly LowSpacePolicy _lowSpace = new(store.Shortages, clock);
@@ -67,11 +67,11 @@ internal sealed class DonatedSpaceReclaimer(
                 && (isMeasured || demand.Bytes == long.MaxValue)
                 ? planner.Plan(status, demand, useOtherDonations: drain is null) : null;
             all.AddRange(unshared, forPeers);
-            catalogued.Add(unlisted.KeepCatalogued(unshared));
-            catalogued.Add(_shared.Apply(id, unlisted.KeepCatalogued(forPeers), clock.Now.MonotonicMs, surveyMs));
+            catalogued.Add(evictor.KeepCatalogued(unshared));
+            catalogued.Add(_shared.Apply(id, evictor.KeepCatalogued(forPeers), clock.Now.MonotonicMs, surveyMs));
         }
         capacity.PlannedMoveBytes = planner.PlannedBytes;
-        unlisted.Update(all.OfType<FreeUpSpaceRequest>(), _isClockSuspect ? null : clock.Now.UnixMs);
+        evictor.Update(all.OfType<FreeUpSpaceRequest>(), _isClockSuspect ? null : clock.Now.UnixMs);
         var demands = catalogued.OfType<FreeUpSpaceRequest>().Where(demand => !demand.From.IsEmpty).ToImmutableArray();
         if (!demands.IsEmpty || !_lastDemands.IsEmpty) swarm.Post(new CoreInput.FreeUpSpaceRequestsChanged(demands));
         _lastDemands = demands;

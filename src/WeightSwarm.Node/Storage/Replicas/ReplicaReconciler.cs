@@ -6,6 +6,8 @@ using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Donated;
 using WeightSwarm.Node.Storage.Replicas.Fetch;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Node.Storage.Replicas.InPlace;
+using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Node.Storage.Replicas;
 
@@ -16,9 +18,9 @@ namespace WeightSwarm.Node.Storage.Replicas;
 /// </summary>
 internal sealed partial class ReplicaReconciler(
     NodeStore store, DonationLedger ledger, ModelCatalogueStatusLookup listings, ReplicaTable table,
-    ReplicaReporter reporter, CapacityReporter capacity, LocalModelMetadataResolver resolver, LocalReplicaLoader loader,
-    DonatedReplicaLoader donated, WebSeedFallbackManager origins, StartupProgress startup, Clock clock,
-    ILogger<ReplicaReconciler> log)
+    ReplicaReporter reporter, CapacityReporter capacity, LocalModelMetadataResolver resolver,
+    InPlaceModelSeeder inPlace, DonatedReplicaLoader donated, WebSeedFallbackManager origins, StartupProgress startup,
+    Clock clock, ILogger<ReplicaReconciler> log)
 {
     private const long FirstRetryMs = 1_000, MaxRetryMs = 600_000;
 
@@ -154,7 +156,36 @@ internal sealed partial class ReplicaReconciler(
         if (replica is not null || isResliced || !isShared) await donated.UnloadAsync(model, stopping);
         store.Entries.Replace(content.Entry);
         if (replica is { IsShared: true } && !isShared) LogNotShared(content.Entry.Model, listing.State);
-        return await loader.LoadAsync(content, stopping) && isFinal;
+        return await LoadAsync(content, stopping) && isFinal;
+    }
+
+    /// <summary>
+    /// Starts serving a model from the location that has the most of it: one of the user's own folders, or the donated
+    /// folders taken together. Ties go to the location with the fewest changed files. Returns false after an error that
+    /// is worth retrying.
+    /// </summary>
+    private async Task<bool> LoadAsync(ValidatedModelMetadata content, CancellationToken stopping)
+    {
+        var failed = false;
+        var all = store.Models.ListFolders(content.Entry.ModelId);
+        var donatedCount = all.Where(m => !m.InPlace).SelectMany(m => m.Verified.Slices).Distinct().Count();
+        // Null stands for all donated folders together.
+        foreach (var local in all.Where(m => m.InPlace).Append(null)
+            .OrderByDescending(m => m?.Verified.Count ?? donatedCount)
+            .ThenBy(m => m is null ? 0 : InPlaceModelFiles.FindChanges(m.Key.Folder, m.Files).Length))
+        {
+            try
+            {
+                await (local is null
+                    ? donated.LoadAsync(content, stopping) : inPlace.ResumeAsync(content, local, stopping));
+            }
+            catch (Exception e) when (e is TorrentEngineException or IOException or UnauthorizedAccessException)
+            {
+                LogNotLoaded(content.Entry.Model, e.Message);
+                failed = true;
+            }
+        }
+        return !failed;
     }
 
     [LoggerMessage(2021, LogLevel.Information,
@@ -167,4 +198,7 @@ internal sealed partial class ReplicaReconciler(
 
     [LoggerMessage(2034, LogLevel.Information, "{Model} is no longer seeded ({State}); its files are kept")]
     private partial void LogNotShared(string model, ModelCatalogueState state);
+
+    [LoggerMessage(2031, LogLevel.Error, "{Model} cannot be served at the moment: {Problem}")]
+    private partial void LogNotLoaded(string model, string problem);
 }

@@ -14,7 +14,7 @@ internal sealed record VerificationProgress(string Model, long Bytes, long Total
 /// in the same way as in a scrub.
 /// </summary>
 internal sealed class OnDemandModelVerifier(
-    IStoredModelSource held, Func<IScrubReader> readers, ScrubProgressTracker progress, DiskReadSpeedTracker speed,
+    IStoredModelSource source, Func<IScrubReader> readers, ScrubProgressTracker progress, DiskReadSpeedTracker speed,
     DonationLedger ledger, Clock clock)
 {
     // Corruption often continues into the next slice, and dropping more bad pieces also makes the engine discard
@@ -30,7 +30,7 @@ internal sealed class OnDemandModelVerifier(
     {
         using var thread = new DiskReaderThread("verify", idle: false);
         var reader = readers();
-        var models = held.List().Where(model => only is null || model.Key.Model == only)
+        var models = source.List().Where(model => only is null || model.Key.Model == only)
             .Where(model => !model.IsEmpty && IsAvailable(model))
             .OrderBy(model => model.Content.Entry.Model, StringComparer.Ordinal).ToList();
         var total = models.Sum(model => ListSlices(model).Sum(model.Content.Entry.GetSliceBytes));
@@ -43,17 +43,17 @@ internal sealed class OnDemandModelVerifier(
             {
                 foreach (var slice in ListSlices(model))
                 {
-                    var reading = SliceVerifier.Resume(model, slice, cursor: null, reader, clock.Now.UnixMs);
-                    while (!reading.IsDone)
+                    var verifier = SliceVerifier.Resume(model, slice, cursor: null, reader, clock.Now.UnixMs);
+                    while (!verifier.IsDone)
                     {
                         cancellation.ThrowIfCancellationRequested();
-                        bytes += await ReadNextPieceAsync(thread, reading);
+                        bytes += await ReadNextPieceAsync(thread, verifier);
                         report(new VerificationProgress(model.Content.Entry.Model, done + bytes, total));
                     }
-                    var isIntact = reading.Finding.Bad.IsEmpty;
+                    var isIntact = verifier.Finding.Bad.IsEmpty;
                     if (!isIntact && HasMoved(model, slice)) continue;
-                    bad.AddRange(reading.Finding.Bad);
-                    if (!isIntact || model.Suspect.Contains(slice)) damaged.Enqueue(reading.Finding);
+                    bad.AddRange(verifier.Finding.Bad);
+                    if (!isIntact || model.Suspect.Contains(slice)) damaged.Enqueue(verifier.Finding);
                     if (isIntact && model.Suspect.Contains(slice))
                         after = after with { Held = after.Held.With(slice), Suspect = after.Suspect.Without(slice) };
                     if (isIntact || damaged.Count == MaxPendingRepairs) await RepairAsync(damaged);
@@ -75,26 +75,26 @@ internal sealed class OnDemandModelVerifier(
 
     /// <summary>Whether a slice has moved to another folder since <paramref name="model"/> was captured.</summary>
     private bool HasMoved(StoredModelSnapshot model, int slice) =>
-        held.List().Any(now => now.Key.Model == model.Key.Model && now.Key != model.Key && now.Held.Contains(slice));
+        source.List().Any(now => now.Key.Model == model.Key.Model && now.Key != model.Key && now.Held.Contains(slice));
 
     private async Task RepairAsync(Queue<SliceVerificationResult> damaged)
     {
-        while (damaged.TryDequeue(out var finding)) await held.ReportFindingAsync(finding);
+        while (damaged.TryDequeue(out var finding)) await source.ReportFindingAsync(finding);
     }
 
     private bool IsAvailable(StoredModelSnapshot model) => model.Donation is { } id
         ? ledger.GetStatus(id) is { State: not DonatedFolderState.Away } : !HungFolderGuard.IsHung(model.Disk);
 
-    private async Task<long> ReadNextPieceAsync(DiskReaderThread thread, SliceVerifier reading)
+    private async Task<long> ReadNextPieceAsync(DiskReaderThread thread, SliceVerifier verifier)
     {
         var started = clock.Now;
-        var (bytes, bad) = await thread.RunAsync(reading.Model.Disk, reading.VerifyNextPiece);
-        speed.Add(reading.Model, bytes, clock.Now.Since(started));
-        var finding = reading.Finding;
-        if (reading.IsDone)
-            progress.RecordFinished(reading.Model.Key, reading.Slice, finding.Bad.IsEmpty ? reading.StartedMs : null);
-        if (!finding.Bad.IsEmpty && (reading.IsDone || bad is not null && finding.Bad.Length == 1))
-            await held.ReportFindingAsync(finding with { IsComplete = false });
+        var (bytes, bad) = await thread.RunAsync(verifier.Model.Disk, verifier.VerifyNextPiece);
+        speed.Add(verifier.Model, bytes, clock.Now.Since(started));
+        var finding = verifier.Finding;
+        if (verifier.IsDone)
+            progress.RecordFinished(finding.Key, finding.Slice, finding.Bad.IsEmpty ? verifier.StartedMs : null);
+        if (!finding.Bad.IsEmpty && (verifier.IsDone || bad is not null && finding.Bad.Length == 1))
+            await source.ReportFindingAsync(finding with { IsComplete = false });
         return bytes;
     }
 }

@@ -17,7 +17,7 @@ internal delegate Task<TimingProfile?> ScrubTimingsProvider(CancellationToken ca
 /// I/O priority. Urgent ones do not, because a suspect slice is not served until it has been read.
 /// </summary>
 internal sealed partial class ScrubLoop(
-    IStoredModelSource held, Func<IScrubReader> readers, ISystemLoadGauge load, ScrubProgressTracker progress,
+    IStoredModelSource source, Func<IScrubReader> readers, ISystemLoadGauge load, ScrubProgressTracker progress,
     DiskReadSpeedTracker speed, NodeKey key, ScrubStateStore store, DonationLedger ledger,
     ScrubTimingsProvider getTimings, Clock clock, ILogger<ScrubLoop> log)
     : BackgroundLoop
@@ -134,7 +134,7 @@ internal sealed partial class ScrubLoop(
         foreach (var finding in absent)
         {
             LogBad(finding.Slice, finding.Bad[0].Detail);
-            await held.ReportFindingAsync(finding);
+            await source.ReportFindingAsync(finding);
         }
         return absent.Count > 0;
     }
@@ -144,7 +144,7 @@ internal sealed partial class ScrubLoop(
         var donations = ledger.GetStatus().Where(d => d.State != DonatedFolderState.Away)
             .ToDictionary(d => d.Donation.Id, d => d.Donation.Path);
         var models = new List<(StoredModelSnapshot, string)>();
-        foreach (var model in held.List().Where(model => !HungFolderGuard.IsHung(model.Disk)))
+        foreach (var model in source.List().Where(model => !HungFolderGuard.IsHung(model.Disk)))
         {
             var folder = model.Root;
             if (model.Donation is not { } id || donations.TryGetValue(id, out folder)) models.Add((model, folder));
@@ -222,35 +222,35 @@ internal sealed partial class ScrubLoop(
             lane.NotBeforeMs = clock.Now.MonotonicMs + Math.Min(PauseMs, timings.PlanMs);
             return;
         }
-        var reading = lane.Reading!;
+        var verifier = lane.Reading!;
         var started = clock.Now;
-        var (bytes, bad) = await thread.RunAsync(reading.Model.Disk, reading.VerifyNextPiece);
+        var (bytes, bad) = await thread.RunAsync(verifier.Model.Disk, verifier.VerifyNextPiece);
         var ended = clock.Now;
         var rate = lane.IsSuspect && !isUrgent
             ? ScrubSchedule.GetSuspectRate(lane.Bytes, timings.ScrubMs) : long.MaxValue;
         // Round reads up to one millisecond, so that many fast ones cannot exceed a fifth of the disk's time.
         var busy = Math.Max(1, ended.Since(started));
         lane.NotBeforeMs = ended.MonotonicMs + ScrubSchedule.GetPauseMs(bytes, busy, rate);
-        speed.Add(reading.Model, bytes, busy);
-        if (bad is not null) LogBad(reading.Slice, bad.Detail);
-        if (reading.IsDone) await FinishSliceAsync(lane, reading);
-        else await ReportProgressAsync(reading, isFirstBadPiece: bad is not null && reading.Finding.Bad.Length == 1);
+        speed.Add(verifier.Model, bytes, busy);
+        if (bad is not null) LogBad(verifier.Slice, bad.Detail);
+        if (verifier.IsDone) await FinishSliceAsync(lane, verifier);
+        else await ReportProgressAsync(verifier, isFirstBadPiece: bad is not null && verifier.Finding.Bad.Length == 1);
     }
 
-    private async Task ReportProgressAsync(SliceVerifier reading, bool isFirstBadPiece)
+    private async Task ReportProgressAsync(SliceVerifier verifier, bool isFirstBadPiece)
     {
-        progress.SetCursor(new ScrubCursor(reading.Model.Key, reading.Slice, reading.Piece, reading.StartedMs));
+        progress.SetCursor(new ScrubCursor(verifier.Model.Key, verifier.Slice, verifier.Piece, verifier.StartedMs));
         // Withdraw the slice immediately. Any further bad pieces are reported when it has been read in full.
-        if (isFirstBadPiece) await held.ReportFindingAsync(reading.Finding);
+        if (isFirstBadPiece) await source.ReportFindingAsync(verifier.Finding);
     }
 
-    private async Task FinishSliceAsync(VolumeScrubState lane, SliceVerifier reading)
+    private async Task FinishSliceAsync(VolumeScrubState lane, SliceVerifier verifier)
     {
         lane.Reading = null;
-        var finding = reading.Finding;
-        progress.RecordFinished(reading.Model.Key, reading.Slice, finding.Bad.IsEmpty ? reading.StartedMs : null);
-        if (finding.Bad.IsEmpty && !reading.Model.Suspect.Contains(reading.Slice)) return;
-        await held.ReportFindingAsync(finding);
+        var finding = verifier.Finding;
+        progress.RecordFinished(verifier.Model.Key, verifier.Slice, finding.Bad.IsEmpty ? verifier.StartedMs : null);
+        if (finding.Bad.IsEmpty && !verifier.Model.Suspect.Contains(verifier.Slice)) return;
+        await source.ReportFindingAsync(finding);
         _surveyedMs = null;
         // The slice is due again at once, so wait for whatever prevented the read to pass.
         if (finding.Bad.Any(bad => bad.IsInconclusive))

@@ -79,8 +79,8 @@ internal sealed class DonatedModelFolders(
     /// <exception cref="IOException">The disk failed.</exception>
     public ReplicaFolder OpenFolder(ValidatedModelMetadata content, LocalModelKey key, DonatedFolderStatus status)
     {
-        var (marks, areCut) = (store.Models.Flags, ledger.UsesSliceFiles(status.Donation.Id));
-        var cut = areCut ? (int?)marks.GetNumber(key, ModelFolderStateKey.Cut) : null;
+        var (flags, areCut) = (store.Models.Flags, ledger.UsesSliceFiles(status.Donation.Id));
+        var cut = areCut ? (int?)flags.GetNumber(key, ModelFolderStateKey.Cut) : null;
         if (cut is not null && status.IsWritable) ModelDiskLayout.SaveSliceSize(key.Folder, cut.Value);
         var original =
             content with { Entry = content.Entry with { PiecesPerSlice = cut ?? content.Entry.PiecesPerSlice } };
@@ -90,8 +90,8 @@ internal sealed class DonatedModelFolders(
             Disk = status.Donation.Path,
             Volume = status.Volume,
             IsWritable = status.IsWritable,
-            Partial = marks.GetPartial(key),
-            Scan = { IsFlagged = marks.Has(key, ModelFolderStateKey.Scan) },
+            Partial = flags.GetPartial(key),
+            Scan = { IsFlagged = flags.Has(key, ModelFolderStateKey.Scan) },
         };
     }
 

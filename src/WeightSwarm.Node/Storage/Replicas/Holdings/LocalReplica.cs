@@ -28,6 +28,9 @@ internal sealed class LocalReplica(
         [.. Enum.GetValues<SliceState>().Select(state => Select(slices, slice => slice.State == state))];
     private volatile int _repairs;
 
+    // Spares every poll a pass over the slices of the many models that never had a fetch cancelled.
+    private bool _hasCancelled;
+
     /// <summary>
     /// The catalogue entry, manifest and .torrent. Replaced when the entry changes, but never with another slice size.
     /// </summary>
@@ -146,12 +149,9 @@ internal sealed class LocalReplica(
     public SliceSet Repairing => IsBusy ? Select(slices, slice => slice.IsRepairing) : SliceSet.Empty;
 
     public SliceSet Reserved =>
-        MayHaveFetches ? Select(slices, slice => slice.Reservation is not null) : SliceSet.Empty;
+        IsBusy || !Suspect.IsEmpty ? Select(slices, slice => slice.Reservation is not null) : SliceSet.Empty;
 
-    public SliceSet Dropped => MayHaveFetches ? Select(slices, slice => slice.IsDropped) : SliceSet.Empty;
-
-    // Spares every poll a pass over the slices of complete models, and of those that this run has not fetched.
-    private bool MayHaveFetches { get => field && Held.Count < slices.Length; set; }
+    public SliceSet Dropped => _hasCancelled ? Select(slices, slice => slice.IsDropped) : SliceSet.Empty;
 
     /// <summary>Whether a scan for leftover pieces is running. Slices requested meanwhile wait for the next.</summary>
     public bool IsScanRunning { get; set => Set(ref field, value); }
@@ -246,7 +246,7 @@ internal sealed class LocalReplica(
             throw new InvalidOperationException(
                 $"{Entry.Model}: slice {index} cannot change state from {from} to {to}");
         if (to is SliceState.Scanning or SliceState.Fetching)
-            lock (WriteLock) slice.WasFetched = MayHaveFetches = true;
+            lock (WriteLock) slice.WasFetched = true;
         var isRepaired = to == SliceState.Held && slice.IsRepairing;
         slice.Enter(to);
         Volatile.Write(ref _byState[(int)to], GetSlices(to).With(index));
@@ -266,6 +266,7 @@ internal sealed class LocalReplica(
         if (slices[index] is not { State: SliceState.Scanning or SliceState.Fetching, IsRepairing: false } slice)
             return;
         SetState(index, SliceState.Missing);
+        _hasCancelled = true;
         slice.IsDropped = !(slice.WasSuspect || slice.Folder.Scan.IsPending || slice.Folder.Partial.Contains(index));
     }
 

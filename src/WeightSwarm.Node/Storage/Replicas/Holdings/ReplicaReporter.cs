@@ -36,7 +36,7 @@ internal sealed class ReplicaReporter(
         var (held, trash) = (replica?.Held ?? SliceSet.Empty, replica?.Trash ?? SliceSet.Empty);
         var (added, away) = (held.Except(known.Held), known.Unavailable.Except(held));
         var isNew = replica is not null && replica != known.Source;
-        known.MayHaveUndoneRelease |= isNew && !(known.Held.IsEmpty && known.Away.IsEmpty);
+        if (isNew) known.Advertisements++;
 
         if (isNew || replica is { InPlace: true } && !added.IsEmpty)
             swarm.Post(new CoreInput.HeldSlicesReported(model, held, replica!.InPlace));
@@ -51,7 +51,6 @@ internal sealed class ReplicaReporter(
             swarm.Post(new CoreInput.UnavailableSlicesChanged(model, away));
         }
         (known.Source, known.Held, known.Trash, known.Away, known.Unavailable) = (replica, held, trash, away, away);
-        if (replica is null && away.IsEmpty) _holdings.Remove(model);
     }
 
     /// <summary>Reports a model's holding, and waits until the report has been stored and sent to peers.</summary>
@@ -88,7 +87,7 @@ internal sealed class ReplicaReporter(
     /// </summary>
     public void Drop(Hash256 model, bool isFault = false)
     {
-        _holdings.Remove(model);
+        if (_holdings.Remove(model, out var known)) GetHolding(model).Advertisements = known.Advertisements;
         table.Dirty.Add(model);
         swarm.Post(new CoreInput.ModelNoLongerServed(model) { IsFault = isFault });
     }
@@ -135,8 +134,8 @@ internal sealed class ReplicaReporter(
         var known = GetHolding(model);
         var isKept = table.GetSliceState(model, slice).Held || known.Unavailable.Contains(slice);
         table.Dirty.Add(model);
-        if (!isKept && known.MayHaveUndoneRelease && known.Held.Contains(slice)) return;
-        known.MayHaveUndoneRelease |= isKept;
+        if (!isKept && known.Advertisements > 1 && known.Held.Contains(slice)) return;
+        if (isKept) known.Advertisements++;
         known.Forget(SliceSet.Create([slice]));
         if (toTrash) known.Trash = known.Trash.With(slice);
     }
@@ -179,10 +178,10 @@ internal sealed class ReplicaReporter(
         public bool IsUnavailableInPlace { get; set; }
 
         /// <summary>
-        /// Whether a slice was reported twice, perhaps while the request to delete it was queued. Deletions are then
-        /// reported too, although the planner made them.
+        /// How often stored slices were reported anew. A second report may have crossed a queued request to delete one
+        /// of them, so from then on deletions are reported too, although the planner made them.
         /// </summary>
-        public bool MayHaveUndoneRelease { get; set; }
+        public int Advertisements { get; set; }
 
         public void Forget(SliceSet slices) => (Held, Away) = (Held.Except(slices), Away.Except(slices));
     }

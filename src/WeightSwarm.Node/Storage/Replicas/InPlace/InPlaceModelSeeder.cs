@@ -18,7 +18,7 @@ namespace WeightSwarm.Node.Storage.Replicas.InPlace;
 internal sealed partial class InPlaceModelSeeder(
     NodeStore store, StateFolder state, ReplicaWorkQueue queue, ReplicaTable table, ReplicaWarnings warnings,
     StoredSliceTracker tracker, ReplicaReporter reporter, ModelTorrentManager torrents,
-    UnchangedContentDetector detector, ChangedFileVerifier verifier, UserFileChangeTracker findings,
+    UnchangedContentDetector detector, ChangedFileVerifier verifier, UserFileChangeTracker handled,
     ILogger<InPlaceModelSeeder> log)
 {
     private const int MaxListed = 5;
@@ -48,7 +48,7 @@ internal sealed partial class InPlaceModelSeeder(
         store.Unshared.Remove(entry.ModelId);
         foreach (var slice in adopt.Slices.Slices) store.Models.MarkSliceVerified(key, slice);
         foreach (var slice in store.Scrubs.ListSuspect(key)) tracker.ClearSuspect(key, slice);
-        findings.Set(key, []);
+        handled.Set(key, []);
         warnings.Clear(DiagnosticKinds.FolderChanged, key.Folder);
         await ServeUnchangedAsync(
             adopt.Content, new LocalModelFolder(key, Donation: null, adopt.Slices, adopt.Files), [], adopt.Slices,
@@ -210,7 +210,7 @@ internal sealed partial class InPlaceModelSeeder(
     private ImmutableArray<FileChange> DetectChanges(LocalModelFolder local)
     {
         var changes = InPlaceModelFiles.FindChanges(local.Key.Folder, local.Files);
-        findings.Set(local.Key, changes);
+        handled.Set(local.Key, changes);
         return changes;
     }
 

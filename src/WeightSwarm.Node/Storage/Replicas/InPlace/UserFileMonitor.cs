@@ -12,7 +12,7 @@ namespace WeightSwarm.Node.Storage.Replicas.InPlace;
 /// One change is often followed by another, so the polling interval starts short after a change and then backs off.
 /// </summary>
 internal sealed partial class UserFileMonitor(
-    NodeStore store, ReplicaWorkQueue queue, UserFileChangeTracker findings, Clock clock,
+    NodeStore store, ReplicaWorkQueue queue, UserFileChangeTracker handled, Clock clock,
     ILogger<UserFileMonitor> log) : BackgroundLoop
 {
     private static readonly TimeSpan _maxPollInterval = TimeSpan.FromSeconds(60);
@@ -73,7 +73,7 @@ internal sealed partial class UserFileMonitor(
         UpdateWatchers(locals);
         foreach (var local in locals)
         {
-            if (findings.Matches(local.Key, InPlaceModelFiles.FindChanges(local.Key.Folder, local.Files))) continue;
+            if (handled.Matches(local.Key, InPlaceModelFiles.FindChanges(local.Key.Folder, local.Files))) continue;
             queue.Post(new ReplicaWorkQueue.CheckUserFilesRequest(local.Key));
             isChanged = true;
         }

@@ -92,12 +92,12 @@ internal sealed class FolderScan
 
     private bool IsIntact(int slice, IScrubReader reader, Func<bool> isLoaded)
     {
-        var reading = SliceVerifier.Resume(_model, slice, cursor: null, reader, nowMs: 0);
-        while (!reading.IsDone && isLoaded())
-            if (reading.VerifyNextPiece().Bad is { } bad)
+        var verifier = SliceVerifier.Resume(_model, slice, cursor: null, reader, nowMs: 0);
+        while (!verifier.IsDone && isLoaded())
+            if (verifier.VerifyNextPiece().Bad is { } bad)
                 // A piece that could not be opened may be intact, so nothing can be concluded about the folder.
                 return bad.IsInconclusive || bad.Fault == PieceFault.AccessDenied
                     ? throw new IOException(bad.Detail) : false;
-        return reading.IsDone;
+        return verifier.IsDone;
     }
 }

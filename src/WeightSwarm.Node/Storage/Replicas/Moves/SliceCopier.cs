@@ -47,11 +47,11 @@ internal sealed class SliceCopier(
     /// <exception cref="OperationCanceledException">The copy is no longer wanted.</exception>
     public BadPiece? VerifyTarget(int slice, IScrubReader reader)
     {
-        var reading = SliceVerifier.Resume(target, slice, cursor: null, reader, nowMs: 0);
-        while (!reading.IsDone)
+        var verifier = SliceVerifier.Resume(target, slice, cursor: null, reader, nowMs: 0);
+        while (!verifier.IsDone)
         {
             ThrowIfUnwanted();
-            if (Use(target, reading.VerifyNextPiece).Bad is { } bad) return bad;
+            if (Use(target, verifier.VerifyNextPiece).Bad is { } bad) return bad;
         }
         return null;
     }

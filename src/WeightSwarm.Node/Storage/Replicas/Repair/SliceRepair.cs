@@ -96,15 +96,15 @@ internal sealed partial class SliceRepair(
         }
         if (willFetch) return;
         warnings.Set(new Diagnostic(
-                DiagnosticKinds.CopyDamaged, ReplicaWarnings.FormatSlice(path, slice),
-                $"{replica.Entry.Model}: part {slice} is no longer shared from {path}: {first.Detail}",
-                replica.InPlace
+            DiagnosticKinds.CopyDamaged, ReplicaWarnings.FormatSlice(path, slice),
+            $"{replica.Entry.Model}: part {slice} is no longer shared from {path}: {first.Detail}",
+            replica.InPlace
                 ? "WeightSwarm never writes to your files, so restore the original data yourself, for example with " +
                     $"`weightswarm restore {ShellQuoting.Quote(replica.Entry.Model)} DIR`, then run " +
                     $"`weightswarm add {ShellQuoting.Quote(path)}`"
                 : replica.IsShared ? "Other nodes will replace this copy"
                 : "The model is not in the catalogue, so no other node can repair it; the undamaged data is kept"),
-                replica.Entry.ModelId, replica.InPlace ? null : IsOver);
+            replica.Entry.ModelId, replica.InPlace ? null : IsOver);
     }
 
     [LoggerMessage(2070, LogLevel.Warning,

@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Seeding;
 /// listens only on loopback.
 /// </summary>
 internal sealed class DhtAnnounceLoop(
-    DaemonOptions options, TorrentEngineHost engine, SwarmHandle swarm, ReplicaTable table, ReachabilityTracker reach,
+    DaemonOptions options, TorrentEngineHost host, SwarmHandle swarm, ReplicaTable table, ReachabilityTracker reach,
     Clock clock) : PeriodicLoop(clock)
 {
     private const string NodesCounter = "dht.dht_nodes";
@@ -37,7 +37,7 @@ internal sealed class DhtAnnounceLoop(
             var next = _round.NextBatch(models, BatchSize);
             foreach (var torrent in next)
             {
-                await engine.Engine.AnnounceAsync(torrent, stopping);
+                await host.Engine.AnnounceAsync(torrent, stopping);
                 await Task.Delay(TimeSpan.FromMilliseconds(DhtAnnounceRound.GetGapMs(torrents)), Clock.Time, stopping);
             }
             if (next.Count > 0) continue;
@@ -61,5 +61,5 @@ internal sealed class DhtAnnounceLoop(
     }
 
     private async Task<long> CountDhtNodesAsync(CancellationToken stopping) =>
-        (await engine.Engine.GetCountersAsync(stopping)).GetValueOrDefault(NodesCounter);
+        (await host.Engine.GetCountersAsync(stopping)).GetValueOrDefault(NodesCounter);
 }

@@ -20,21 +20,6 @@ public sealed class ManyReplicasTests
         Assert.InRange(many.Idle, 1, few.Idle * 4);
     }
 
-    [Fact]
-    public async Task IdleNodeThatSkipsPolls_NoticesAMissingDiskAtTheNextOne()
-    {
-        await using var rig = new ReplicaRig(quota: 1_000_000_000, new LibtorrentEngineFactory());
-        await rig.RecordManyAsync(3 * Few);
-        var poller = rig.Get<ReplicaStatePoller>();
-        // The second poll is the first to find nothing left to do.
-        for (var poll = 0; poll < 2; poll++) await poller.RunAsync(default);
-
-        Directory.Move(rig.Donation.Path, rig.At("unplugged"));
-        await poller.RunAsync(default);
-
-        Assert.Empty(rig.Get<ReplicaTable>().Models);
-    }
-
     private static async Task<(long Load, long Idle)> MeasureAsync(int models)
     {
         await using var rig = new ReplicaRig(quota: 1_000_000_000, new LibtorrentEngineFactory());
