@@ -1,14 +1,17 @@
 using Microsoft.Extensions.DependencyInjection;
 using WeightSwarm.Node.Api.Control;
 using WeightSwarm.Node.Hosting.Driver;
+using WeightSwarm.Node.Import.Downloads;
 using WeightSwarm.Node.Lifecycle.Networks;
 using WeightSwarm.Node.Lifecycle.Recovery;
 using WeightSwarm.Node.Lifecycle.Upgrades;
 using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.Monitoring.Notifications;
 using WeightSwarm.Node.Monitoring.OriginChecks;
+using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.Networking.Pausing;
 using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Settings;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
@@ -46,7 +49,8 @@ internal static class DaemonServices
         .AddSingleton<IDiagnosticSource, StateFolderDiagnostics>()
         .AddSingleton<IDiagnosticSource, ContainerVolumeDiagnostics>()
         .AddSingleton<IDiagnosticSource, DiskSpeedDiagnostics>()
-        .AddSingleton<IDiagnosticSource, DownloadDiagnostics>()
+        .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<DownloadJobManager>())
+        .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<WebSeedRegistry>())
         .AddSingleton<IDiagnosticSource, NodeSelfCheckDiagnostics>()
         .AddSingleton<IDiagnosticSource, NetworkDiagnostics>()
         .AddSingleton<IDiagnosticSource, PortDiagnostics>()

@@ -19,6 +19,8 @@ internal static class ModelServices
     public static IServiceCollection AddCatalogue(this IServiceCollection services) => services
         .AddSingleton<SigningKeySelector>()
         .AddSingleton<CatalogueService>()
+        .AddSingleton<ModelAliasRecorder>()
+        .AddSingleton<GitCommitProofBuilder>()
         .AddSingleton<CuratorPermissionService>()
         .AddSingleton<ModelProposalService>()
         .AddSingleton<ModelDeclineRuleService>()
@@ -26,7 +28,12 @@ internal static class ModelServices
 
     public static IServiceCollection AddImport(this IServiceCollection services) => services
         .AddSingleton<FilePublishPermissionCheck>()
+        .AddSingleton<CatalogueMatcher>()
+        .AddSingleton<AddModelPlanner>()
+        .AddSingleton<ModelSeeder>()
+        .AddSingleton<ModelPublisher>()
         .AddSingleton<ModelAdder>()
+        .AddSingleton<LinkFolderSharer>()
         .AddSingleton<AddHandler>()
         .AddSingleton<AddReplyWriter>()
         .AddSingleton<ModelVisibilityChecker>()
@@ -35,7 +42,16 @@ internal static class ModelServices
         .AddSingleton<DiscoveredModelSharer>()
         .AddSingleton<GitCommitCatalogueMatcher>()
         .AddSingleton<GitCommitProofBackfiller>()
-        .AddSingleton<TorrentDownloader>();
+        .AddSingleton<CommitFetcher>()
+        .AddSingleton<HuggingFaceClientFactory>()
+        .AddSingleton<HuggingFaceAddPlanner>()
+        .AddSingleton<HuggingFaceAdder>()
+        .AddSingleton<TorrentAddPlanner>()
+        .AddSingleton<IDownloadSource, HuggingFaceDownloader>()
+        .AddSingleton<IDownloadSource, TorrentDownloader>()
+        .AddSingleton<DownloadSpace>()
+        .AddSingleton<DownloadJobStore>()
+        .AddSingleton<DownloadJobRunner>();
 
     public static IServiceCollection AddExport(this IServiceCollection services) => services
         .AddSingleton<ServedModelLibrary>()
@@ -46,6 +62,9 @@ internal static class ModelServices
         .AddSingleton<HuggingFaceFallbackProxy>()
         .AddSingleton<OllamaRegistryHandler>()
         .AddSingleton<HuggingFaceApiEndpoint>()
+        .AddSingleton<RestoreMetadataSource>()
+        .AddSingleton<LocalRestoreSource>()
+        .AddSingleton<RestorePieceFetcher>()
         .AddSingleton<ModelRestorer>();
 
     public static IServiceCollection AddLifecycle(this IServiceCollection services) => services

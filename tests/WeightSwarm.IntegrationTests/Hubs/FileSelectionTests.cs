@@ -89,7 +89,7 @@ public sealed class FileSelectionTests
         GeneratedRepository.WriteWeights(swarm.At("hub"), "m.safetensors", new Random(1));
         GeneratedRepository.Write(swarm.At("hub"), ".env", "PASSWORD=");
         var clone = new HubRepository("org/m", swarm.At("hub")).ToClone(swarm.At("clone"));
-        var request = new AddModelRequest(clone, "", "", "", 0);
+        var request = new AddModelRequest(clone, new AddOptions());
         Assert.Equal(2, AddModelPlan.Create(request, default).Scan.Files.Length);
 
         if (how == "private server") HubGit.Run(["-C", clone, "remote", "set-url", "origin", "git@example.org:org/m"]);

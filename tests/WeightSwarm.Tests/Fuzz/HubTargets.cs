@@ -32,7 +32,7 @@ internal static class HubTargets
     private static readonly Uri _from = new("https://hub.example/org/m/resolve/main/w.bin");
     private static readonly HuggingFaceModelReference _reference = new(HuggingFaceServerUrl.Public, "org/m", "");
     private static readonly DaemonOptions _options = new() { StateFolder = "/nowhere" };
-    private static readonly HuggingFaceAddRequest _request = new("org/m", "", "", "", [], "", 0, false, "");
+    private static readonly HuggingFaceAddRequest _request = new("org/m", new());
 
     public static IEnumerable<FuzzTarget> Create() =>
     [

@@ -7,21 +7,21 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>add</c>. A model that must be downloaded goes to <see cref="ModelDownloadHandler"/>.</summary>
-internal sealed class AddHandler(ModelAdder adder, ModelDownloadHandler downloads, AddReplyWriter replies)
+internal sealed class AddHandler(
+    ModelAdder adder, AddModelPlanner planner, ModelDownloadHandler downloads, AddReplyWriter replies)
 {
     public Task AddAsync(
         AddRequest request, UnixUser caller, IServerStreamWriter<AddEvent> client, CancellationToken cancellation) =>
         request is { FromHub: null, FromTorrent: null }
             ? replies.RunAsync(
-                client, (progress, phase) => adder.AddAsync(Map(request, caller), progress, phase, cancellation),
-                cancellation)
+                client, progress => adder.AddAsync(Map(request, caller), progress, cancellation), cancellation)
             : downloads.AddAsync(request, client, cancellation);
 
     public async Task<PreviewReply> PreviewAsync(AddRequest request, UnixUser caller, CancellationToken cancellation)
     {
         if (request is not { FromHub: null, FromTorrent: null })
             return await downloads.PreviewAsync(request, cancellation);
-        var previews = await adder.PreviewAsync(Map(request, caller), cancellation);
+        var previews = await planner.PreviewAsync(Map(request, caller), cancellation);
         return await replies.MapAsync(
             [.. previews.Select(preview => (AddModelPreviewMapper.Map(preview), preview.Related))], cancellation);
     }
@@ -32,12 +32,10 @@ internal sealed class AddHandler(ModelAdder adder, ModelDownloadHandler download
             throw CommandException.Usage("bad-path", $"{request.Path} is not an absolute path");
         if (ServiceSandbox.Detect().ExplainNotReadable(request.Path) is { } reason)
             throw CommandException.NotReadable(reason);
-        return new AddModelRequest(
-            request.Path, request.Name, request.Licence, request.Revision, (int)request.Copies, request.Force,
-            request.Origin)
+        return new AddModelRequest(request.Path, ModelDownloadHandler.ToOptions(request))
         {
             Include = request.Include,
-            Exclude = request.Exclude,
+            Origin = request.Origin,
             Caller = caller,
             IsNameUnconfirmed = request.NameUnconfirmed,
         };

@@ -11,18 +11,6 @@ internal static class AddModelPreviewMapper
 {
     private const int MaxFiles = 100, MaxLeftOut = 1000;
 
-    public static PreviewReply Map(IEnumerable<AddModelPreview> previews, ModelDependencyMapper needed)
-    {
-        var reply = new PreviewReply();
-        foreach (var preview in previews)
-        {
-            var info = Map(preview);
-            info.Needed.AddRange(needed.Map(preview.Related));
-            reply.Models.Add(info);
-        }
-        return reply;
-    }
-
     public static PreviewInfo Map(HuggingFaceAddPlan plan) => new()
     {
         Path = plan.Choice.Hub.GetPageUrl($"{plan.Model.Name}/tree/{plan.Model.Commit}"),
@@ -74,8 +62,8 @@ internal static class AddModelPreviewMapper
         var info = new PreviewInfo
         {
             Path = preview.Path,
-            Held = preview.IsHeld,
-            Alike = preview.Match is { } entry ? $"{entry.Model}@{entry.Revision}" : "",
+            Held = preview.Plan?.Served is not null,
+            Alike = preview.Plan?.Match is { } entry ? $"{entry.Model}@{entry.Revision}" : "",
         };
         if (preview.Problem is { } problem)
             info.Problem = new PreviewProblem

@@ -1,8 +1,13 @@
 using Grpc.Core;
 using WeightSwarm.Core.Content.Formats;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.Planning.Forecasts;
+using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Import.Add;
 using WeightSwarm.Node.Import.Add.Hashing;
 using WeightSwarm.Node.Import.Downloads;
+using WeightSwarm.Node.Networking.HuggingFace;
+using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.V1;
@@ -12,39 +17,99 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>Reports the preview, progress and result of <c>add</c> and <c>adopt</c> to a control client.</summary>
 internal sealed class AddReplyWriter(SwarmHandle swarm, DownloadJobManager jobs, Clock clock)
 {
+    private static readonly TimeSpan _pollInterval = TimeSpan.FromMilliseconds(200);
+
     /// <summary>Adds local files, and streams the progress and the result.</summary>
     public async Task RunAsync(
-        IServerStreamWriter<AddEvent> client,
-        Func<IProgress<FileHashProgress>, Action<string>, Task<AddModelResult>> add, CancellationToken cancellation)
+        IServerStreamWriter<AddEvent> client, Func<AddModelProgress, Task<AddModelResult>> add,
+        CancellationToken cancellation)
     {
-        var phase = "scanning";
         var stream = new ThrottledProgressStream<AddEvent>(client, clock.Time);
-        var result = await add(new SynchronousHashProgress(Report), next => phase = next);
-        await stream.FinishAsync(new AddEvent { Result = await MapAsync(result, cancellation) });
-
-        void Report(FileHashProgress hashed) => stream.Offer(new AddEvent
+        var result = await add(new AddModelProgress((phase, hashed) =>
         {
-            Progress = new AddProgress
-            {
-                Phase = phase,
-                File = hashed.File,
-                BytesDone = (ulong)hashed.Bytes,
-                BytesTotal = (ulong)hashed.TotalBytes,
-            },
-        });
+            if (hashed is not null) stream.Offer(new AddEvent { Progress = Map(phase, hashed) });
+        }));
+        await stream.FinishAsync(new AddEvent { Result = await MapAsync(result, isPreserved: false, cancellation) });
+    }
+
+    /// <summary>Sends a job's progress until it ends, and throws its error if it fails.</summary>
+    public async Task WatchAsync(
+        DownloadJob job, IServerStreamWriter<AddEvent> client, CancellationToken cancellation)
+    {
+        await client.WriteAsync(new AddEvent { Job = DownloadJobMapper.Map(job) }, cancellation);
+        while (!job.Done.IsCompleted)
+        {
+            await Task.WhenAny(job.Done, Task.Delay(_pollInterval, clock.Time, cancellation));
+            cancellation.ThrowIfCancellationRequested();
+            await client.WriteAsync(new AddEvent { Job = DownloadJobMapper.Map(job) }, cancellation);
+        }
+        await job.Done;
     }
 
     /// <summary>Completes previews with the state of the models that each depends on.</summary>
     public async Task<PreviewReply> MapAsync(
         IReadOnlyList<(PreviewInfo Info, RelatedModels? Related)> previews, CancellationToken cancellation)
     {
-        var dependencies = await swarm.QueryNetworkAsync(
-            core => new ModelDependencyMapper(core, jobs.Fetching, clock.Now, previews.Select(one => one.Related)),
-            cancellation);
+        var reply = new PreviewReply
+        {
+            Models = { previews.Select(one => one.Info) },
+            PrivateNetwork = swarm.Charter is { Policy.IsPrivate: true },
+        };
+        if (previews.All(one => one.Related is null)) return reply;
+        var dependencies = new ModelDependencyMapper(
+            await swarm.GetViewAsync(cancellation), await swarm.ListProposalsAsync(cancellation), jobs.Fetching,
+            clock.Now, previews.Select(one => one.Related));
         foreach (var (info, related) in previews) info.Needed.AddRange(dependencies.Map(related));
-        return new PreviewReply { Models = { previews.Select(one => one.Info) }, PrivateNetwork = swarm.IsPrivate };
+        return reply;
     }
 
-    public Task<AddResult> MapAsync(AddModelResult result, CancellationToken cancellation) =>
-        AddModelReplyMapper.MapAsync(swarm, result, jobs.Fetching, clock.Now, cancellation);
+    /// <summary>Maps a finished download or, without a job, the model that the network already preserves.</summary>
+    public async Task<AddResult> MapDownloadAsync(
+        DownloadJob? job, CatalogueEntry? preserved, AddOptions options, IEnumerable<string> notes,
+        CancellationToken cancellation)
+    {
+        var result = job?.Added ?? new AddModelResult(preserved!, Existing: true, Notes: [], Paths: []);
+        var reply = await MapAsync(result, isPreserved: job is null, cancellation);
+        reply.Notes.AddRange(job is { IsTokenRejected: true }
+            ? notes.Union([HuggingFaceErrors.FormatRejectedTokenNote(job.Stored.Source)]) : notes);
+        // An earlier command may have started the job with a different number of copies.
+        if (job?.Stored.Copies != options.Copies)
+            reply.Notes.AddRange(IgnoredOptionMessages.Format(
+                result.Entry, swarm.Charter?.Policy.Copies ?? 0, options.Copies, origin: ""));
+        return reply;
+    }
+
+    private async Task<AddResult> MapAsync(AddModelResult result, bool isPreserved, CancellationToken cancellation)
+    {
+        var entry = result.Entry;
+        var related = (result.Inspection?.WeightMetadata ?? entry.WeightMetadata)?.Related;
+        var (model, snapshot, proposals) = await swarm.QueryNetworkAsync(
+            core => (ModelReplyMapper.Map(core, entry), core.Snapshot, core.Proposals), cancellation);
+        var isHolder = !isPreserved || snapshot.Held.GetValueOrDefault(entry.ModelId)?.Count == entry.Slices;
+        var dependencies = new ModelDependencyMapper(snapshot.View, proposals, jobs.Fetching, clock.Now, related);
+        var reply = new AddResult
+        {
+            Model = model,
+            Existing = result.Existing,
+            Preserved = isPreserved,
+            Held = isPreserved ? isHolder : result.AlreadyHeld,
+            Proposed = result.Proposed,
+            Holders = (uint)(ModelSourceFinder.GetCompleteHolders(snapshot, entry.ModelId).Count + (isHolder ? 1 : 0)),
+            Facts = result.Inspection is { } inspection
+                ? ModelMetadataReplyMapper.Map(inspection) : ModelMetadataReplyMapper.Map(entry, result.Paths),
+            Notes = { result.Notes },
+            Needed = { dependencies.Map(related) },
+        };
+        if (!isPreserved && snapshot.View is { } view)
+            reply.SpaceNeededBytes = (ulong)SpaceShortfallCalculator.Compute(view, clock.Now, entry.ModelId);
+        return reply;
+    }
+
+    private static AddProgress Map(string phase, FileHashProgress hashed) => new()
+    {
+        Phase = phase,
+        File = hashed.File,
+        BytesDone = (ulong)hashed.Bytes,
+        BytesTotal = (ulong)hashed.TotalBytes,
+    };
 }

@@ -1,7 +1,6 @@
 using Grpc.Core;
 using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Node.Import.Adopt;
-using WeightSwarm.Node.Import.Downloads;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
@@ -14,19 +13,19 @@ namespace WeightSwarm.Node.Api.Control;
 /// Handles <c>adopt</c>: matches the models found on this machine against the catalogue, and shares them.
 /// </summary>
 internal sealed class AdoptLocalModelsHandler(
-    LocalModelCatalogueMatcher survey, DiscoveredModelSharer adopter, ModelVisibilityChecker privacy,
-    SwarmHandle swarm, DownloadJobManager jobs, StateFolder state, Clock clock)
+    LocalModelCatalogueMatcher matcher, DiscoveredModelSharer sharer, ModelVisibilityChecker visibility,
+    SwarmHandle swarm, StateFolder state, AddReplyWriter replies)
 {
     public async Task<SurveyReply> SurveyAsync(SurveyRequest request, CancellationToken cancellation)
     {
         var catalogue = ModelLookup.RequireModels(await swarm.GetSnapshotAsync(cancellation));
         var models = request.Models.Select(ToFoundModel).ToList();
-        var statuses = await survey.RunAsync(models, cancellation);
+        var statuses = await matcher.RunAsync(models, cancellation);
         // The command skips models that are already shared, so their Ollama settings must be saved here.
         foreach (var (model, status) in request.Models.Zip(statuses))
             if (model.OllamaSetup is { } setup && status.Sharing is SharingStatus.Shared or SharingStatus.Proposed)
                 SavedOllamaSettings.Save(state, setup);
-        var access = await privacy.CheckAsync(
+        var access = await visibility.CheckAsync(
             [.. models.Zip(statuses, (model, status) => status.Entry is null ? model : null)], NeedsLicence,
             request, cancellation);
         var sandbox = ServiceSandbox.Detect();
@@ -52,11 +51,11 @@ internal sealed class AdoptLocalModelsHandler(
         var model = ToFoundModel(request.Model);
         if (ExplainUnreadable(ServiceSandbox.Detect(), request.Model) is { } reason)
             throw CommandException.NotReadable(reason);
-        await AddModelProgressStream.RunAsync(
-            responseStream, swarm, jobs, clock,
-            async (progress, phase) =>
+        await replies.RunAsync(
+            responseStream,
+            async progress =>
             {
-                var result = await adopter.AdoptAsync(model, request.Licence, caller, progress, phase, cancellation);
+                var result = await sharer.AdoptAsync(model, request.Licence, caller, progress, cancellation);
                 if (request.Model.OllamaSetup is { } setup) SavedOllamaSettings.Save(state, setup);
                 return result;
             },

@@ -13,7 +13,7 @@ internal static class DownloadJobMapper
             Number = (uint)stored.Number,
             Model = stored.Model,
             Revision = stored.Revision,
-            Hub = stored.Hub,
+            Hub = stored.Source,
             Bytes = (ulong)stored.Bytes,
             StartedMs = (ulong)stored.StartedMs,
             EndedMs = (ulong)stored.EndedMs,

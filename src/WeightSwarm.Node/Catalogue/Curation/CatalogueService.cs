@@ -28,6 +28,20 @@ internal sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swar
             ? RecordBodyCodec.MapEntry(entry, dates) : RecordBodyCodec.MapEntry(entry),
         cancellation);
 
+    /// <summary>Writes a catalogue entry if this node has a key that may sign it.</summary>
+    public async Task WriteIfAllowedAsync(CatalogueEntry entry, CancellationToken cancellation)
+    {
+        using var key = keys.FindForModel(entry.Model);
+        if (key is not null) await WriteAsync(key, entry, cancellation);
+    }
+
+    /// <summary>Publishes this node's proposal of a model, or its retraction, depending on the lifetime.</summary>
+    public Task WriteProposalAsync(CatalogueEntry entry, long ttlMs, CancellationToken cancellation) =>
+        swarm.PublishAsync(
+            keys.CreateOwnSigner().Create(
+                RecordKind.Proposal, entry.ModelId.ToArray(), RecordBodyCodec.MapProposal(entry, ""), ttlMs, clock.Now),
+            cancellation);
+
     /// <summary>
     /// Runs <paramref name="compose"/> on the swarm event loop and publishes the catalogue entry it returns, if any.
     /// </summary>
@@ -59,10 +73,32 @@ internal sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swar
         core => RecordBodyCodec.MapCharter(change(core.Charter ?? throw SwarmHandle.NoNetwork())), cancellation);
 
     /// <summary>
+    /// Renews the expiring records that this node signed as <paramref name="curator"/> or, if that is null, as the
+    /// founder. Returns their number.
+    /// </summary>
+    public async Task<int> RenewDueAsync(Curator? curator, CancellationToken cancellation)
+    {
+        var skewMs = swarm.Timings.ClockSkewMs;
+        var (records, unixMs) = await swarm.QueryNetworkAsync(
+            core => (ListIfAnyIsDue(core, curator?.Key ?? new NodeId(core.Network.Hash), skewMs), core.Now.UnixMs),
+            cancellation);
+        var due = ExpiringCatalogueRecordSelector.SelectDue(records, unixMs, skewMs);
+        if (due.Count == 0) return 0;
+        using var key = curator is null ? keys.LoadFounder() : keys.AsCurator(curator);
+        foreach (var record in due) await RenewAsync(key, record, cancellation);
+        return due.Count;
+    }
+
+    // Listing sorts the records, and nearly always none is due.
+    private static IReadOnlyList<Record> ListIfAnyIsDue(SwarmCore core, NodeId author, long skewMs) =>
+        core.ListRecords(r => r.Author == author && ExpiringCatalogueRecordSelector.IsDue(r, core.Now.UnixMs, skewMs))
+            is [] ? [] : core.ListRecords(author);
+
+    /// <summary>
     /// Re-signs the network rules or a catalogue entry to extend the record's lease. Does nothing if the record has
     /// been replaced, this node is not caught up with the network, or the system clock is no longer trusted.
     /// </summary>
-    internal Task RenewAsync(CatalogueSigningKey key, Record record, CancellationToken cancellation) => PublishAsync(
+    private Task RenewAsync(CatalogueSigningKey key, Record record, CancellationToken cancellation) => PublishAsync(
         async () =>
         {
             var (isDue, nowMs, timings) = await swarm.QueryNetworkAsync(
@@ -120,11 +156,10 @@ internal sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swar
     public async Task<(CatalogueEntry Entry, int Others)> WithdrawAsync(
         CatalogueEntry entry, CancellationToken cancellation)
     {
-        using var key = await keys.FindForModelAsync(entry.Model, cancellation)
-            ?? throw CreateNoCuratorError(entry.Model);
-        var authors = await GetAuthorsAsync(entry, cancellation);
+        using var key = keys.RequireForModel(entry.Model);
+        var authors = await swarm.GetEntriesByAuthorAsync(entry.ModelId, cancellation);
         var isFounder = key.Curator is null;
-        if (!isFounder && !authors.Contains(key.Author.Id))
+        if (!isFounder && !authors.ContainsKey(key.Author.Id))
             throw new CommandException(
                 CommandExitCode.Refused, "not-yours",
                 $"{entry.Model} was catalogued by another node: only that node or the founder can withdraw it");
@@ -132,17 +167,12 @@ internal sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swar
         return (entry, isFounder ? 0 : authors.Count - 1);
     }
 
-    /// <summary>Returns the ids of the keys whose catalogue entries currently list the model.</summary>
-    public Task<IReadOnlyList<NodeId>> GetAuthorsAsync(CatalogueEntry entry, CancellationToken cancellation) =>
-        swarm.QueryNetworkAsync<IReadOnlyList<NodeId>>(
-            core => [.. core.GetEntries(entry.ModelId).Where(e => e.Entry.Active).Select(e => e.Author)], cancellation);
-
     /// <summary>Throws if the entry would exceed the curator's budget, the total size of models it may add.</summary>
     public async Task CheckBudgetAsync(CatalogueSigningKey key, CatalogueEntry entry, CancellationToken cancellation)
     {
         if (key.Curator is not { BudgetBytes: > 0 } curator) return;
-        var used = await swarm.QueryAsync(
-            core => core!.Curation.Accounts.GetValueOrDefault(curator.Key)?.Bytes ?? 0, cancellation);
+        var (_, budgets) = await swarm.GetAuthoredAsync(curator.Key, cancellation);
+        var used = budgets.Accounts.GetValueOrDefault(curator.Key)?.Bytes ?? 0;
         if (entry.Bytes <= curator.BudgetBytes - used) return;
         throw new CommandException(
             CommandExitCode.Refused, "over-budget",
@@ -151,8 +181,38 @@ internal sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swar
             "for a larger budget, or withdraw a model");
     }
 
-    /// <summary>Creates the error raised when this node has no key that may add the model.</summary>
-    public static CommandException CreateNoCuratorError(string model) => new(
-        CommandExitCode.Refused, "no-curator",
-        $"this node is not authorised to catalogue {model}; `weightswarm network curator list` shows who can");
+    /// <summary>Whether the key that this node would sign with has an entry that lists the model.</summary>
+    public async Task<bool> IsAuthorAsync(CatalogueEntry entry, CancellationToken cancellation)
+    {
+        using var key = keys.FindForModel(entry.Model);
+        return key is not null
+            && (await swarm.GetEntriesByAuthorAsync(entry.ModelId, cancellation)).ContainsKey(key.Author.Id);
+    }
+
+    /// <summary>
+    /// Checks that a new model has a licence, and that this node may catalogue or propose it. Call it before the model
+    /// is downloaded or hashed. <paramref name="cardProblem"/> says why the model card's licence cannot be used.
+    /// </summary>
+    /// <exception cref="CommandException">There is no network or licence, or too many proposals are open.</exception>
+    public async Task CheckNewAsync(ModelName name, string licence, string cardProblem, CancellationToken cancellation)
+    {
+        swarm.RequireCharter();
+        if (licence.Length == 0) throw CreateNoLicenceError(name.ToString(), cardProblem);
+        using var key = keys.FindForModel(name.ToString());
+        if (key is not null) return;
+        var open = (await swarm.ListProposalsAsync(cancellation))
+            .Count(proposal => proposal.Proposer == swarm.Current?.Self && proposal.RejectionReason is null);
+        if (open >= CatalogueProposal.MaxPerProposer)
+            throw new CommandException(
+                CommandExitCode.Refused, "too-many-proposals",
+                $"this node has {open} models awaiting approval for the catalogue, and the limit is " +
+                $"{CatalogueProposal.MaxPerProposer}: wait until some are accepted " +
+                "(`weightswarm proposals` lists them)");
+    }
+
+    public static CommandException CreateNoLicenceError(string name, string cardProblem) => new(
+        CommandExitCode.Usage, "no-licence",
+        $"{name} is not catalogued yet: look up its licence in its model card or licence file, and give it with " +
+            "--licence SPDX-ID, or --licence LicenseRef-NAME for custom terms"
+            + (cardProblem.Length == 0 ? "" : $"; the licence in its model card cannot be used: {cardProblem}"));
 }

@@ -15,14 +15,17 @@ namespace WeightSwarm.Node.Catalogue.Curation;
 /// the catalogue changes.
 /// </summary>
 internal sealed partial class CatalogueSubmissionQueue(
-    NetworkMembershipService network, SigningKeySelector keys, CatalogueService catalogue, NodeKey own, NodeStore store,
-    SwarmHandle swarm, Clock clock, ILogger<CatalogueSubmissionQueue> log)
-    : BackgroundLoop
+    NetworkMembershipService network, CatalogueService catalogue, NodeStore store, SwarmHandle swarm, Clock clock,
+    ILogger<CatalogueSubmissionQueue> log) : PeriodicLoop(clock)
 {
     // At one round per second, this stays within the rate at which peers accept records.
     private const int MaxEntriesPerRound = 32;
 
-    private long _dueMs;
+    private long _dueMs, _catalogueVersion = -1;
+
+    protected override long IntervalMs => 1000;
+
+    protected override bool WaitsFirst => true;
 
     /// <summary>
     /// Durably queues models for the catalogue and publishes the first batch. The caller must hold
@@ -35,28 +38,24 @@ internal sealed partial class CatalogueSubmissionQueue(
         await RunRoundAsync(cancellation);
     }
 
-    protected override async Task ExecuteAsync(CancellationToken stopping)
-    {
-        var version = -1L;
-        while (true)
-        {
-            await clock.WaitForPollAsync(TimeSpan.FromSeconds(1), stopping);
-            if (version == swarm.CatalogueVersion && clock.Now.MonotonicMs < Volatile.Read(ref _dueMs)) continue;
-            version = swarm.CatalogueVersion;
-            await UpdateAsync(stopping);
-        }
-    }
+    /// <summary>
+    /// Queues a proposal for a local model. The caller must hold <see cref="NetworkMembershipService.LockAsync"/>.
+    /// </summary>
+    public async Task ProposeAsync(CatalogueEntry entry, CancellationToken cancellation) => await AddAsync(
+        await swarm.QueryNetworkAsync(
+            core => CatalogueSubmissionPlan.CreateOverriding(core, [entry], Clock.Now.UnixMs), cancellation),
+        cancellation);
 
-    private async Task UpdateAsync(CancellationToken stopping)
+    protected override async Task RunOnceAsync(CancellationToken stopping)
     {
+        if (_catalogueVersion == swarm.CatalogueVersion && Clock.Now.MonotonicMs < Volatile.Read(ref _dueMs)) return;
+        _catalogueVersion = swarm.CatalogueVersion;
         using var membership = await network.LockAsync(stopping);
         ScheduleIn(TimingProfile.Real.PlanMs);
         if (store.Offers.IsEmpty) return;
-        var (timings, isCaughtUp) = await swarm.QueryAsync(
-            core => (core?.Charter?.Policy.Timings ?? TimingProfile.Real, core?.HasReconciled ?? false), stopping);
         // Until it has caught up, a node does not know what was accepted, rejected or withdrawn.
-        var isReady = isCaughtUp || network.IsFounder;
-        ScheduleIn(isReady ? timings.PlanMs : 5 * timings.TickMs);
+        var isReady = network.IsFounder || await swarm.GetSnapshotAsync(stopping) is { HasReconciled: true };
+        ScheduleIn(isReady ? swarm.Timings.PlanMs : 5 * swarm.Timings.TickMs);
         try
         {
             if (isReady) await RunRoundAsync(stopping);
@@ -68,7 +67,7 @@ internal sealed partial class CatalogueSubmissionQueue(
         }
     }
 
-    private void ScheduleIn(long ms) => Volatile.Write(ref _dueMs, clock.Now.MonotonicMs + ms);
+    private void ScheduleIn(long ms) => Volatile.Write(ref _dueMs, Clock.Now.MonotonicMs + ms);
 
     private async Task RunRoundAsync(CancellationToken cancellation)
     {
@@ -79,20 +78,14 @@ internal sealed partial class CatalogueSubmissionQueue(
                 ? null : CatalogueSubmissionPlan.Compute(core, offers, shared, isFounder), cancellation);
         if (plan is null) return;
         foreach (var entry in plan.Catalogue.Take(MaxEntriesPerRound))
-        {
-            using var key = await keys.FindForModelAsync(entry.Model, cancellation);
-            if (key is not null) await catalogue.WriteAsync(key, entry, cancellation);
-        }
-        foreach (var entry in plan.Propose) await ProposeAsync(entry, GossipRecordSet.ProposalTtlMs, cancellation);
-        foreach (var entry in plan.Retract) await ProposeAsync(entry, GossipRecordSet.RetractionTtlMs, cancellation);
+            await catalogue.WriteIfAllowedAsync(entry, cancellation);
+        foreach (var entry in plan.Propose)
+            await catalogue.WriteProposalAsync(entry, GossipRecordSet.ProposalTtlMs, cancellation);
+        foreach (var entry in plan.Retract)
+            await catalogue.WriteProposalAsync(entry, GossipRecordSet.RetractionTtlMs, cancellation);
         if (plan.Refused.Count > 0) store.Offers.Save(plan.Refused);
         if (plan.Finished.Count > 0) store.Offers.Remove(plan.Finished);
     }
-
-    private Task ProposeAsync(CatalogueEntry entry, long ttlMs, CancellationToken cancellation) => swarm.PublishAsync(
-        new RecordSigner(own, network.Network!.Value, store.Sequence).Create(
-            RecordKind.Proposal, entry.ModelId.ToArray(), RecordBodyCodec.MapProposal(entry, ""), ttlMs, clock.Now),
-        cancellation);
 
     [LoggerMessage(2470, LogLevel.Warning, "Could not submit queued models to the catalogue; will retry: {Problem}")]
     private partial void LogFailed(string problem);

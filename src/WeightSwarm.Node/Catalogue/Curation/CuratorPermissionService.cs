@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Records;
@@ -30,8 +31,10 @@ internal sealed class CuratorPermissionService(
         string node, string scope, long budgetBytes, long termMs, CancellationToken cancellation)
     {
         using var founder = keys.LoadFounder();
-        var key = await swarm.QueryNetworkAsync(
-            core => core.GetPublicKey(NodeIdPrefixResolver.Find(node, core.Nodes.Keys, "node", "peers")), cancellation);
+        var nodes = (swarm.Current ?? throw SwarmHandle.NoNetwork()).Nodes.Keys;
+        var id = NodeIdPrefixResolver.Find(node, nodes, "node", "peers");
+        var (records, _) = await swarm.GetAuthoredAsync(id, cancellation);
+        ImmutableArray<byte> key = records is [var signed, ..] ? [.. signed.PublicKey] : [];
         var curator = new Curator(key, termMs == 0 ? 0 : clock.Now.UnixMs + termMs, scope, budgetBytes);
         await catalogue.ChangeCharterAsync(founder, charter => AddTo(charter, curator), cancellation);
     }
@@ -56,24 +59,31 @@ internal sealed class CuratorPermissionService(
     public async Task<CuratorRemovalResult> RemoveAsync(string node, long sinceMs, CancellationToken cancellation)
     {
         using var founder = keys.LoadFounder();
-        var curator = await swarm.QueryAsync(core => FindCurator(core, node), cancellation);
-        return await RemoveAsync(founder, curator, sinceMs, cancellation);
+        var curators = (swarm.Charter ?? throw SwarmHandle.NoNetwork()).Curators;
+        var key = NodeIdPrefixResolver.Find(node, curators.Select(c => c.Key), "curator", "network curator list");
+        return await RemoveAsync(founder, curators.First(c => c.Key == key), sinceMs, cancellation);
+    }
+
+    /// <summary>Removes a curator whose term has ended, and takes over its entries.</summary>
+    public async Task<CuratorRemovalResult> RemoveAsync(Curator curator, CancellationToken cancellation)
+    {
+        using var founder = keys.LoadFounder();
+        return await RemoveAsync(founder, curator, sinceMs: 0, cancellation);
     }
 
     /// <summary>
     /// Re-signs a curator's catalogue entries with the founder's key, then removes the curator. A curator whose term is
     /// renewed during this call stays.
     /// </summary>
-    internal async Task<CuratorRemovalResult> RemoveAsync(
+    private async Task<CuratorRemovalResult> RemoveAsync(
         CatalogueSigningKey founder, Curator curator, long sinceMs, CancellationToken cancellation)
     {
-        var (records, curation) = await swarm.QueryNetworkAsync(
-            core => (core.ListRecords(curator.Key), core.Curation), cancellation);
+        var (records, budgets) = await swarm.GetAuthoredAsync(curator.Key, cancellation);
         var (takenOver, dropped) = (0, 0);
         foreach (var old in records.Where(r => r.Kind == RecordKind.Entry && !RecordBodyCodec.IsMisnamed(r))
             .Select(RecordBodyCodec.ReadCuratedEntry).OrderBy(entry => entry.Dates.AddedMs))
         {
-            if (CuratorRevocationPolicy.Decide(old, curation.IsWithinBudget(old), sinceMs) is not { } kept)
+            if (CuratorRevocationPolicy.Decide(old, budgets.IsWithinBudget(old), sinceMs) is not { } kept)
             {
                 dropped++;
                 continue;
@@ -107,13 +117,5 @@ internal sealed class CuratorPermissionService(
         if (!kept.Entry.Active)
             return shared is null ? RecordBodyCodec.CreateInheritedWithdrawal(kept.Entry, kept.Dates) : null;
         return RecordBodyCodec.MapEntry(shared?.Entry ?? kept.Entry, kept.Dates);
-    }
-
-    private static Curator FindCurator(SwarmCore? core, string text)
-    {
-        var charter = core?.Charter ?? throw SwarmHandle.NoNetwork();
-        var key = NodeIdPrefixResolver.Find(
-            text, charter.Curators.Select(c => c.Key), "curator", "network curator list");
-        return charter.Curators.First(c => c.Key == key);
     }
 }

@@ -1,5 +1,5 @@
+using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Catalogue.Curation;
@@ -18,12 +18,11 @@ internal sealed class ModelAliasRecorder(SigningKeySelector keys, CatalogueServi
     {
         // Adding a commit again by its id must not take main from an entry that has been answering for it.
         if (seen.Refs.IsEmpty) seen = seen with { IsOffMain = false };
-        var (isNew, unknown) = await swarm.QueryNetworkAsync(core => Compare(core, entry, seen), cancellation);
+        var (isNew, unknown) = Compare((await swarm.RequireSnapshotAsync(cancellation)).View, entry, seen);
         if (!isNew) return (entry, "");
         if (!isRequested) unknown = null;
-        using var key = await keys.FindForModelAsync(entry.Model, cancellation);
-        var isAuthor = key is not null
-            && (await catalogue.GetAuthorsAsync(entry, cancellation)).Contains(key.Author.Id);
+        using var key = keys.FindForModel(entry.Model);
+        var isAuthor = await catalogue.IsAuthorAsync(entry, cancellation);
         if (key is null || !isAuthor && (key.Curator is not null || unknown is null))
             return (entry, unknown is null ? "" : FormatNote(unknown));
         if (key.Curator is { } curator && seen.Commits.Except(seen.LimitToScope(curator.Scope).Commits).Any())
@@ -40,8 +39,7 @@ internal sealed class ModelAliasRecorder(SigningKeySelector keys, CatalogueServi
     public async Task<CatalogueEntry> RecordSameFilesAsync(
         CatalogueEntry entry, string commit, ModelAliases seen, CancellationToken cancellation)
     {
-        var canStandIn = await swarm.QueryNetworkAsync(
-            core => CanStandIn(entry, commit, (core.View?.Models ?? []).Select(model => model.Entry)), cancellation);
+        var canStandIn = CanStandIn(entry, commit, await swarm.ListEntriesAsync(cancellation));
         var aliases = ModelAliases.Create(
             canStandIn ? seen.Refs : [], seen.Names,
             seen.IsOffMain && entry.Revision.StartsWith(commit, StringComparison.Ordinal));
@@ -64,15 +62,15 @@ internal sealed class ModelAliasRecorder(SigningKeySelector keys, CatalogueServi
     /// <summary>
     /// Returns whether any alias is new, and one alias that does not find the model yet (null if all do).
     /// </summary>
-    private static (bool IsNew, string? Unknown) Compare(SwarmCore core, CatalogueEntry entry, ModelAliases seen)
+    private static (bool IsNew, string? Unknown) Compare(SwarmView? view, CatalogueEntry entry, ModelAliases seen)
     {
-        if (core.View?.Find(entry.ModelId)?.Entry is not { } current) return (false, null);
-        var entries = core.View.Models.Select(model => model.Entry).Where(one => one.Model == current.Model).ToList();
+        if (view?.Find(entry.ModelId)?.Entry is not { } current) return (false, null);
+        var entries = view.Models.Select(model => model.Entry).Where(one => one.Model == current.Model).ToList();
         var refs = seen.Refs.RemoveAll(one => ModelReferenceResolver.FindByRef(entries, one.Name).Contains(current));
         var name = seen.Names.Where(other => !current.Aliases.HasName(other))
             .Concat(seen.Commits.Except(current.Aliases.Commits).Select(one => $"{one.Model}@{one.Commit}"))
             .Concat(seen.Torrents.Except(current.Aliases.Torrents)).FirstOrDefault();
-        var isImplicitMain = ModelReferenceResolver.FindMain(entries).MaxBy(one => core.View.Find(one.ModelId)!.AddedMs)
+        var isImplicitMain = ModelReferenceResolver.FindMain(entries).MaxBy(one => view.Find(one.ModelId)!.AddedMs)
             is { } main && CommitEntryRanking.GetKey(main) == CommitEntryRanking.GetKey(current);
         var unknown = refs.FirstOrDefault(one => !(isImplicitMain && one.Name == GitRef.Main));
         if (name is not null) return (true, name);

@@ -1,8 +1,6 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Records;
-using WeightSwarm.Core.Swarm.Migration;
 using WeightSwarm.Node.Catalogue.Provenance;
-using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Swarm;
@@ -10,33 +8,12 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Catalogue.Curation;
 
 /// <summary>
-/// Handles proposals: requests to add a model to the catalogue, made by members that may not add it themselves.
+/// Reviews proposals: requests to add a model to the catalogue, made by members that may not add it themselves.
 /// </summary>
 internal sealed class ModelProposalService(
-    SigningKeySelector keys, CatalogueService catalogue, CatalogueSubmissionQueue offers,
-    SwarmHandle swarm, ModelMetadataProvider contents, CommitProofProvider proofs, Clock clock)
+    SigningKeySelector keys, CatalogueService catalogue, SwarmHandle swarm, ModelMetadataProvider contents,
+    CommitProofProvider proofs, Clock clock)
 {
-    /// <summary>
-    /// Queues a proposal for a local model. The caller must hold <see cref="NetworkMembershipService.LockAsync"/>.
-    /// </summary>
-    public async Task ProposeAsync(CatalogueEntry entry, CancellationToken cancellation) => await offers.AddAsync(
-        await swarm.QueryNetworkAsync(
-            core => CatalogueSubmissionPlan.CreateOverriding(core, [entry], clock.Now.UnixMs), cancellation),
-        cancellation);
-
-    /// <summary>Throws if this node has too many open proposals. Called before a model is downloaded or read.</summary>
-    public async Task CheckProposalLimitAsync(CancellationToken cancellation)
-    {
-        var open = await swarm.QueryNetworkAsync(
-            core => core.Proposals.Count(p => p.Proposer == core.Self && p.RejectionReason is null), cancellation);
-        if (open >= CatalogueProposal.MaxPerProposer)
-            throw new CommandException(
-                CommandExitCode.Refused, "too-many-proposals",
-                $"this node has {open} models awaiting approval for the catalogue, and the limit is " +
-                $"{CatalogueProposal.MaxPerProposer}: wait until some are accepted " +
-                "(`weightswarm proposals` lists them)");
-    }
-
     /// <summary>Accepts a proposal: checks the model's manifest and .torrent, and catalogues it.</summary>
     /// <exception cref="CommandException">There is no such proposal, this node may not accept it, the model exceeds
     /// this curator's size budget, or its metadata is unavailable or does not match.</exception>
@@ -48,8 +25,7 @@ internal sealed class ModelProposalService(
         // The curator reviews only the model's own name, and a time in the future would fix a branch for ever.
         var seen = entry.Aliases.WithTimes(one => Math.Min(one.SeenMs, clock.Now.UnixMs));
         entry = entry with { Aliases = ModelAliases.Create(seen.Refs, [], seen.IsOffMain, [], seen.Torrents) };
-        using var key = await keys.FindForModelAsync(entry.Model, cancellation)
-            ?? throw CatalogueService.CreateNoCuratorError(entry.Model);
+        using var key = keys.RequireForModel(entry.Model);
         await catalogue.CheckBudgetAsync(key, entry, cancellation);
         var proposers = proposals.Select(p => p.Proposer).ToList();
         var (content, problem) = await contents.GetAsync(entry, proposers, cancellation);
@@ -69,8 +45,7 @@ internal sealed class ModelProposalService(
     {
         var proposals = await FindAsync(model, cancellation);
         var entry = proposals[0].Entry;
-        using var key = await keys.FindForModelAsync(entry.Model, cancellation)
-            ?? throw CatalogueService.CreateNoCuratorError(entry.Model);
+        using var key = keys.RequireForModel(entry.Model);
         foreach (var proposal in proposals)
         {
             var now = clock.Now;
@@ -85,15 +60,11 @@ internal sealed class ModelProposalService(
 
     private async Task<IReadOnlyList<CatalogueProposal>> FindAsync(string model, CancellationToken cancellation)
     {
-        var (found, near) = await swarm.QueryAsync(
-            core =>
-            {
-                var proposals = core?.Proposals ?? throw SwarmHandle.NoNetwork();
-                List<CatalogueEntry> entries = [.. proposals.Select(p => p.Entry)];
-                var matches = ModelReferenceResolver.Find(model, entries);
-                return (proposals.Where(p => matches.Contains(p.Entry)).ToList(),
-                    ModelReferenceResolver.Suggest(model, entries));
-            }, cancellation);
+        var proposals = await swarm.ListProposalsAsync(cancellation);
+        List<CatalogueEntry> entries = [.. proposals.Select(p => p.Entry)];
+        var matches = ModelReferenceResolver.Find(model, entries);
+        var found = proposals.Where(p => matches.Contains(p.Entry)).ToList();
+        var near = ModelReferenceResolver.Suggest(model, entries);
         if (found.Count == 0)
             throw new CommandException(
                 CommandExitCode.NotFound, "no-such-proposal",

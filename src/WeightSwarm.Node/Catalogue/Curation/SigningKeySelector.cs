@@ -27,18 +27,25 @@ internal sealed class SigningKeySelector(
     Clock clock)
 {
     /// <summary>Returns the key that may sign the named model's catalogue entry; null if this node has none.</summary>
-    public async Task<CatalogueSigningKey?> FindForModelAsync(string model, CancellationToken cancellation)
+    public CatalogueSigningKey? FindForModel(string model)
     {
-        if (network.Network is not { } id) return null;
+        if (network.Network is null) return null;
         if (network.IsFounder) return LoadFounder();
         var charter = swarm.Charter;
         return charter is not null && charter.IsCurator(own.Id, model, clock.Now.UnixMs)
-            ? AsCurator(id, charter.FindCurator(own.Id)!) : null;
+            ? AsCurator(charter.FindCurator(own.Id)!) : null;
     }
 
-    /// <summary>Returns this node's own key, with its permissions to add models to the given network.</summary>
-    internal CatalogueSigningKey AsCurator(NetworkId id, Curator curator) =>
-        new(new RecordSigner(own, id, store.Sequence), curator);
+    /// <exception cref="CommandException">This node has no key that may sign the model's catalogue entry.</exception>
+    public CatalogueSigningKey RequireForModel(string model) => FindForModel(model) ?? throw new CommandException(
+        CommandExitCode.Refused, "no-curator",
+        $"this node is not authorised to catalogue {model}; `weightswarm network curator list` shows who can");
+
+    /// <summary>Returns this node's own key, with its permissions to add models.</summary>
+    public CatalogueSigningKey AsCurator(Curator curator) => new(CreateOwnSigner(), curator);
+
+    /// <exception cref="CommandException">The node has no network.</exception>
+    public RecordSigner CreateOwnSigner() => new(own, network.Network ?? throw SwarmHandle.NoNetwork(), store.Sequence);
 
     /// <summary>Loads the founder's key. Throws <see cref="CommandException"/> if this node does not have it.</summary>
     public CatalogueSigningKey LoadFounder()

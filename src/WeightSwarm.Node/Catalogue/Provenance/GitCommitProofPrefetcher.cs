@@ -1,6 +1,5 @@
-using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
@@ -14,27 +13,19 @@ namespace WeightSwarm.Node.Catalogue.Provenance;
 /// </summary>
 internal sealed class GitCommitProofPrefetcher(
     CommitProofProvider proofs, ModelMetadataProvider contents, ContentAddressedStore store, SwarmHandle swarm,
-    Clock clock)
-    : BackgroundLoop
+    Clock clock) : PeriodicLoop(clock)
 {
-    protected override async Task ExecuteAsync(CancellationToken stopping)
-    {
-        while (true)
-        {
-            // Poll quickly until the network's timing profile is known.
-            var timings = swarm.Charter?.Policy.Timings ?? TimingProfile.Drill;
-            await Task.Delay(TimeSpan.FromMilliseconds(timings.ReconcileMs), clock.Time, stopping);
-            foreach (var entry in ListHeldWithProof(await swarm.GetSnapshotAsync(stopping)))
-                if (store.GetSize(entry.ProofHash!.Value) is null && proofs.FindRejection(entry) is null)
-                    await FetchAsync(entry, stopping);
-        }
-    }
+    protected override long IntervalMs => swarm.PollTimings.ReconcileMs;
 
-    private static List<CatalogueEntry> ListHeldWithProof(SwarmSnapshot? snapshot) =>
-    [
-        .. (snapshot?.View?.Models.Select(model => model.Entry) ?? [])
-            .Where(entry => entry.ProofHash is not null && snapshot!.Held.ContainsKey(entry.ModelId)),
-    ];
+    protected override bool WaitsFirst => true;
+
+    protected override async Task RunOnceAsync(CancellationToken stopping)
+    {
+        foreach (var entry in await swarm.ListEntriesAsync(stopping))
+            if (entry.ProofHash is { } proof && swarm.Current?.Held.ContainsKey(entry.ModelId) == true
+                && store.GetSize(proof) is null && proofs.FindRejection(entry) is null)
+                await FetchAsync(entry, stopping);
+    }
 
     private async Task FetchAsync(CatalogueEntry entry, CancellationToken stopping)
     {

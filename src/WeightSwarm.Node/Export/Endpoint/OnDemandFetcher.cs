@@ -21,7 +21,7 @@ namespace WeightSwarm.Node.Export.Endpoint;
 /// </summary>
 internal sealed class OnDemandFetcher(
     ReplicaWorkQueue queue, ReplicaTable table, DonationLedger ledger, TorrentEngineHost host, SwarmHandle swarm,
-    WebSeedRegistry origins, ModelSubscriptionTracker wants, WorkPauseGate gate, Clock clock) : IDisposable
+    WebSeedRegistry origins, ModelSubscriptionTracker subscriptions, WorkPauseGate gate, Clock clock) : IDisposable
 {
     // The engine postpones a piece whose deadline is more than a second away, so the steps are small.
     private static readonly TimeSpan _pollInterval = TimeSpan.FromMilliseconds(50),
@@ -129,7 +129,7 @@ internal sealed class OnDemandFetcher(
         await CheckSourcesAsync(file, missing, cancellation);
         await CheckSpaceAsync(read, missing, cancellation);
         foreach (var slice in missing) RequestSlice(entry, slice);
-        return wants.Subscribe(entry.ModelId);
+        return subscriptions.Subscribe(entry.ModelId);
     }
 
     // A holding that is being verified or repaired must not be requested, or it would come back as cached.
@@ -193,12 +193,9 @@ internal sealed class OnDemandFetcher(
     private async Task CheckSourcesAsync(ServedModelFile file, List<int> slices, CancellationToken cancellation)
     {
         var entry = file.Content.Entry;
-        var (sourceless, isDeclined) = await swarm.QueryAsync(
-            core => (
-                ModelSourceFinder.GetSlicesWithoutSource(core?.Snapshot, entry.ModelId),
-                core?.Declines.FindMatchingRule(entry) is not null),
-            cancellation);
-        if (isDeclined)
+        var snapshot = await swarm.GetSnapshotAsync(cancellation);
+        var sourceless = ModelSourceFinder.GetSlicesWithoutSource(snapshot, entry.ModelId);
+        if (snapshot?.Declines.FindMatchingRule(entry) is not null)
             throw new ModelEndpointException(
                 StatusCodes.Status403Forbidden, "",
                 $"the owner of this node has declined {entry.Model}, so it is not fetched; `weightswarm declined` "

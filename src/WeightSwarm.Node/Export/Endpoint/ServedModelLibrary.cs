@@ -26,8 +26,8 @@ internal sealed class ServedModelLibrary(
     private readonly Lock _lock = new();
     private readonly LinkedList<ServedModelRevision> _cache = new();
 
-    internal Task<ImmutableArray<ModelReplicationSnapshot>> GetCatalogueAsync(CancellationToken cancellation) =>
-        swarm.QueryAsync(core => core?.View?.Models ?? [], cancellation);
+    internal async Task<ImmutableArray<ModelReplicationSnapshot>> GetCatalogueAsync(CancellationToken cancellation) =>
+        (await swarm.GetViewAsync(cancellation))?.Models ?? [];
 
     /// <summary>Returns a model's revisions, <c>main</c> first and then newest first; never empty.</summary>
     /// <exception cref="ModelEndpointException">There is no such model.</exception>

@@ -2,6 +2,7 @@ using WeightSwarm.Core.Content.Formats;
 using WeightSwarm.Core.Content.Metadata;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
+using WeightSwarm.Node.Import.Add.Formats;
 using WeightSwarm.Node.Import.Add.Scanning;
 using WeightSwarm.Node.Platform.Runtime;
 
@@ -20,6 +21,8 @@ internal sealed record AddModelPlan(
     ModelName? Name, string Revision, string Licence, FolderScanResult Scan, IReadOnlyList<string> Notes)
 {
     public required string Path { get; init; }
+
+    public IEnumerable<string> Paths => Scan.Files.Select(file => file.Path);
 
     public required ModelFileFilter Filter { get; init; }
 
@@ -44,36 +47,35 @@ internal sealed record AddModelPlan(
     /// <summary>Why the model card's licence was not used; empty if it was used or the card has none.</summary>
     public string CardProblem { get; init; } = "";
 
-    /// <summary>Validates the name, licence, revision and patterns without touching the disk.</summary>
-    public static void Validate(AddModelRequest request)
-    {
-        if (request.Name.Length > 0) _ = ParseName(request.Name);
-        _ = ParseLicence(request.Licence);
-        if (request.Revision.Length > 0 &&
-            ModelName.ValidateRevision(request.Revision) is { } bad) throw CommandException.Usage("bad-revision", bad);
-        _ = CreateFilter(request.Include, request.Exclude);
-    }
+    /// <summary>The catalogue entries that the files may match.</summary>
+    public CandidateCatalogueEntries Candidates { get; init; } = new([], []);
+
+    /// <summary>The entry under which this node already serves the unchanged folder, and its files; or null.</summary>
+    public (CatalogueEntry Entry, FolderScanResult Scan)? Served { get; init; }
+
+    /// <summary>The served entry, or else one with the same file count and size; null if the model is new.</summary>
+    public CatalogueEntry? Match => Served?.Entry ?? Candidates.SameSize.FirstOrDefault();
 
     /// <summary>Builds the plan by scanning the path; reads no weights.</summary>
     public static AddModelPlan Create(AddModelRequest request, CancellationToken cancellation)
     {
-        var given = ParseLicence(request.Licence);
-        var sources = ModelLocation.FindAll(request.Path, request.Revision);
+        var given = request.Options.ParseLicence();
+        var sources = ModelLocation.FindAll(request.Path, request.Options.Revision);
         if (sources.Length > 1) throw CreateSeveralModelsError(request.Path, sources);
         var source = sources[0];
         var released = request.Released ?? ReleasedFiles.Read(source.Path);
         var filter = released.ApplyTo(
-            CreateFilter(request.Include, request.Exclude) with { IsPublished = request.HubModel is not null });
+            CreateFilter(request.Include, request.Options.Exclude) with { IsPublished = request.HubModel is not null });
         var scan = ModelFolderScanner.Run(source.Path, filter, cancellation);
         if (scan.Outcome != FolderScanOutcome.Complete) throw CreateScanError(scan);
-        var name = request.Name.Length > 0 ? ParseName(request.Name)
-            : source.IsNameGuessed && request.IsNameUnconfirmed ? null : ModelName.Parse(source.Name, out _);
+        var name = request.Options.ParseName()
+            ?? (source.IsNameGuessed && request.IsNameUnconfirmed ? null : ModelName.Parse(source.Name, out _));
         List<string> notes =
             [.. FileFilterPatternCheck.Run(request, scan), .. RelatedModelsScanner.WarnOfMalformedConfigs(scan)];
         notes.AddRange(ExcludedFileMessages.WarnOfKeptSecrets(scan));
         if (request.HubModel is null) notes.AddRange(ExcludedFileMessages.ListUnexpected(scan));
         // The daemon's own downloads are in a donated folder, and were verified when they finished.
-        if (request.Donation is null) notes.AddRange(IncompleteModelFileCheck.Run(scan, request.Force));
+        if (request.Donation is null) notes.AddRange(IncompleteModelFileCheck.Run(scan, request.Options.Force));
         var card = ReadCardLicence(scan.Root);
         if (given.Length > 0 && card?.Licence is { } other && !IsSameLicence(given, other))
             notes.Add(
@@ -94,9 +96,22 @@ internal sealed record AddModelPlan(
             Filter = filter,
             CardProblem = card?.Reason ?? "",
             PartialName = source.Name,
-            IsNameGuessed = request.Name.Length == 0 && source.IsNameGuessed,
+            IsNameGuessed = request.Options.Name.Length == 0 && source.IsNameGuessed,
         };
     }
+
+    /// <summary>
+    /// Reads the headers of the files. A copy of a catalogued model may have the defects that it was preserved with.
+    /// </summary>
+    /// <exception cref="CommandException">A new model is unfinished or broken, and is not forced.</exception>
+    public ModelInspectionResult Inspect(bool force, CancellationToken cancellation)
+    {
+        force |= Match is not null;
+        if (!force) HuggingFaceCache.CheckComplete(Path);
+        return WeightFileValidator.Run(Scan, force, cancellation);
+    }
+
+    public RelatedModels ReadRelated() => RelatedModelsScanner.Read(Scan, Name?.ToString() ?? Match?.Model ?? "");
 
     public FolderScanResult Rescan(CancellationToken cancellation) =>
         ModelFolderScanner.Run(Path, Filter, cancellation);
@@ -113,9 +128,9 @@ internal sealed record AddModelPlan(
     /// <exception cref="CommandException">The revision is ambiguous.</exception>
     public static IReadOnlyList<AddModelRequest> SplitByModel(AddModelRequest request)
     {
-        var sources = ModelLocation.FindAll(request.Path, request.Revision);
+        var sources = ModelLocation.FindAll(request.Path, request.Options.Revision);
         if (sources.Length == 1) return [request];
-        return request.Name.Length == 0
+        return request.Options.Name.Length == 0
             ? [.. sources.Select(source => request with { Path = source.Path })]
             : throw CreateSeveralModelsError(request.Path, sources);
     }
@@ -128,11 +143,11 @@ internal sealed record AddModelPlan(
         AddModelRequest request, ModelLocation source, FolderScanResult scan, ReleasedFiles released)
     {
         var detected = DetectRevision(source, scan, released);
-        if (request.Revision.Length > 0 && !source.IsChosen)
-            return detected.Revision == request.Revision && request.Donation is null
-                ? detected : (request.Revision, ModelFileSetCompleteness.Unknown);
-        return request.Name.Length == 0 ? detected
-            : (request.Revision.Length > 0 ? source.Commit : "", ModelFileSetCompleteness.Unknown);
+        if (request.Options.Revision.Length > 0 && !source.IsChosen)
+            return detected.Revision == request.Options.Revision && request.Donation is null
+                ? detected : (request.Options.Revision, ModelFileSetCompleteness.Unknown);
+        return request.Options.Name.Length == 0 ? detected
+            : (request.Options.Revision.Length > 0 ? source.Commit : "", ModelFileSetCompleteness.Unknown);
     }
 
     private static (string Revision, ModelFileSetCompleteness Extent) DetectRevision(
@@ -145,13 +160,6 @@ internal sealed record AddModelPlan(
                 revision == commit ? ModelFileSetCompleteness.Commit : ModelFileSetCompleteness.Selection);
         return (commit, released.CommitPaths is not { } paths ? ModelFileSetCompleteness.Unconfirmed
             : scan.HasAll(paths) ? ModelFileSetCompleteness.Commit : ModelFileSetCompleteness.Selection);
-    }
-
-    internal static string ParseLicence(string text)
-    {
-        if (text.Length == 0) return "";
-        var read = LicenceNameParser.Parse(text);
-        return read.Licence ?? throw CommandException.Usage("unknown-licence", read.Reason);
     }
 
     private static LicenceParseResult? ReadCardLicence(string folder) =>
@@ -175,9 +183,6 @@ internal sealed record AddModelPlan(
             throw CommandException.Usage("bad-pattern", e.Message);
         }
     }
-
-    private static ModelName ParseName(string text) =>
-        ModelName.Parse(text, out var fault) ?? throw CommandException.Usage("bad-name", fault);
 
     private static CommandException CreateSeveralModelsError(string path, IReadOnlyCollection<ModelLocation> sources) =>
         CommandException.Usage(

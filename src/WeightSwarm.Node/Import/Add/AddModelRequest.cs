@@ -1,27 +1,18 @@
 using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Core.Content.Provenance;
+using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Networking.HuggingFace;
 using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Import.Add;
 
-/// <summary>The arguments of an <c>add</c>.</summary>
-/// <param name="Path">Absolute path of a folder or a single file.</param>
-/// <param name="Name">ORG/MODEL; empty to derive it from the folder.</param>
-/// <param name="Licence">Any common spelling; empty to use the model card's. Without either, the files must match a
-/// model that is already catalogued.</param>
-/// <param name="Revision">Empty to derive it from the content.</param>
-/// <param name="Copies">Target number of replicas; 0 uses the network's default.</param>
-/// <param name="Force">Whether to accept structurally broken weight files.</param>
-/// <param name="Origin">Base URL from which the files can be downloaded by path; may be empty.</param>
-internal sealed record AddModelRequest(
-    string Path, string Name, string Licence, string Revision, int Copies, bool Force = false, string Origin = "")
+/// <summary>A request to add the folder or single file at an absolute path.</summary>
+internal sealed record AddModelRequest(string Path, AddOptions Options)
 {
+    /// <summary>Base URL from which the files can be downloaded by path; may be empty.</summary>
+    public string Origin { get; init; } = "";
+
     /// <summary>Patterns of files to include that would otherwise be left out.</summary>
     public IReadOnlyCollection<string> Include { get; init; } = [];
-
-    /// <summary>Patterns of files to leave out.</summary>
-    public IReadOnlyCollection<string> Exclude { get; init; } = [];
 
     /// <summary>Whether a name that is guessed from the path must be ignored, because nobody confirmed it.</summary>
     public bool IsNameUnconfirmed { get; init; }
@@ -55,9 +46,6 @@ internal sealed record AddModelRequest(
     /// </summary>
     public Guid? Donation { get; init; }
 
-    /// <summary>
-    /// Fetches the proof that the files belong to a Git commit, given the commit id and file paths. If null, the proof
-    /// is read from the folder where possible.
-    /// </summary>
-    internal Func<string, IReadOnlyList<string>, CancellationToken, Task<GitCommitProof>>? FetchProof { get; init; }
+    /// <summary>Fetches the Git commit of a download. If null, it is read from the folder where possible.</summary>
+    public CommitProofSource? FetchProof { get; init; }
 }

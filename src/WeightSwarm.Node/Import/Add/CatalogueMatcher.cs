@@ -1,6 +1,6 @@
 using WeightSwarm.Core.Content.Metadata;
 using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Import.Add.Hashing;
 using WeightSwarm.Node.Import.Add.Scanning;
 using WeightSwarm.Node.Networking.Manifests;
@@ -22,29 +22,29 @@ internal sealed class CatalogueMatcher(SwarmHandle swarm, NodeStore store, Model
     // Each comparison may have to fetch a manifest from other nodes.
     private const int MaxCompared = 8;
 
-    public Task<CandidateCatalogueEntries> FindCandidatesAsync(
-        ModelName? name, string revision, FolderScanResult scan, CancellationToken cancellation) => swarm.QueryAsync(
-        core =>
-        {
-            var entries = GetEntries(core).ToList();
-            return new CandidateCatalogueEntries(
-                [.. entries.Where(e => e.Active && e.Model == name?.ToString()
-                    && (revision.Length == 0 || e.Revision == revision))],
-                [.. entries.Where(e => e.Bytes == scan.Bytes && e.Files == scan.Files.Length)]);
-        },
-        cancellation);
+    public async Task<CandidateCatalogueEntries> FindCandidatesAsync(
+        ModelName? name, string revision, FolderScanResult scan, CancellationToken cancellation)
+    {
+        var entries = await swarm.ListEntriesAsync(cancellation);
+        return new CandidateCatalogueEntries(
+            [.. entries.Where(e => e.Active && e.Model == name?.ToString()
+                && (revision.Length == 0 || e.Revision == revision))],
+            [.. entries.Where(e => e.Bytes == scan.Bytes && e.Files == scan.Files.Length)]);
+    }
 
     /// <summary>
-    /// Removes from <c>Named</c> the entries that hold a different selection of the same Git commit's files. That is
-    /// the case if the folder has a file that the entry lacks, and the files they share have equal sizes. The folder is
-    /// then not a damaged copy of the entry, so it may be added separately.
+    /// Returns the entries of the same name of which the folder may be a damaged copy. Omits those that hold a
+    /// different selection of the same Git commit's files. That is the case if the folder has a file that the entry
+    /// lacks, and the files they share have equal sizes.
     /// </summary>
-    public async Task<CandidateCatalogueEntries> ExcludeSelectionsAsync(
-        CandidateCatalogueEntries candidates, FolderScanResult scan, CancellationToken cancellation)
+    public async Task<ImmutableArray<CatalogueEntry>> FindPossibleOriginalsAsync(
+        PendingModelAdd add, CancellationToken cancellation)
     {
-        var named = candidates.Named;
-        foreach (var entry in candidates.Named.Where(entry => entry.Completeness != ModelFileSetCompleteness.Commit)
-            .Take(MaxCompared))
+        // A download was verified against its server.
+        if (add.Request.Extent != ModelFileSetCompleteness.Unknown) return [];
+        var (named, scan) = (add.Plan.Candidates.Named, add.Scan);
+        if (add.Plan.Extent == ModelFileSetCompleteness.Unknown) return named;
+        foreach (var entry in named.Where(e => e.Completeness != ModelFileSetCompleteness.Commit).Take(MaxCompared))
         {
             if (await GetManifestAsync(entry, cancellation) is not { } manifest) continue;
             var sizes = manifest.Files.ToDictionary(file => file.Path, file => file.Bytes);
@@ -52,7 +52,7 @@ internal sealed class CatalogueMatcher(SwarmHandle swarm, NodeStore store, Model
                 && scan.Files.All(file => sizes.GetValueOrDefault(file.Path, file.Bytes) == file.Bytes))
                 named = named.Remove(entry);
         }
-        return candidates with { Named = named };
+        return named;
     }
 
     /// <summary>
@@ -69,12 +69,10 @@ internal sealed class CatalogueMatcher(SwarmHandle swarm, NodeStore store, Model
             m.Files.Length <= all.Length && m.Files.ToHashSet() is var served &&
             served.IsSupersetOf(files) && served.IsSubsetOf(all) && ModelLocation.Resolve(m.Key.Folder) == scan.Root);
         if (local is null) return null;
-        var entry = await swarm.QueryAsync(
-            core => GetEntries(core).FirstOrDefault(e => e.ModelId == local.Key.Model) is { } entry
-                && local.Verified.Count == entry.Slices
-                && core!.Held.GetValueOrDefault(entry.ModelId)?.Count == entry.Slices ? entry : null,
-            cancellation);
-        return entry is null ? null : (entry, scan.WithFiles(local.Files.Select(file => file.Path).ToHashSet()));
+        var snapshot = await swarm.GetSnapshotAsync(cancellation);
+        if (snapshot?.View?.Find(local.Key.Model)?.Entry is not { } entry || local.Verified.Count != entry.Slices
+            || snapshot.Held.GetValueOrDefault(entry.ModelId)?.Count != entry.Slices) return null;
+        return (entry, scan.WithFiles(local.Files.Select(file => file.Path).ToHashSet()));
     }
 
     /// <summary>
@@ -87,9 +85,8 @@ internal sealed class CatalogueMatcher(SwarmHandle swarm, NodeStore store, Model
         if (scan.Spare.IsEmpty) return null;
         var sizes = scan.Files.Concat(scan.Spare).ToDictionary(f => f.Path, f => f.Bytes, StringComparer.Ordinal);
         var maxBytes = sizes.Values.Sum();
-        var entries = await swarm.QueryAsync(
-            core => GetEntries(core).Where(e => e.Files > scan.Files.Length && e.Files <= sizes.Count &&
-                e.Bytes >= scan.Bytes && e.Bytes <= maxBytes).ToList(), cancellation);
+        var entries = (await swarm.ListEntriesAsync(cancellation)).Where(
+            e => e.Files > scan.Files.Length && e.Files <= sizes.Count && e.Bytes >= scan.Bytes && e.Bytes <= maxBytes);
         foreach (var entry in entries.OrderByDescending(e => e.Model == name.ToString()).Take(MaxCompared))
         {
             if (await GetManifestAsync(entry, cancellation) is not { } manifest
@@ -121,29 +118,24 @@ internal sealed class CatalogueMatcher(SwarmHandle swarm, NodeStore store, Model
     }
 
     /// <summary>Finds the catalogue entry with the same info hash or manifest hash as a local model.</summary>
-    public Task<CatalogueEntry?> FindExactAsync(HashedModel model, CancellationToken cancellation) => swarm.QueryAsync(
-        core => GetEntries(core).FirstOrDefault(
-            e => e.ModelId == model.Metainfo.InfoHashV2 || e.ManifestHash == model.Manifest.Hash), cancellation);
-
-    private async Task<Manifest?> GetManifestAsync(CatalogueEntry entry, CancellationToken cancellation)
-    {
-        var holders = await swarm.GetHoldersAsync(entry.ModelId, cancellation);
-        return (await contents.GetAsync(entry, holders, cancellation)).Content?.Manifest;
-    }
+    public async Task<CatalogueEntry?> FindExactAsync(HashedModel model, CancellationToken cancellation) =>
+        (await swarm.ListEntriesAsync(cancellation)).FirstOrDefault(
+            e => e.ModelId == model.Metainfo.InfoHashV2 || e.ManifestHash == model.Manifest.Hash);
 
     /// <summary>
     /// Describes how the local files differ from the most similar of several catalogue entries with the same name, as
     /// in "org/model@r1: 'a.bin' is missing". Returns null if no manifest is available.
     /// </summary>
     public async Task<string?> DescribeClosestAsync(
-        ImmutableArray<CatalogueEntry> entries, Func<Manifest, IReadOnlyList<string>> differences,
+        ImmutableArray<CatalogueEntry> entries, FolderScanResult scan, HashedModel? hashed,
         CancellationToken cancellation)
     {
         (CatalogueEntry Entry, IReadOnlyList<string> Differences)? nearest = null;
         foreach (var entry in entries)
         {
             if (await GetManifestAsync(entry, cancellation) is not { } manifest) continue;
-            var found = differences(manifest);
+            var found = hashed is null
+                ? ModelFolderComparer.Compare(manifest, scan) : ModelFolderComparer.Compare(manifest, hashed.Manifest);
             if (nearest is null || found.Count < nearest.Value.Differences.Count) nearest = (entry, found);
         }
         return nearest is { } one
@@ -152,24 +144,17 @@ internal sealed class CatalogueMatcher(SwarmHandle swarm, NodeStore store, Model
     }
 
     public async Task<CommandException> CreateMismatchErrorAsync(
-        AddModelRequest request, string cardProblem, ImmutableArray<CatalogueEntry> named,
-        Func<Manifest, IReadOnlyList<string>> differences, CancellationToken cancellation)
+        PendingModelAdd add, ImmutableArray<CatalogueEntry> named, HashedModel? hashed, CancellationToken cancellation)
     {
-        if (named.IsEmpty) return CreateNoLicenceError(request.Name, cardProblem);
-        var difference = await DescribeClosestAsync(named, differences, cancellation)
-            ?? $"{request.Name} (no reachable node has its file list)";
+        if (named.IsEmpty) return CatalogueService.CreateNoLicenceError(add.Name.ToString(), add.Plan.CardProblem);
+        var difference = await DescribeClosestAsync(named, add.Scan, hashed, cancellation)
+            ?? $"{add.Name} (no reachable node has its file list)";
         return new CommandException(
             CommandExitCode.VerificationFailed, "differs",
-            $"'{request.Path}' does not match the catalogued model {difference}; fix the files so that they match, " +
-            "or add them as a new revision with --revision and --licence");
+            $"'{add.Request.Path}' does not match the catalogued model {difference}; fix the files so that they " +
+            "match, or add them as a new revision with --revision and --licence");
     }
 
-    public static CommandException CreateNoLicenceError(string name, string cardProblem) => new(
-        CommandExitCode.Usage, "no-licence",
-        $"{name} is not catalogued yet: look up its licence in its model card or licence file, and give it with " +
-            "--licence SPDX-ID, or --licence LicenseRef-NAME for custom terms"
-            + (cardProblem.Length == 0 ? "" : $"; the licence in its model card cannot be used: {cardProblem}"));
-
-    private static IEnumerable<CatalogueEntry> GetEntries(SwarmCore? core) =>
-        core?.View?.Models.Select(m => m.Entry) ?? [];
+    private async Task<Manifest?> GetManifestAsync(CatalogueEntry entry, CancellationToken cancellation) =>
+        (await contents.GetAsync(entry, cancellation)).Content?.Manifest;
 }

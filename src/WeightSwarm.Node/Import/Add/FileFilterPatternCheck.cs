@@ -20,7 +20,7 @@ internal static class FileFilterPatternCheck
     /// added anyway, and no others. The user probably expected it to leave out the rest.</exception>
     public static IEnumerable<string> Run(AddModelRequest request, FolderScanResult scan)
     {
-        foreach (var warning in WarnOfUnused(request.Exclude, scan.SkippedPaths)) yield return warning;
+        foreach (var warning in WarnOfUnused(request.Options.Exclude, scan.SkippedPaths)) yield return warning;
         foreach (var pattern in request.Include)
         {
             var filter = new ModelFileFilter([pattern], []);

@@ -1,15 +1,33 @@
 using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Import.Add.Hashing;
 using WeightSwarm.Node.Import.Add.Scanning;
 
 namespace WeightSwarm.Node.Import.Add;
 
-/// <summary>The state of a running <c>add</c>, once the folder is scanned and the model's name is known.</summary>
+/// <summary>A running <c>add</c> whose folder has been scanned, and the network in which it started.</summary>
 internal sealed record PendingModelAdd(
-    AddModelRequest Request, AddModelPlan Plan, ModelName Name, CandidateCatalogueEntries Candidates, Charter Charter,
-    NetworkId? StartedIn, string Origin, IProgress<FileHashProgress> Progress, Action<string> Phase)
+    AddModelRequest Request, AddModelPlan Plan, ReplicationPolicy Policy, NetworkId? StartedIn)
 {
+    public AddOptions Options => Request.Options;
+
     public FolderScanResult Scan => Plan.Scan;
 
-    public string TorrentName => Name.GetTorrentName(Request.Revision);
+    /// <summary>The name of an unnamed folder is guessed by size; hashing confirms or refutes the guess.</summary>
+    public ModelName Name => Plan.Name ?? ModelName.Parse(Plan.Match!.Model, out _) ?? throw Plan.CreateNoNameError();
+
+    public string TorrentName => Name.GetTorrentName(Plan.Revision);
+
+    public IReadOnlyList<string> DescribeIgnoredOptions(CatalogueEntry existing) =>
+        IgnoredOptionMessages.Format(existing, Policy.Copies, Options.Copies, Request.Origin, Options.ParseLicence());
+}
+
+/// <summary>Reports the phase of an <c>add</c>, with the bytes hashed so far, or null when a phase starts.</summary>
+internal sealed class AddModelProgress(Action<string, FileHashProgress?> report) : IProgress<FileHashProgress>
+{
+    private string _phase = "scanning";
+
+    public void Start(string phase) => report(_phase = phase, null);
+
+    public void Report(FileHashProgress value) => report(_phase, value);
 }

@@ -31,7 +31,4 @@ internal static class RelatedModelsScanner
                 yield return $"warning: '{path}' cannot be parsed as JSON, so the model may not load, and any " +
                     "other models that it needs cannot be read from that file";
     }
-
-    public static ModelInspectionResult AddTo(ModelInspectionResult inspection, FolderScanResult scan, string name) =>
-        inspection with { WeightMetadata = inspection.WeightMetadata with { Related = Read(scan, name) } };
 }

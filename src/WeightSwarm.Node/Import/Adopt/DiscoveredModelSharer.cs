@@ -1,12 +1,8 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Import.Add;
-using WeightSwarm.Node.Import.Add.Hashing;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
-using WeightSwarm.Node.State.Store;
-using WeightSwarm.Node.State.Swarm;
-using WeightSwarm.Node.Storage.Replicas.InPlace;
 
 namespace WeightSwarm.Node.Import.Adopt;
 
@@ -15,55 +11,49 @@ namespace WeightSwarm.Node.Import.Adopt;
 /// files are read once and never written, moved or copied.
 /// </summary>
 internal sealed class DiscoveredModelSharer(
-    ModelAdder adder, LocalModelCatalogueMatcher matcher, LocalSliceSeeder parts, NodeStore store, StateFolder state,
-    SigningKeySelector keys, CatalogueService catalogue, SwarmHandle swarm, Clock clock)
+    ModelAdder adder, LocalModelCatalogueMatcher matcher, LocalSliceSeeder seeder, LinkFolderSharer links,
+    ModelAliasRecorder aliases, Clock clock)
 {
-    private readonly ModelAliasRecorder _aliases = new(keys, catalogue, swarm);
-
     /// <summary>
     /// Starts sharing a model, and saves that durably before returning. The caller must be able to read the files. A
     /// non-empty licence overrides the model's own. If cancelled, nothing is shared.
     /// </summary>
     /// <exception cref="CommandException">The model cannot be shared; nothing was changed.</exception>
     public async Task<AddModelResult> AdoptAsync(
-        DiscoveredModel model, string licence, UnixUser caller, IProgress<FileHashProgress> progress,
-        Action<string> phase, CancellationToken cancellation)
+        DiscoveredModel model, string licence, UnixUser caller, AddModelProgress progress,
+        CancellationToken cancellation)
     {
-        var result = await ShareAsync(model, licence, caller, progress, phase, cancellation);
+        var result = await ShareAsync(model, licence, caller, progress, cancellation);
         // The source names only one tag, so the others with the same content are recorded as references.
         if (OllamaModelName.Parse(result.Entry.Source) is not { } source || result.Entry.Model != model.Name
             || result.Entry.Bytes != model.Bytes || model.Tags.All(tag => tag == source.Tag)) return result;
         var tags = ModelAliases.Create(model.Tags.Select(tag => new GitRef(tag, IsTag: true, clock.Now.UnixMs)), []);
-        var (entry, _) = await _aliases.RecordAsync(result.Entry, tags, isRequested: false, cancellation);
+        var (entry, _) = await aliases.RecordAsync(result.Entry, tags, isRequested: false, cancellation);
         return result with { Entry = entry };
     }
 
     private async Task<AddModelResult> ShareAsync(
-        DiscoveredModel model, string licence, UnixUser caller, IProgress<FileHashProgress> progress,
-        Action<string> phase, CancellationToken cancellation)
+        DiscoveredModel model, string licence, UnixUser caller, AddModelProgress progress,
+        CancellationToken cancellation)
     {
         var coverage = await matcher.FindBestCoverageAsync(model, cancellation);
         if (coverage is not null && await matcher.IsHeldAsync(coverage.Entry, cancellation))
             return new AddModelResult(coverage.Entry, true, [], coverage.Files.Keys) { AlreadyHeld = true };
         if (coverage is { IsComplete: false })
-            return await parts.AdoptAsync(
-                coverage, model.IsPlain ? model.Path : "DIR", caller, progress, phase, cancellation);
-        if (coverage is not null && !MatchesCataloguedLayout(coverage, model))
+            return await seeder.AdoptAsync(
+                coverage, model.IsPlain ? model.Path : "DIR", caller, progress, cancellation);
+        if (coverage is { Entry: var entry } && !MatchesCataloguedLayout(coverage, model))
             return await AddViaLinksAsync(
-                model, MapPaths(coverage),
-                new AddModelRequest("", coverage.Entry.Model, "", coverage.Entry.Revision, 0) { Caller = caller },
-                progress, phase, cancellation);
+                MapPaths(coverage), CreateRequest(new() { Name = entry.Model, Revision = entry.Revision }), progress,
+                cancellation);
         // A commit's folder that differs from the catalogued one is damaged. A folder without a commit has its own
         // selection of files, and passing a licence makes that a separate revision.
         if (licence.Length == 0 && (!model.IsPlain || model.Revision.Length == 0)) licence = model.Licence;
         // Giving a name would discard a commit; without one, the name may come from settings that only the user sees.
         if (model.IsPlain)
             return await adder.AddAsync(
-                new AddModelRequest(model.Path, model.Revision.Length == 0 ? model.Name : "", licence, "", 0)
-                {
-                    Caller = caller,
-                },
-                progress, phase, cancellation);
+                CreateRequest(new() { Name = model.Revision.Length == 0 ? model.Name : "", Licence = licence }),
+                progress, cancellation);
         if (model.Name.Length == 0)
             throw CommandException.Usage(
                 "no-name",
@@ -73,16 +63,16 @@ internal sealed class DiscoveredModelSharer(
         if (coverage is null && model.OllamaName.Length > 0
             && await matcher.HasDifferentFilesAsync(model, cancellation))
             revision += $"-{ComputeRevisionSuffix(model)}";
-        var request = new AddModelRequest("", model.Name, licence, revision, 0)
+        var request = CreateRequest(new() { Name = model.Name, Licence = licence, Revision = revision }) with
         {
             Source = model.OllamaName,
             OllamaLayers = model.OllamaLayers,
-            Caller = caller,
         };
         return await AddViaLinksAsync(
-            model,
             model.Files.ToImmutableSortedDictionary(file => file.Path, file => file.FullPath, StringComparer.Ordinal),
-            request, progress, phase, cancellation);
+            request, progress, cancellation);
+
+        AddModelRequest CreateRequest(AddOptions options) => new(model.Path, options) { Caller = caller };
     }
 
     private static string ComputeRevisionSuffix(DiscoveredModel model) =>
@@ -102,26 +92,17 @@ internal sealed class DiscoveredModelSharer(
             file => file.Path, file => coverage.Files.GetValueOrDefault(file.Path)?.FullPath ?? "",
             StringComparer.Ordinal);
 
-    /// <summary>Adds the model through a folder of links, which gives each file the path it has in the model.</summary>
     private async Task<AddModelResult> AddViaLinksAsync(
-        DiscoveredModel model, ImmutableSortedDictionary<string, string> files, AddModelRequest request,
-        IProgress<FileHashProgress> progress, Action<string> phase, CancellationToken cancellation)
+        ImmutableSortedDictionary<string, string> files, AddModelRequest request,
+        AddModelProgress progress, CancellationToken cancellation)
     {
         // These files have already been chosen, and their checksums are recorded beside the originals.
-        var original = await Task.Run(() => ReleasedFiles.Read(model.Path), cancellation);
+        var original = await Task.Run(() => ReleasedFiles.Read(request.Path), cancellation);
         request = request with
         {
             Released = new(files.Keys.Select(path => new ReleasedFile(path, Checksum: original.Find(path)?.Checksum))),
         };
-        var folder = ModelSymlinkFolders.Create(state, files);
-        try
-        {
-            return await adder.AddAsync(request with { Path = folder }, progress, phase, cancellation);
-        }
-        finally
-        {
-            if (!store.Models.List().Any(local => local.Key.Folder == folder))
-                ModelSymlinkFolders.Remove(state, folder);
-        }
+        return await links.RunAsync(
+            files, folder => adder.AddAsync(request with { Path = folder }, progress, cancellation));
     }
 }

@@ -44,8 +44,8 @@ internal sealed class LocalModelCatalogueMatcher(
     }
 
     /// <summary>Whether this node holds every slice of a catalogued model.</summary>
-    public Task<bool> IsHeldAsync(CatalogueEntry entry, CancellationToken cancellation) =>
-        swarm.QueryNetworkAsync(core => CountHeldSlices(core, entry.ModelId) == entry.Slices, cancellation);
+    public async Task<bool> IsHeldAsync(CatalogueEntry entry, CancellationToken cancellation) =>
+        CountHeldSlices(await swarm.RequireSnapshotAsync(cancellation), entry.ModelId) == entry.Slices;
 
     /// <summary>
     /// Whether a catalogue entry with this model's name and revision is known to lack one of its files.
@@ -68,15 +68,17 @@ internal sealed class LocalModelCatalogueMatcher(
             model, catalogue, await IndexByHashAsync([model], catalogue, cancellation), cancellation);
     }
 
-    private Task<List<EntryWithHealth>> ListAsync(CancellationToken cancellation) => swarm.QueryNetworkAsync(core =>
+    private async Task<List<EntryWithHealth>> ListAsync(CancellationToken cancellation)
     {
-        if (core.View is not { } view) return [];
+        var snapshot = await swarm.RequireSnapshotAsync(cancellation);
+        if (snapshot.View is not { } view) return [];
         var healths = ModelHealthReport.FromView(view, clock.Now).Models.ToDictionary(health => health.Entry.ModelId);
         return view.Models.Select(m => m.Entry).Where(entry => entry.Active).Select(entry => new EntryWithHealth(
-            entry, healths.GetValueOrDefault(entry.ModelId), CountHeldSlices(core, entry.ModelId))).ToList();
-    }, cancellation);
+            entry, healths.GetValueOrDefault(entry.ModelId), CountHeldSlices(snapshot, entry.ModelId))).ToList();
+    }
 
-    private static int CountHeldSlices(SwarmCore core, Hash256 model) => core.Held.GetValueOrDefault(model)?.Count ?? 0;
+    private static int CountHeldSlices(SwarmStatus status, Hash256 model) =>
+        status.Held.GetValueOrDefault(model)?.Count ?? 0;
 
     private async Task<Match> FindAsync(
         DiscoveredModel model, List<EntryWithHealth> catalogue, ILookup<string, CatalogueEntry> byHash,
@@ -123,8 +125,7 @@ internal sealed class LocalModelCatalogueMatcher(
     private async Task<LocallyAvailableModelFiles?> CompareAsync(
         CatalogueEntry entry, DiscoveredModel model, CancellationToken cancellation)
     {
-        var holders = await swarm.GetHoldersAsync(entry.ModelId, cancellation);
-        var (content, _) = await contents.GetAsync(entry, holders, cancellation);
+        var (content, _) = await contents.GetAsync(entry, cancellation);
         return content is null ? null : LocallyAvailableModelFiles.Compute(content, model);
     }
 

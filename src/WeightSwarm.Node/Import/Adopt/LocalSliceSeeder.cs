@@ -4,9 +4,9 @@ using WeightSwarm.Node.Import.Add.Hashing;
 using WeightSwarm.Node.Import.Add.Scanning;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
-using WeightSwarm.Node.Storage.Replicas.InPlace;
 
 namespace WeightSwarm.Node.Import.Adopt;
 
@@ -15,10 +15,8 @@ namespace WeightSwarm.Node.Import.Adopt;
 /// have only one of the model's quantisations, or lack its model card.
 /// </summary>
 internal sealed class LocalSliceSeeder(
-    ReplicaWorkQueue replica, NodeStore store, StateFolder state, FilePublishPermissionCheck guard)
+    ReplicaWorkQueue replica, NodeStore store, LinkFolderSharer links, FilePublishPermissionCheck permissions)
 {
-    private const int MaxListed = 3;
-
     /// <summary>
     /// Hashes the local files and shares the model slices that they contain. The result is on disk on return; if
     /// cancelled, nothing is shared. <paramref name="path"/> is used only in error messages.
@@ -26,8 +24,8 @@ internal sealed class LocalSliceSeeder(
     /// <exception cref="CommandException">There is no complete slice, a file does not match the manifest, or the
     /// caller may not publish it.</exception>
     public async Task<AddModelResult> AdoptAsync(
-        LocallyAvailableModelFiles coverage, string path, UnixUser caller, IProgress<FileHashProgress> progress,
-        Action<string> phase, CancellationToken cancellation)
+        LocallyAvailableModelFiles coverage, string path, UnixUser caller, AddModelProgress progress,
+        CancellationToken cancellation)
     {
         var entry = coverage.Entry;
         if (coverage.GetSlices().IsEmpty)
@@ -39,11 +37,11 @@ internal sealed class LocalSliceSeeder(
         if (store.Models.List().Any(local => !local.InPlace && local.Key.Model == entry.ModelId))
             throw new CommandException(
                 CommandExitCode.Refused, "donated", $"{entry.Model} is already stored in a local donated folder");
-        var folder = ModelSymlinkFolders.Create(state, coverage.Files.ToImmutableSortedDictionary(
-            file => file.Key, file => file.Value.FullPath, StringComparer.Ordinal));
-        try
+        var files = coverage.Files.ToImmutableSortedDictionary(
+            file => file.Key, file => file.Value.FullPath, StringComparer.Ordinal);
+        return await links.RunAsync(files, async folder =>
         {
-            phase("hashing");
+            progress.Start("hashing");
             var verified = await HashAsync(coverage, folder, caller, progress, cancellation);
             var slices = coverage.GetSlices(verified.Select(file => file.Path));
             if (slices.IsEmpty)
@@ -53,12 +51,7 @@ internal sealed class LocalSliceSeeder(
                     $"{entry.Model}: download it again");
             await replica.AdoptAsync(coverage.Content, folder, [.. verified.Select(file => file.Fingerprint)], slices);
             return new AddModelResult(entry, true, [FormatNote(coverage, slices)], verified.Select(file => file.Path));
-        }
-        finally
-        {
-            if (!store.Models.List().Any(local => local.Key.Folder == folder))
-                ModelSymlinkFolders.Remove(state, folder);
-        }
+        });
     }
 
     private async Task<ImmutableArray<ScannedFile>> HashAsync(
@@ -71,7 +64,7 @@ internal sealed class LocalSliceSeeder(
         var scan = new FolderScanResult(
             FolderScanOutcome.Complete, "", folder, [.. coverage.Content.Metainfo.Files.Join(
                 files, file => file.Path, file => file.Path, (_, file) => file)], []);
-        guard.Check(scan, caller);
+        permissions.Check(scan, caller);
         WriteInProgressCheck.CheckWriters(scan);
         var torrent = coverage.Content.Metainfo.Name;
         var hashed = await new ModelHasher().HashAsync(
@@ -90,8 +83,7 @@ internal sealed class LocalSliceSeeder(
         var missing = coverage.Content.Manifest.Files.Where(
             file => file.Bytes > 0 && !coverage.Files.ContainsKey(file.Path))
             .Select(file => file.Path).ToList();
-        var more = missing.Count > MaxListed ? $" and {missing.Count - MaxListed} more" : "";
         return $"this node shares {slices.Count} of the model's {coverage.Entry.Slices} parts; it lacks these files: "
-            + string.Join(", ", missing.Take(MaxListed)) + more;
+            + SentenceFormatter.JoinFirst(missing);
     }
 }

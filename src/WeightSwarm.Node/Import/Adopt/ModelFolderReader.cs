@@ -36,7 +36,7 @@ internal static class ModelFolderReader
                 return found with { Missing = [.. partial], HasWeights = true };
             if (ListBrokenLinks(path) is { Length: > 0 } broken)
                 return found with { Missing = broken, HasWeights = true };
-            var plan = AddModelPlan.Create(new AddModelRequest(path, "", "", "", 0), cancellation);
+            var plan = AddModelPlan.Create(new AddModelRequest(path, new AddOptions()), cancellation);
             var inspection = ModelInspector.Inspect(plan.Scan, cancellation);
             return found with
             {

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using WeightSwarm.Node.Import.Add;
 using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Diagnostics;
 
 namespace WeightSwarm.Node.Import.Downloads;
 
@@ -32,6 +33,9 @@ internal sealed class DownloadJob(StoredDownloadJob stored, HuggingFaceConnectio
     /// <summary>The result of a metadata lookup job; null until it succeeds.</summary>
     public HuggingFaceLookupResult? Found { get; set; }
 
+    /// <summary>The download that a lookup job has started; null if none.</summary>
+    public DownloadJob? Download { get; set; }
+
     public CancellationToken Cancelled => _cancelled.Token;
 
     /// <summary>
@@ -53,6 +57,27 @@ internal sealed class DownloadJob(StoredDownloadJob stored, HuggingFaceConnectio
     /// Not persisted, because those bytes have not been flushed to disk.
     /// </summary>
     public ConcurrentDictionary<(int File, int Range), long> PartialRanges { get; } = new();
+
+    /// <summary>Recreates a job from its file. Its token and proxy password were not saved.</summary>
+    public static DownloadJob Restore(StoredDownloadJob stored)
+    {
+        var job = new DownloadJob(
+            stored,
+            new(stored.Source, Token: "", stored.Proxy ?? ProxyEnvironmentVariables.None) { IsRestored = true });
+        if (stored.Exit != 0) job.Fail(new CommandException((CommandExitCode)stored.Exit, stored.Code, stored.Problem));
+        return job;
+    }
+
+    /// <summary>Returns a problem if the job has failed or is waiting for an access token; otherwise null.</summary>
+    public Diagnostic? Diagnose()
+    {
+        var problem = Stored.Exit != 0 && !IsPreview ? $"was not added: {Stored.Problem}"
+            : !IsFinished && NeedsToken ? $"cannot be downloaded: {Progress.Current.WaitReason}" : null;
+        return problem is null ? null : new Diagnostic(
+            DiagnosticKinds.ModelNotAdded, Stored.Model, $"{Stored.Model} {problem}",
+            FormattableString.Invariant(
+                $"`weightswarm jobs` lists the job; to remove it: `weightswarm jobs cancel {Number}`"));
+    }
 
     /// <summary>
     /// Switches to another server, token or proxy, and signals <see cref="AccessChanged"/>. Not thread-safe.

@@ -1,71 +1,29 @@
 using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Node.Import.Add;
 using WeightSwarm.Node.Networking.Gossip;
-using WeightSwarm.Node.Networking.HuggingFace;
-using WeightSwarm.Node.Networking.Manifests;
-using WeightSwarm.Node.Networking.Origins;
-using WeightSwarm.Node.Networking.Pausing;
-using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
-using WeightSwarm.Node.State.Swarm;
-using WeightSwarm.Node.Storage.Donations;
-using WeightSwarm.Node.Storage.Replicas.Dedup;
 
 namespace WeightSwarm.Node.Import.Downloads;
-
-/// <summary>A warning for the owner about a download job. The text is a sentence without a full stop.</summary>
-internal sealed record DownloadJobWarning(int Number, string Model, string Text);
 
 /// <summary>
 /// Runs the jobs that download models from Hugging Face or by BitTorrent and add them to the network. A job belongs to
 /// the daemon: it outlives the command that started it and resumes after a restart.
 /// </summary>
-internal sealed partial class DownloadJobManager : BackgroundLoop
+internal sealed partial class DownloadJobManager(
+    DownloadJobStore store, DownloadJobRunner runner, DownloadSpace space, HuggingFaceAddPlanner planner, Clock clock,
+    ILogger<DownloadJobManager> log) : BackgroundLoop, IDiagnosticSource
 {
-    // More concurrent downloads would only share the same bandwidth.
-    private const int MaxRunning = FileDescriptorBudget.DownloadEngines;
-
     // How long finished jobs stay listed, so that a user who closed the terminal can see the result.
     private static readonly TimeSpan _retention = TimeSpan.FromDays(7);
 
     private readonly Lock _lock = new();
     private readonly BackgroundTaskGroup _running = new();
-    private readonly SemaphoreSlim _slots = new(MaxRunning, MaxRunning);
     private readonly TaskCompletionSource<CancellationToken> _started =
         new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    private readonly DownloadJobRunner _runner;
-    private readonly DownloadJobStore _store;
-    private readonly DownloadStorageSelector _donations;
-    private readonly ModelAdder _adder;
-    private readonly TorrentDownloader _torrents;
-    private readonly SwarmHandle _swarm;
-    private readonly WorkPauseGate _gate;
-    private readonly Clock _clock;
-    private readonly ILogger _log;
     private ImmutableSortedDictionary<int, DownloadJob> _jobs = ImmutableSortedDictionary<int, DownloadJob>.Empty;
-
-    public DownloadJobManager(
-        DaemonOptions options, StateFolder state, NodeStore store, DonationLedger ledger, WebSeedRegistry origins,
-        ModelAdder adder, SwarmHandle swarm, TorrentDownloader torrents, IdenticalFileFinder identical,
-        WorkPauseGate gate, BandwidthLimiter bandwidth, TrafficMeter traffic, HttpServerPorts web,
-        GitCommitCatalogueMatcher commits, Clock clock, ILoggerFactory logs)
-    {
-        (_adder, _swarm, _clock, _torrents, _gate) = (adder, swarm, clock, torrents, gate);
-        _log = logs.CreateLogger<DownloadJobManager>();
-        _store = new DownloadJobStore(state, logs.CreateLogger<DownloadJobStore>());
-        _donations = new DownloadStorageSelector(ledger, identical);
-        var planner = new HuggingFaceAddPlanner(options, web, origins, commits, adder, clock);
-        Lookups = new HuggingFaceLookupRunner(this, planner, _donations, commits, swarm, clock);
-        var huggingFace = new HuggingFaceDownloader(
-            options, store, ledger, origins, identical, bandwidth, traffic, clock);
-        _runner = new DownloadJobRunner(huggingFace, torrents, ledger, origins, adder, clock);
-    }
-
-    /// <summary>Looks up models on Hugging Face or a mirror, and starts their download jobs.</summary>
-    internal HuggingFaceLookupRunner Lookups { get; }
 
     /// <summary>Names (ORG/MODEL) of the models being downloaded.</summary>
     internal IEnumerable<string> Fetching =>
@@ -74,34 +32,8 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
     /// <summary>Lists all jobs, oldest first.</summary>
     internal IReadOnlyCollection<DownloadJob> List() => [.. _jobs.Values];
 
-    /// <summary>Warnings about download jobs that failed or are waiting for a Hugging Face access token.</summary>
-    public IEnumerable<DownloadJobWarning> Warnings => _jobs.Values.Select(GetWarning).OfType<DownloadJobWarning>();
-
-    /// <summary>Plans how to add a torrent, using metadata fetched from peers. Starts no download or job.</summary>
-    /// <exception cref="CommandException">The torrent is unavailable or may not be added.</exception>
-    internal async Task<TorrentAddPlan> PlanAsync(TorrentAddRequest request, CancellationToken cancellation)
-    {
-        var plan = await _torrents.PlanAsync(request, cancellation);
-        var wanted = CreateStoredJob(plan, request);
-        if (_jobs.Values.FirstOrDefault(job => job.IsFinished && job.Stored.Exit == 0 && job.Stored.IsSame(wanted)) is
-            { Stored: var done })
-            plan = plan with
-            {
-                Preserved = await _swarm.QueryNetworkAsync(core => FindPreserved(core, done), cancellation),
-            };
-        if (plan.Preserved is not null) return plan;
-        // Otherwise the licence comes from the model card, once it has been downloaded.
-        if (plan.Licence.Length > 0) await _adder.CheckNewAsync(plan.Name, plan.Licence, "", cancellation);
-        _donations.Choose(wanted, files: [], earlier: null);
-        return plan;
-    }
-
-    /// <summary>Starts downloading a torrent, or returns the job that is already doing so.</summary>
-    /// <exception cref="CommandException">No donated folder has enough free space.</exception>
-    internal Task<DownloadJob> StartAsync(
-        TorrentAddPlan plan, TorrentAddRequest request, CancellationToken cancellation) => StartAsync(
-        CreateStoredJob(plan, request), files: [], folder => folder.PrepareTorrent(plan.Source),
-        new HuggingFaceConnection(plan.Magnet, Token: "", ProxyEnvironmentVariables.None), lookup: null, cancellation);
+    public Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation) =>
+        Task.FromResult(_jobs.Values.Select(job => job.Diagnose()).OfType<Diagnostic>());
 
     /// <summary>Cancels a job, given its number or model, and deletes its download. Forgets a finished job.</summary>
     /// <exception cref="CommandException">There is no such job.</exception>
@@ -114,8 +46,8 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
                 CommandExitCode.NotFound, "no-such-job", $"there is no job '{name}'; `weightswarm jobs` lists them");
         await job.StopAsync(reason: null);
         // A lookup may have started its download just before it was cancelled.
-        if (job.Found?.Download is { } download) await (job = download).StopAsync(reason: null);
-        await _runner.DiscardAsync(job.Stored);
+        if (job.Download is { } download) await (job = download).StopAsync(reason: null);
+        await space.DiscardAsync(job.Stored);
         Forget(job);
     }
 
@@ -130,18 +62,18 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
         {
             var reason = NetworkMembershipService.NetworkChanged(job.Stored.Model);
             await job.StopAsync(reason);
-            if (job.Found?.Download is { } download) await download.StopAsync(reason);
+            if (job.Download is { } download) await download.StopAsync(reason);
         }
     }
 
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {
-        var oldest = (_clock.Time.GetUtcNow() - _retention).ToUnixTimeMilliseconds();
+        var oldest = (clock.Time.GetUtcNow() - _retention).ToUnixTimeMilliseconds();
         lock (_lock)
-            foreach (var stored in _store.List())
-                if (stored.EndedMs == 0) StartJob(stored, stored.RestoreAccess(), stopping);
-                else if (stored.EndedMs < oldest) _store.Remove(stored.Number);
-                else _jobs = _jobs.Add(stored.Number, RestoreFinished(stored));
+            foreach (var stored in store.List())
+                if (stored.EndedMs == 0) Resume(DownloadJob.Restore(stored), stopping);
+                else if (stored.EndedMs < oldest) store.Remove(stored.Number);
+                else _jobs = _jobs.Add(stored.Number, DownloadJob.Restore(stored));
         _started.SetResult(stopping);
         try
         {
@@ -156,17 +88,14 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
         }
     }
 
-    protected override void Dispose(bool disposing)
-    {
-        base.Dispose(disposing);
-        if (disposing) _slots.Dispose();
-    }
-
-    /// <summary>Starts a job that fetches a model's metadata, or returns an identical job that is running.</summary>
+    /// <summary>
+    /// Starts a job that looks a model up once the server's rate limit allows, or returns an identical job that is
+    /// running. Unless it is a preview, the job then becomes the download, which keeps its number.
+    /// </summary>
     internal async Task<DownloadJob> StartLookupAsync(
-        StoredDownloadJob wanted, HuggingFaceConnection access, bool isPreview,
-        Func<DownloadJob, CancellationToken, Task> work, CancellationToken cancellation)
+        HuggingFaceAddRequest request, TimeSpan wait, bool isPreview, CancellationToken cancellation)
     {
+        var (wanted, access) = planner.PlanLookup(request);
         var stopping = await _started.Task.WaitAsync(cancellation);
         lock (_lock)
         {
@@ -176,8 +105,8 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
                 == (wanted.Licence, wanted.Copies, wanted.Force));
             if (same is not null && !isPreview) return same;
             var started = new DownloadJob(wanted with { Number = GetNextNumber() }, access) { IsPreview = isPreview };
-            if (!isPreview) _store.Save(started.Stored);
-            return StartJob(started, ended => work(started, ended), stopping);
+            if (!isPreview) store.Save(started.Stored);
+            return StartJob(started, ended => LookUpAsync(started, request, wait, ended), stopping);
         }
     }
 
@@ -185,31 +114,30 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
     /// Starts a download job, or returns an identical job that is running. Removes <paramref name="lookup"/>, the job
     /// that fetched the model's metadata, if there is one.
     /// </summary>
-    internal async Task<DownloadJob> StartAsync(
-        StoredDownloadJob wanted, IReadOnlyList<HuggingFaceFile> files, Action<ModelDownloadFolder> prepare,
-        HuggingFaceConnection access, DownloadJob? lookup, CancellationToken cancellation)
+    /// <exception cref="CommandException">No donated folder has enough free space.</exception>
+    internal async Task<DownloadJob> StartAsync(DownloadPlan plan, DownloadJob? lookup, CancellationToken cancellation)
     {
         var stopping = await _started.Task.WaitAsync(cancellation);
         lock (_lock)
         {
             cancellation.ThrowIfCancellationRequested();
-            var job = _jobs.Values.FirstOrDefault(job => job.Stored.IsSame(wanted));
+            var job = _jobs.Values.FirstOrDefault(job => job.Stored.IsSame(plan.Job));
             if (job is { IsFinished: false })
             {
-                if (!wanted.IsTorrent) SwitchAccess(job, access);
+                SwitchAccess(job, plan.Access);
             }
             else
             {
-                var donation = _donations.Choose(wanted, files, job?.Stored.Donation);
-                var stored = wanted with
+                var donation = space.Choose(plan, job?.Stored.Donation);
+                var stored = plan.Job with
                 {
                     Number = job?.Number ?? lookup?.Number ?? GetNextNumber(),
                     Donation = donation.Id,
-                    StartedMs = _clock.Now.UnixMs,
+                    StartedMs = clock.Now.UnixMs,
                 };
-                prepare(stored.GetDownloadFolder(donation.Path));
-                _store.Save(stored);
-                job = StartJob(stored, access, stopping);
+                plan.Prepare(stored.GetDownloadFolder(donation.Path));
+                store.Save(stored);
+                job = Resume(new DownloadJob(stored, plan.Access), stopping);
             }
             if (lookup is not null) Forget(lookup);
             return job;
@@ -224,50 +152,25 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
         var current = job.Access;
         // A token is kept only for the server that it was given for.
         if (access.Hub == current.Hub && access.Token.Length == 0) access = access with { Token = current.Token };
-        if (access == current) return;
+        if (access == current || job.Stored.IsTorrent) return;
         var stored = job.Stored.WithAccess(access);
-        if (stored != job.Stored) _store.Save(stored);
+        if (stored != job.Stored) store.Save(stored);
         job.Stored = stored;
         job.SetAccess(access);
     }
 
     private int GetNextNumber() => _jobs.Keys.DefaultIfEmpty(0).Max() + 1;
 
-    private static StoredDownloadJob CreateStoredJob(TorrentAddPlan plan, TorrentAddRequest request) => new(
-        0, plan.Name.ToString(), request.Revision, plan.Magnet, plan.Licence, request.Copies, request.Force, Guid.Empty,
-        plan.Bytes, 0);
-
-    private static CatalogueEntry? FindPreserved(Core.Swarm.SwarmCore core, StoredDownloadJob done)
+    private DownloadJob Resume(DownloadJob job, CancellationToken stopping)
     {
-        var known = core.View?.Models.Select(m => m.Entry).FirstOrDefault(
-            entry => entry.Active && entry.Model == done.Model && entry.Revision == done.Revision);
-        return known is not null && ModelSourceFinder.GetSlicesWithoutSource(core?.Snapshot, known.ModelId).IsEmpty
-            ? known : null;
-    }
-
-    private static DownloadJobWarning? GetWarning(DownloadJob job) =>
-        job.Stored.Exit != 0 && !job.IsPreview
-            ? new(job.Number, job.Stored.Model, $"{job.Stored.Model} was not added: {job.Stored.Problem}")
-        : !job.IsFinished && job.NeedsToken
-            ? new(job.Number, job.Stored.Model,
-                $"{job.Stored.Model} cannot be downloaded: {job.Progress.Current.WaitReason}")
-            : null;
-
-    private static DownloadJob RestoreFinished(StoredDownloadJob stored)
-    {
-        var job = new DownloadJob(stored, stored.RestoreAccess());
-        if (stored.Exit != 0)
-            job.Fail(new CommandException((CommandExitCode)stored.Exit, stored.Code, stored.Problem));
-        return job;
-    }
-
-    private DownloadJob StartJob(StoredDownloadJob stored, HuggingFaceConnection access, CancellationToken stopping)
-    {
-        var job = new DownloadJob(stored, access);
-        return StartJob(
-            job,
-            ended => stored.Lookup is { } lookup ? Lookups.ResumeAsync(job, lookup, ended) : DownloadAsync(job, ended),
-            stopping);
+        if (job.Stored.Lookup is not { } lookup) return StartJob(job, ended => DownloadAsync(job, ended), stopping);
+        var request = new HuggingFaceAddRequest(lookup.Model, job.Stored.GetOptions())
+        {
+            Hub = job.Access.Hub,
+            Files = lookup.Files,
+            Proxy = job.Access.Proxy,
+        };
+        return StartJob(job, ended => LookUpAsync(job, request, TimeSpan.Zero, ended), stopping);
     }
 
     private DownloadJob StartJob(DownloadJob job, Func<CancellationToken, Task> work, CancellationToken stopping)
@@ -277,11 +180,19 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
         return job;
     }
 
+    private async Task LookUpAsync(
+        DownloadJob job, HuggingFaceAddRequest request, TimeSpan wait, CancellationToken cancellation)
+    {
+        var found = job.Found = await planner.LookUpAsync(job, request, wait, cancellation);
+        if (!job.IsPreview && found.Download is { } plan) job.Download = await StartAsync(plan, job, cancellation);
+        else SaveResult(job, stored => stored with { Model = $"{found.Plan.Name}", Revision = found.Plan.Revision });
+    }
+
     private async Task DownloadAsync(DownloadJob job, CancellationToken cancellation)
     {
-        var added = job.Added = await RunUnlessPausedAsync(job, cancellation);
+        var added = job.Added = await runner.RunAsync(job, cancellation);
         SaveResult(job, stored => stored.IsTorrent ? stored with { Revision = added.Entry.Revision } : stored);
-        LogAdded(job.Stored.Model, job.Stored.Hub);
+        LogAdded(job.Stored.Model, job.Stored.Source);
     }
 
     private async Task RunAsync(DownloadJob job, Func<CancellationToken, Task> work, CancellationToken stopping)
@@ -338,54 +249,13 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
         }
     }
 
-    /// <summary>
-    /// Runs a job while the node is not paused. A pause interrupts the job until the node resumes. A change of server,
-    /// token or proxy also interrupts the job, which then continues with the new values.
-    /// </summary>
-    private async Task<AddModelResult> RunUnlessPausedAsync(DownloadJob job, CancellationToken cancellation)
-    {
-        while (true)
-        {
-            if (_gate.Reasons is [var reason, ..])
-                job.Progress.SetWaiting($"paused {reason.Description}: {reason.Remedy}");
-            await _gate.WaitUntilOpenAsync(cancellation);
-            using var unpaused = CancellationTokenSource.CreateLinkedTokenSource(
-                cancellation, _gate.PauseToken, job.AccessChanged);
-            try
-            {
-                return await RunInSlotAsync(job, unpaused.Token);
-            }
-            catch (OperationCanceledException)
-                when (unpaused.IsCancellationRequested && !cancellation.IsCancellationRequested)
-            {
-                // The next iteration waits for the pause to end, and uses the current server.
-            }
-        }
-    }
-
-    private async Task<AddModelResult> RunInSlotAsync(DownloadJob job, CancellationToken cancellation)
-    {
-        await _runner.WaitUntilReadyAsync(job, cancellation);
-        // A torrent takes no slot: its peers may be offline for days, which would block other downloads.
-        if (job.Stored.IsTorrent) return await _runner.RunAsync(job, cancellation);
-        await _slots.WaitAsync(cancellation);
-        try
-        {
-            return await _runner.RunAsync(job, cancellation);
-        }
-        finally
-        {
-            _slots.Release();
-        }
-    }
-
     /// <summary>Marks a job as finished, with the given changes.</summary>
-    internal void SaveResult(DownloadJob job, Func<StoredDownloadJob, StoredDownloadJob> change)
+    private void SaveResult(DownloadJob job, Func<StoredDownloadJob, StoredDownloadJob> change)
     {
         lock (_lock)
         {
-            job.Stored = change(job.Stored) with { EndedMs = _clock.Now.UnixMs };
-            if (!job.IsPreview) _store.Save(job.Stored);
+            job.Stored = change(job.Stored) with { EndedMs = clock.Now.UnixMs };
+            if (!job.IsPreview) store.Save(job.Stored);
         }
     }
 
@@ -396,7 +266,7 @@ internal sealed partial class DownloadJobManager : BackgroundLoop
             // Another job may have taken over the number.
             if (_jobs.GetValueOrDefault(job.Number) != job) return;
             _jobs = _jobs.Remove(job.Number);
-            if (!job.IsPreview) _store.Remove(job.Number);
+            if (!job.IsPreview) store.Remove(job.Number);
         }
     }
 

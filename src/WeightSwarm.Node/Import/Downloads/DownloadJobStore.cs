@@ -1,4 +1,6 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
+using WeightSwarm.Node.Networking.HuggingFace;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Store;
 
@@ -48,3 +50,9 @@ internal sealed partial class DownloadJobStore(StateFolder state, ILogger<Downlo
     [LoggerMessage(2300, LogLevel.Warning, "Ignoring the unreadable download job in {Path}: {Problem}")]
     private partial void LogUnreadable(string path, string problem);
 }
+
+/// <summary>JSON serialisation for the files that let a job resume after a restart.</summary>
+[JsonSerializable(typeof(StoredDownloadJob))]
+[JsonSerializable(typeof(HuggingFaceModel))]
+[JsonSerializable(typeof(SavedTorrentDownload))]
+internal sealed partial class DownloadJobJsonContext : JsonSerializerContext;

@@ -15,33 +15,28 @@ namespace WeightSwarm.Node.Import.Downloads;
 /// commit as its revision and still have only some of its files.
 /// </summary>
 internal sealed class GitCommitCatalogueMatcher(
-    SwarmHandle swarm, ModelMetadataProvider contents, SigningKeySelector keys, CatalogueService catalogue)
+    SwarmHandle swarm, ModelMetadataProvider contents, ModelAliasRecorder aliases, CatalogueService catalogue)
 {
-    private readonly ModelAliasRecorder _aliases = new(keys, catalogue, swarm);
-
     /// <summary>Adds to a download plan the catalogue entries that already have all or some of its files.</summary>
     /// <exception cref="CommandException">This node has no network.</exception>
     internal async Task<HuggingFaceAddPlan> CompareAsync(HuggingFaceAddPlan plan, CancellationToken cancellation)
     {
-        var seenMs = await swarm.QueryNetworkAsync(core => GetSeenMs(core, plan), cancellation);
+        var snapshot = await swarm.RequireSnapshotAsync(cancellation);
+        var seenMs = GetSeenMs(snapshot, plan);
         plan = plan with { Model = plan.Model with { Aliases = plan.Model.Aliases?.WithTimes(_ => seenMs) } };
-        var entries = await swarm.QueryNetworkAsync(
-            core => (core.View?.Models ?? []).Select(model => model.Entry)
-                .Where(entry => entry.Active && entry.Model == plan.Name.ToString()
-                    && GitCommitProofVerifier.GetCommitId(entry.Revision) == plan.Model.Commit
-                    && (entry.Revision == plan.Revision || HasSameSize(entry, plan.Model)))
-                .Select(entry => (
-                    Entry: entry, Holders: ModelSourceFinder.GetHolders(core?.Snapshot, entry.ModelId),
-                    IsAvailable: ModelSourceFinder.GetSlicesWithoutSource(core?.Snapshot, entry.ModelId).IsEmpty))
-                .OrderByDescending(found => found.IsAvailable).ToList(),
-            cancellation);
-        foreach (var (entry, holders, isAvailable) in entries)
+        var entries = (snapshot.View?.Models ?? []).Select(model => model.Entry)
+            .Where(entry => entry.Active && entry.Model == plan.Name.ToString()
+                && GitCommitProofVerifier.GetCommitId(entry.Revision) == plan.Model.Commit
+                && (entry.Revision == plan.Revision || HasSameSize(entry, plan.Model)));
+        bool IsAvailable(CatalogueEntry entry) =>
+            ModelSourceFinder.GetSlicesWithoutSource(snapshot, entry.ModelId).IsEmpty;
+        foreach (var entry in entries.OrderByDescending(IsAvailable))
         {
-            var (content, _) = await contents.GetAsync(entry, holders, cancellation);
+            var (content, _) = await contents.GetAsync(entry, cancellation);
             var isSame = content is null
                 ? HasSameSize(entry, plan.Model) : HasAll(entry, content.Manifest, plan.Model.Files);
             if (isSame && !plan.IsPreserved)
-                plan = plan with { Known = entry, IsPreserved = isAvailable && content is not null };
+                plan = plan with { Known = entry, IsPreserved = IsAvailable(entry) && content is not null };
             else if (!isSame && content is not null && entry.Revision == plan.Model.Commit && plan.IsCompleteCommit)
                 plan = plan with { Partial = plan.Partial.Add(entry) };
         }
@@ -70,58 +65,48 @@ internal sealed class GitCommitCatalogueMatcher(
 
         await RecordMainAsync(plan, cancellation);
         if (plan is not { Known: { } existing, Model.Aliases: { } seen }) return plan;
-        var (updated, note) = await _aliases.RecordAsync(existing, seen, isRequested: true, cancellation);
+        var (updated, note) = await aliases.RecordAsync(existing, seen, isRequested: true, cancellation);
         return plan with { Known = updated, Notes = note.Length > 0 ? plan.Notes.Add(note) : plan.Notes };
     }
 
-    /// <summary>
-    /// Records a downloaded model's branches, tags and former names in the catalogue entry <paramref name="added"/> or,
-    /// if that is null, in the entry with the revision of <paramref name="plan"/>.
-    /// </summary>
+    /// <summary>Records a downloaded model's branches, tags and former names in its catalogue entry.</summary>
     internal async Task RecordAliasesAsync(
-        HuggingFaceAddPlan plan, CancellationToken cancellation, CatalogueEntry? added = null)
+        HuggingFaceAddPlan plan, CatalogueEntry added, CancellationToken cancellation)
     {
         // The download can turn out to equal an older entry, if the files that it lacked contain secrets.
-        if (added is not null && plan.Partial.Any(older => older.ModelId == added.ModelId))
+        if (plan.Partial.Any(older => older.ModelId == added.ModelId))
             added = await RecordAsync(added, ModelFileSetCompleteness.Commit, cancellation);
-        var entry = added ?? await FindAsync(plan, plan.Revision, cancellation);
-        if (plan.Model.Aliases is { } seen && entry?.Model == plan.Model.Name)
-            await _aliases.RecordSameFilesAsync(entry, plan.Model.Commit, seen, cancellation);
+        if (plan.Model.Aliases is { } seen && added.Model == plan.Model.Name)
+            await aliases.RecordSameFilesAsync(added, plan.Model.Commit, seen, cancellation);
     }
 
     // An entry from an older version has no recorded branch, and would lose `main` to the commit being added.
     private async Task RecordMainAsync(HuggingFaceAddPlan plan, CancellationToken cancellation)
     {
-        if (plan.Model.MainCommit is not { } commit || commit == plan.Model.Commit || !ModelName.IsCommit(commit)
-            || await FindAsync(plan, commit, cancellation) is not { } entry) return;
-        var seenMs = await swarm.QueryNetworkAsync(core => GetSeenMs(core, plan), cancellation);
-        await _aliases.RecordAsync(
+        if (plan.Model.MainCommit is not { } commit || commit == plan.Model.Commit || !ModelName.IsCommit(commit))
+            return;
+        var snapshot = await swarm.RequireSnapshotAsync(cancellation);
+        if (ListEntries(snapshot, plan).FirstOrDefault(one => one.Revision.StartsWith(commit, StringComparison.Ordinal))
+            is not { } entry) return;
+        var seenMs = GetSeenMs(snapshot, plan);
+        await aliases.RecordAsync(
             entry, ModelAliases.Create([new GitRef(GitRef.Main, false, seenMs)], []), isRequested: false, cancellation);
     }
 
-    private Task<CatalogueEntry?> FindAsync(HuggingFaceAddPlan plan, string revision, CancellationToken cancellation) =>
-        swarm.QueryNetworkAsync(
-            core => ListEntries(core, plan)
-                .FirstOrDefault(entry => entry.Revision.StartsWith(revision, StringComparison.Ordinal)),
-            cancellation);
-
     // The server's current refs must win over earlier records, even if their authors' clocks were ahead.
-    private static long GetSeenMs(SwarmCore core, HuggingFaceAddPlan plan) => ListEntries(core, plan)
-        .SelectMany(entry => entry.Aliases.Refs).Select(one => one.SeenMs + 1).Append(core.Now.UnixMs).Max();
+    private static long GetSeenMs(SwarmSnapshot snapshot, HuggingFaceAddPlan plan) => ListEntries(snapshot, plan)
+        .SelectMany(entry => entry.Aliases.Refs).Select(one => one.SeenMs + 1).Append(snapshot.Now.UnixMs).Max();
 
-    private static IEnumerable<CatalogueEntry> ListEntries(SwarmCore core, HuggingFaceAddPlan plan) =>
-        (core.View?.Models ?? []).Select(model => model.Entry).Where(entry => entry.Model == plan.Model.Name);
+    private static IEnumerable<CatalogueEntry> ListEntries(SwarmSnapshot snapshot, HuggingFaceAddPlan plan) =>
+        (snapshot.View?.Models ?? []).Select(model => model.Entry).Where(entry => entry.Model == plan.Model.Name);
 
     private async Task<CatalogueEntry> RecordAsync(
         CatalogueEntry entry, ModelFileSetCompleteness extent, CancellationToken cancellation)
     {
         var updated = entry with { Completeness = extent };
         if (extent == ModelFileSetCompleteness.Commit) updated = updated with { KeepsHiddenFiles = true };
-        if (updated == entry) return entry;
-        using var key = await keys.FindForModelAsync(entry.Model, cancellation);
-        if (key is null || !(await catalogue.GetAuthorsAsync(entry, cancellation)).Contains(key.Author.Id))
-            return entry;
-        await catalogue.WriteAsync(key, updated, cancellation);
+        if (updated == entry || !await catalogue.IsAuthorAsync(entry, cancellation)) return entry;
+        await catalogue.WriteIfAllowedAsync(updated, cancellation);
         return updated;
     }
 

@@ -1,11 +1,8 @@
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Networking.Manifests;
-using WeightSwarm.Node.Networking.Origins;
-using WeightSwarm.Node.Platform.Runtime;
-using WeightSwarm.Node.State.Store;
-using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Scrub;
 
 namespace WeightSwarm.Node.Import.Downloads;
@@ -15,45 +12,26 @@ namespace WeightSwarm.Node.Import.Downloads;
 /// older version or while the commit was unavailable. Only the entry's author can do this.
 /// </summary>
 internal sealed class GitCommitProofBackfiller(
-    DaemonOptions options, WebSeedRegistry origins, SigningKeySelector keys, CatalogueService catalogue,
-    ModelMetadataProvider contents, IStoredModelSource held, ContentAddressedStore store, SwarmHandle swarm,
-    Clock clock)
+    CommitFetcher commits, GitCommitProofBuilder proofs, CatalogueService catalogue, ModelMetadataProvider contents,
+    IStoredModelSource storedModels)
 {
-    private readonly CommitFetcher _commits = new(options, origins, clock);
-
     /// <summary>
     /// Adds the missing commit proof to a model's catalogue entry. The commit is fetched from the server that the model
     /// is being added from. Returns a note for the user, or an empty string.
     /// </summary>
     public async Task<string> AddAsync(
-        HuggingFaceAddPlan plan, HuggingFaceConnection access, CancellationToken cancellation)
+        CatalogueEntry entry, HuggingFaceConnection access, CancellationToken cancellation)
     {
-        if (plan.Known is not { ProofHash: null } entry ||
-            GitCommitProofVerifier.GetCommitId(entry.Revision) is not { } commit) return "";
-        using var key = await keys.FindForModelAsync(entry.Model, cancellation);
-        if (key is null || !(await catalogue.GetAuthorsAsync(entry, cancellation)).Contains(key.Author.Id)) return "";
-        var holders = await swarm.GetHoldersAsync(entry.ModelId, cancellation);
-        var (content, problem) = await contents.GetAsync(entry, holders, cancellation);
-        if (content is null) return CommitProofCreationResult.None(problem).Note;
+        if (entry.ProofHash is not null || GitCommitProofVerifier.GetCommitId(entry.Revision) is null
+            || !await catalogue.IsAuthorAsync(entry, cancellation)) return "";
+        var (content, problem) = await contents.GetAsync(entry, cancellation);
+        if (content is null) return GitCommitProofBuilder.None(problem).Note;
         var folder = Directory.CreateTempSubdirectory("weightswarm-git-").FullName;
-        try
-        {
-            var proof = await _commits.FetchAsync(
-                access, entry.Model, commit, [.. content.Manifest.Files.Select(file => file.Path)],
-                folder, _ => { }, cancellation);
-            var stored = await Task.Run(
-                () => CommitProofCreationResult.VerifyAndStore(
-                    proof, entry.Revision, content.Manifest,
-                    LocalModelFileLocator.CreatePathResolver(held, entry.ModelId),
-                    isHashed: false, store, cancellation),
-                cancellation);
-            if (stored.Hash is not null)
-                await catalogue.WriteAsync(key, entry with { ProofHash = stored.Hash }, cancellation);
-            return stored.Note;
-        }
-        catch (Exception e) when (e is GitException or IOException or UnauthorizedAccessException)
-        {
-            return CommitProofCreationResult.None(e.Message).Note;
-        }
+        var (hash, note) = await proofs.BuildAsync(
+            entry.Revision, content.Manifest,
+            (commit, paths, ended) => commits.FetchAsync(access, entry.Model, commit, paths, folder, _ => { }, ended),
+            LocalModelFileLocator.CreatePathResolver(storedModels, entry.ModelId), isHashed: false, cancellation);
+        if (hash is not null) await catalogue.WriteIfAllowedAsync(entry with { ProofHash = hash }, cancellation);
+        return note;
     }
 }

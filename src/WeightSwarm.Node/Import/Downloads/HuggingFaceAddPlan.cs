@@ -5,6 +5,7 @@ using WeightSwarm.Node.Import.Add;
 using WeightSwarm.Node.Import.Add.Scanning;
 using WeightSwarm.Node.Networking.HuggingFace;
 using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Diagnostics;
 
 namespace WeightSwarm.Node.Import.Downloads;
 
@@ -54,12 +55,13 @@ internal sealed record HuggingFaceAddPlan(
         var selected = SelectFiles(request, choice, model.Files, required ?? []);
         var (kept, skipped) = ModelFolderScanner.Select(
             selected.Select(file => (file.Path, file.Bytes)),
-            AddModelPlan.CreateFilter([], request.Exclude).WithReleased(selected.Select(file => file.Path)));
+            AddModelPlan.CreateFilter([], request.Options.Exclude).WithReleased(selected.Select(file => file.Path)));
         var keptPaths = kept.Select(file => file.Path).ToHashSet();
         var wanted = selected.RemoveAll(file => !keptPaths.Contains(file.Path));
         List<string> notes =
         [
-            .. ExcludedFileMessages.Format(skipped), .. FileFilterPatternCheck.WarnOfUnused(request.Exclude, skipped),
+            .. ExcludedFileMessages.Format(skipped),
+            .. FileFilterPatternCheck.WarnOfUnused(request.Options.Exclude, skipped),
             .. ExcludedFileMessages.DescribeDuplicates(kept),
         ];
         var paths = new PathCollisionDetector();
@@ -71,7 +73,7 @@ internal sealed record HuggingFaceAddPlan(
             throw CommandException.Usage(
                 "empty", string.Join("; ", notes.Prepend($"{model.Name} has no data to preserve")));
         var (listed, licenceProblem) = GetLicence(model);
-        var given = AddModelPlan.ParseLicence(request.Licence);
+        var given = request.Options.ParseLicence();
         if (given.Length > 0 && listed.Length > 0 && !AddModelPlan.IsSameLicence(given, listed))
             notes.Add($"warning: Hugging Face says {listed}, but --licence says {given}; the catalogue uses --licence");
         if (given.Length == 0 && model.FileLicence is not null)
@@ -150,10 +152,6 @@ internal sealed record HuggingFaceAddPlan(
         }
     }
 
-    private static string FormatNames(IEnumerable<HuggingFaceFile> files)
-    {
-        var all = files.OrderByDescending(file => file.Bytes).Select(file => file.Path).ToList();
-        var more = all.Count > MaxListed ? $" and {all.Count - MaxListed} more" : "";
-        return string.Join(", ", all.Take(MaxListed)) + more;
-    }
+    private static string FormatNames(IEnumerable<HuggingFaceFile> files) => SentenceFormatter.JoinFirst(
+        [.. files.OrderByDescending(file => file.Bytes).Select(file => file.Path)], MaxListed);
 }

@@ -1,61 +1,97 @@
 using WeightSwarm.Core.Content.Formats;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Import.Add;
 using WeightSwarm.Node.Networking.HuggingFace;
-using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Import.Downloads;
 
 /// <summary>The result of fetching a model's metadata from Hugging Face or a mirror.</summary>
 /// <param name="Plan">The files to add.</param>
 /// <param name="Access">The server, token and proxy that were used; the token is omitted if it was rejected.</param>
-internal sealed record HuggingFaceLookupResult(HuggingFaceAddPlan Plan, HuggingFaceConnection Access)
+/// <param name="Options">The user's options.</param>
+internal sealed record HuggingFaceLookupResult(
+    HuggingFaceAddPlan Plan, HuggingFaceConnection Access, AddOptions Options)
 {
-    /// <summary>The download job; null for a preview, or if the network already has the model.</summary>
-    public DownloadJob? Download { get; init; }
+    /// <summary>The download to start; null if the network already has the model.</summary>
+    public DownloadPlan? Download => Plan.IsPreserved ? null : new(
+        StoredDownloadJob.Create(
+            Options with { Name = Plan.Name.ToString(), Revision = Plan.Revision, Licence = Plan.Licence }, Access,
+            Plan.Model.Bytes),
+        Access, Plan.Model.Files, folder => folder.Prepare(Plan.Model));
 }
 
 /// <summary>Queries Hugging Face or a mirror and plans which model files to add. Downloads no weights.</summary>
 internal sealed class HuggingFaceAddPlanner(
-    DaemonOptions options, HttpServerPorts web, WebSeedRegistry origins, GitCommitCatalogueMatcher commits,
-    ModelAdder adder, Clock clock)
+    HuggingFaceClientFactory clients, GitCommitCatalogueMatcher matcher, CatalogueService catalogue,
+    DownloadSpace space, SwarmHandle swarm, Clock clock)
 {
-    private const long RefsTimeoutMs = 5_000;
+    /// <summary>Describes the job that looks a model up in the background.</summary>
+    public (StoredDownloadJob Job, HuggingFaceConnection Access) PlanLookup(HuggingFaceAddRequest request)
+    {
+        var (choice, access) = clients.Parse(request);
+        var job = StoredDownloadJob.Create(
+            request.Options with { Name = choice.Model, Revision = choice.Revision }, access, bytes: 0);
+        return (job with { StartedMs = clock.Now.UnixMs, Lookup = StoredHuggingFaceLookup.Create(request) }, access);
+    }
 
-    /// <summary>Returns the model and the Hugging Face server that a request names, without network access.</summary>
-    /// <exception cref="CommandException">The name is not a model, or the server is not allowed.</exception>
-    public HuggingFaceModelReference Parse(HuggingFaceAddRequest request) =>
-        HuggingFaceModelReference.Parse(request.Model, request.Hub, request.Endpoint, options, web.Loopback)
-            .WithRevision(request.Revision);
+    /// <summary>Looks a model up for a background job, and shows each wait in the job's progress.</summary>
+    public async Task<HuggingFaceLookupResult> LookUpAsync(
+        DownloadJob job, HuggingFaceAddRequest request, TimeSpan firstWait, CancellationToken cancellation)
+    {
+        job.Progress.Set("resolving", 0, 0);
+        if (firstWait > TimeSpan.Zero) await WaitAsync(firstWait, cancellation);
+        // After a start, it takes a while to receive the network rules from another node.
+        while (job.Access.IsRestored && swarm.Charter is null)
+        {
+            job.Progress.SetWaiting("this node has not received its network's rules yet");
+            await Task.Delay(TimeSpan.FromSeconds(1), clock.Time, cancellation);
+        }
+        return await LookUpAsync(request, job.IsPreview, WaitAsync, cancellation);
+
+        async Task WaitAsync(TimeSpan wait, CancellationToken ended)
+        {
+            job.Progress.SetWaiting($"reached the rate limit of {job.Stored.Source}", clock.Time.GetLocalNow() + wait);
+            await Task.Delay(wait, clock.Time, ended);
+            job.Progress.SetWaiting("");
+        }
+    }
 
     /// <summary>
-    /// Fetches a model's metadata from Hugging Face or a mirror, and plans which files to add. For
+    /// Fetches a model's metadata from Hugging Face or a mirror, and plans which files to add. Unless it is a
+    /// preview, also records what was learnt in existing catalogue entries. For
     /// <paramref name="waitForRateLimit"/>, see <see cref="HuggingFaceClient.WaitForRateLimit"/>.
     /// </summary>
     /// <exception cref="CommandException">The model is unavailable or may not be added.</exception>
     public async Task<HuggingFaceLookupResult> LookUpAsync(
-        HuggingFaceAddRequest request, Func<TimeSpan, CancellationToken, Task> waitForRateLimit,
+        HuggingFaceAddRequest request, bool isPreview, Func<TimeSpan, CancellationToken, Task> waitForRateLimit,
         CancellationToken cancellation)
     {
-        var choice = Parse(request);
-        var access = new HuggingFaceConnection(choice.Hub.ToString(), choice.FilterToken(request.Token), request.Proxy);
-        using var client = CreateClient(choice, access, waitForRateLimit);
-        using var refsClient = CreateRefsClient(choice, access, waitForRateLimit);
+        var (choice, access) = clients.Parse(request);
+        using var client = clients.Create(choice, access, waitForRateLimit);
+        // A user is waiting, but without the branches an old commit could become main.
+        using var refsClient = clients.CreateQuick(choice, access, waitForRateLimit);
         var reader = new HuggingFaceModelReader(client, choice, access.Token.Length > 0) { RefsClient = refsClient };
         var model = await reader.ReadAsync(cancellation);
         if (model.IsGated && client.IsTokenRejected) throw HuggingFaceErrors.GatedWithRejectedToken(choice);
         var inspector = new HuggingFaceModelInspector(client, choice, model);
         var plan = HuggingFaceAddPlan.Create(request, choice, model, await inspector.ListRequiredAsync(cancellation));
-        if (!request.Force && request.Files.Count + choice.Path.Length == 0)
+        if (!request.Options.Force && request.Files.Count + choice.Path.Length == 0)
             await inspector.CheckHasWeightsAsync(reader, cancellation);
         if (model.IsGated) await CheckTermsAcceptedAsync(client, plan, cancellation);
-        plan = await commits.CompareAsync(plan, cancellation);
+        plan = await matcher.CompareAsync(plan, cancellation);
         if (plan.Known is null)
-            await adder.CheckNewAsync(plan.Name, plan.Licence, plan.LicenceProblem, cancellation);
-        return !client.IsTokenRejected ? new HuggingFaceLookupResult(plan, access) : new HuggingFaceLookupResult(
-            plan with { Notes = plan.Notes.Add(HuggingFaceErrors.FormatRejectedTokenNote(access.Hub)) },
-            access with { Token = "" });
+            await catalogue.CheckNewAsync(plan.Name, plan.Licence, plan.LicenceProblem, cancellation);
+        if (client.IsTokenRejected)
+        {
+            plan = plan with { Notes = plan.Notes.Add(HuggingFaceErrors.FormatRejectedTokenNote(access.Hub)) };
+            access = access with { Token = "" };
+        }
+        var found = new HuggingFaceLookupResult(plan, access, request.Options);
+        if (found.Download is { } download) space.Choose(download);
+        return isPreview ? found : found with { Plan = await matcher.RecordAsync(plan, cancellation) };
     }
 
     /// <summary>Adds notes about missing files to a plan, and finds the other models that it depends on.</summary>
@@ -63,7 +99,7 @@ internal sealed class HuggingFaceAddPlanner(
         HuggingFaceLookupResult found, CancellationToken cancellation)
     {
         var plan = found.Plan;
-        using var client = CreateClient(plan.Choice, found.Access, waitForRateLimit: null);
+        using var client = clients.Create(plan.Choice, found.Access, waitForRateLimit: null);
         var related = await new HuggingFaceDependencyReader(client, plan.Choice.Hub, clock)
             .ReadAsync(plan.Model, cancellation);
         try
@@ -97,25 +133,4 @@ internal sealed class HuggingFaceAddPlanner(
             // The download retries other failures, and reports them.
         }
     }
-
-    // A user is waiting, so a request gets one short attempt. A rate limit is still waited out: without the branches,
-    // an old commit could become main.
-    private HuggingFaceClient CreateRefsClient(
-        HuggingFaceModelReference choice, HuggingFaceConnection access,
-        Func<TimeSpan, CancellationToken, Task> waitForRateLimit) =>
-        new(
-            choice, access.Token, options.WithCallerProxy(access.Proxy),
-            () => origins.Timings with { OriginStallMs = RefsTimeoutMs }, clock)
-        {
-            MaxAttempts = 1,
-            WaitForRateLimit = waitForRateLimit,
-        };
-
-    private HuggingFaceClient CreateClient(
-        HuggingFaceModelReference choice, HuggingFaceConnection access,
-        Func<TimeSpan, CancellationToken, Task>? waitForRateLimit) =>
-        new(choice, access.Token, options.WithCallerProxy(access.Proxy), () => origins.Timings, clock)
-        {
-            WaitForRateLimit = waitForRateLimit,
-        };
 }

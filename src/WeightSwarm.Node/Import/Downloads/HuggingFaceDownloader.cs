@@ -7,17 +7,17 @@ using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
-using WeightSwarm.Node.Storage.Donations;
-using WeightSwarm.Node.Storage.Replicas.Dedup;
 
 namespace WeightSwarm.Node.Import.Downloads;
 
 /// <summary>Downloads a job's model from Hugging Face or a mirror.</summary>
 internal sealed class HuggingFaceDownloader(
-    DaemonOptions options, NodeStore store, DonationLedger ledger, WebSeedRegistry origins,
-    IdenticalFileFinder identical, BandwidthLimiter bandwidth, TrafficMeter traffic, Clock clock) : IDownloadSource
+    DaemonOptions options, NodeStore store, WebSeedRegistry origins, BandwidthLimiter bandwidth, TrafficMeter traffic,
+    Clock clock) : IDownloadSource
 {
     private readonly CommitFetcher _commits = new(options, origins, clock) { WaitsForRateLimit = true };
+
+    public bool CanDownload(StoredDownloadJob job) => !job.IsTorrent;
 
     // Tokens are never stored, so the owner must supply one again after a restart.
     public bool NeedsToken(DownloadJob job, ModelDownloadFolder folder) =>
@@ -30,7 +30,7 @@ internal sealed class HuggingFaceDownloader(
         var model = folder.ReadModel() ?? throw attempt.CreateFolderGoneError();
         var filesUrl = access.Server.GetFilesUrl(stored.Model, model.Commit);
         var moved = Directory.Exists(folder.Files)
-            ? null : FindMovedFolder(attempt.Donation, stored.ParseName().GetTorrentName(stored.Revision));
+            ? null : attempt.Space.FindMovedFolder(stored.Donation, stored.ParseName().GetTorrentName(stored.Revision));
         if (moved is null)
         {
             if (!Directory.Exists(folder.Files)) folder.Prepare(model);
@@ -49,16 +49,6 @@ internal sealed class HuggingFaceDownloader(
                 job.Progress.SetWaiting, ended),
         };
     }
-
-    /// <summary>
-    /// Returns the model's final folder if an interrupted run had already moved the downloaded files there; otherwise
-    /// null.
-    /// </summary>
-    private string? FindMovedFolder(Donation donation, string torrent) =>
-        ModelName.IsCommit(torrent) && !ledger.UsesSliceFiles(donation.Id)
-            ? store.Models.List().Where(local => local.Donation == donation.Id)
-                .Select(local => Path.Combine(local.Key.Folder, torrent)).FirstOrDefault(Directory.Exists)
-            : null;
 
     /// <summary>Whether the URL may be catalogued as the download origin; a local address usually may not.</summary>
     private bool IsAllowedOrigin(string filesUrl) =>
@@ -79,17 +69,14 @@ internal sealed class HuggingFaceDownloader(
             model.Files.Length > 1);
         using var verifier = new DownloadVerifier(store.ImportHashes, key);
         using var log = new DownloadedRangeLog(folder.Ranges);
-        var share = new HuggingFaceDownloadThrottle(traffic.AddHubBytes, clock.Time);
+        var throttle = new HuggingFaceDownloadThrottle(traffic.AddHubBytes, clock.Time);
         var source = new HuggingFaceRangeFetcher(
-            new HuggingFaceModelReference(access.Server, job.Stored.Model, model.Commit), files,
-            origins.GetServer(origin, http.Router.SelectProxy(access.Server.Root)),
-            new HttpRangeDownloader(http, clock) { OnReceived = share.ConsumeAsync, SkipsToRange = false },
-            () => origins.Timings, clock, job.Progress);
-        var download = new ModelDownload(
-            model, folder, source, log, job.PartialRanges, verifier, job.Progress, attempt.CheckCanContinue);
-        var missingBytes = download.Prepare(identical.GetHeldFiles(job.Stored.Donation));
-        var reservation = await attempt.ReserveAsync(missingBytes);
-        using (await bandwidth.JoinAsync(share, cancellation)) await download.RunAsync(reservation, cancellation);
+            job, files, origins.GetServer(origin, http.Router.SelectProxy(access.Server.Root)),
+            new HttpRangeDownloader(http, clock) { OnReceived = throttle.ConsumeAsync, SkipsToRange = false },
+            () => origins.Timings, clock);
+        var download = new ModelDownload(model, attempt, source, log, verifier);
+        var reservation = await attempt.ReserveAsync(download.Prepare(), cancellation);
+        using (await bandwidth.JoinAsync(throttle, cancellation)) await download.RunAsync(reservation, cancellation);
         job.IsTokenRejected = files.IsTokenRejected;
     }
 }

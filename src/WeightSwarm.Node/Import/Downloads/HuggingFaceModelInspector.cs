@@ -5,6 +5,7 @@ using WeightSwarm.Node.Import.Add.Formats;
 using WeightSwarm.Node.Networking.HuggingFace;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Diagnostics;
 
 namespace WeightSwarm.Node.Import.Downloads;
 
@@ -52,8 +53,7 @@ internal sealed class HuggingFaceModelInspector(
             .Where(name => ModelName.ValidateRevision(name) is null).ToList();
         var message = $"{model.Name} has no weights in {(choice.Revision.Length > 0 ? choice.Revision : GitRef.Main)}";
         if (branches.Count > 0)
-            message += $"; its other branches are {string.Join(", ", branches.Take(MaxListedBranches))}"
-                + (branches.Count > MaxListedBranches ? $" and {branches.Count - MaxListedBranches} more" : "");
+            message += $"; its other branches are {SentenceFormatter.JoinFirst(branches, MaxListedBranches)}";
         foreach (var branch in branches.Take(MaxProbedBranches))
         {
             var other = new HuggingFaceModelReader(client, new(choice.Hub, model.Name, branch), hasToken: true);

@@ -11,11 +11,13 @@ namespace WeightSwarm.Node.Import.Downloads;
 /// failing, and shows the wait in the download job's progress. Thread-safe.
 /// </summary>
 internal sealed class HuggingFaceRangeFetcher(
-    HuggingFaceModelReference target, WebSeedFileUrls files, WebSeedThrottle server,
-    HttpRangeDownloader source, Func<TimingProfile> timings, Clock clock, DownloadJobProgress progress)
+    DownloadJob job, WebSeedFileUrls files, WebSeedThrottle server, HttpRangeDownloader source,
+    Func<TimingProfile> timings, Clock clock)
 {
     // A rejection may be transient; this many in a row are treated as final.
     private const int MaxRejections = 4;
+
+    private readonly HuggingFaceModelReference _target = new(job.Access.Server, job.Stored.Model, job.Stored.Revision);
 
     /// <summary>
     /// Downloads a byte range, and passes each chunk with its file offset to <paramref name="write"/>, in order and
@@ -36,10 +38,10 @@ internal sealed class HuggingFaceRangeFetcher(
             else if (error.IsServerWide) RecordFailure(error);
             else
             {
-                if (error.IsGated) throw HuggingFaceErrors.Gated(target, files.HasToken);
+                if (error.IsGated) throw HuggingFaceErrors.Gated(_target, files.HasToken);
                 rejections = received > 0 ? 1 : rejections + 1;
                 if (rejections == MaxRejections) throw CreateRejectedError(files[file].Path, error);
-                progress.SetWaiting(error.Detail);
+                job.Progress.SetWaiting(error.Detail);
                 await Task.Delay(
                     TimeSpan.FromMilliseconds(Backoff.Compute(timings().OriginRetryMs, rejections)), clock.Time,
                     cancellation);
@@ -68,8 +70,8 @@ internal sealed class HuggingFaceRangeFetcher(
             // The server's own backoff was reset by the bytes that did arrive.
             var wait = TimeSpan.FromMilliseconds(
                 Backoff.Compute(timings().OriginRetryMs, restarts, timings().MaxOriginRetryMs));
-            progress.SetWaiting(
-                $"the connection was lost, and {target.Hub} can send '{files[file].Path}' only from its start",
+            job.Progress.SetWaiting(
+                $"the connection was lost, and {_target.Hub} can send '{files[file].Path}' only from its start",
                 clock.Time.GetLocalNow() + wait);
             await Task.Delay(wait, clock.Time, cancellation);
         }
@@ -87,7 +89,7 @@ internal sealed class HuggingFaceRangeFetcher(
         {
             var wait = TimeSpan.FromMilliseconds(waitMs);
             if (server.Health.LastError is { } error)
-                progress.SetWaiting(error.Detail, clock.Time.GetLocalNow() + wait);
+                job.Progress.SetWaiting(error.Detail, clock.Time.GetLocalNow() + wait);
             await Task.Delay(wait, clock.Time, cancellation);
         }
     }
@@ -95,6 +97,6 @@ internal sealed class HuggingFaceRangeFetcher(
     private CommandException CreateRejectedError(string path, WebSeedError error) => new(
         error.Kind == WebSeedErrorKind.Gone ? CommandExitCode.NotFound : CommandExitCode.Refused,
         error.Kind == WebSeedErrorKind.Gone ? "gone" : "refused",
-        $"{target.Hub} does not serve '{path}': {error.Detail}; the partial download is kept; run the same 'add' " +
+        $"{_target.Hub} does not serve '{path}': {error.Detail}; the partial download is kept; run the same 'add' " +
         "to resume, or add --hub with another mirror");
 }

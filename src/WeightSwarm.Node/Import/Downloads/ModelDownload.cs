@@ -15,9 +15,8 @@ namespace WeightSwarm.Node.Import.Downloads;
 /// resumes from its log of completed ranges and <see cref="DownloadJob.PartialRanges"/>.
 /// </summary>
 internal sealed class ModelDownload(
-    HuggingFaceModel model, ModelDownloadFolder folder, HuggingFaceRangeFetcher source, DownloadedRangeLog log,
-    ConcurrentDictionary<(int File, int Range), long> partialRanges, DownloadVerifier check,
-    DownloadJobProgress progress, Action checkCanContinue)
+    HuggingFaceModel model, DownloadAttempt attempt, HuggingFaceRangeFetcher source, DownloadedRangeLog log,
+    DownloadVerifier verifier)
 {
     private const long RangeBytes = 16 << 20;
     private const int MaxHashFailures = 2;
@@ -29,21 +28,23 @@ internal sealed class ModelDownload(
     private readonly ConcurrentDictionary<int, int> _hashFailures = new();
     private long _written;
 
+    private DownloadJob Job => attempt.Job;
+
     /// <summary>
     /// Checks what is already downloaded, creates the other files, and returns the bytes left to download.
-    /// <paramref name="held"/> lists other models' files in the donated folder by SHA-256; a matching file is linked
-    /// instead of downloaded.
+    /// A file that another model in the donated folder has is linked instead of downloaded.
     /// </summary>
-    public long Prepare(ILookup<string, string> held)
+    public long Prepare()
     {
-        progress.Set("downloading", 0, model.Bytes);
+        var held = attempt.Space.GetHeldFiles(Job.Stored.Donation);
+        Job.Progress.Set("downloading", 0, model.Bytes);
         for (var file = 0; file < model.Files.Length; file++)
         {
             if (held[model.Files[file].Sha256].FirstOrDefault() is { } same)
                 HardLink.TryCreate(same, GetPath(file), model.Files[file].Bytes);
             StartFile(file);
         }
-        return model.Bytes - progress.Current.Done;
+        return model.Bytes - Job.Progress.Current.Done;
     }
 
     /// <summary>Runs until every file is downloaded and verified, writing into the reserved space.</summary>
@@ -74,7 +75,7 @@ internal sealed class ModelDownload(
     private ByteRange GetRemainder(int file, int range)
     {
         var all = GetRange(range, model.Files[file].Bytes);
-        return all with { First = all.First + partialRanges.GetValueOrDefault((file, range)) };
+        return all with { First = all.First + Job.PartialRanges.GetValueOrDefault((file, range)) };
     }
 
     /// <summary>Creates the file at its full length and queues its missing ranges.</summary>
@@ -85,7 +86,8 @@ internal sealed class ModelDownload(
         if (!File.Exists(path) || new FileInfo(path).Length != bytes)
         {
             log.Forget(file);
-            foreach (var range in partialRanges.Keys.Where(key => key.File == file)) partialRanges.Remove(range, out _);
+            foreach (var range in Job.PartialRanges.Keys.Where(key => key.File == file))
+                Job.PartialRanges.Remove(range, out _);
             File.Delete(path);
             using var made = File.Create(path);
             made.SetLength(bytes);
@@ -94,7 +96,7 @@ internal sealed class ModelDownload(
         var missing = FileMetadata.Read(path) is { Links: > 1 } ? []
             : Enumerable.Range(0, CountRanges(bytes)).Where(range => !log.Contains(file, range)).ToList();
         _rangesLeft[file] = missing.Count;
-        progress.Add(bytes - missing.Sum(range => GetRemainder(file, range).Length), isFetched: false);
+        Job.Progress.Add(bytes - missing.Sum(range => GetRemainder(file, range).Length), isFetched: false);
         foreach (var range in missing) _missing.Writer.TryWrite((file, range));
         if (missing.Count == 0) _complete.Writer.TryWrite(file);
     }
@@ -103,7 +105,7 @@ internal sealed class ModelDownload(
     {
         await foreach (var (file, range) in _missing.Reader.ReadAllAsync(cancellation))
         {
-            checkCanContinue();
+            attempt.CheckCanContinue();
             using (var target = File.OpenHandle(
                 GetPath(file), FileMode.Open, FileAccess.Write, FileShare.ReadWrite, FileOptions.Asynchronous))
             {
@@ -136,18 +138,18 @@ internal sealed class ModelDownload(
             if (count <= 0 || log.Contains(file, range)) continue;
             await RandomAccess.WriteAsync(
                 target, bytes.Slice((int)(missing.First - offset), count), missing.First, cancellation);
-            progress.Add(count, isFetched: true);
+            Job.Progress.Add(count, isFetched: true);
             var written = Interlocked.Add(ref _written, count);
             if (count < missing.Length)
             {
-                partialRanges[(file, range)] = missing.First + count - range * RangeBytes;
+                Job.PartialRanges[(file, range)] = missing.First + count - range * RangeBytes;
                 continue;
             }
             await Task.Run(() => RandomAccess.FlushToDisk(target), cancellation);
             log.Add(file, range);
-            partialRanges.Remove((file, range), out _);
+            Job.PartialRanges.Remove((file, range), out _);
             reservation.ReportWritten(written);
-            checkCanContinue();
+            attempt.CheckCanContinue();
         }
     }
 
@@ -157,7 +159,7 @@ internal sealed class ModelDownload(
         for (var verified = 0; verified < model.Files.Length;)
         {
             var file = await _complete.Reader.ReadAsync(cancellation);
-            if (await check.VerifyAsync(model.Files[file], GetPath(file), cancellation) is not { } fault)
+            if (await verifier.VerifyAsync(model.Files[file], GetPath(file), cancellation) is not { } fault)
             {
                 verified++;
                 continue;
@@ -169,11 +171,11 @@ internal sealed class ModelDownload(
                     CommandExitCode.VerificationFailed, "wrong-bytes",
                     $"the data that the server sent for '{model.Files[file].Path}' does not match its listed " +
                     $"hash: {fault}");
-            progress.Add(-model.Files[file].Bytes, isFetched: false);
+            Job.Progress.Add(-model.Files[file].Bytes, isFetched: false);
             StartFile(file);
         }
         _missing.Writer.Complete();
     }
 
-    private string GetPath(int file) => Path.Combine(folder.Files, model.Files[file].Path);
+    private string GetPath(int file) => Path.Combine(attempt.Folder.Files, model.Files[file].Path);
 }

@@ -1,14 +1,18 @@
 using System.Text.Json.Serialization;
 using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Node.Import.Add;
 using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Import.Downloads;
 
-/// <summary>The persisted state of a download job. Never includes an access token or a password.</summary>
+/// <summary>
+/// The persisted state of a download job. Never includes an access token or a password. The JSON names are the file
+/// format of released versions.
+/// </summary>
 /// <param name="Number">The number that users refer to it by, starting at 1.</param>
 /// <param name="Model">ORG/MODEL.</param>
 /// <param name="Revision">The revision to catalogue; for a torrent, may be empty to derive it from the content.</param>
-/// <param name="Hub">The server's URL, or for a torrent a magnet link containing only one hash.</param>
+/// <param name="Source">The server's URL, or for a torrent a magnet link containing only one hash.</param>
 /// <param name="Licence">SPDX identifier.</param>
 /// <param name="Copies">Target number of replicas; 0 uses the network's default.</param>
 /// <param name="Force">Whether to accept structurally broken weight files.</param>
@@ -16,8 +20,8 @@ namespace WeightSwarm.Node.Import.Downloads;
 /// <param name="Bytes">Total size of the files.</param>
 /// <param name="StartedMs">Start time in Unix milliseconds.</param>
 internal sealed record StoredDownloadJob(
-    int Number, string Model, string Revision, string Hub, string Licence, int Copies, bool Force, Guid Donation,
-    long Bytes, long StartedMs)
+    int Number, string Model, string Revision, [property: JsonPropertyName("Hub")] string Source, string Licence,
+    int Copies, bool Force, Guid Donation, long Bytes, long StartedMs)
 {
     /// <summary>End time in Unix milliseconds; 0 while the job is running.</summary>
     public long EndedMs { get; init; }
@@ -41,10 +45,26 @@ internal sealed record StoredDownloadJob(
     public StoredHuggingFaceLookup? Lookup { get; init; }
 
     [JsonIgnore]
-    public bool IsTorrent => MagnetLink.IsMagnetLink(Hub);
+    public bool IsTorrent => MagnetLink.IsMagnetLink(Source);
 
     // Identifies the download: the revision, or for a torrent the hash at the end of its link.
-    private string Key => IsTorrent ? Hub[(Hub.LastIndexOf(':') + 1)..] : Revision;
+    private string Key => IsTorrent ? Source[(Source.LastIndexOf(':') + 1)..] : Revision;
+
+    /// <summary>Creates a job that has no number, donated folder or start time yet.</summary>
+    public static StoredDownloadJob Create(AddOptions options, HuggingFaceConnection access, long bytes) =>
+        new StoredDownloadJob(
+            0, options.Name, options.Revision, access.Hub, options.Licence, options.Copies, options.Force, Guid.Empty,
+            bytes, 0).WithAccess(access);
+
+    public AddOptions GetOptions() => new()
+    {
+        Name = Model,
+        Revision = Lookup?.Revision ?? Revision,
+        Licence = Licence,
+        Copies = Copies,
+        Force = Force,
+        Exclude = Lookup?.Exclude ?? [],
+    };
 
     public ModelName ParseName() => ModelName.Parse(Model, out var fault)
         ?? throw new CommandException(CommandExitCode.Failure, "bad-job", fault);
@@ -61,13 +81,9 @@ internal sealed record StoredDownloadJob(
     /// <summary>Returns a copy with the given download server and proxy, but without their credentials.</summary>
     public StoredDownloadJob WithAccess(HuggingFaceConnection access) => this with
     {
-        Hub = access.Hub,
+        Source = access.Hub,
         Proxy = access.Proxy == ProxyEnvironmentVariables.None ? null : access.Proxy.WithoutCredentials(),
     };
-
-    /// <summary>Returns the job's server and proxy. Their token and password were not saved.</summary>
-    public HuggingFaceConnection RestoreAccess() =>
-        new(Hub, Token: "", Proxy ?? ProxyEnvironmentVariables.None) { IsRestored = true };
 }
 
 /// <summary>The saved arguments of an <c>add</c> whose metadata lookup is delayed by the server's rate limit.</summary>
@@ -78,6 +94,9 @@ internal sealed record StoredHuggingFaceLookup(string Model, string Revision, IR
 {
     /// <summary>Patterns of files to leave out; null in a job that an older version saved.</summary>
     public IReadOnlyList<string>? Exclude { get; init; }
+
+    public static StoredHuggingFaceLookup Create(HuggingFaceAddRequest request) =>
+        new(request.Model, request.Options.Revision, [.. request.Files]) { Exclude = [.. request.Options.Exclude] };
 
     public bool IsSame(StoredHuggingFaceLookup? other) =>
         other is not null && Model == other.Model && Revision == other.Revision && Files.SequenceEqual(other.Files)

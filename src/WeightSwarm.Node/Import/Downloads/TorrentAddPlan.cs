@@ -1,21 +1,14 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Import.Add;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Node.Import.Downloads;
 
-/// <summary>A request to download and add a third-party torrent.</summary>
-/// <param name="Name">ORG/MODEL.</param>
-/// <param name="Licence">Any common spelling; empty to use the model card in the torrent.</param>
-/// <param name="Revision">Empty to derive it from the content.</param>
-/// <param name="Copies">Target number of replicas; 0 uses the network's default.</param>
-/// <param name="Force">Whether to accept structurally broken weight files.</param>
-/// <param name="Magnet">A magnet link; if empty, see <paramref name="Metainfo"/>.</param>
-/// <param name="Metainfo">The content of the .torrent file.</param>
-internal sealed record TorrentAddRequest(
-    string Name, string Licence, string Revision, int Copies, bool Force, string Magnet, byte[] Metainfo);
+/// <summary>A request to add a third-party torrent from a magnet link or, if that is empty, a .torrent.</summary>
+internal sealed record TorrentAddRequest(string Magnet, byte[] Metainfo, AddOptions Options);
 
 /// <summary>
 /// A torrent's .torrent file, tracker URLs and known peers (ADDRESS:PORT), saved so that its download can resume.
@@ -40,17 +33,23 @@ internal sealed record TorrentAddPlan(
     /// </summary>
     public CatalogueEntry? Preserved { get; init; }
 
+    public DownloadPlan ToDownload(AddOptions options)
+    {
+        var access = new HuggingFaceConnection(Magnet, Token: "", ProxyEnvironmentVariables.None);
+        var job = StoredDownloadJob.Create(options with { Name = Name.ToString(), Licence = Licence }, access, Bytes);
+        return new DownloadPlan(job, access, Files: [], folder => folder.PrepareTorrent(Source));
+    }
+
     /// <summary>Validates the request before any peer is contacted.</summary>
     public static void Validate(TorrentAddRequest request, string torrentName)
     {
-        if (request.Name.Length == 0)
+        if (request.Options.Name.Length == 0)
             throw CommandException.Usage(
                 "no-name",
                 "a torrent does not give the model's full " +
                 $"name{(torrentName.Length > 0 ? $", only '{torrentName}'" : "")}: " +
                 "add it with --name ORG/MODEL");
-        AddModelPlan.Validate(
-            new AddModelRequest("/", request.Name, request.Licence, request.Revision, request.Copies));
+        request.Options.Validate();
     }
 
     /// <summary>
@@ -65,15 +64,15 @@ internal sealed record TorrentAddPlan(
         var torrent = ThirdPartyTorrent.Parse(metainfo, out var reason)
             ?? throw CommandException.Usage("bad-torrent", $"this torrent cannot be downloaded: {reason}");
         Validate(request, torrent.Name);
-        var licence = AddModelPlan.ParseLicence(request.Licence);
+        var licence = request.Options.ParseLicence();
         if (licence.Length == 0 && !torrent.Files.Any(file => ModelCardReader.IsCard(file.Path)))
-            throw CatalogueMatcher.CreateNoLicenceError(request.Name, "");
+            throw CatalogueService.CreateNoLicenceError(request.Options.Name, "");
         var allowedTrackers = torrent.Trackers.Concat(trackers).Distinct(StringComparer.Ordinal)
             .Where(url => !options.IsLoopbackOnly || IsLoopback(url));
         var list = new SavedTorrentDownload(
             metainfo, [.. allowedTrackers], [.. FilterAllowed(peers, options).Select(peer => peer.ToString())]);
         return new TorrentAddPlan(
-            ModelName.Parse(request.Name, out _)!, licence, CreateMagnetLink(metainfo), list, torrent.Files);
+            request.Options.ParseName()!, licence, CreateMagnetLink(metainfo), list, torrent.Files);
     }
 
     /// <summary>Returns the peers that this daemon may connect to.</summary>

@@ -11,39 +11,16 @@ namespace WeightSwarm.Node.Import.Downloads;
 internal sealed class TorrentDownloader(
     ITorrentEngineFactory engines, BandwidthLimiter bandwidth, DaemonOptions options, Clock clock) : IDownloadSource
 {
-    private static readonly TimeSpan _pollInterval = TimeSpan.FromMilliseconds(500),
-        _timeout = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan _pollInterval = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>
-    /// Reads a magnet link or .torrent and determines what adding it would download, without fetching the files.
-    /// </summary>
-    /// <exception cref="CommandException">The torrent is invalid, or no peer sent its metadata.</exception>
-    internal async Task<TorrentAddPlan> PlanAsync(TorrentAddRequest request, CancellationToken cancellation)
-    {
-        if (request.Magnet.Length == 0) return TorrentAddPlan.Create(request, request.Metainfo, [], [], options);
-        var link = MagnetLink.Parse(request.Magnet) ?? throw CommandException.Usage(
-            "bad-magnet",
-            $"'{request.Magnet}' does not identify a torrent: a magnet link needs xt=urn:btih:… or xt=urn:btmh:…");
-        TorrentAddPlan.Validate(request, torrentName: "");
-        if (options.IsLoopbackOnly) link = link with { Trackers = [.. link.Trackers.Where(TorrentAddPlan.IsLoopback)] };
-        var peers = TorrentAddPlan.FilterAllowed(link.Peers, options).ToList();
-        var found = await MagnetMetadataFetcher.FindAsync(
-            CreateEngineOptions(), link.ToString(), peers, _timeout, cancellation)
-            ?? throw new CommandException(
-                CommandExitCode.Incomplete, "no-peer",
-                $"no peer sent the metadata of {link.Hashes[0]} within {_timeout.TotalMinutes:0} minutes: try again " +
-                "later, or give the .torrent file");
-        return TorrentAddPlan.Create(request, found, link.Trackers, peers, options);
-    }
-
-    public bool NeedsToken(DownloadJob job, ModelDownloadFolder folder) => false;
+    public bool CanDownload(StoredDownloadJob job) => job.IsTorrent;
 
     public async Task<AddModelRequest> DownloadAsync(DownloadAttempt attempt, CancellationToken cancellation)
     {
         var (job, folder) = (attempt.Job, attempt.Folder);
         var torrent = folder.ReadTorrent() ?? throw attempt.CreateFolderGoneError();
         var missingBytes = Math.Max(0, job.Stored.Bytes - folder.GetAllocatedBytes());
-        var reservation = await attempt.ReserveAsync(missingBytes);
+        var reservation = await attempt.ReserveAsync(missingBytes, cancellation);
         try
         {
             await FetchAsync(torrent, folder.Files, job.Progress, OnPoll, cancellation);
@@ -79,7 +56,7 @@ internal sealed class TorrentDownloader(
         SavedTorrentDownload torrent, string folder, DownloadJobProgress progress, Action onPoll,
         CancellationToken cancellation)
     {
-        await using var engine = await Task.Run(() => engines.Create(CreateEngineOptions()), cancellation);
+        await using var engine = await Task.Run(() => engines.Create(CreateEngineOptions(options)), cancellation);
         using var membership = await bandwidth.JoinAsync(engine, cancellation);
         var poller = new TorrentPoller(engine, clock, CreateError);
         var key = await engine.AddAsync(
@@ -104,14 +81,15 @@ internal sealed class TorrentDownloader(
     /// Creates the engine options. In loopback mode no traffic leaves the machine, whatever addresses a tracker
     /// returns.
     /// </summary>
-    private TorrentEngineOptions CreateEngineOptions() => TorrentEngineHost.CreateTemporaryOptions(options) with
-    {
-        // With more threads, libtorrent 2.0 may hash a piece before it is written. If the file's hashes arrive from
-        // another peer at that moment, as they can after a magnet link, it reports a valid hybrid torrent as
-        // inconsistent and stops.
-        DiskThreads = 1,
-        Settings = options.IsLoopbackOnly ? [$"outgoing_interfaces={options.BindAddress}"] : [],
-    };
+    public static TorrentEngineOptions CreateEngineOptions(DaemonOptions options) =>
+        TorrentEngineHost.CreateTemporaryOptions(options) with
+        {
+            // With more threads, libtorrent 2.0 may hash a piece before it is written. If the file's hashes arrive from
+            // another peer at that moment, as they can after a magnet link, it reports a valid hybrid torrent as
+            // inconsistent and stops.
+            DiskThreads = 1,
+            Settings = options.IsLoopbackOnly ? [$"outgoing_interfaces={options.BindAddress}"] : [],
+        };
 
     private static IOException CreateError(TorrentFileError error) => new(
         error.File.Length > 0 ? $"'{error.File}' cannot be written: {error.Message}"

@@ -26,12 +26,9 @@ internal sealed class InviteBuilder(
     public async Task<InviteWithNotes> CreateAsync(CancellationToken cancellation)
     {
         await ResolveAnnouncedHostAsync(cancellation);
-        var (announced, interfaces) =
-            (endpoints.GetAnnouncedGossipAddresses().ToList(), endpoints.GetInterfaceGossipAddresses().ToList());
-        var (invite, observed) = await swarm.QueryNetworkAsync(
-            core => (new NetworkInvite(core.Network, Select(core, announced, interfaces)), core.PublicIPv4),
-            cancellation);
-        return new InviteWithNotes(invite, endpoints.AnnouncedName, GetWarning(invite, observed));
+        var snapshot = await swarm.RequireSnapshotAsync(cancellation);
+        var invite = new NetworkInvite(snapshot.Network, Select(snapshot));
+        return new InviteWithNotes(invite, endpoints.AnnouncedName, GetWarning(invite, snapshot.PublicIPv4));
     }
 
     /// <summary>
@@ -51,16 +48,17 @@ internal sealed class InviteBuilder(
         ];
     }
 
-    private static ImmutableArray<IPEndPoint> Select(
-        SwarmCore core, List<IPEndPoint> announced, List<IPEndPoint> interfaces)
+    private ImmutableArray<IPEndPoint> Select(SwarmSnapshot snapshot)
     {
+        var announced = endpoints.GetAnnouncedGossipAddresses().ToList();
+        var interfaces = endpoints.GetInterfaceGossipAddresses().ToList();
         // A member's private address is of no use elsewhere if it also has a public one, which its record lists first.
-        var members = core.Nodes.Keys.Where(node => node != core.Self)
-            .OrderBy(node => core.GetAbsentSinceMs(node) is not null)
-            .SelectMany(node => PeerAddressReader.GetGossipAddresses(core.Status, node).Take(1)).ToList();
+        var members = snapshot.Nodes.Keys.Where(node => node != snapshot.Self)
+            .OrderBy(node => snapshot.View?.Nodes.GetValueOrDefault(node)?.AbsentSinceMs is not null)
+            .SelectMany(node => PeerAddressReader.GetGossipAddresses(snapshot, node).Take(1)).ToList();
         // Leave out an address at which peers have failed to connect, unless there is no other.
-        var working = interfaces.Where(a => !core.IsBehindNat || !a.Address.Equals(core.PublicIPv4));
-        var selected = Combine([.. announced, .. PeerAddressReader.GetGossipAddresses(core.Status, core.Self)
+        var working = interfaces.Where(a => !snapshot.IsBehindNat || !a.Address.Equals(snapshot.PublicIPv4));
+        var selected = Combine([.. announced, .. PeerAddressReader.GetGossipAddresses(snapshot, snapshot.Self)
             .Where(a => announced.Count == 0 && IsPublic(a)), .. working], members);
         return selected.IsEmpty ? Combine(interfaces, []) : selected;
     }

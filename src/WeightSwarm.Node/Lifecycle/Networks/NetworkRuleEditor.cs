@@ -19,8 +19,7 @@ internal sealed class NetworkRuleEditor(
         Func<ReplicationPolicy, ReplicationPolicy> change, CancellationToken cancellation)
     {
         using var membership = await network.LockAsync(cancellation);
-        var before = await swarm.QueryNetworkAsync(
-            core => core.Charter?.Policy ?? throw NetworkMembershipService.NoCharter(), cancellation);
+        var before = swarm.RequireCharter().Policy;
         using var founder = keys.LoadFounder();
         var after = change(before);
         if (after != before)
@@ -38,19 +37,17 @@ internal sealed class NetworkRuleEditor(
     {
         using var membership = await network.LockAsync(cancellation);
         var model = await swarm.QueryNetworkAsync(find, cancellation);
-        var name = model.Entry.Model;
-        using var key = await keys.FindForModelAsync(name, cancellation)
-            ?? throw CatalogueService.CreateNoCuratorError(name);
-        var entry = key.Curator is null
-            ? model.Entry : await swarm.QueryNetworkAsync(core => GetOwnEntry(core, model), cancellation);
+        using var key = keys.RequireForModel(model.Entry.Model);
+        var entry = key.Curator is null ? model.Entry : await GetOwnEntryAsync(key.Author.Id, model, cancellation);
         if (entry.Copies != copies) await catalogue.WriteAsync(key, entry with { Copies = copies }, cancellation);
         return model;
     }
 
-    private static CatalogueEntry GetOwnEntry(SwarmCore core, ModelReplicationSnapshot model)
+    private async Task<CatalogueEntry> GetOwnEntryAsync(
+        NodeId author, ModelReplicationSnapshot model, CancellationToken cancellation)
     {
-        var own = core.GetEntries(model.Entry.ModelId).FirstOrDefault(e => e.Author == core.Self && e.Entry.Active);
-        if (own is not null && !model.IsFounderEntry) return own.Entry;
+        var entries = await swarm.GetEntriesByAuthorAsync(model.Entry.ModelId, cancellation);
+        if (entries.TryGetValue(author, out var own) && !model.IsFounderEntry) return own;
         throw new CommandException(
             CommandExitCode.Refused, "not-yours",
             model.IsFounderEntry

@@ -12,32 +12,28 @@ namespace WeightSwarm.Node.Lifecycle.Recovery;
 /// </summary>
 internal sealed partial class RecoveryMetadataImportLoop(
     RecoveryMetadataImporter importer, RecoveryMetadataWriter writer, DonationLedger ledger, ReplicaTable table,
-    NodeStore store, Clock clock, ILogger<RecoveryMetadataImportLoop> log)
-    : BackgroundLoop
+    NodeStore store, Clock clock, ILogger<RecoveryMetadataImportLoop> log) : PeriodicLoop(clock)
 {
     private const long RetryMs = 600_000;
 
-    private static readonly TimeSpan _interval = TimeSpan.FromSeconds(2);
-
     // Monotonic time of the next import, for each available donated folder.
     private readonly Dictionary<Guid, long> _dueMs = [];
+    private int _failures;
 
-    protected override async Task ExecuteAsync(CancellationToken stopping)
+    protected override long IntervalMs => 2000;
+
+    protected override Task RunOnceAsync(CancellationToken stopping)
     {
-        var failures = 0;
-        while (true)
-        {
-            if (store.Content.Metainfos.Failures is var now && now != failures) _dueMs.Clear();
-            failures = now;
-            var present = ledger.GetStatus().Where(s => s.State != DonatedFolderState.Away).Select(s => s.Donation)
-                .ToList();
-            foreach (var gone in _dueMs.Keys.Except(present.Select(d => d.Id)).ToList()) _dueMs.Remove(gone);
-            foreach (var donation in present)
-                if (_dueMs.GetValueOrDefault(donation.Id, long.MinValue) <= clock.Now.MonotonicMs)
-                    _dueMs[donation.Id] =
-                        TryImport(donation, stopping) ? long.MaxValue : clock.Now.MonotonicMs + RetryMs;
-            await clock.WaitForPollAsync(_interval, stopping);
-        }
+        if (store.Content.Metainfos.Failures is var now && now != _failures) _dueMs.Clear();
+        _failures = now;
+        var present = ledger.GetStatus().Where(s => s.State != DonatedFolderState.Away).Select(s => s.Donation)
+            .ToList();
+        foreach (var gone in _dueMs.Keys.Except(present.Select(d => d.Id)).ToList()) _dueMs.Remove(gone);
+        foreach (var donation in present)
+            if (_dueMs.GetValueOrDefault(donation.Id, long.MinValue) <= Clock.Now.MonotonicMs)
+                _dueMs[donation.Id] =
+                    TryImport(donation, stopping) ? long.MaxValue : Clock.Now.MonotonicMs + RetryMs;
+        return Task.CompletedTask;
     }
 
     private bool TryImport(Donation donation, CancellationToken stopping)

@@ -1,11 +1,9 @@
-using WeightSwarm.Node.State.Diagnostics;
 using System.Collections.Concurrent;
-using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Swarm;
-using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Donations;
@@ -20,7 +18,7 @@ namespace WeightSwarm.Node.Lifecycle.Recovery;
 /// </summary>
 internal sealed class RecoveryMetadataUpdateLoop(
     RecoveryMetadataWriter writer, ReplicaTable table, DonationLedger ledger, NodeStore store, SwarmHandle swarm,
-    Clock clock) : BackgroundLoop, IModelFolderObserver, IDiagnosticSource
+    Clock clock) : PeriodicLoop(clock), IModelFolderObserver, IDiagnosticSource
 {
     // A pass looks at every model, so the interval grows with their number, up to one planning interval.
     private const long MinIntervalMs = 5000, IntervalMsPerModel = 30;
@@ -46,7 +44,7 @@ internal sealed class RecoveryMetadataUpdateLoop(
     public async Task OnCreatedAsync(
         ValidatedModelMetadata content, Guid donation, string saveFolder, CancellationToken stopping)
     {
-        var signed = await swarm.QueryAsync(core => FindSigned(core, content.Entry.ModelId), stopping);
+        var signed = (await FindSignedAsync([content.Entry.ModelId], stopping))[content.Entry.ModelId];
         // The next pass retries and reports a failure.
         await RunLockedAsync(donation, () => writer.Write(content, donation, saveFolder, signed), stopping);
     }
@@ -67,56 +65,43 @@ internal sealed class RecoveryMetadataUpdateLoop(
             ? $"To fix this, {DonatedFolderStructure.SuggestAccess(folder, path)}"
             : $"Check `sudo dmesg`{ContainerEnvironment.OnHost} for disk errors");
 
-    protected override async Task ExecuteAsync(CancellationToken stopping)
+    protected override long IntervalMs =>
+        Math.Min(swarm.Timings.PlanMs, Math.Max(MinIntervalMs, table.Models.Count * IntervalMsPerModel));
+
+    // An entry may have been signed since the last pass, and this daemon may never start again.
+    protected override async Task FinishAsync()
     {
-        try
-        {
-            while (true)
-            {
-                var timings = await UpdateAsync(stopping);
-                var intervalMs = Math.Max(MinIntervalMs, table.Models.Count * IntervalMsPerModel);
-                await Task.Delay(TimeSpan.FromMilliseconds(Math.Min(timings.PlanMs, intervalMs)), clock.Time, stopping);
-            }
-        }
-        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
-        {
-            // An entry may have been signed since the last pass, and this daemon may never start again.
-            using var timeout = new CancellationTokenSource(_finalPassTimeout, clock.Time);
-            await Task.Run(() => UpdateAsync(timeout.Token), timeout.Token).WaitAsync(timeout.Token);
-        }
+        using var timeout = new CancellationTokenSource(_finalPassTimeout, Clock.Time);
+        await Task.Run(() => RunOnceAsync(timeout.Token), timeout.Token).WaitAsync(timeout.Token);
     }
 
-    private async Task<TimingProfile> UpdateAsync(CancellationToken cancellation)
+    protected override async Task RunOnceAsync(CancellationToken stopping)
     {
         var models = table.Models.Values.Where(replica => !replica.InPlace).ToList();
-        var (timings, signed) = await swarm.QueryAsync(
-            core => (core?.Charter?.Policy.Timings ?? TimingProfile.Real,
-                models.ToDictionary(replica => replica, replica => FindSigned(core, replica.Entry.ModelId))),
-            cancellation);
+        var signed = await FindSignedAsync([.. models.Select(replica => replica.Entry.ModelId)], stopping);
         var folders = models.SelectMany(replica => replica.Folders, (replica, folder) => (replica, folder)).ToList();
         foreach (var gone in _attempts.Keys.Except(folders)) _attempts.TryRemove(gone, out _);
         foreach (var status in ledger.GetStatus().Where(status => status.IsWritable))
         {
             var missingBytes = 0L;
             foreach (var (replica, folder) in folders.Where(each => each.folder.Donation == status.Donation.Id))
-                missingBytes += (await UpdateAsync(replica, folder, signed[replica], status, timings, cancellation))
+                missingBytes += (await UpdateAsync(replica, folder, signed[replica.Entry.ModelId], status, stopping))
                     .MissingBytes;
             ledger.SetMetadataBacklog(status.Donation.Id, missingBytes);
         }
-        return timings;
     }
 
     private async Task<MetadataWriteResult> UpdateAsync(
         LocalReplica replica, ReplicaFolder folder, SignedCatalogueEntry? signed, DonatedFolderStatus status,
-        TimingProfile timings, CancellationToken cancellation)
+        CancellationToken cancellation)
     {
-        var (content, donation, nowMs) = (replica.Content, status.Donation.Id, clock.Now.MonotonicMs);
+        var (content, donation, nowMs) = (replica.Content, status.Donation.Id, Clock.Now.MonotonicMs);
         var last = _attempts.GetValueOrDefault((replica, folder));
         var hadProof = last is { Inputs.HasProof: true } && last.Inputs.Content == content;
         var hasProof = hadProof || content.Entry.ProofHash is { } proof && store.Content.GetSize(proof) is not null;
         var inputs = new RecoveryMetadataVersion(
-            content, signed, hasProof, nowMs / (timings.TrashMs / ChecksPerTrashPeriod));
-        if (last is not null && last.Inputs == inputs && !ShouldRetry(last, status, timings, nowMs))
+            content, signed, hasProof, nowMs / (swarm.Timings.TrashMs / ChecksPerTrashPeriod));
+        if (last is not null && last.Inputs == inputs && !ShouldRetry(last, status, nowMs))
             return last.Outcome;
         var outcome = await RunLockedAsync(
             donation,
@@ -126,9 +111,8 @@ internal sealed class RecoveryMetadataUpdateLoop(
         return outcome;
     }
 
-    private static bool ShouldRetry(
-        MetadataWriteAttempt last, DonatedFolderStatus status, TimingProfile timings, long nowMs) =>
-        last.Outcome.Error is not null ? nowMs - last.AtMs >= PlansPerRetry * timings.PlanMs
+    private bool ShouldRetry(MetadataWriteAttempt last, DonatedFolderStatus status, long nowMs) =>
+        last.Outcome.Error is not null ? nowMs - last.AtMs >= PlansPerRetry * swarm.Timings.PlanMs
             : last.Outcome.MissingBytes > 0 && last.Outcome.MissingBytes <= status.MetadataAvailableBytes;
 
     private async Task<MetadataWriteResult> RunLockedAsync(
@@ -151,6 +135,10 @@ internal sealed class RecoveryMetadataUpdateLoop(
             gate.Release();
         }
     }
+
+    private Task<Dictionary<Hash256, SignedCatalogueEntry?>> FindSignedAsync(
+        HashSet<Hash256> models, CancellationToken cancellation) =>
+        swarm.QueryAsync(core => models.ToDictionary(model => model, model => FindSigned(core, model)), cancellation);
 
     private static SignedCatalogueEntry? FindSigned(SwarmCore? core, Hash256 model) =>
         core?.Charter is { } charter && core.FindEntryRecord(model) is { } record

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Hosting;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Node.Import.Add.Hashing;
 using WeightSwarm.Node.Import.Downloads;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
@@ -15,7 +16,7 @@ namespace WeightSwarm.Node.Lifecycle.Upgrades;
 /// <c>network offer</c>.
 /// </summary>
 internal sealed partial class CatalogueEntryRebuilder(
-    NodeStore store, StateFolder state, SwarmHandle swarm, ReplicaWorkQueue replica, ILoggerFactory logs,
+    NodeStore store, DownloadJobStore jobStore, SwarmHandle swarm, ReplicaWorkQueue replica,
     ILogger<CatalogueEntryRebuilder> log) : IHostedService
 {
     public async Task StartAsync(CancellationToken cancellationToken)
@@ -23,15 +24,15 @@ internal sealed partial class CatalogueEntryRebuilder(
         var missing = store.Models.ListIds().Where(model => store.Entries.Get(model) is null).ToHashSet();
         if (missing.Count == 0) return;
         var policy = swarm.Charter?.Policy;
-        var jobs = new DownloadJobStore(state, logs.CreateLogger<DownloadJobStore>()).List();
-        var manifests = ReadContent().Select(content => Manifest.Parse(content.Bytes).Manifest).OfType<Manifest>()
+        var jobs = jobStore.List();
+        var manifests = ReadContent().Select(bytes => Manifest.Parse(bytes).Manifest).OfType<Manifest>()
             .ToLookup(manifest => manifest.Bytes);
-        foreach (var (hash, bytes) in ReadContent())
+        foreach (var bytes in ReadContent())
         {
             if (Metainfo.Parse(bytes).Metainfo is not { } metainfo
                 || manifests[metainfo.Bytes].FirstOrDefault(m => m.FindMismatch(metainfo) is null) is not { } manifest
                 || !missing.Remove(metainfo.InfoHashV2)) continue;
-            var entry = CreateEntry(metainfo, hash, bytes.Length, manifest, policy ?? ReplicationPolicy.Default, jobs);
+            var entry = CreateEntry(metainfo, bytes, manifest, policy ?? ReplicationPolicy.Default, jobs);
             // Without the charter's slice size the stored slice numbers mean nothing, so the files are verified again.
             if (policy is null)
                 foreach (var local in store.Models.ListFolders(entry.ModelId))
@@ -44,38 +45,19 @@ internal sealed partial class CatalogueEntryRebuilder(
 
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    private IEnumerable<(Hash256 Hash, byte[] Bytes)> ReadContent()
-    {
-        foreach (var hash in store.Content.List())
-            if (store.Content.Read(hash).Bytes is { } bytes)
-                yield return (hash, bytes);
-    }
+    private IEnumerable<byte[]> ReadContent() =>
+        store.Content.List().Select(hash => store.Content.Read(hash).Bytes).OfType<byte[]>();
 
     private static CatalogueEntry CreateEntry(
-        Metainfo metainfo, Hash256 metainfoHash, long metainfoBytes, Manifest manifest, ReplicationPolicy policy,
+        Metainfo metainfo, byte[] metainfoBytes, Manifest manifest, ReplicationPolicy policy,
         IReadOnlyList<StoredDownloadJob> jobs)
     {
         // A torrent is named either ORG--MODEL or after its commit. Only a download job knows a commit's model.
         var job = jobs.LastOrDefault(job => job.Revision == metainfo.Name);
         var name = ModelName.Parse(job?.Model ?? metainfo.Name.Replace("--", "/", StringComparison.Ordinal), out _);
-        var layout = SliceLayout.Compute(metainfo, policy.SliceBytes);
-        return new CatalogueEntry
-        {
-            ModelId = metainfo.InfoHashV2,
-            Model = name?.ToString() ?? $"recovered/{metainfo.InfoHashV2.ToString()[..12]}",
-            Revision = ModelName.IsCommit(metainfo.Name) ? metainfo.Name : manifest.Hash.ToString()[..16],
-            Licence = job?.Licence ?? "LicenseRef-unknown",
-            InfoHashV1 = metainfo.InfoHashV1,
-            ManifestHash = manifest.Hash,
-            MetainfoHash = metainfoHash,
-            MetainfoBytes = metainfoBytes,
-            PieceLength = metainfo.PieceLength,
-            Pieces = metainfo.Pieces,
-            PiecesPerSlice = layout.PiecesPerSlice,
-            SliceLeaves = layout.SliceLeaves,
-            Bytes = metainfo.Bytes,
-            Files = metainfo.Files.Length,
-        };
+        return new HashedModel(metainfoBytes, metainfo, manifest, Files: []).CreateEntry(
+            name?.ToString() ?? $"recovered/{metainfo.InfoHashV2.ToString()[..12]}",
+            ModelName.IsCommit(metainfo.Name) ? metainfo.Name : "", job?.Licence ?? "LicenseRef-unknown", policy);
     }
 
     [LoggerMessage(2820, LogLevel.Warning,

@@ -3,13 +3,6 @@ using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
-/// <summary>Checks one aspect of the node and reports its current problems.</summary>
-internal interface IDiagnosticSource
-{
-    /// <summary>Returns all current problems. May block on a slow disk.</summary>
-    Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation);
-}
-
 /// <summary>
 /// Collects this node's current problems. A problem exists only while its source reports it; only its start time is
 /// remembered. Thread-safe.

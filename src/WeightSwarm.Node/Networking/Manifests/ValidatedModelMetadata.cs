@@ -2,6 +2,7 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Networking.Manifests;
 
@@ -14,9 +15,14 @@ internal sealed record ValidatedModelMetadata(CatalogueEntry Entry, Manifest Man
 }
 
 /// <summary>Gets a catalogue entry's manifest and .torrent, locally or from peers, and cross-checks them.</summary>
-internal sealed class ModelMetadataProvider(PeerMetadataFetcher fetcher)
+internal sealed class ModelMetadataProvider(PeerMetadataFetcher fetcher, SwarmHandle swarm)
 {
     private const long MaxManifestBytes = 64L << 20;
+
+    /// <summary>Gets a model's metadata from this node or its online holders; null and the reason on failure.</summary>
+    public async Task<(ValidatedModelMetadata? Content, string Problem)> GetAsync(
+        CatalogueEntry entry, CancellationToken cancellation) =>
+        await GetAsync(entry, await swarm.GetHoldersAsync(entry.ModelId, cancellation), cancellation);
 
     /// <summary>Returns a model's validated manifest and .torrent, or null and the reason for the failure.</summary>
     public async Task<(ValidatedModelMetadata? Content, string Problem)> GetAsync(

@@ -4,18 +4,16 @@ using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Diagnostics;
 
 namespace WeightSwarm.Node.Networking.Origins;
-
-/// <summary>A warning to the owner about a model's download URL. The text is a sentence with no full stop.</summary>
-internal sealed record WebSeedWarning(string Origin, string Text);
 
 /// <summary>
 /// Tracks the health of download origins (the URLs that models came from). Also issues the secret tokens with which
 /// torrent engines reach them through <see cref="WebSeedProxyServer"/>. An origin is not contacted until an engine
 /// requests data. Thread-safe.
 /// </summary>
-internal sealed class WebSeedRegistry : IDisposable
+internal sealed class WebSeedRegistry : IDiagnosticSource, IDisposable
 {
     private const int TokenBytes = 16;
 
@@ -47,12 +45,10 @@ internal sealed class WebSeedRegistry : IDisposable
     /// <summary>The network's timing profile; defaults to the normal, real-time profile.</summary>
     public TimingProfile Timings { get => _timings; set => _timings = value; }
 
-    /// <summary>Warnings for the node's owner about model URLs that are currently failing.</summary>
-    public IReadOnlyList<WebSeedWarning> Warnings =>
-    [
-        .. _models.Values.Select(GetWarning).OfType<WebSeedWarning>().Distinct()
-            .OrderBy(warning => warning.Text, StringComparer.Ordinal),
-    ];
+    /// <summary>Reports the model URLs that are currently failing.</summary>
+    public Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation) =>
+        Task.FromResult<IEnumerable<Diagnostic>>(
+            _models.Values.Select(Diagnose).OfType<Diagnostic>().OrderBy(one => one.Text, StringComparer.Ordinal));
 
     /// <summary>
     /// Whether downloads from any server or model URL are backing off after a failure. If so, the result of
@@ -136,9 +132,12 @@ internal sealed class WebSeedRegistry : IDisposable
         foreach (var server in _servers.Values.Concat(_proxied.Values)) server.Dispose();
     }
 
-    /// <summary>Returns a warning if a model's download origin is faulty; null if it is only slow or busy.</summary>
-    private WebSeedWarning? GetWarning(ModelWebSeedState model) => DescribeBackoff(model.Health) is { } backoff
-        ? new WebSeedWarning(model.Origin.ToString(), $"{model.Name}: its origin {model.Origin} is {backoff}") : null;
+    /// <summary>Returns a problem if a model's download origin is faulty; null if it is only slow or busy.</summary>
+    private Diagnostic? Diagnose(ModelWebSeedState model) => DescribeBackoff(model.Health) is { } backoff
+        ? new Diagnostic(
+            DiagnosticKinds.OriginUnusable, $"{model.Origin}", $"{model.Name}: its origin {model.Origin} is {backoff}",
+            "No action is needed: the model is downloaded from other sources")
+        : null;
 
     private string? DescribeBackoff(WebSeedCircuitBreaker? health) =>
         health?.GetRemainingBackoffMs(_clock.Now.MonotonicMs) is > 0 and var remainingMs

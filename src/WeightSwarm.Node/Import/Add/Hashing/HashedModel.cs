@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Content.Formats;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Torrents;
@@ -25,6 +26,29 @@ internal sealed record HashedModel(
 
     /// <summary>SHA-1 of every piece.</summary>
     internal ReadOnlyMemory<byte> PiecesV1 { get; init; }
+
+    /// <summary>Creates the model's catalogue entry. An empty revision is derived from the content.</summary>
+    public CatalogueEntry CreateEntry(string name, string revision, string licence, ReplicationPolicy policy)
+    {
+        var layout = SliceLayout.Compute(Metainfo, policy.SliceBytes);
+        return new CatalogueEntry
+        {
+            ModelId = Metainfo.InfoHashV2,
+            Model = name,
+            Revision = revision.Length > 0 ? revision : Manifest.Hash.ToString()[..16],
+            InfoHashV1 = Metainfo.InfoHashV1,
+            ManifestHash = Manifest.Hash,
+            MetainfoHash = Hash256.Compute(MetainfoBytes.Span),
+            MetainfoBytes = MetainfoBytes.Length,
+            PieceLength = Metainfo.PieceLength,
+            Pieces = Metainfo.Pieces,
+            PiecesPerSlice = layout.PiecesPerSlice,
+            Bytes = Bytes,
+            Files = Metainfo.Files.Length,
+            Licence = licence,
+            SliceLeaves = layout.SliceLeaves,
+        };
+    }
 
     /// <summary>Rebuilds the torrent under another name without reading the files.</summary>
     internal HashedModel WithTorrentName(string torrentName)

@@ -32,7 +32,6 @@ internal sealed class ModelHashPipeline
     private readonly bool _diskReadsAhead;
     private readonly FileHashJournal? _journal;
     private readonly IProgress<FileHashProgress>? _progress;
-    private readonly CancellationToken _cancellation;
     private readonly Queue<FileHashState> _unopened;
     private readonly Queue<FileHashState> _idle = new();
     private readonly Queue<PieceBuffer> _pieces = new();
@@ -46,10 +45,9 @@ internal sealed class ModelHashPipeline
 
     public ModelHashPipeline(
         ImmutableArray<ScannedFile> files, long pieceLength, bool padded, int workers, FileHashJournal? journal,
-        IProgress<FileHashProgress>? progress, CancellationToken cancellation)
+        IProgress<FileHashProgress>? progress)
     {
         (_pieceLength, _workers, _journal, _progress) = (pieceLength, workers, journal, progress);
-        _cancellation = cancellation;
         _totalBytes = files.Sum(file => file.Bytes);
         _maxBuffers = (int)Math.Min(workers * BufferBytesPerWorker / pieceLength, 3 * (workers - 1) + 1);
         // Read-ahead is only a hint, so checking the first file's volume is enough.
@@ -84,9 +82,9 @@ internal sealed class ModelHashPipeline
     public IEnumerable<CachedFileHashes> GetJournalEntries() => _files.Select(file => file.ToJournalEntry());
 
     /// <summary>Hashes all files. Returns null on success, otherwise the failure.</summary>
-    public async Task<ModelHashResult?> RunAsync()
+    public async Task<ModelHashResult?> RunAsync(CancellationToken cancellation)
     {
-        await using var stop = _cancellation.Register(Stop).ConfigureAwait(false);
+        await using var stop = cancellation.Register(Stop).ConfigureAwait(false);
         try
         {
             await Task.WhenAll(Enumerable.Range(0, _workers).Select(_ => StartWorker())).ConfigureAwait(false);
@@ -97,7 +95,7 @@ internal sealed class ModelHashPipeline
             while (_free.TryPop(out var piece)) ArrayPool<byte>.Shared.Return(piece.Memory);
             _journal?.Flush();
         }
-        _cancellation.ThrowIfCancellationRequested();
+        cancellation.ThrowIfCancellationRequested();
         return _fault;
     }
 

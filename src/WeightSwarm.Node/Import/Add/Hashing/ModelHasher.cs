@@ -45,9 +45,8 @@ internal sealed class ModelHasher
         var journal = ingest is null
             ? null
             : new FileHashJournal(ingest, new ImportHashCacheKey(torrentName, length, scan.Files.Length > 1));
-        var pipeline = new ModelHashPipeline(
-            scan.Files, length, scan.Files.Length > 1, _workers, journal, progress, cancellation);
-        if (await pipeline.RunAsync().ConfigureAwait(false) is { } fault) return fault;
+        var pipeline = new ModelHashPipeline(scan.Files, length, scan.Files.Length > 1, _workers, journal, progress);
+        if (await pipeline.RunAsync(cancellation).ConfigureAwait(false) is { } fault) return fault;
         return Assemble(scan.Files, torrentName, length, pipeline);
     }
 
@@ -62,8 +61,9 @@ internal sealed class ModelHasher
     {
         if (journal.Find(file) is { } known) return known.Sha256;
         var pipeline = new ModelHashPipeline(
-            [file], key.PieceLength, key.Padded, _workers, journal: null, progress: null, cancellation);
-        if (await pipeline.RunAsync().ConfigureAwait(false) is { } fault) throw new IOException(fault.Reason);
+            [file], key.PieceLength, key.Padded, _workers, journal: null, progress: null);
+        if (await pipeline.RunAsync(cancellation).ConfigureAwait(false) is { } fault)
+            throw new IOException(fault.Reason);
         var entry = pipeline.GetJournalEntries().Single();
         journal.Record(entry);
         return entry.Sha256;

@@ -66,7 +66,7 @@ public sealed class RecordedChecksumsTests : IDisposable
 
     private static async Task<string> VerifyAsync(string path, string name = "")
     {
-        var plan = AddModelPlan.Create(new AddModelRequest(path, name, "", "", 0), default);
+        var plan = AddModelPlan.Create(new AddModelRequest(path, new() { Name = name }), default);
         var model = (await new ModelHasher().HashAsync(plan.Scan, "m")).Model!;
         return string.Concat(
             model.Mismatches.Select(m => $"{m.Path} {(m.Checksum.IsAdvisory ? "edited" : "damaged")}"));

@@ -55,7 +55,7 @@ public sealed class IncompleteModelFileCheckTests : IDisposable
     }
 
     private static AddModelPlan Plan(string path, bool force) =>
-        AddModelPlan.Create(new AddModelRequest(path, "org/other", "MIT", "", 0, force), default);
+        AddModelPlan.Create(new(path, new() { Name = "org/other", Licence = "MIT", Force = force }), default);
 
     private static void AssertRejected(string path, bool force) =>
         Assert.Equal("donated-files", Assert.Throws<CommandException>(() => Plan(path, force)).Code);

@@ -45,7 +45,7 @@ public class HuggingFaceAddPlanTests
         string[] paths = [".env", ".gitattributes", "README.md", "a/m-Q4.gguf", "a/m-Q8.gguf", .. more];
         ImmutableArray<HuggingFaceFile> all = [.. paths.Select(path => new HuggingFaceFile(path, 10, "", ""))];
         return HuggingFaceAddPlan.Create(
-            new HuggingFaceAddRequest("org/m", "", "", "", files, "", 0, false, ""),
+            new HuggingFaceAddRequest("org/m", new()) { Files = files },
             new HuggingFaceModelReference(HuggingFaceServerUrl.Public, "org/m", ""),
             new HuggingFaceModel("org/m", Commit, ["mit"], "", false, all));
     }

@@ -83,6 +83,6 @@ public sealed class PastedModelNameTests
         HuggingFaceModelReference.Parse(text, "", Mirror, new DaemonOptions { StateFolder = "/nowhere" }, 6892);
 
     private static HuggingFaceAddPlan CreatePlan(string text, string pattern) => HuggingFaceAddPlan.Create(
-        new HuggingFaceAddRequest(text, "", "", "", pattern.Length > 0 ? [pattern] : [], "", 0, false, ""), Parse(text),
+        new HuggingFaceAddRequest(text, new()) { Files = pattern.Length > 0 ? [pattern] : [] }, Parse(text),
         _model);
 }

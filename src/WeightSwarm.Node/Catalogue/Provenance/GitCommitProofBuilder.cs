@@ -1,0 +1,60 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Provenance;
+using WeightSwarm.Node.State.Store;
+
+namespace WeightSwarm.Node.Catalogue.Provenance;
+
+/// <summary>Gets a Git commit and the trees that lead to the given files.</summary>
+/// <exception cref="GitException">They are unavailable.</exception>
+internal delegate Task<GitCommitProof> CommitProofSource(
+    string commit, IReadOnlyList<string> paths, CancellationToken cancellation);
+
+/// <summary>Builds commit proofs: the Git objects that tie a model's files to the commit in its revision.</summary>
+internal sealed class GitCommitProofBuilder(ContentAddressedStore store)
+{
+    /// <summary>
+    /// Checks that every local file of a model matches its Git commit and, if so, stores the objects that prove it.
+    /// Returns the proof's hash, or null, and a note for the user, which is empty if the revision is not a commit.
+    /// <paramref name="getPath"/> returns the path of a complete local file, or null. <paramref name="isHashed"/> means
+    /// that the files have just been verified against the manifest's SHA-256.
+    /// </summary>
+    public async Task<(Hash256? Hash, string Note)> BuildAsync(
+        string revision, Manifest manifest, CommitProofSource source, Func<ManifestFile, string?> getPath,
+        bool isHashed, CancellationToken cancellation)
+    {
+        if (GitCommitProofVerifier.GetCommitId(revision) is not { } commit) return (null, "");
+        try
+        {
+            var proof = await source(commit, [.. manifest.Files.Select(file => file.Path)], cancellation);
+            return await Task.Run(
+                () => VerifyAndStore(proof, revision, manifest, getPath, isHashed, cancellation), cancellation);
+        }
+        catch (Exception e) when (e is GitException or IOException or UnauthorizedAccessException)
+        {
+            return None(e.Message);
+        }
+    }
+
+    /// <summary>Creates the result for a proof that could not be built, although no mismatch was found.</summary>
+    public static (Hash256? Hash, string Note) None(string reason) => (null, $"saved no Git commit proof: {reason}");
+
+    private (Hash256? Hash, string Note) VerifyAndStore(
+        GitCommitProof proof, string revision, Manifest manifest, Func<ManifestFile, string?> getPath, bool isHashed,
+        CancellationToken cancellation)
+    {
+        var bytes = proof.ToBytes();
+        if (bytes.Length > GitCommitProof.MaxBytes)
+            return None($"the commit's Git objects are too large ({bytes.Length} bytes)");
+        var (found, problem) = CommitProofProvider.Check(bytes, revision, manifest);
+        if (found is null) return Mismatch(problem);
+        var compared = GitCommitFileVerifier.Run(found.Chain, getPath, isHashed, cancellation);
+        if (compared.Fault.Length > 0) return Mismatch(compared.Fault);
+        var needed = isHashed ? manifest.Files.Length : found.Chain.Files.Count(file => !file.IsPointer);
+        return compared.Files == needed
+            ? (store.Put(bytes), $"saved a proof that all files match Git commit {found.Chain.Id}")
+            : None($"{needed - compared.Files} of the model's files are missing or incomplete on this node");
+    }
+
+    // Warn, because the files do not match their stated commit. That is more serious than a busy server.
+    private static (Hash256? Hash, string Note) Mismatch(string reason) => (null, $"warning: {None(reason).Note}");
+}

@@ -1,0 +1,49 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Diagnostics;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+
+namespace WeightSwarm.Node.Export.Restore;
+
+/// <summary>Finds this node's own data for a restore.</summary>
+internal sealed class LocalRestoreSource(NodeStore store, DonationLedger ledger, ReplicaTable table)
+{
+    private const int MaxListedFiles = 5;
+
+    /// <summary>Returns a reader of the folders whose disks respond within <paramref name="timeout"/>.</summary>
+    public async Task<LocalPieceReader> OpenAsync(
+        ValidatedModelMetadata content, bool isCatalogued, TimeSpan timeout, CancellationToken cancellation)
+    {
+        try
+        {
+            var folders = await Task.Run(() => LocalPieceReader.FindFolders(content, store, ledger), cancellation)
+                .WaitAsync(timeout, cancellation);
+            // If no peer can supply a piece, even unrecorded data is worth reading.
+            var replica = isCatalogued ? table.Models.GetValueOrDefault(content.Entry.ModelId) : null;
+            return new LocalPieceReader(content, folders, replica, timeout);
+        }
+        catch (TimeoutException)
+        {
+            // A disk hangs, and the ledger has not noticed yet.
+            return new LocalPieceReader(content, [], null, timeout);
+        }
+    }
+
+    public CommandException CreateLocalOnlyError(CatalogueEntry entry, IReadOnlyList<MetainfoFileEntry> files)
+    {
+        var names = SentenceFormatter.JoinFirst([.. files.Select(file => file.Path)], MaxListedFiles);
+        var away = store.Models.ListFolders(entry.ModelId).Select(m => m.Donation).OfType<Guid>()
+            .Select(ledger.GetStatus)
+            .FirstOrDefault(status => status?.State == DonatedFolderState.Away);
+        return new CommandException(
+            CommandExitCode.Incomplete, "incomplete",
+            $"{entry.Model} is not in the catalogue, so only this node's files are used, and these are incomplete, " +
+            $"damaged or unreadable: {names}. " + (away is not null
+                ? $"The donated folder {away.Donation.Path} is unavailable: reconnect its disk and try again"
+                : "Restore the other files with --files, or combine the disks of several holders with --from"));
+    }
+}

@@ -1,0 +1,51 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Platform.Runtime;
+
+namespace WeightSwarm.Node.Import.Add;
+
+/// <summary>The options of <c>add</c> that do not depend on where the model comes from.</summary>
+internal sealed record AddOptions
+{
+    /// <summary>ORG/MODEL; empty to take it from the folder or the server.</summary>
+    public string Name { get; init; } = "";
+
+    /// <summary>
+    /// Any common spelling; empty to use the model card's. Without either, the files must match a catalogued model.
+    /// </summary>
+    public string Licence { get; init; } = "";
+
+    /// <summary>On a server, a branch, tag or commit. Empty to detect it, or to derive it from the content.</summary>
+    public string Revision { get; init; } = "";
+
+    /// <summary>Target number of replicas; 0 uses the network's default.</summary>
+    public int Copies { get; init; }
+
+    /// <summary>Whether to accept structurally broken weight files.</summary>
+    public bool Force { get; init; }
+
+    /// <summary>Patterns of files to leave out.</summary>
+    public IReadOnlyCollection<string> Exclude { get; init; } = [];
+
+    /// <exception cref="CommandException">The name, licence or revision is invalid.</exception>
+    public void Validate()
+    {
+        _ = ParseName();
+        _ = ParseLicence();
+        if (Revision.Length > 0 && ModelName.ValidateRevision(Revision) is { } fault)
+            throw CommandException.Usage("bad-revision", fault);
+    }
+
+    /// <summary>Returns null if no name was given.</summary>
+    /// <exception cref="CommandException">The name is invalid.</exception>
+    public ModelName? ParseName() => Name.Length == 0
+        ? null : ModelName.Parse(Name, out var fault) ?? throw CommandException.Usage("bad-name", fault);
+
+    /// <summary>Returns the SPDX identifier; empty if no licence was given.</summary>
+    /// <exception cref="CommandException">The licence is unknown.</exception>
+    public string ParseLicence()
+    {
+        if (Licence.Length == 0) return "";
+        var parsed = LicenceNameParser.Parse(Licence);
+        return parsed.Licence ?? throw CommandException.Usage("unknown-licence", parsed.Reason);
+    }
+}

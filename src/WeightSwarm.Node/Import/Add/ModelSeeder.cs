@@ -1,0 +1,48 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Import.Add.Hashing;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+
+namespace WeightSwarm.Node.Import.Add;
+
+/// <summary>Stores a hashed model's metadata, and hands its files to the replica loop for seeding.</summary>
+internal sealed class ModelSeeder(NodeStore store, ReplicaWorkQueue replicas, ModelMetadataProvider contents)
+{
+    /// <summary>Seeds the files as a replica of the catalogue entry that they match.</summary>
+    /// <exception cref="CommandException">No reachable node has the entry's .torrent.</exception>
+    public async Task SeedCopyAsync(
+        PendingModelAdd add, CatalogueEntry entry, HashedModel model, CancellationToken cancellation)
+    {
+        // Files hashed under another name or revision give the same .torrent apart from its name.
+        if (model.Metainfo.InfoHashV2 != entry.ModelId && ModelName.Parse(entry.Model, out _) is { } name)
+            model = model.WithTorrentName(name.GetTorrentName(entry.Revision));
+        StoreMetadata(model);
+        var (content, problem) = await contents.GetAsync(entry, cancellation);
+        if (content is null) throw new CommandException(CommandExitCode.Incomplete, "no-metainfo", problem);
+        await HoldAsync(add, content, model);
+        store.ImportHashes.Delete(add.TorrentName);
+    }
+
+    /// <summary>Seeds a new model before announcing it, so that no node looks for data that is not there yet.</summary>
+    public async Task SeedNewAsync(PendingModelAdd add, CatalogueEntry entry, HashedModel model, Func<Task> announce)
+    {
+        StoreMetadata(model);
+        await HoldAsync(add, new ValidatedModelMetadata(entry, model.Manifest, model.Metainfo), model);
+        await announce();
+        await replicas.ReconcileAsync();
+        store.ImportHashes.Delete(add.TorrentName);
+    }
+
+    private Task HoldAsync(PendingModelAdd add, ValidatedModelMetadata content, HashedModel model) =>
+        add.Request.Donation is { } donation
+            ? replicas.IngestAsync(content, donation, add.Scan.Root)
+            : replicas.AdoptAsync(content, add.Scan.Root, [.. model.Files.Select(file => file.Fingerprint)]);
+
+    private void StoreMetadata(HashedModel model)
+    {
+        store.Content.Put(model.Manifest.ToBytes().Span);
+        store.Content.Put(model.MetainfoBytes.Span);
+    }
+}

@@ -1,0 +1,26 @@
+using System.Collections.Immutable;
+using WeightSwarm.Node.Import.Add;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Replicas.InPlace;
+
+namespace WeightSwarm.Node.Import.Adopt;
+
+/// <summary>Shares files through a folder of symbolic links, which gives each the path it has in its model.</summary>
+internal sealed class LinkFolderSharer(NodeStore store, StateFolder state)
+{
+    /// <summary>Passes the link folder to <paramref name="share"/>, and removes it unless it is then served.</summary>
+    public async Task<AddModelResult> RunAsync(
+        ImmutableSortedDictionary<string, string> files, Func<string, Task<AddModelResult>> share)
+    {
+        var folder = ModelSymlinkFolders.Create(state, files);
+        try
+        {
+            return await share(folder);
+        }
+        finally
+        {
+            if (!store.Models.List().Any(local => local.Key.Folder == folder))
+                ModelSymlinkFolders.Remove(state, folder);
+        }
+    }
+}

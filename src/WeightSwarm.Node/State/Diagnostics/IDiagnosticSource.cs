@@ -1,0 +1,8 @@
+namespace WeightSwarm.Node.State.Diagnostics;
+
+/// <summary>Checks one aspect of the node and reports its current problems.</summary>
+internal interface IDiagnosticSource
+{
+    /// <summary>Returns all current problems. May block on a slow disk.</summary>
+    Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation);
+}
