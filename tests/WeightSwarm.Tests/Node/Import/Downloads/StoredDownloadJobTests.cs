@@ -1,0 +1,45 @@
+using System.Text.Json;
+using WeightSwarm.Node.Import.Downloads;
+
+namespace WeightSwarm.Tests.Node.Import.Downloads;
+
+public sealed class StoredDownloadJobTests
+{
+    // The fields that every released version writes, with a placeholder for the source.
+    private const string Released = """
+        {"Number":3,"Model":"org/m","Revision":"v1","Hub":"SOURCE","Licence":"MIT","Copies":5,"Force":true,
+        "Donation":"6f9619ff-8b86-d011-b42d-00cf4fc964ff","Bytes":1000,"StartedMs":17,"EndedMs":0,"Problem":"",
+        "Code":"","Exit":0
+        """;
+
+    [Theory]
+    [InlineData("https://hub.example", "org--m@v1")]
+    [InlineData("magnet:?xt=urn:btih:0123", "org--m@0123")]
+    public void JobOfAReleasedVersion_KeepsItsSourceFolderOptionsAndFormat(string source, string folder)
+    {
+        var fields = Released.Replace("SOURCE", source, StringComparison.Ordinal).ReplaceLineEndings("");
+        using var job = DownloadJob.Restore(Parse(fields + "}"));
+
+        var options = job.Stored.GetOptions();
+        Assert.Equal(
+            ("org/m", "v1", "MIT", 5, true),
+            (options.Name, options.Revision, options.Licence, options.Copies, options.Force));
+        Assert.Equal(source, job.Access.Hub);
+        Assert.Equal(folder, Path.GetFileName(job.Stored.GetDownloadFolder("/donation").Path));
+        Assert.Equal(
+            fields + ""","Proxy":null,"Lookup":null}""",
+            JsonSerializer.Serialize(job.Stored, DownloadJobJsonContext.Default.StoredDownloadJob));
+    }
+
+    [Fact]
+    public void LookupWithoutExclusions_ResumesWithTheRevisionAsTyped()
+    {
+        var options = Parse(Released + ""","Lookup":{"Model":"org/m@v1","Revision":"","Files":[]}}""").GetOptions();
+
+        Assert.Empty(options.Revision);
+        Assert.Empty(options.Exclude);
+    }
+
+    private static StoredDownloadJob Parse(string json) =>
+        JsonSerializer.Deserialize(json, DownloadJobJsonContext.Default.StoredDownloadJob)!;
+}
