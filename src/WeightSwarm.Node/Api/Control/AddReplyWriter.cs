@@ -15,7 +15,7 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Reports the preview, progress and result of <c>add</c> and <c>adopt</c> to a control client.</summary>
-internal sealed class AddReplyWriter(SwarmHandle swarm, DownloadJobManager jobs, Clock clock)
+internal sealed class AddReplyWriter(SwarmHandle swarm, ModelLookup lookup, DownloadJobManager jobs, Clock clock)
 {
     private static readonly TimeSpan _pollInterval = TimeSpan.FromMilliseconds(200);
 
@@ -83,13 +83,13 @@ internal sealed class AddReplyWriter(SwarmHandle swarm, DownloadJobManager jobs,
     {
         var entry = result.Entry;
         var related = (result.Inspection?.WeightMetadata ?? entry.WeightMetadata)?.Related;
-        var (model, snapshot, proposals) = await swarm.QueryNetworkAsync(
-            core => (ModelReplyMapper.Map(core, entry), core.Snapshot, core.Proposals), cancellation);
+        var snapshot = await swarm.RequireSnapshotAsync(cancellation);
+        var proposals = await swarm.ListProposalsAsync(cancellation);
         var isHolder = !isPreserved || snapshot.Held.GetValueOrDefault(entry.ModelId)?.Count == entry.Slices;
         var dependencies = new ModelDependencyMapper(snapshot.View, proposals, jobs.Fetching, clock.Now, related);
         var reply = new AddResult
         {
-            Model = model,
+            Model = (await lookup.MapAsync([entry], cancellation))[0],
             Existing = result.Existing,
             Preserved = isPreserved,
             Held = isPreserved ? isHolder : result.AlreadyHeld,

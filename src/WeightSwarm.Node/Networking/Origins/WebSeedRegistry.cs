@@ -45,10 +45,9 @@ internal sealed class WebSeedRegistry : IDiagnosticSource, IDisposable
     /// <summary>The network's timing profile; defaults to the normal, real-time profile.</summary>
     public TimingProfile Timings { get => _timings; set => _timings = value; }
 
-    /// <summary>Reports the model URLs that are currently failing.</summary>
-    public Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation) =>
-        Task.FromResult<IEnumerable<Diagnostic>>(
-            _models.Values.Select(Diagnose).OfType<Diagnostic>().OrderBy(one => one.Text, StringComparer.Ordinal));
+    /// <summary>The model URLs that are currently failing.</summary>
+    public IEnumerable<Diagnostic> Warnings =>
+        _models.Values.Select(Diagnose).OfType<Diagnostic>().OrderBy(one => one.Text, StringComparer.Ordinal);
 
     /// <summary>
     /// Whether downloads from any server or model URL are backing off after a failure. If so, the result of
@@ -125,6 +124,8 @@ internal sealed class WebSeedRegistry : IDiagnosticSource, IDisposable
 
     /// <summary>Returns the model that a web seed token was issued for; null for an unknown token.</summary>
     internal ModelWebSeedState? FindByToken(string token) => _modelsByToken.GetValueOrDefault(token);
+
+    public Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation) => Task.FromResult(Warnings);
 
     public void Dispose()
     {
