@@ -1,12 +1,10 @@
 using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Core.Swarm.Migration;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Lifecycle.Networks;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Platform.Runtime;
-using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.V1;
@@ -15,8 +13,8 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>network offer</c>, which submits local models to the network's catalogue.</summary>
 internal sealed class CatalogueSubmissionHandler(
-    NetworkMembershipService network, CatalogueSubmissionQueue queue, ReplicaWorkQueue replica,
-    SwarmHandle swarm, NodeStore store, ReplicaTable table, Clock clock) : IControlHandler
+    NetworkMembershipService network, CatalogueSubmissionQueue queue, ReplicaWorkQueue replicas,
+    SwarmHandle swarm, OfferReporter reporter, Clock clock) : IControlHandler
 {
     public IEnumerable<Rpc> Rpcs => [new("OfferModels", OfferAsync)];
 
@@ -28,8 +26,8 @@ internal sealed class CatalogueSubmissionHandler(
     public async Task<OffersReply> OfferAsync(OfferSelection selection, CancellationToken cancellation)
     {
         using var membership = await network.LockAsync(cancellation);
-        var models = CatalogueSubmissionSelector.Load(store, table);
-        var offers = LoadOffers();
+        var models = reporter.LoadCandidates();
+        var offers = reporter.LoadOffers();
         var named = CatalogueSubmissionSelector.SelectNamed(models, selection);
         // A refused model is offered again only if it is named explicitly.
         var others = CatalogueSubmissionSelector.SelectAll(models, selection)
@@ -38,25 +36,10 @@ internal sealed class CatalogueSubmissionHandler(
         if (added.Count > 0)
         {
             await queue.AddAsync(added, cancellation);
-            await replica.ReconcileAsync();
-            offers = LoadOffers();
+            await replicas.ReconcileAsync();
         }
-        var (selected, isFounder) = (added.Select(offer => offer.Entry.ModelId).ToHashSet(), network.IsFounder);
-        // HasReconciled depends on the core's time, which does not advance while the core is idle.
-        swarm.Post(new CoreInput.Tick());
-        return await swarm.QueryNetworkAsync(core => new OffersReply
-        {
-            CaughtUp = core.Charter is not null && (core.HasReconciled || isFounder),
-            Models =
-            {
-                models.Where(m => selected.Contains(m.Entry.ModelId) || !m.IsUnshared && IsUnlisted(core, m.Entry))
-                    .Select(model => Describe(core, model, offers.GetValueOrDefault(model.Entry.ModelId))),
-            },
-        }, cancellation);
+        return await reporter.DescribeAsync(models, [.. added.Select(offer => offer.Entry.ModelId)], cancellation);
     }
-
-    private Dictionary<Hash256, PendingCatalogueSubmission> LoadOffers() =>
-        store.Offers.List().ToDictionary(offer => offer.Entry.ModelId);
 
     private List<PendingCatalogueSubmission> CreateOffers(
         SwarmCore core, IReadOnlyList<CatalogueEntry> named, IEnumerable<CatalogueEntry> others)
@@ -70,29 +53,8 @@ internal sealed class CatalogueSubmissionHandler(
         return
         [
             .. CatalogueSubmissionPlan.CreateOverriding(core, named, nowMs),
-            .. others.Where(entry => IsUnlisted(core, entry))
+            .. others.Where(entry => core.FindEntryRecord(entry.ModelId) is null)
                 .Select(entry => new PendingCatalogueSubmission(entry, nowMs)),
         ];
     }
-
-    private static bool IsUnlisted(SwarmCore core, CatalogueEntry entry) => core.FindEntryRecord(entry.ModelId) is null;
-
-    private static OfferInfo Describe(
-        SwarmCore core, CatalogueSubmissionCandidate model, PendingCatalogueSubmission? offer) => new()
-        {
-            Name = model.Entry.Model,
-            Revision = model.Entry.Revision,
-            InfoHashV2 = model.Entry.ModelId.ToString(),
-            Bytes = (ulong)model.Entry.Bytes,
-            Slices = (uint)model.Entry.Slices,
-            SlicesHeld = (uint)model.Slices,
-            State = core.View?.Find(model.Entry.ModelId) is not null ? "catalogued"
-            : offer is null ? "not-offered" : offer.RejectionReason is null ? "offered" : "refused",
-            Restriction = model.Restriction switch
-            {
-                CatalogueSubmissionRestriction.Private => "private",
-                CatalogueSubmissionRestriction.Withdrawn => "withdrawn",
-                _ => "",
-            },
-        };
 }

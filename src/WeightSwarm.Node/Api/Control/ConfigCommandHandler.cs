@@ -45,7 +45,7 @@ internal sealed class ConfigCommandHandler(
     private void AddDonationState(SettingsReply reply, IReadOnlyList<SettingValue> section)
     {
         var path = DonatedFolderConfigApplier.GetPath(section);
-        var size = section.First(value => value.Setting == SettingTable.DonationSize);
+        var size = DonatedFolderConfigApplier.GetSize(section);
         var shown = reply.Settings.First(info => info.Item == size.Item + 1 && info.Name == size.Setting.Name);
         shown.Problem = donations.GetProblem(path);
         if (donations.GetCommandOverride(path) is not { } bytes || bytes == (long)size.Values[0]) return;

@@ -86,7 +86,7 @@ internal sealed partial class DonatedFolderConfigApplier(
         return applied?.Id == known.Id && applied.Bytes == known.QuotaBytes ? null : known.QuotaBytes;
     }
 
-    private static SettingValue GetSize(IEnumerable<SettingValue> section) =>
+    public static SettingValue GetSize(IEnumerable<SettingValue> section) =>
         section.First(value => value.Setting == SettingTable.DonationSize);
 
     private long? GetEnvironmentSize(string path) => settings.Latest.GetItems(SettingTable.DonationSize.Section)

@@ -12,8 +12,8 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>donate</c>.</summary>
 internal sealed class DonatedSpaceHandler(
-    SwarmHandle swarm, DonationReporter reporter, DonationLedger ledger,
-    NodeStore store, ReplicaWorkQueue replica, OrphanedDonatedFolderImporter takeOver, ReplicaStatePoller poller)
+    SwarmHandle swarm, DonationReporter reporter, DonationLedger ledger, NodeStore store,
+    ReplicaWorkQueue replicas, OrphanedDonatedFolderImporter importer, ReplicaStatePoller poller)
     : IControlHandler
 {
     private const ulong MaxDeadlineS = 10L * 365 * 86_400;
@@ -34,7 +34,7 @@ internal sealed class DonatedSpaceHandler(
                 "requires a size above 0 and cannot be used with --deadline, which is for taking space back");
 
         List<string> warnings = [];
-        var result = request.TakeOver ? await takeOver.RunAsync(bytes, request.Path, warnings, cancellation)
+        var result = request.TakeOver ? await importer.RunAsync(bytes, request.Path, warnings, cancellation)
             : await ChangeAsync(bytes, request.Path, ComputeDeadline(store, request.DeadlineS)).WaitAsync(cancellation);
         if (result.Accepted)
         {
@@ -60,7 +60,7 @@ internal sealed class DonatedSpaceHandler(
     /// Changes a donated folder's size. Runs on the replica work queue, so that nothing uses the folder's database rows
     /// while they are moved or deleted. Earlier requests to shrink a folder are processed first.
     /// </summary>
-    private Task<DonateResult> ChangeAsync(long bytes, string path, long? deadlineMs) => replica.InvokeAsync(
+    private Task<DonateResult> ChangeAsync(long bytes, string path, long? deadlineMs) => replicas.InvokeAsync(
         async stopping =>
         {
             await poller.ReconcileAsync(stopping);

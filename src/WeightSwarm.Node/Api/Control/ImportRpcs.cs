@@ -5,18 +5,18 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Binds <c>add</c>, <c>adopt</c> and <c>jobs</c>. Local files are read with the caller's rights.</summary>
-internal sealed class ImportRpcs(AddHandler adding, AdoptLocalModelsHandler adopting, ModelDownloadHandler downloads)
+internal sealed class ImportRpcs(AddHandler adds, AdoptLocalModelsHandler adoptions, ModelDownloadHandler downloads)
     : IControlHandler
 {
     public IEnumerable<Rpc> Rpcs =>
     [
         new("Add", (AddRequest request, IServerStreamWriter<AddEvent> events, ServerCallContext call) =>
-            adding.AddAsync(request, GetCaller(call), events, call.CancellationToken)),
+            adds.AddAsync(request, GetCaller(call), events, call.CancellationToken)),
         new("Preview", (AddRequest request, ServerCallContext call) =>
-            adding.PreviewAsync(request, GetCaller(call), call.CancellationToken)),
+            adds.PreviewAsync(request, GetCaller(call), call.CancellationToken)),
         new("Adopt", (AdoptRequest request, IServerStreamWriter<AddEvent> events, ServerCallContext call) =>
-            adopting.AdoptAsync(request, GetCaller(call), events, call.CancellationToken)),
-        new("Survey", adopting.SurveyAsync),
+            adoptions.AdoptAsync(request, GetCaller(call), events, call.CancellationToken)),
+        new("Survey", adoptions.SurveyAsync),
         new("Jobs", downloads.List),
         new("CancelJob", downloads.CancelAsync),
     ];

@@ -17,7 +17,7 @@ namespace WeightSwarm.Node.Api.Control;
 /// which does not guess.
 /// </summary>
 internal sealed class ModelFileLookup(
-    SwarmHandle swarm, NodeStore store, ModelMetadataProvider contents, ServedModelLibrary library)
+    SwarmHandle swarm, NodeStore store, ModelMetadataProvider metadata, ServedModelLibrary library)
 {
     /// <summary>
     /// Returns the model's catalogue entry and the globs of the files to read (empty for all). Without
@@ -60,7 +60,7 @@ internal sealed class ModelFileLookup(
     /// <summary>Returns a model's manifest and torrent, from its holders if need be, or else why it cannot.</summary>
     public async Task<(ValidatedModelMetadata? Content, string Problem)> GetMetadataAsync(
         CatalogueEntry entry, CancellationToken cancellation) =>
-        await contents.GetAsync(entry, await swarm.GetHoldersAsync(entry.ModelId, cancellation), cancellation);
+        await metadata.GetAsync(entry, await swarm.GetHoldersAsync(entry.ModelId, cancellation), cancellation);
 
     public async Task<IEnumerable<ServedModelFile>> GetFilesAsync(
         ValidatedModelMetadata content, CancellationToken cancellation) => await library.GetFilesAsync(

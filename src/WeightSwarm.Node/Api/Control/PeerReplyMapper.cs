@@ -55,7 +55,7 @@ internal static class PeerReplyMapper
 
     private static string GetAddress(SwarmCore core, NodeId id, ConnectedPeerInfo? session)
     {
-        var addresses = PeerAddressReader.GetGossipAddresses(core?.Status, id);
+        var addresses = PeerAddressReader.GetGossipAddresses(core.Status, id);
         return session is { IsRelayed: false } ? session.Remote.ToString()
             : addresses.Count > 0 ? addresses[0].ToString() : "";
     }

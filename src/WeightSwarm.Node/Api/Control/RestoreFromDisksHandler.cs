@@ -21,24 +21,20 @@ public static class RestoreFromDisksHandler
     {
         if (!Path.IsPathRooted(request.Folder))
             throw CommandException.Usage("bad-path", $"the folder '{request.Folder}' is not an absolute path");
-        var globs = request.Files.Select(ParseGlob).ToImmutableArray();
+        var globs = request.Files.Select(RestoreHandler.ParseGlob).ToImmutableArray();
         var restorer = OfflineDiskRestorer.Open(request.Model, disks, report, warn, cancellation);
         var model = ModelReplyMapper.Map(null, restorer.Entry);
         using var rights = UnixUserImpersonation.Become(user);
         if (request.Verify)
         {
             var (verdicts, proof) = await restorer.VerifyAsync(request.Folder, globs, cancellation);
-            var result = RestoreHandler.MapVerdicts(request.Folder, verdicts, proof);
-            result.Model = model;
-            return (result, []);
+            return (new(RestoreHandler.MapVerdicts(request.Folder, verdicts, proof)) { Model = model }, []);
         }
         try
         {
             var (outcome, missing) = await restorer.RestoreAsync(request.Folder, globs, cancellation);
             if (outcome is null) return (new RestoreResult { Model = model, Folder = request.Folder }, missing);
-            var result = RestoreHandler.MapOutcome(request.Folder, outcome);
-            result.Model = model;
-            return (result, []);
+            return (new(RestoreHandler.MapOutcome(request.Folder, outcome)) { Model = model }, []);
         }
         catch (IOException e) when (DiskErrorClassifier.IsNoSpace(e))
         {
@@ -47,9 +43,4 @@ public static class RestoreFromDisksHandler
                 $"the volume of {request.Folder} is full; free some space and run the same command to resume");
         }
     }
-
-    private static FileGlob ParseGlob(string pattern) => pattern.Length is > 0 and <= ModelPath.MaxPathBytes
-        ? new FileGlob(pattern)
-        : throw CommandException.Usage(
-            "bad-glob", $"a glob must have 1 to {ModelPath.MaxPathBytes} characters, but one has {pattern.Length}");
 }

@@ -106,9 +106,7 @@ internal sealed class RestoreHandler(
         if (globs.Count > MaxGlobs)
             throw CommandException.Usage(
                 "too-many-globs", $"--files is given {globs.Count} times; the limit is {MaxGlobs}");
-        if (globs.FirstOrDefault(g => g.Length is 0 or > ModelPath.MaxPathBytes) is { } bad)
-            throw CommandException.Usage(
-                "bad-glob", $"a glob must have 1 to {ModelPath.MaxPathBytes} characters, but one has {bad.Length}");
+        foreach (var pattern in globs) _ = ParseGlob(pattern);
     }
 
     private static void CheckSandbox(string folder, bool isReadOnly)
@@ -194,4 +192,9 @@ internal sealed class RestoreHandler(
         BytesPerSecond = (ulong)p.BytesPerSecond,
         File = p.File,
     };
+
+    internal static FileGlob ParseGlob(string pattern) => pattern.Length is > 0 and <= ModelPath.MaxPathBytes
+        ? new FileGlob(pattern)
+        : throw CommandException.Usage(
+            "bad-glob", $"a glob must have 1 to {ModelPath.MaxPathBytes} characters, but one has {pattern.Length}");
 }

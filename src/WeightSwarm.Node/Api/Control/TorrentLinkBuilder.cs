@@ -8,7 +8,7 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Builds a model's magnet link and trackerless peer hints for standard BitTorrent clients.</summary>
-internal sealed class TorrentLinkBuilder(DaemonOptions options, SwarmHandle swarm, WebSeedRegistry origins)
+internal sealed class TorrentLinkBuilder(DaemonOptions options, SwarmHandle swarm, WebSeedRegistry webSeeds)
 {
     // One reachable peer is enough, and a link must stay short enough to share.
     private const int MaxPeers = 4, MaxDhtNodes = 16;
@@ -51,6 +51,6 @@ internal sealed class TorrentLinkBuilder(DaemonOptions options, SwarmHandle swar
 
     /// <summary>Returns the model's origin URL as a web seed; null if it has none that this daemon would use.</summary>
     private Uri? GetWebSeed(ValidatedModelMetadata content) =>
-        origins.IsUsable(content.Entry) && WebSeedUrl.Parse(content.Entry.Origin, out _) is { } origin
-            && origins.GetRejectionReason(origin) is null ? origin.GetWebSeedUrl(content.Metainfo.Name) : null;
+        webSeeds.IsUsable(content.Entry) && WebSeedUrl.Parse(content.Entry.Origin, out _) is { } origin
+            && webSeeds.GetRejectionReason(origin) is null ? origin.GetWebSeedUrl(content.Metainfo.Name) : null;
 }

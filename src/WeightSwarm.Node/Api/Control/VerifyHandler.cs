@@ -13,7 +13,7 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>Handles <c>verify</c>.</summary>
 internal sealed class VerifyHandler(
     ModelLookup lookup, Clock clock, OnDemandModelVerifier verifier, NodeStore store, ReplicaTable table,
-    ReplicaRescanRunner inspector) : IControlHandler
+    ReplicaRescanRunner rescans) : IControlHandler
 {
     public IEnumerable<Rpc> Rpcs => [new("Verify", VerifyAsync)];
 
@@ -24,7 +24,7 @@ internal sealed class VerifyHandler(
         var stream = new ThrottledProgressStream<VerifyEvent>(responseStream, clock.Time);
         var only = request.Model.Length == 0 ? (Hash256?)null
             : (await lookup.FindAsync(request.Model, cancellation)).ModelId;
-        await inspector.InspectAsync(only, cancellation);
+        await rescans.InspectAsync(only, cancellation);
         var models = await verifier.RunAsync(
             only, step => stream.Offer(new VerifyEvent { Progress = MapProgress(step) }), cancellation);
         var unreadable = table.Unavailable.Values.SelectMany(folders => folders)

@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Api.Dashboard;
 /// Handles the sign-in link from <c>weightswarm open</c>: exchanges the key in the URL for a cookie and removes the key
 /// from the address bar.
 /// </summary>
-internal sealed class DashboardSignInEndpoint(DashboardAuthenticator auth) : IHttpRouteProvider
+internal sealed class DashboardSignInEndpoint(DashboardAuthenticator authenticator) : IHttpRouteProvider
 {
     public void Map(WebApplication app) => app.Use((context, next) =>
         GetLinkKey(context.Request) is { } key ? SignInAsync(context, key) : next(context));
@@ -20,7 +20,7 @@ internal sealed class DashboardSignInEndpoint(DashboardAuthenticator auth) : IHt
 
     private Task SignInAsync(HttpContext context, string key)
     {
-        if (auth.SignIn(context, key) is not { } scope)
+        if (authenticator.SignIn(context, key) is not { } scope)
             return DashboardPageSender.SendAsync(
                 context, StatusCodes.Status403Forbidden, new DashboardPage("Link expired", Html.Of($"""
                 <section class="answer care"><h1>This link is no longer valid.</h1>

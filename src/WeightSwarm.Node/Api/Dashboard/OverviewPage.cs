@@ -105,14 +105,11 @@ internal sealed class OverviewPage(
     private static Html RenderContribution(StatusReply node, UploadTotal uploaded, DateTimeOffset now)
     {
         var since = DateTimeOffset.FromUnixTimeMilliseconds(uploaded.SinceMs).ToOffset(now.Offset);
-        return Html.Of($"""
-            <section class="card given" aria-labelledby="given">
-            <h2 id="given">Your contribution</h2>
+        return Html.Card("given", "Your contribution", "given", $"""
             <p class="figure">{ByteSize.Format((ulong)Math.Max(0, uploaded.Bytes))} <span>uploaded</span></p>
             <p>You hold {Plural.Format(node.ModelsHeld, "model")} for the network
             ({ByteSize.Format(node.BytesHeld)}).</p>
             <p class="small">Counted since {since.ToString("d MMMM yyyy", CultureInfo.InvariantCulture)}.</p>
-            </section>
             """);
     }
 }

@@ -8,7 +8,7 @@ namespace WeightSwarm.Node.Api.Dashboard;
 /// open</c>. Until then, they get only the sign-in page and the static assets.
 /// </summary>
 internal sealed partial class RemoteSignInEndpoint(
-    DashboardSessions sessions, DashboardAuthenticator links, SignInThrottle throttle, LanAddressClassifier network,
+    DashboardSessions sessions, DashboardAuthenticator authenticator, SignInThrottle throttle, LanAddressClassifier lan,
     ILogger<RemoteSignInEndpoint> log) : IRemoteSignIn, IDisposable
 {
     // Hashing must not take more than one processor from transfers.
@@ -60,8 +60,8 @@ internal sealed partial class RemoteSignInEndpoint(
     }
 
     // A key cannot be guessed, so it is not rate-limited, and lets the owner in while a stranger uses up the attempts.
-    private Task SignInWithLinkAsync(HttpContext context, PasswordHash password, string key) => links.TryUseLink(key)
-        ? StartSessionAsync(context, password)
+    private Task SignInWithLinkAsync(HttpContext context, PasswordHash password, string key) =>
+        authenticator.TryUseLink(key) ? StartSessionAsync(context, password)
         : SignInPage.SendFormAsync(
             context, StatusCodes.Status403Forbidden,
             "This link is no longer valid. A link works once, for ten minutes.");
@@ -121,7 +121,7 @@ internal sealed partial class RemoteSignInEndpoint(
     private static IPAddress GetClient(HttpContext context) =>
         LanAddressClassifier.Unmap(context.Connection.RemoteIpAddress!);
 
-    private IPAddress GetClientKey(HttpContext context) => network.GetClientKey(GetClient(context));
+    private IPAddress GetClientKey(HttpContext context) => lan.GetClientKey(GetClient(context));
 
     [LoggerMessage(2915, LogLevel.Information, "Dashboard sign-in from {Client}")]
     private partial void LogSignedIn(IPAddress client);

@@ -14,7 +14,7 @@ namespace WeightSwarm.Node.Api.Http;
 /// </summary>
 /// <remarks>Browsers send a cookie to every port of its host, including a port on which another local user listens. The
 /// cookie is therefore scoped to a random URL path prefix, under which the whole dashboard is also served.</remarks>
-internal sealed class DashboardAuthenticator(StateFolder state, HttpServerPorts port, Clock clock)
+internal sealed class DashboardAuthenticator(StateFolder state, HttpServerPorts ports, Clock clock)
 {
     /// <summary>Name of the query parameter that carries the one-time key in a sign-in link.</summary>
     public const string KeyName = "key";
@@ -32,10 +32,10 @@ internal sealed class DashboardAuthenticator(StateFolder state, HttpServerPorts 
     private readonly Lock _lock = new();
 
     // Browsers share cookies among a host's ports, and there may be several daemons.
-    private string CookieName => string.Create(CultureInfo.InvariantCulture, $"weightswarm-{port.Loopback}");
+    private string CookieName => string.Create(CultureInfo.InvariantCulture, $"weightswarm-{ports.Loopback}");
 
     public string CreateLink() => string.Create(CultureInfo.InvariantCulture,
-        $"http://127.0.0.1:{port.Loopback}/?{KeyName}={Sign($"link-{_run}", clock.Now.UnixMs + LinkMs)}");
+        $"http://127.0.0.1:{ports.Loopback}/?{KeyName}={Sign($"link-{_run}", clock.Now.UnixMs + LinkMs)}");
 
     /// <summary>Uses up the key of a sign-in link. Returns false if it is invalid, expired or already used.</summary>
     public bool TryUseLink(string key) => IsValid($"link-{_run}", key, LinkMs) && IsFirstUse(key);

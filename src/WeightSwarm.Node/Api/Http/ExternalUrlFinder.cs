@@ -10,7 +10,7 @@ namespace WeightSwarm.Node.Api.Http;
 /// trailing slash, and is empty if none is known to work.
 /// </summary>
 internal sealed class ExternalUrlFinder(
-    DaemonOptions options, LiveSettings settings, HttpServerPorts port, LanAddressClassifier network)
+    DaemonOptions options, LiveSettings settings, HttpServerPorts ports, LanAddressClassifier lan)
 {
     private Uri? ConfiguredUrl => settings.Latest.GetAll<Uri>(SettingTable.DashboardUrl).FirstOrDefault();
 
@@ -19,14 +19,15 @@ internal sealed class ExternalUrlFinder(
     /// <summary>Creates a reply with only the dashboard's addresses.</summary>
     public DashboardReply DescribeDashboard(UserLocation user) => new()
     {
-        Port = (uint)port.Loopback,
-        Listen = options.DashboardListen is { } listen ? $"{new IPEndPoint(listen.Address, port.Dashboard)}" : "",
+        Port = (uint)ports.Loopback,
+        Listen = options.DashboardListen is { } listen ? $"{new IPEndPoint(listen.Address, ports.Dashboard)}" : "",
         Url = FindDashboardUrl(user),
     };
 
     public string FindDashboardUrl(UserLocation user) =>
         options.DashboardListen is not { } listen ? ""
-        : ConfiguredUrl?.GetLeftPart(UriPartial.Authority) ?? FormatUrl(FindHost(listen.Address, user), port.Dashboard);
+        : ConfiguredUrl?.GetLeftPart(UriPartial.Authority)
+            ?? FormatUrl(FindHost(listen.Address, user), ports.Dashboard);
 
     /// <summary>Returns the URL at which this node serves models to the LAN.</summary>
     public string FindEndpointUrl(UserLocation user)
@@ -34,16 +35,16 @@ internal sealed class ExternalUrlFinder(
         if (options.LanPort is null) return "";
         // A public name may be a proxy's, and the LAN port rejects it.
         if (user.InContainer && ConfiguredUrl is { Scheme: "http", IdnHost: var host }
-            && LanHttpServer.IsLocalHostName(host, "")) return FormatUrl(host, port.Lan);
+            && LanHttpServer.IsLocalHostName(host, "")) return FormatUrl(host, ports.Lan);
         var bound = options.ListensOnAllAddresses ? options.BindAddress
             : options.ListenAddresses is [var first, ..] ? first : IPAddress.Loopback;
-        return FormatUrl(FindHost(bound, user), port.Lan);
+        return FormatUrl(FindHost(bound, user), ports.Lan);
     }
 
     private string? FindHost(IPAddress bound, UserLocation user)
     {
         var client = Parse(user.SshClient);
-        if (IPAddress.IsLoopback(bound) || client is not null && !network.Contains(client)) return null;
+        if (IPAddress.IsLoopback(bound) || client is not null && !lan.Contains(client)) return null;
         var onlyIPv4 = bound.Equals(IPAddress.Any);
         if (!onlyIPv4 && !bound.Equals(IPAddress.IPv6Any)) return $"{bound}";
         // A container's own address is unreachable from other machines, and it cannot see its host's.
@@ -51,7 +52,7 @@ internal sealed class ExternalUrlFinder(
         // Of several addresses, the one that the user has connected to is known to be reachable.
         return Parse(user.SshServer) is { IsIPv6LinkLocal: false } server && !IPAddress.IsLoopback(server)
             && (!onlyIPv4 || server.AddressFamily == AddressFamily.InterNetwork)
-            ? $"{server}" : network.FindOwnAddress(onlyIPv4)?.ToString();
+            ? $"{server}" : lan.FindOwnAddress(onlyIPv4)?.ToString();
     }
 
     private static IPAddress? Parse(string text) =>

@@ -14,7 +14,7 @@ namespace WeightSwarm.Node.Api.Http;
 /// the internet, public host names (to prevent DNS rebinding) and all requests for a private network's models.
 /// </summary>
 internal sealed partial class LanHttpServer(
-    DaemonOptions options, HuggingFaceApiEndpoint endpoint, SwarmHandle swarm, HttpServerPorts port,
+    DaemonOptions options, HuggingFaceApiEndpoint endpoint, SwarmHandle swarm, HttpServerPorts ports,
     ILogger<LanHttpServer> log) : KestrelHostedService("lan")
 {
     // Suffixes that no public name has (RFC 6762, RFC 8375 and common router defaults).
@@ -38,7 +38,7 @@ internal sealed partial class LanHttpServer(
 
     protected override void OnStarted()
     {
-        port.Lan = Port;
+        ports.Lan = Port;
         LogListening(Port);
     }
 

@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.Api.Http;
 /// reach it through a browser (DNS rebinding).
 /// </summary>
 internal sealed class LoopbackHttpServer(
-    DaemonOptions options, HttpServerPorts port, DashboardRoutes routes, HuggingFaceApiEndpoint endpoint)
+    DaemonOptions options, HttpServerPorts ports, DashboardRoutes routes, HuggingFaceApiEndpoint endpoint)
     : KestrelHostedService("http")
 {
     private static readonly string[] _loopbackNames = ["127.0.0.1", "localhost", "[::1]"];
@@ -40,7 +40,7 @@ internal sealed class LoopbackHttpServer(
             app.Use((context, next) => !IsProxied(context.Request) ? next(context) : DashboardRoutes.RejectAsync(
                 context, StatusCodes.Status403Forbidden,
                 "the local dashboard has no password, so it accepts no requests from a proxy: point the proxy at port "
-                + $"{port.Dashboard} (dashboard.listen)"));
+                + $"{ports.Dashboard} (dashboard.listen)"));
         app.Use((context, next) => _loopbackNames.Contains(context.Request.Host.Host) ? next(context)
             : DashboardRoutes.RejectAsync(
                 context, StatusCodes.Status421MisdirectedRequest,
@@ -49,7 +49,7 @@ internal sealed class LoopbackHttpServer(
         routes.Map(app);
     }
 
-    protected override void OnStarted() => port.Loopback = Port;
+    protected override void OnStarted() => ports.Loopback = Port;
 
     // By default nginx adds no header and rewrites Host, but uses HTTP/1.0, as otherwise only simple probes do.
     private static bool IsProxied(HttpRequest request) => _proxyHeaders.Any(request.Headers.ContainsKey)

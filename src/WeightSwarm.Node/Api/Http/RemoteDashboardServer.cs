@@ -14,8 +14,8 @@ namespace WeightSwarm.Node.Api.Http;
 /// needs a session or the metrics token. Loopback is not exempt, because a reverse proxy may connect from there.
 /// </summary>
 internal sealed partial class RemoteDashboardServer(
-    DaemonOptions options, LiveSettings settings, HttpServerPorts port, DashboardRoutes routes,
-    DashboardCredentials credentials, IRemoteSignIn signIn, LanAddressClassifier network,
+    DaemonOptions options, LiveSettings settings, HttpServerPorts ports, DashboardRoutes routes,
+    DashboardCredentials credentials, IRemoteSignIn signIn, LanAddressClassifier lan,
     ILogger<RemoteDashboardServer> log)
     : KestrelHostedService("dashboard")
 {
@@ -37,7 +37,7 @@ internal sealed partial class RemoteDashboardServer(
         // All clients on the internet share one allowance, since they only get an error.
         var limiter = new ClientConnectionLimiter(
             Math.Min(connections / 2, MaxClientConnections),
-            client => IsProxy(client) ? null : network.Contains(client) ? client : IPAddress.Any);
+            client => IsProxy(client) ? null : lan.Contains(client) ? client : IPAddress.Any);
         kestrel.Listen(
             options.DashboardListen!, listen => listen.Use(next => client => limiter.HandleAsync(client, next)));
     }
@@ -61,7 +61,7 @@ internal sealed partial class RemoteDashboardServer(
 
     protected override void OnStarted()
     {
-        port.Dashboard = Port;
+        ports.Dashboard = Port;
         LogListening(new IPEndPoint(options.DashboardListen!.Address, Port));
         if (credentials.Password is null) LogNoPassword();
     }
@@ -88,7 +88,7 @@ internal sealed partial class RemoteDashboardServer(
     private Task CheckPeerAsync(HttpContext context, RequestDelegate next)
     {
         var peer = LanAddressClassifier.Unmap(context.Connection.RemoteIpAddress!);
-        return IsProxy(peer) || network.Contains(peer) ? next(context) : DashboardRoutes.RejectAsync(
+        return IsProxy(peer) || lan.Contains(peer) ? next(context) : DashboardRoutes.RejectAsync(
             context, StatusCodes.Status403Forbidden,
             $"this port is only for the local network, and {peer} is outside it: use a VPN or a TLS reverse proxy");
     }

@@ -11,11 +11,8 @@ internal static class DownloadJobsSection
 
     /// <summary>Renders the unfinished jobs, then the failed and the completed ones, newest first.</summary>
     public static Html RenderAll(IReadOnlyList<JobWithTransferRate> jobs, DashboardActionControls controls) =>
-        jobs.Count == 0 ? Html.None : Html.Of($"""
-            <section class="card" aria-labelledby="jobs">
-            <h2 id="jobs">Downloads</h2>
+        jobs.Count == 0 ? Html.None : Html.Card("jobs", "Downloads", "", $"""
             {RenderList(jobs, MaxListed, controls, ShellCommandMarkup.Inline("`weightswarm jobs`"))}
-            </section>
             """);
 
     public static Html RenderUnfinished(IReadOnlyList<JobWithTransferRate> jobs, DashboardActionControls controls) =>

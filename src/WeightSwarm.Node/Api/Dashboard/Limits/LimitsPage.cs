@@ -65,9 +65,7 @@ internal sealed class LimitsPage(BandwidthLimitHandler limits, Clock clock) : IH
     }
 
     private static Html RenderSchedule(LimitsReply current, DashboardActionControls controls, FormValues form) =>
-        Html.Of($"""
-        <section class="card" aria-labelledby="schedule">
-        <h2 id="schedule">Schedule</h2>
+        Html.Card("schedule", "Schedule", "", $"""
         <p>Use different limits at certain times, given in the node's time zone ({current.InForce.TimeZone}).</p>
         <ul class="rules">{Html.Each(
             current.Rules.Where(rule => rule.When.Count > 0), rule => RenderRule(rule, controls))}</ul>
@@ -78,7 +76,6 @@ internal sealed class LimitsPage(BandwidthLimitHandler limits, Clock clock) : IH
             {DashboardActionControls.OptionalField("up", "Upload at these times", form["up"], "unchanged")}
             {DashboardActionControls.OptionalField("down", "Download at these times", form["down"], "unchanged")}</div>
             """))}
-        </section>
         """);
 
     private static Html RenderRule(LimitRuleInfo rule, DashboardActionControls controls)

@@ -20,6 +20,14 @@ internal sealed class Html
 
     public static Html Of(HtmlInterpolationHandler writer) => new(writer.GetMarkup());
 
+    /// <summary>Renders a section that is labelled by its heading. <c>cssClass</c> may be empty.</summary>
+    public static Html Card(string id, string heading, string cssClass, HtmlInterpolationHandler body) => Of($"""
+        <section class="{$"card {cssClass}".TrimEnd()}" aria-labelledby="{id}">
+        <h2 id="{id}">{heading}</h2>
+        {Of(body)}
+        </section>
+        """);
+
     public static Html Each<T>(IEnumerable<T> items, Func<T, Html> part) =>
         new(string.Concat(items.Select(item => part(item)._markup)));
 

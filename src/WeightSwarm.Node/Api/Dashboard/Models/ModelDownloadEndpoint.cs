@@ -5,7 +5,6 @@ using Microsoft.AspNetCore.Http;
 using WeightSwarm.Node.Api.Control;
 using WeightSwarm.Node.Api.Http;
 using WeightSwarm.Node.Export.Endpoint;
-using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Swarm;
@@ -17,8 +16,8 @@ namespace WeightSwarm.Node.Api.Dashboard.Models;
 /// is verified before it is sent, and those that this node lacks are fetched on demand.
 /// </summary>
 internal sealed class ModelDownloadEndpoint(
-    SwarmHandle swarm, ModelMetadataProvider contents, ModelFileRequestHandler files,
-    VerifiedFileStreamer pieces) : IHttpRouteProvider
+    SwarmHandle swarm, ModelFileLookup lookup, ModelFileRequestHandler files,
+    VerifiedFileStreamer streamer) : IHttpRouteProvider
 {
     public static string GetArchiveUrl(string model) => $"/models/{model}/zip";
 
@@ -63,8 +62,7 @@ internal sealed class ModelDownloadEndpoint(
     private async Task<List<ServedModelFile>> ListFilesAsync(string model, CancellationToken cancellation)
     {
         var entry = ModelLookup.Find(await swarm.GetSnapshotAsync(cancellation), model).Entry;
-        var holders = await swarm.GetHoldersAsync(entry.ModelId, cancellation);
-        var (content, problem) = await contents.GetAsync(entry, holders, cancellation);
+        var (content, problem) = await lookup.GetMetadataAsync(entry, cancellation);
         return content is null ? throw new CommandException(CommandExitCode.Incomplete, "no-metainfo", problem)
             : [.. content.Manifest.Files.Select((_, index) => ServedModelFile.CreateWithoutProof(content, index))];
     }
@@ -92,7 +90,7 @@ internal sealed class ModelDownloadEndpoint(
             var entry = archive.CreateEntry($"{folder}/{file.File.Path}", CompressionLevel.NoCompression);
             var output = await entry.OpenAsync(context.RequestAborted);
             if (ByteRange.Parse(null, file.File.Bytes) is { } whole)
-                await pieces.SendAsync(file, whole, context, PipeWriter.Create(output));
+                await streamer.SendAsync(file, whole, context, PipeWriter.Create(output));
             await output.DisposeAsync();
         }
         await archive.DisposeAsync();

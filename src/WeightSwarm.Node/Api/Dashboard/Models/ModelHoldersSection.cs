@@ -13,16 +13,13 @@ internal static class ModelHoldersSection
     public static Html Render(
         WhyReply why, ShowReply show, IReadOnlyList<FailureDomainNodeGroup> places, string self,
         ModelHealth? health = null) =>
-        Html.Of($"""
-        <section class="card holders" aria-labelledby="holders">
-        <h2 id="holders">Who holds which part</h2>
+        Html.Card("holders", "Who holds which part", "holders", $"""
         {(why.NotWatched.Length > 0 ? Html.Of($"<p>{SentenceFormatter.Capitalise(why.NotWatched)}.</p>") : Html.Of($"""
             <p class="small">{DescribeParts(why)} Copies at one location count as one.</p>
             <ul class="places">{Html.Each(LimitNodes(places), place => Render(place, why, show, self))}</ul>
             {RenderTotal(why)}{RenderUnreachable(health)}
             {RenderLegend()}
             """))}
-        </section>
         """);
 
     private static string DescribeParts(WhyReply why) => why.Slices.Count == 1 ? "The model is stored as a single part."

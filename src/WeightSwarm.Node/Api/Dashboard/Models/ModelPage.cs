@@ -13,8 +13,8 @@ namespace WeightSwarm.Node.Api.Dashboard.Models;
 
 /// <summary>Serves a model's page, at /models/ followed by its info-hash.</summary>
 internal sealed class ModelPage(
-    ModelCommandHandler models, ReplicationPlanHandler planning, ModelHealthHandler health,
-    CommitFileVerificationCache proofs, StopSharingHandler unsharing, NodeStore store, SwarmHandle swarm, Clock clock)
+    ModelCommandHandler models, ReplicationPlanHandler plans, ModelHealthHandler health,
+    CommitFileVerificationCache proofs, StopSharingHandler stopSharing, NodeStore store, SwarmHandle swarm, Clock clock)
     : IHttpRouteProvider
 {
     private const int MaxFiles = 300;
@@ -33,7 +33,7 @@ internal sealed class ModelPage(
         var places = FailureDomainNodeGroup.GroupNodes(
             view, found.Holders.Select(h => h.Node).Concat(found.Claims.Select(c => c.Node)));
         var show = await models.ShowAsync(new ShowRequest { Model = id }, cancellation);
-        var why = await planning.WhyAsync(new WhyRequest { Model = id }, cancellation);
+        var why = await plans.WhyAsync(new WhyRequest { Model = id }, cancellation);
         var copies = (await health.ReadAsync(new HealthRequest { Model = id }, cancellation)).Models.FirstOrDefault();
         var now = clock.Time.GetLocalNow();
         return new DashboardPage(name, Html.Of($"""
@@ -41,7 +41,7 @@ internal sealed class ModelPage(
             {ModelStatusHeadline.Render(show, copies)}
             {ModelHoldersSection.Render(why, show, places, view.Self.ToString(), copies)}
             <div class="cards">
-            {RenderLocalCopy(show.Model, handle, unsharing.FindRule(found.Entry), controls)}
+            {RenderLocalCopy(show.Model, handle, stopSharing.FindRule(found.Entry), controls)}
             {RenderDownload(show, handle, controls)}
             {RenderFiles(show, controls)}
             {(copies is null ? Html.None : ReplicaCountHistorySection.Render(
@@ -63,9 +63,7 @@ internal sealed class ModelPage(
         ModelInfo model, string name, int? removalRule, DashboardActionControls controls)
     {
         var id = DashboardActionControls.Hidden("model", model.InfoHashV2);
-        return Html.Of($"""
-            <section class="card local" aria-labelledby="local">
-            <h2 id="local">On this node</h2>
+        return Html.Card("local", "On this node", "local", $"""
             {(removalRule is { } rule ? Html.Of($"""
                 <p>You removed this model, so this node does not fetch it.{(model.SlicesHeld == 0 ? ""
                     : " Its parts stay here until other nodes have enough audited copies.")}</p>
@@ -78,14 +76,12 @@ internal sealed class ModelPage(
                 {controls.Form("pin", "Pin", $"weightswarm pin {ShellQuoting.Quote(name)}", id)}
                 """))}
             {(model.SlicesHeld > 0 || model.Pinned ? ModelList.RenderRemoveButton(model, controls) : Html.None)}
-            </section>
             """);
     }
 
     /// <summary>Renders the ways to get a model, given by name or id, as plain files.</summary>
-    private static Html RenderDownload(ShowReply show, string name, DashboardActionControls controls) => Html.Of($"""
-        <section class="card restore" aria-labelledby="restore">
-        <h2 id="restore">Download</h2>
+    private static Html RenderDownload(ShowReply show, string name, DashboardActionControls controls) =>
+        Html.Card("restore", "Download", "restore", $"""
         {(!controls.IsOwner ? Html.None : Html.Of($"""
             <p class="go"><a class="button" href="{ModelDownloadEndpoint.GetArchiveUrl(show.Model.InfoHashV2)}"
                 >Download as ZIP, {ByteSize.Format(show.Model.Bytes)}</a></p>
@@ -96,12 +92,10 @@ internal sealed class ModelPage(
         {(show.Magnet.Length == 0 ? Html.None : Html.Of($"""
             <p class="small">Without WeightSwarm: <a href="{show.Magnet}">open it in another BitTorrent client</a></p>
             """))}
-        </section>
         """);
 
-    private static Html RenderFiles(ShowReply show, DashboardActionControls controls) => Html.Of($"""
-        <section class="card" aria-labelledby="files">
-        <h2 id="files">Files</h2>
+    private static Html RenderFiles(ShowReply show, DashboardActionControls controls) =>
+        Html.Card("files", "Files", "", $"""
         <p class="small">{Plural.Format(show.Model.Files, "file")}, {ByteSize.Format(show.Model.Bytes)}</p>
         {(show.Files.Count == 0 ? Html.Of($"<p>No reachable node currently has the file list.</p>") : Html.Of($"""
             <details id="list"><summary>Show files</summary>
@@ -116,6 +110,5 @@ internal sealed class ModelPage(
                 : Html.Of($"<p>And {Plural.Format(show.Files.Count - MaxFiles, "smaller file")}.</p>"))}
             </details>
             """))}
-        </section>
         """);
 }

@@ -11,9 +11,8 @@ namespace WeightSwarm.Node.Api.Dashboard.Models;
 /// </summary>
 internal static class ModelProvenanceSection
 {
-    public static Html Render(ShowReply show, ProofInfo? proof, OriginInfo? origin, DateTimeOffset now) => Html.Of($"""
-        <section class="card" aria-labelledby="origin">
-        <h2 id="origin">Origin</h2>
+    public static Html Render(ShowReply show, ProofInfo? proof, OriginInfo? origin, DateTimeOffset now) =>
+        Html.Card("origin", "Origin", "", $"""
         <dl class="facts">
         {RenderRow("Source", RenderAddress(show.Model.Source))}
         {(show.Model.Origin == show.Model.Source
@@ -25,7 +24,6 @@ internal static class ModelProvenanceSection
         {RenderRow("Version", show.Model.Revision)}
         {RenderRow("Proof", show.ProofKept ? Render(proof) : Html.Of($"None was stored when the model was added."))}
         </dl>
-        </section>
         """);
 
     /// <summary>Renders one row of a definition list; nothing if the value is empty.</summary>

@@ -8,13 +8,10 @@ namespace WeightSwarm.Node.Api.Dashboard.Models;
 /// <summary>Renders a model's properties and dependencies.</summary>
 internal static class ModelRequirementsSection
 {
-    public static Html Render(ShowReply show) => Html.Of($"""
-        <section class="card" aria-labelledby="needs">
-        <h2 id="needs">Requirements</h2>
+    public static Html Render(ShowReply show) => Html.Card("needs", "Requirements", "", $"""
         {(show.Needed.Count == 0 ? Html.Of($"<p>{DescribeNoDependencies(show)}</p>")
             : Html.Of($"<ul class=\"needed\">{Html.Each(show.Needed, Render)}</ul>"))}
         {(show.Facts is { } facts ? Render(facts) : Html.None)}
-        </section>
         """);
 
     private static string DescribeNoDependencies(ShowReply show) => show.Facts is null

@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.Api.Dashboard.Models;
 
 /// <summary>Handles the buttons that pin, unpin or remove a model on this node, or undo its removal.</summary>
 internal sealed class PinAndRemoveActions(
-    PinHandler pins, StopSharingHandler unsharing, ModelDeclineRuleHandler rules, SwarmHandle swarm,
+    PinHandler pins, StopSharingHandler stopSharing, ModelDeclineRuleHandler rules, SwarmHandle swarm,
     NodeStore store) : IHttpRouteProvider
 {
     public void Map(WebApplication app)
@@ -46,7 +46,7 @@ internal sealed class PinAndRemoveActions(
                     CommandExitCode.Failure, "not-confirmed", "nothing was deleted, because this may be the last copy"),
             });
         return DashboardActionResult.Show(RemoveModelPage.RenderOutcome(
-            await unsharing.UnshareAsync(new UnshareRequest { Model = id, Now = now }, cancellation)));
+            await stopSharing.UnshareAsync(new UnshareRequest { Model = id, Now = now }, cancellation)));
     }
 
     /// <summary>Deletes the decline rule that removing a model added, so that this node may fetch it again.</summary>
@@ -54,7 +54,7 @@ internal sealed class PinAndRemoveActions(
     {
         var snapshot = await swarm.GetSnapshotAsync(cancellation);
         var entry = ModelLookup.FindEntry(snapshot, store, GetId(form));
-        if (unsharing.FindRule(entry) is { } rule)
+        if (stopSharing.FindRule(entry) is { } rule)
             await rules.AcceptAsync(new AcceptRequest { Number = (uint)rule }, cancellation);
         return DashboardActionResult.Redirect(
             snapshot?.View?.Find(entry.ModelId) is null ? "/models" : $"/models/{entry.ModelId}");
@@ -65,7 +65,7 @@ internal sealed class PinAndRemoveActions(
             await PreviewAsync(id, now: false, cancellation), await PreviewAsync(id, now: true, cancellation));
 
     private Task<UnshareReply> PreviewAsync(string id, bool now, CancellationToken cancellation) =>
-        unsharing.UnshareAsync(new UnshareRequest { Model = id, Now = now, Preview = true }, cancellation);
+        stopSharing.UnshareAsync(new UnshareRequest { Model = id, Now = now, Preview = true }, cancellation);
 
     // A name could come to mean another revision between the page and the click.
     private static string GetId(FormValues form) => Hash256.TryParseHex(form["model"], out _) ? form["model"]

@@ -17,12 +17,9 @@ internal static class ReplicaCountHistorySection
 
     public static Html Render(
         IReadOnlyList<ReplicaCountHistoryEntry> past, int copies, int target, DateTimeOffset now) =>
-        Html.Of($"""
-        <section class="card history" aria-labelledby="history">
-        <h2 id="history">Copies over time</h2>
+        Html.Card("history", "Copies over time", "history", $"""
         {(past.Count == 0 ? Html.Of($"<p>This node has only just started recording. Check back in an hour.</p>")
             : RenderChart(past, copies, target, now))}
-        </section>
         """);
 
     private static Html RenderChart(

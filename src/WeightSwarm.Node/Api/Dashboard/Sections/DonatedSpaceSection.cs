@@ -8,15 +8,12 @@ namespace WeightSwarm.Node.Api.Dashboard.Sections;
 internal static class DonatedSpaceSection
 {
     public static Html Render(IReadOnlyCollection<DonationInfo> donations, DashboardActionControls controls) =>
-        Html.Of($"""
-        <section class="card disks" aria-labelledby="disk">
-        <h2 id="disk">Your disk</h2>
+        Html.Card("disk", "Your disk", "disks", $"""
         {(donations.Count > 0 ? Html.Each(donations, donation => Render(donation, controls)) : Html.Of($"""
             <p>You have not donated any space yet. The network fills donated space with copies, and you can take
             it back at any time.</p>
             """))}
         {controls.Link("/donate", donations.Count > 0 ? "Donate more" : "Donate space", "weightswarm donate 500GB")}
-        </section>
         """);
 
     public static Html RenderBar(ulong usedBytes, ulong quotaBytes) => Html.Of($"""

@@ -8,17 +8,17 @@ namespace WeightSwarm.Node.Api.Dashboard.Sections;
 /// <summary>Renders a member's view of its network: the nodes, its own reachability and the invite button.</summary>
 internal static class NetworkStatusSection
 {
-    public static Html Render(StatusReply node, DashboardActionControls controls) => Html.Of($"""
-        <section class="card network" aria-labelledby="network">
-        <h2 id="network">Your network</h2>
+    private const int MaxCells = 56, PerRow = 14;
+
+    public static Html Render(StatusReply node, DashboardActionControls controls) =>
+        Html.Card("network", "Your network", "network", $"""
         <p class="small"><bdi>{node.Network.Name}</bdi></p>
         <p class="figure">{node.NodesOnline + 1}
             <span>of {Plural.Format(node.NodesKnown + 1, "node")} online</span></p>
-        {NetworkNodesDiagram.Render((int)node.NodesOnline, (int)(node.NodesKnown - node.NodesOnline))}
+        {RenderNodes((int)node.NodesOnline, (int)(node.NodesKnown - node.NodesOnline))}
         <p>{DescribeReachability(node)}{(node.Reach is not { UnreachableHolders.Count: > 0 } reach ? ""
             : $" You cannot reach {UnreachableNodeFormatter.FormatHolders(reach.UnreachableHolders)}.")}</p>
         {controls.Button("invite", "Invite someone", "weightswarm invite")}
-        </section>
         """);
 
     private static string DescribeReachability(StatusReply node) =>
@@ -31,14 +31,9 @@ internal static class NetworkStatusSection
                     + (node.Reach.UnreachableHolders.Count == 0 ? " Your outgoing connections are enough." : "")
         : node.NodesOnline == 0 ? "It is not yet known whether other nodes can connect to you."
         : "Other nodes can connect to you.";
-}
 
-/// <summary>Draws a network's nodes as a honeycomb. Decorative: the adjacent text has the same information.</summary>
-internal static class NetworkNodesDiagram
-{
-    private const int MaxCells = 56, PerRow = 14;
-
-    public static Html Render(int online, int offline)
+    /// <summary>Draws the nodes as a honeycomb. Decorative: the adjacent text has the same information.</summary>
+    private static Html RenderNodes(int online, int offline)
     {
         var cells = Enumerable.Repeat("here", 1).Concat(Enumerable.Repeat("checked", online))
             .Concat(Enumerable.Repeat("missing", offline)).Take(MaxCells).ToList();

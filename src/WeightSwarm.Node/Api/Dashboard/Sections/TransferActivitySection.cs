@@ -11,9 +11,7 @@ internal static class TransferActivitySection
 
     public static Html Render(
         StatusReply node, IReadOnlyList<FetchInfo> fetches, DashboardActionControls controls, DateTimeOffset now) =>
-        Html.Of($"""
-            <section class="card activity" aria-labelledby="activity">
-            <h2 id="activity">Activity</h2>
+        Html.Card("activity", "Activity", "activity", $"""
             <p>{(fetches.Count == 0 ? "No copy is being fetched from other nodes." : "Fetching from other nodes:")}</p>
             <ul class="fetches">{Html.Each(fetches.Take(MaxFetches), fetch => Render(fetch, now))}</ul>
             {(fetches.Count <= MaxFetches ? Html.None
@@ -24,7 +22,6 @@ internal static class TransferActivitySection
             {(TrafficFormatter.FormatRelay(node.Traffic?.Relay) is not { } relay ? Html.None
                 : Html.Of($"<p class=\"small\">Relay: {relay}.</p>"))}
             {controls.Link("/limits", "Edit limits", "weightswarm limits")}
-            </section>
             """);
 
     private static Html Render(FetchInfo fetch, DateTimeOffset now) => Html.Of($"""

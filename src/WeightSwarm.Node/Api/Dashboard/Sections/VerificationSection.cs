@@ -8,16 +8,13 @@ internal static class VerificationSection
 {
     public static Html Render(
         HealthReply models, IReadOnlyCollection<ModelReadInfo> reads, bool isTestRunning,
-        DashboardActionControls controls, DateTimeOffset now) => Html.Of($"""
-        <section class="card checks" aria-labelledby="checks">
-        <h2 id="checks">Checks</h2>
+        DashboardActionControls controls, DateTimeOffset now) => Html.Card("checks", "Checks", "checks", $"""
         <dl>
         <div><dt>Files on your disk</dt><dd>{DescribeVerification(reads, now)}</dd></div>
         <div><dt>Test restore</dt><dd>{DescribeTestRestore(models, isTestRunning, now)}</dd></div>
         </dl>
         {(isTestRunning ? Html.None
             : controls.Button("try-restore", "Run a test restore", "weightswarm restore --drill"))}
-        </section>
         """);
 
     private static string DescribeVerification(IReadOnlyCollection<ModelReadInfo> reads, DateTimeOffset now)

@@ -2,14 +2,27 @@ using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Replication.Planning.Forecasts;
 using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>Evaluates a what-if scenario and maps the result to a control API reply.</summary>
-internal static class WhatIfReplyMapper
+/// <summary>Handles <c>plan --what-if</c>: predicts repairs after losing nodes or changing the target.</summary>
+internal sealed class WhatIfHandler(SwarmHandle swarm, Clock clock) : IControlHandler
 {
-    public static WhatIfReply Map(SwarmView view, WhatIfScenario question, ulong seed, Instant now)
+    public IEnumerable<Rpc> Rpcs => [new("WhatIf", WhatIfAsync)];
+
+    public async Task<WhatIfReply> WhatIfAsync(WhatIfRequest request, CancellationToken cancellation)
+    {
+        var question = WhatIfScenario.Parse(request.Question) ?? throw CommandException.Usage(
+            "bad-what-if", $"'{request.Question}' is not a supported scenario: use {WhatIfScenario.Forms}");
+        var snapshot = await swarm.GetSnapshotAsync(cancellation);
+        _ = ModelLookup.RequireModels(snapshot);
+        // Views are immutable, so the core keeps running during the computation.
+        return await Task.Run(() => Map(snapshot!.View!, question, request.Seed, clock.Now), cancellation);
+    }
+
+    private static WhatIfReply Map(SwarmView view, WhatIfScenario question, ulong seed, Instant now)
     {
         var (report, assumption) = Evaluate(view, question, seed, now);
         return new WhatIfReply

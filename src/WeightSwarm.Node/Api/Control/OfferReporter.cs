@@ -1,0 +1,60 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Node.Lifecycle.Networks;
+using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>Lists the local models that are, or could be, offered to the network's catalogue.</summary>
+internal sealed class OfferReporter(
+    SwarmHandle swarm, ModelCatalogueStatusLookup statuses, NetworkMembershipService network, NodeStore store,
+    ReplicaTable table)
+{
+    public IReadOnlyList<CatalogueSubmissionCandidate> LoadCandidates() =>
+        CatalogueSubmissionSelector.Load(store, table);
+
+    public Dictionary<Hash256, PendingCatalogueSubmission> LoadOffers() =>
+        store.Offers.List().ToDictionary(offer => offer.Entry.ModelId);
+
+    /// <summary>Describes the selected models, and the shared ones that are neither catalogued nor withdrawn.</summary>
+    public async Task<OffersReply> DescribeAsync(
+        IReadOnlyList<CatalogueSubmissionCandidate> models, HashSet<Hash256> selected, CancellationToken cancellation)
+    {
+        var offers = LoadOffers();
+        // HasReconciled depends on the core's time, which does not advance while the core is idle.
+        swarm.Post(new CoreInput.Tick());
+        var snapshot = await swarm.RequireSnapshotAsync(cancellation);
+        var listings = await statuses.FindAsync([.. models.Select(model => model.Entry.ModelId)], cancellation);
+        var isCaughtUp = snapshot.Charter is not null && (snapshot.HasReconciled || network.IsFounder);
+        var reply = new OffersReply { CaughtUp = isCaughtUp };
+        foreach (var (model, (id, listing)) in models.Zip(listings))
+            if (selected.Contains(id)
+                || !model.IsUnshared && listing.State is ModelCatalogueState.Local or ModelCatalogueState.Proposed)
+                reply.Models.Add(Describe(model, offers.GetValueOrDefault(id), listing.State));
+        return reply;
+    }
+
+    private static OfferInfo Describe(
+        CatalogueSubmissionCandidate model, PendingCatalogueSubmission? offer, ModelCatalogueState state) => new()
+        {
+            Name = model.Entry.Model,
+            Revision = model.Entry.Revision,
+            InfoHashV2 = model.Entry.ModelId.ToString(),
+            Bytes = (ulong)model.Entry.Bytes,
+            Slices = (uint)model.Entry.Slices,
+            SlicesHeld = (uint)model.Slices,
+            State = state == ModelCatalogueState.Catalogued ? "catalogued"
+            : offer is null ? "not-offered" : offer.RejectionReason is null ? "offered" : "refused",
+            Restriction = model.Restriction switch
+            {
+                CatalogueSubmissionRestriction.Private => "private",
+                CatalogueSubmissionRestriction.Withdrawn => "withdrawn",
+                _ => "",
+            },
+        };
+}
