@@ -2,7 +2,6 @@ using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Formats;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.Planning.Counting;
-using WeightSwarm.Core.Swarm;
 using WeightSwarm.V1;
 using ModelHealth = WeightSwarm.Core.Replication.Planning.Counting.ModelHealth;
 
@@ -12,13 +11,6 @@ namespace WeightSwarm.Node.Api.Control;
 internal sealed class ModelDependencyMapper
 {
     private readonly Dictionary<string, string> _states;
-
-    /// <summary>Creates a mapper. Must run on the event loop that owns <paramref name="core"/>.</summary>
-    public ModelDependencyMapper(
-        SwarmCore core, IEnumerable<string> fetching, Instant now, params IEnumerable<RelatedModels?> relatedModels)
-        : this(core.View, core.Proposals, fetching, now, relatedModels)
-    {
-    }
 
     /// <summary>
     /// Creates a mapper for the dependencies in <c>relatedModels</c>; no others can be mapped. <c>view</c> is null

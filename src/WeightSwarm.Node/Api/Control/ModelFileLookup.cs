@@ -58,9 +58,8 @@ internal sealed class ModelFileLookup(
     }
 
     /// <summary>Returns a model's manifest and torrent, from its holders if need be, or else why it cannot.</summary>
-    public async Task<(ValidatedModelMetadata? Content, string Problem)> GetMetadataAsync(
-        CatalogueEntry entry, CancellationToken cancellation) =>
-        await metadata.GetAsync(entry, await swarm.GetHoldersAsync(entry.ModelId, cancellation), cancellation);
+    public Task<(ValidatedModelMetadata? Content, string Problem)> GetMetadataAsync(
+        CatalogueEntry entry, CancellationToken cancellation) => metadata.GetAsync(entry, cancellation);
 
     public async Task<IEnumerable<ServedModelFile>> GetFilesAsync(
         ValidatedModelMetadata content, CancellationToken cancellation) => await library.GetFilesAsync(

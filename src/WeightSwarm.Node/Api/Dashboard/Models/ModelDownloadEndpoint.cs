@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Http;
 using WeightSwarm.Node.Api.Control;
 using WeightSwarm.Node.Api.Http;
 using WeightSwarm.Node.Export.Endpoint;
+using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Swarm;
@@ -16,7 +17,7 @@ namespace WeightSwarm.Node.Api.Dashboard.Models;
 /// is verified before it is sent, and those that this node lacks are fetched on demand.
 /// </summary>
 internal sealed class ModelDownloadEndpoint(
-    SwarmHandle swarm, ModelFileLookup lookup, ModelFileRequestHandler files,
+    SwarmHandle swarm, ModelMetadataProvider metadata, ModelFileRequestHandler files,
     VerifiedFileStreamer streamer) : IHttpRouteProvider
 {
     public static string GetArchiveUrl(string model) => $"/models/{model}/zip";
@@ -62,7 +63,7 @@ internal sealed class ModelDownloadEndpoint(
     private async Task<List<ServedModelFile>> ListFilesAsync(string model, CancellationToken cancellation)
     {
         var entry = ModelLookup.Find(await swarm.GetSnapshotAsync(cancellation), model).Entry;
-        var (content, problem) = await lookup.GetMetadataAsync(entry, cancellation);
+        var (content, problem) = await metadata.GetAsync(entry, cancellation);
         return content is null ? throw new CommandException(CommandExitCode.Incomplete, "no-metainfo", problem)
             : [.. content.Manifest.Files.Select((_, index) => ServedModelFile.CreateWithoutProof(content, index))];
     }
