@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Gossip.Admission;
 using WeightSwarm.Core.Protocol.Messages;
 
 namespace WeightSwarm.Core.Gossip;
@@ -7,7 +8,7 @@ namespace WeightSwarm.Core.Gossip;
 /// restart, so an attacker cannot eclipse the node by being first to connect.
 /// </summary>
 internal sealed class AnchorPeerTracker(
-    GossipSessionTable sessions, GossipNeighbourManager overlay, CoreOutputCollector outbox)
+    GossipSessionTable sessions, PeerAdmissionControl admission, CoreOutputCollector outbox)
 {
     private List<RememberedPeer> _anchors = [];
 
@@ -16,7 +17,7 @@ internal sealed class AnchorPeerTracker(
     {
         GossipSession? oldest = null, second = null;
         foreach (var session in sessions.All)
-            if (session.Active && overlay.IsTrustedOutbound(session))
+            if (session.Active && admission.IsTrustedOutbound(session))
             {
                 if (oldest is null || session.OpenedMs < oldest.OpenedMs) (oldest, second) = (session, oldest);
                 else if (second is null || session.OpenedMs < second.OpenedMs) second = session;

@@ -26,7 +26,6 @@ internal sealed class GossipCoordinator
     private readonly GossipRecordSet _records;
     private readonly GossipSessionTable _sessions = new();
     private readonly HeartbeatPinger _probes;
-    private readonly IdleStreamFinder _idle;
     private readonly PlumtreeBroadcaster _broadcast;
     private readonly GossipNeighbourManager _overlay;
     private readonly AnchorPeerTracker _anchors;
@@ -35,7 +34,8 @@ internal sealed class GossipCoordinator
     private readonly AntiEntropy _antiEntropy;
     private readonly CatalogueShardReconciler _bucketReconciliation;
     private readonly PerShardNeighbourSelector _bucketLinks;
-    private readonly GossipSchedule _schedule;
+    private readonly GossipSessionSchedule _schedule;
+    private long _overlayDueMs;
 
     public GossipCoordinator(GossipServices dependencies)
     {
@@ -46,21 +46,17 @@ internal sealed class GossipCoordinator
         Addresses = new PeerAddressDirectory(self, records, members, outbox, random, secret);
         Reachability = new InboundReachabilityTracker(_sessions, outbox);
         _probes = new HeartbeatPinger(_sessions, records, timeout, clocks, outbox, random);
-        _idle = new IdleStreamFinder(_sessions, records, members);
         _sender = new RecordSender(records, outbox);
         _broadcast = new PlumtreeBroadcaster(_sessions, records, dependencies.Buckets, _sender, outbox);
-        _overlay = new GossipNeighbourManager(
-            _sessions, _broadcast, Admission, members, dependencies.Buckets, records, outbox, random);
-        _anchors = new AnchorPeerTracker(_sessions, _overlay, outbox);
-        _dialler = new PeerDialler(_sessions, Addresses, Admission, _overlay, members, records, random);
+        _overlay = new GossipNeighbourManager(_sessions, _broadcast, Admission, records, outbox, random);
+        _anchors = new AnchorPeerTracker(_sessions, Admission, outbox);
+        _dialler = new PeerDialler(_sessions, Addresses, Admission, _overlay, members, records);
         var exchange = new ReconciliationExchange(records, _sender, outbox, secret, dependencies.TrustsPeers);
         _antiEntropy = new AntiEntropy(records, _sessions, exchange);
         _bucketReconciliation = new CatalogueShardReconciler(records, _sessions, dependencies.Buckets, exchange);
         _bucketLinks = new PerShardNeighbourSelector(
-            self, records, _sessions, dependencies.Buckets, _overlay, Addresses, _dialler, random);
-        _schedule = new GossipSchedule(
-            _sessions, records, _probes, _idle, _antiEntropy, _bucketReconciliation, _overlay,
-            _dialler, Addresses);
+            records, _sessions, dependencies.Buckets, _overlay, _dialler, random);
+        _schedule = new GossipSessionSchedule(_sessions, records, _probes, members);
     }
 
     public Handshake Handshake { get; }
@@ -88,8 +84,19 @@ internal sealed class GossipCoordinator
     /// <inheritdoc cref="PlumtreeBroadcaster.NextDueMs"/>
     public long NextBroadcastMs => _broadcast.NextDueMs;
 
-    /// <inheritdoc cref="GossipSchedule.GetNextDueMs"/>
-    public long GetNextDueMs(Instant now, bool onlyPostponed = false) => _schedule.GetNextDueMs(now, onlyPostponed);
+    /// <summary>
+    /// Returns the monotonic time of the next periodic gossip work, assuming that no input arrives first. Set
+    /// <paramref name="onlyPostponed"/> if no deadline can have moved earlier since the last call; cached deadlines are
+    /// then reused. Broadcasts have their own timer.
+    /// </summary>
+    public long GetNextDueMs(Instant now, bool onlyPostponed = false)
+    {
+        if (!onlyPostponed || _overlayDueMs <= now.MonotonicMs)
+            _overlayDueMs = Math.Min(_overlay.GetRequestDueMs(), _dialler.GetNextDueMs(now));
+        var due = Math.Min(_bucketReconciliation.EndMs, _overlayDueMs);
+        due = Math.Min(due, _schedule.GetNextDueMs(now, onlyPostponed));
+        return Addresses.HasPeers ? Math.Min(due, _antiEntropy.RandomPeerDueMs) : due;
+    }
 
     public void OnOpened(CoreInput.SessionOpened input, Instant now)
     {
@@ -157,7 +164,9 @@ internal sealed class GossipCoordinator
         _overlay.Update(now);
         _dialler.Update(now);
         _anchors.Update();
-        foreach (var idle in _idle.Find(now)) Drop(idle, "idle");
+        foreach (var session in _sessions.All)
+            if (_schedule.IsIdle(session, now))
+                Drop(session, "idle");
         UpdateBroadcast(now);
         _antiEntropy.Update(now, soon);
         ReconcileWithRandomPeer(now);
@@ -260,7 +269,9 @@ internal sealed class GossipCoordinator
         {
             case V1.Frame.KindOneofCase.Hello: return OnHello(session, frame.Hello, now);
             case V1.Frame.KindOneofCase.Membership: return OnMembership(session, frame.Membership);
-            case V1.Frame.KindOneofCase.Neighbour: _overlay.OnNeighbour(session, frame.Neighbour, now); break;
+            case V1.Frame.KindOneofCase.Neighbour:
+                if (_overlay.OnNeighbour(session, frame.Neighbour, now)) _bucketLinks.OnRequestAnswered(session);
+                break;
             case V1.Frame.KindOneofCase.IHave: return _broadcast.OnIHave(session, frame.IHave, now);
             case V1.Frame.KindOneofCase.Graft: return _broadcast.OnGraft(session, frame.Graft, now);
             case V1.Frame.KindOneofCase.Prune: _broadcast.OnPrune(session); break;

@@ -1,9 +1,6 @@
-using WeightSwarm.Core.Cluster.Membership;
-using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Gossip.Admission;
-using WeightSwarm.Core.Gossip.Buckets;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Protocol.Records;
 
@@ -16,11 +13,10 @@ namespace WeightSwarm.Core.Gossip;
 /// </summary>
 internal sealed class GossipNeighbourManager(
     GossipSessionTable sessions, PlumtreeBroadcaster broadcast, PeerAdmissionControl admission,
-    IMembershipQueries members, CatalogueShardSubscriberTracker? buckets, GossipRecordSet records,
-    CoreOutputCollector outbox, SplitMix64 random)
+    GossipRecordSet records, CoreOutputCollector outbox, SplitMix64 random)
 {
     private const int WantedNeighbours = 6, MaxNeighbours = 12, MaxUrgent = 24, MaxNeighboursSharded = 64;
-    private const int WantedOwnChoices = 2, MaxPerWideRange = 3;
+    private const int WantedOwnChoices = 2;
 
     /// <summary>Whether this node has fewer gossip neighbours than it wants, even if all that it asked agree.</summary>
     public bool WantsAnyNeighbours => sessions.RequestedLinks < WantedNeighbours;
@@ -35,16 +31,13 @@ internal sealed class GossipNeighbourManager(
         {
             var lacking = WantedOwnChoices;
             foreach (var session in sessions.All)
-                if (session.WeWantLink && IsTrustedOutbound(session) && --lacking == 0)
+                if (session.WeWantLink && admission.IsTrustedOutbound(session) && --lacking == 0)
                     return false;
             return true;
         }
     }
 
     private TimingProfile Timings => records.Timings;
-
-    /// <summary>Whether this node dialled the peer itself and the peer is not on probation.</summary>
-    public bool IsTrustedOutbound(GossipSession session) => session.Outbound && !members.IsOnProbation(session.Peer);
 
     /// <summary>Asks connected peers to become gossip neighbours, if this node needs more.</summary>
     public void Update(Instant now)
@@ -89,27 +82,25 @@ internal sealed class GossipNeighbourManager(
     }
 
     /// <summary>Handles a peer's message that requests, accepts, rejects or ends a neighbour link.</summary>
-    public void OnNeighbour(GossipSession session, V1.Neighbour message, Instant now)
+    /// <returns>Whether it was a request, which this node has now granted or refused.</returns>
+    public bool OnNeighbour(GossipSession session, V1.Neighbour message, Instant now)
     {
-        var before = session.Active;
+        var (before, isRequest) = (session.Active, message.Active && !session.WeWantLink);
         session.PeerWantsLink = message.Active;
-        if (!message.Active)
-        {
-            session.WeWantLink = false;
-        }
-        else if (!session.WeWantLink)
+        session.WeWantLink &= message.Active;
+        if (isRequest)
         {
             // Reject explicitly, or the requester would count on this link and not look for another.
             session.WeWantLink = session.PeerWantsLink =
-                HasCapacityFor(session, GetMaxGranted(message.Urgent)) && MayLink(session, now);
-            session.ForBucket = session.WeWantLink && ServesBucket(session.Peer);
+                admission.HasNeighbourSlot(session, GetMaxGranted(message.Urgent)) && MayLink(session, now);
             var answer = new V1.Neighbour { Active = session.WeWantLink };
             outbox.Send(session.Id, new V1.Frame { Neighbour = answer });
         }
         if (before && !session.Active && session.Tree.Eager) broadcast.Reroute();
-        if (before || !session.Active) return;
+        if (before || !session.Active) return isRequest;
         session.Tree.Eager = true;
         session.ReconcileState.RepeatSoon(Timings, now);
+        return isRequest;
     }
 
     /// <summary>Stops using a peer as a gossip neighbour, but keeps the stream to it open.</summary>
@@ -134,42 +125,21 @@ internal sealed class GossipNeighbourManager(
         if (links.Count >= WantedNeighbours)
         {
             // Keep the minimum number of links that this node chose itself.
-            var choices = sessions.All.Count(s => s.WeWantLink && IsTrustedOutbound(s));
-            var spare = links.Where(s => !IsTrustedOutbound(s) || choices > WantedOwnChoices).ToList();
+            var choices = sessions.All.Count(s => s.WeWantLink && admission.IsTrustedOutbound(s));
+            var spare = links.Where(s => !admission.IsTrustedOutbound(s) || choices > WantedOwnChoices).ToList();
             if (spare.Count == 0) return;
             Unlink(spare[(int)random.NextBelow(spare.Count)]);
         }
         RequestIfWanted(others[(int)random.NextBelow(others.Count)], now);
     }
 
-    /// <summary>
-    /// Whether the peer subscribes to one of this node's shards of the model catalogue. A gossip link kept for that
-    /// reason does not count towards the target of six neighbours.
-    /// </summary>
-    public bool ServesBucket(NodeId peer) =>
-        records.IsSharded && buckets!.Own.Own.Any(b => buckets.IsSubscribed(peer, b));
-
     // Both ends of a relayed stream already get broadcasts through the relay.
     private bool MayLink(GossipSession session, Instant now) =>
         !session.IsRelayed && admission.MayLink(session.Peer, now);
 
     private bool WantsLinkTo(GossipSession session) =>
-        !session.IsRelayed && (WantsAnyNeighbours || IsTrustedOutbound(session) && NeedsTrustedOutbound);
+        !session.IsRelayed && (WantsAnyNeighbours || admission.IsTrustedOutbound(session) && NeedsTrustedOutbound);
 
     private int GetMaxGranted(bool urgent) =>
         records.IsSharded ? MaxNeighboursSharded : urgent ? MaxUrgent : MaxNeighbours;
-
-    /// <summary>
-    /// Whether this node can accept a peer as a neighbour. Nodes on probation get at most half of the slots, and each
-    /// IPv4 /16 or IPv6 /32 only a few, so an attacker with many nodes cannot crowd out honest peers.
-    /// </summary>
-    private bool HasCapacityFor(GossipSession session, int max)
-    {
-        if (sessions.Links >= max) return false;
-        if (members.IsOnProbation(session.Peer) &&
-            sessions.All.Count(s => s.Active && members.IsOnProbation(s.Peer)) >= max / 2) return false;
-        return IpAddressPrefix.GetWideRange(session.Remote.Address) is not { } wide ||
-            sessions.All.Count(
-                s => s.Active && IpAddressPrefix.GetWideRange(s.Remote.Address) == wide) < MaxPerWideRange;
-    }
 }

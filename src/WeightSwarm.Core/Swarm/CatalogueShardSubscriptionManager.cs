@@ -1,5 +1,4 @@
 using WeightSwarm.Core.Cluster.Views;
-using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Gossip;
@@ -17,7 +16,7 @@ namespace WeightSwarm.Core.Swarm;
 /// stores or wants, and to those that have too few subscribers.
 /// </summary>
 internal sealed class CatalogueShardSubscriptionManager(
-    NodeId self, LocalShardSubscriptions subscriptions, GossipRecordSet records, SwarmViewBuilder views,
+    LocalShardSubscriptions subscriptions, GossipRecordSet records, SwarmViewBuilder views,
     SwarmViewUpdater updater, GossipCoordinator gossip, ReplicationState replication, NodeRecordPublisher node,
     LocalNodeHealthMonitor trust, SwarmViewProvider view)
 {
@@ -102,7 +101,7 @@ internal sealed class CatalogueShardSubscriptionManager(
     {
         (_underserved, _underservedCheckedMs) = ([], now.MonotonicMs);
         subscriptions.Shard(GetWantedBuckets(), Timings, now);
-        KeepOwnBuckets(now);
+        updater.Restrict(subscriptions.CreateFilter(), now);
         OnScopeChanged(now);
     }
 
@@ -123,11 +122,8 @@ internal sealed class CatalogueShardSubscriptionManager(
 
     private void Resubscribe(Instant now)
     {
-        KeepOwnBuckets(now);
+        updater.Restrict(subscriptions.CreateFilter(), now);
         node.OnBucketsChanged();
         views.SetWatchedBuckets(subscriptions.Watched);
     }
-
-    private void KeepOwnBuckets(Instant now) =>
-        updater.Restrict(new SubscribedRecordFilter(self, subscriptions.Rules.Bits, subscriptions.Own), now);
 }

@@ -21,7 +21,7 @@ internal sealed class IncomingRecordHandler(SwarmComponents parts, WallClockErro
     public bool Apply(NewlyAcceptedRecord received, Instant now)
     {
         var record = received.Record;
-        parts.Outbox.Add(new CoreOutput.SaveRecordRequest(record));
+        parts.Updater.OnNew(record, now);
         Dispatch(record, received.Source, now);
         if (record.Kind == RecordKind.Charter)
         {
@@ -66,6 +66,7 @@ internal sealed class IncomingRecordHandler(SwarmComponents parts, WallClockErro
             case AddRecordResult.Accepted or AddRecordResult.Equivocation:
                 // The sequence may have been rewound before the stored records were known.
                 if (record.Author == parts.Self) parts.Publisher.JumpAbove(record);
+                parts.Updater.OnAccepted(record, now);
                 Dispatch(record, null, now);
                 break;
             case AddRecordResult.NotAuthorised when parts.Records.Charter is null:
@@ -83,7 +84,6 @@ internal sealed class IncomingRecordHandler(SwarmComponents parts, WallClockErro
 
     private void Dispatch(Record record, IPAddress? source, Instant now)
     {
-        parts.Updater.OnAccepted(record, now);
         var issuedMs = GetIssuedMs(record, now);
         if (!record.IsPermanent) parts.Liveness.MarkAlive(record.Author, issuedMs);
         if (record.Kind == RecordKind.Node) parts.Gossip.Addresses.Learn(record, source, now);

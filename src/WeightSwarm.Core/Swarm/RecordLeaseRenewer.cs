@@ -1,4 +1,3 @@
-using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Gossip.Publishing;
 using WeightSwarm.Core.Protocol.Records;
@@ -11,7 +10,7 @@ namespace WeightSwarm.Core.Swarm;
 /// unchanged records, it publishes a renewal record that lists them, or several if there are more than 1,024.
 /// </summary>
 internal sealed class RecordLeaseRenewer(
-    NodeId self, GossipRecordSet records, OwnRecordPublisher publisher, NodeRecordPublisher node,
+    GossipRecordSet records, OwnRecordPublisher publisher, NodeRecordPublisher node,
     ReplicationState replication, ClonedNodeDetector clones, LocalNodeHealthMonitor trust)
 {
     private long _renewedMs = long.MinValue;
@@ -66,5 +65,5 @@ internal sealed class RecordLeaseRenewer(
         RecordKind.Renewal, LeaseRenewalCodec.GetSubject(page), LeaseRenewalCodec.Write(listed),
         records.Timings.LeaseTtlMs);
 
-    private Record? Find(int page) => records.Find(LeaseRenewalCodec.GetKey(self, page));
+    private Record? Find(int page) => publisher.Find(RecordKind.Renewal, LeaseRenewalCodec.GetSubject(page));
 }

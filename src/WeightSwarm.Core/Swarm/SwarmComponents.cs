@@ -46,11 +46,11 @@ internal sealed class SwarmComponents
         FetchGate = new StartupFetchGate(Records, Gossip, Health, now);
         Updater = new SwarmViewUpdater(Records, Views, Liveness, Outbox);
         Lapsed = new LapsedRecordKeeper(this);
-        Publisher = new OwnRecordPublisher(author, Records, Updater, Gossip, Clocks, Outbox, Time);
+        Publisher = new OwnRecordPublisher(author, Records, Updater, Gossip, Clocks, Time);
 
-        Replication = new ReplicationState(Self, Outbox, Publisher);
+        Replication = new ReplicationState(Outbox, Publisher);
         Releases = new ReplicaDeletionManager(
-            Self, Outbox, Replication, dependencies.Secret, random.Split(), Publisher,
+            Outbox, Replication, dependencies.Secret, random.Split(), Publisher,
             new SurplusTimers(Outbox, dependencies.SurplusTimers));
         Cache = new CacheEvictionManager(Outbox, Replication, dependencies.Secret);
         Audits = new AuditRunner(Self, Outbox, dependencies.Secret, Records);
@@ -59,9 +59,9 @@ internal sealed class SwarmComponents
 
         var endpoints = new OwnEndpointSelector(Self, Gossip.Reachability, Views.Members);
         Node = new NodeRecordPublisher(Records, Publisher, endpoints, subscriptions, Clones);
-        Leases = new RecordLeaseRenewer(Self, Records, Publisher, Node, Replication, Clones, Health);
+        Leases = new RecordLeaseRenewer(Records, Publisher, Node, Replication, Clones, Health);
         Buckets = new CatalogueShardSubscriptionManager(
-            Self, subscriptions, Records, Views, Updater, Gossip, Replication, Node, Health, View);
+            subscriptions, Records, Views, Updater, Gossip, Replication, Node, Health, View);
     }
 
     /// <summary>

@@ -18,7 +18,7 @@ internal sealed class PeerAdmissionControl(
     GossipRecordSet records, GossipSessionTable sessions, IMembershipQueries members, CoreOutputCollector outbox,
     ReadOnlyMemory<byte> secret)
 {
-    private const int MaxStreamsPerPeer = 4;
+    private const int MaxStreamsPerPeer = 4, MaxPerWideRange = 3;
 
     /// <summary>
     /// Maximum number of gossip connections. At this limit, accepting a new one closes an existing one. Connections
@@ -27,6 +27,7 @@ internal sealed class PeerAdmissionControl(
     private const int MaxStreams = 80;
 
     private readonly PeerScoreTracker _scores = new();
+    private readonly SortedDictionary<ProtocolViolation, long> _violations = [];
     private readonly BanList _bans = new();
     private readonly RecordAuthorRateLimiter _authors = new();
     private readonly ulong _evictionSecret =
@@ -35,7 +36,7 @@ internal sealed class PeerAdmissionControl(
     private TimingProfile _limitsTimings = TimingProfile.Real;
 
     /// <summary>Violation counts for all peers since startup.</summary>
-    public IReadOnlyDictionary<ProtocolViolation, long> Violations => _scores.Violations;
+    public IReadOnlyDictionary<ProtocolViolation, long> Violations => _violations;
 
     public IEnumerable<PeerBan> GetActiveBans(Instant now) => _bans.GetActive(now.MonotonicMs);
 
@@ -52,7 +53,7 @@ internal sealed class PeerAdmissionControl(
             _bans.Put(ban, now.MonotonicMs);
             if (ban.UntilMs > now.MonotonicMs) outbox.Add(new CoreOutput.BanPeerRequest(ban));
         }
-        foreach (var (peer, points) in scores) _scores.Restore(peer, points, now.MonotonicMs);
+        foreach (var (peer, points) in scores) _scores.GetOrAdd(peer, now.MonotonicMs).Restore(points, now.MonotonicMs);
     }
 
     /// <summary>Returns the reason to reject a stream, or null to accept it.</summary>
@@ -110,7 +111,7 @@ internal sealed class PeerAdmissionControl(
     public void Credit(GossipSession session, Record record, Instant now)
     {
         _authors.Charge(record, members.IsMember(record.Author), GetLimits(), now.MonotonicMs);
-        _scores.RecordDelivery(session.Peer, now.MonotonicMs);
+        _scores.GetOrAdd(session.Peer, now.MonotonicMs).RecordDelivery(now.MonotonicMs);
         session.LastDeliveryMs = now.MonotonicMs;
     }
 
@@ -118,13 +119,32 @@ internal sealed class PeerAdmissionControl(
     public bool MayLink(NodeId peer, Instant now) =>
         _scores.GetStatus(peer, now.MonotonicMs) < PeerRestrictionLevel.Unlinked;
 
+    /// <summary>Whether this node dialled the peer itself and the peer is not on probation.</summary>
+    public bool IsTrustedOutbound(GossipSession session) => session.Outbound && !members.IsOnProbation(session.Peer);
+
+    /// <summary>
+    /// Whether this node can accept a peer as a neighbour. Nodes on probation get at most half of the slots, and each
+    /// IPv4 /16 or IPv6 /32 only a few, so an attacker with many nodes cannot crowd out honest peers.
+    /// </summary>
+    public bool HasNeighbourSlot(GossipSession session, int max)
+    {
+        if (sessions.Links >= max) return false;
+        if (members.IsOnProbation(session.Peer) &&
+            sessions.All.Count(s => s.Active && members.IsOnProbation(s.Peer)) >= max / 2) return false;
+        return IpAddressPrefix.GetWideRange(session.Remote.Address) is not { } wide ||
+            sessions.All.Count(
+                s => s.Active && IpAddressPrefix.GetWideRange(s.Remote.Address) == wide) < MaxPerWideRange;
+    }
+
     /// <summary>Lowers a peer's score for a violation, and returns the resulting ban, if any.</summary>
     public PeerBan? Penalise(NodeId peer, IPAddress remote, ProtocolViolationReport violation, Instant now)
     {
-        if (_scores.RecordViolation(peer, violation.Violation, now.MonotonicMs) < PeerRestrictionLevel.Banned)
-            return null;
+        _violations[violation.Violation] = _violations.GetValueOrDefault(violation.Violation) + 1;
+        var score = _scores.GetOrAdd(peer, now.MonotonicMs);
+        score.RecordViolation(violation.Violation, now.MonotonicMs);
+        if (_scores.GetStatus(peer, now.MonotonicMs) < PeerRestrictionLevel.Banned) return null;
         var ban = _bans.Add(peer, remote, $"{violation.Detail} ({violation.Violation})", now.MonotonicMs);
-        _scores.ResetAfterBan(peer, now.MonotonicMs);
+        score.ResetAfterBan(now.MonotonicMs);
         outbox.Add(new CoreOutput.BanPeerRequest(ban));
         return ban;
     }

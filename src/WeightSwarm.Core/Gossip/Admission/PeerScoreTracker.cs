@@ -1,5 +1,5 @@
+using WeightSwarm.Core.Common.Collections;
 using WeightSwarm.Core.Common.Identity;
-using WeightSwarm.Core.Protocol.Messages;
 
 namespace WeightSwarm.Core.Gossip.Admission;
 
@@ -10,10 +10,6 @@ internal sealed class PeerScoreTracker
     private const long RetentionMs = 86_400_000;
 
     private readonly SortedDictionary<NodeId, PeerScore> _peers = [];
-    private readonly SortedDictionary<ProtocolViolation, long> _violations = [];
-
-    /// <summary>Violation counts for all peers since startup.</summary>
-    public IReadOnlyDictionary<ProtocolViolation, long> Violations => _violations;
 
     /// <summary>Returns a peer's score; 0 for an unknown peer.</summary>
     public int GetPoints(NodeId peer, long nowMs) =>
@@ -21,30 +17,13 @@ internal sealed class PeerScoreTracker
 
     public PeerRestrictionLevel GetStatus(NodeId peer, long nowMs) => PeerScore.GetStatus(GetPoints(peer, nowMs));
 
-    public void Restore(NodeId peer, int points, long nowMs) => GetOrAdd(peer, nowMs).Restore(points, nowMs);
-
     public IEnumerable<(NodeId Peer, int Points)> GetNegativeScores(long nowMs) =>
         _peers.Select(p => (p.Key, p.Value.GetPoints(nowMs))).Where(p => p.Item2 < 0);
 
-    public void RecordDelivery(NodeId peer, long nowMs) => GetOrAdd(peer, nowMs).RecordDelivery(nowMs);
-
-    public PeerRestrictionLevel RecordViolation(NodeId peer, ProtocolViolation violation, long nowMs)
+    public PeerScore GetOrAdd(NodeId peer, long nowMs)
     {
-        _violations[violation] = _violations.GetValueOrDefault(violation) + 1;
-        var score = GetOrAdd(peer, nowMs);
-        score.RecordViolation(violation, nowMs);
-        return PeerScore.GetStatus(score.GetPoints(nowMs));
-    }
-
-    public void ResetAfterBan(NodeId peer, long nowMs) => GetOrAdd(peer, nowMs).ResetAfterBan(nowMs);
-
-    private PeerScore GetOrAdd(NodeId peer, long nowMs)
-    {
-        if (!_peers.TryGetValue(peer, out var known))
-        {
-            if (_peers.Count >= MaxPeers) Evict(nowMs);
-            _peers.Add(peer, known = new PeerScore());
-        }
+        if (_peers.Count >= MaxPeers && !_peers.ContainsKey(peer)) Evict(nowMs);
+        var known = _peers.GetOrAdd(peer);
         known.SeenMs = nowMs;
         return known;
     }

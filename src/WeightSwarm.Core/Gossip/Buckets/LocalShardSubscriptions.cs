@@ -43,6 +43,8 @@ internal sealed class LocalShardSubscriptions(NodeId self, CatalogueShardingRule
 
     public bool Has(int bucket) => !IsSharded || _buckets.ContainsKey(bucket);
 
+    public SubscribedRecordFilter CreateFilter() => new(self, rules.Bits, Own);
+
     /// <summary>Whether a shard's records have had time to arrive, so that its replica counts are reliable.</summary>
     public bool IsWatched(int bucket) =>
         !IsActive || _buckets.TryGetValue(bucket, out var subscription) && subscription.Watched;

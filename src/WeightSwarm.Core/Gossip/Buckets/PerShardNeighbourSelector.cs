@@ -10,8 +10,8 @@ namespace WeightSwarm.Core.Gossip.Buckets;
 /// addition to its six general neighbours. It seeks at most 48 such links, so with many shards each gets fewer.
 /// </summary>
 internal sealed class PerShardNeighbourSelector(
-    NodeId self, GossipRecordSet records, GossipSessionTable sessions, CatalogueShardSubscriberTracker? buckets,
-    GossipNeighbourManager overlay, PeerAddressDirectory addresses, PeerDialler dialler, SplitMix64 random)
+    GossipRecordSet records, GossipSessionTable sessions, CatalogueShardSubscriberTracker? buckets,
+    GossipNeighbourManager overlay, PeerDialler dialler, SplitMix64 random)
 {
     private const int LinksPerBucket = 3, MaxBucketLinks = 48;
 
@@ -23,7 +23,7 @@ internal sealed class PerShardNeighbourSelector(
     public bool Update(Instant now)
     {
         foreach (var session in sessions.All)
-            if (session.Active && session.ForBucket && !overlay.ServesBucket(session.Peer)) overlay.Unlink(session);
+            if (session.Active && session.ForBucket && !ServesBucket(session.Peer)) overlay.Unlink(session);
         if (FindUnderlinked() is not { Count: > 0 } underlinked) return false;
         foreach (var session in sessions.All)
             if (session.IsEstablished && TryRequestLink(session, underlinked, now))
@@ -47,6 +47,17 @@ internal sealed class PerShardNeighbourSelector(
         if (records.IsSharded && !session.WeWantLink) TryRequestLink(session, FindUnderlinked(), now);
     }
 
+    /// <summary>Marks a link that the peer requested and this node granted, if they share a shard.</summary>
+    public void OnRequestAnswered(GossipSession session) =>
+        session.ForBucket = session.WeWantLink && ServesBucket(session.Peer);
+
+    /// <summary>
+    /// Whether the peer subscribes to one of this node's shards of the model catalogue. A gossip link kept for that
+    /// reason does not count towards the target of six neighbours.
+    /// </summary>
+    private bool ServesBucket(NodeId peer) =>
+        records.IsSharded && buckets!.Own.Own.Any(b => buckets.IsSubscribed(peer, b));
+
     private bool TryRequestLink(GossipSession session, List<(int Links, int Bucket)> underlinked, Instant now)
     {
         if (session.WeWantLink || !underlinked.Exists(l => buckets!.IsSubscribed(session.Peer, l.Bucket))) return false;
@@ -61,8 +72,7 @@ internal sealed class PerShardNeighbourSelector(
         foreach (var (_, bucket) in underlinked)
         {
             var candidates = subscribers[bucket];
-            candidates.RemoveAll(
-                n => n == self || sessions.FindByPeer(n) is not null || addresses.GetAddresses(n).Count == 0);
+            candidates.RemoveAll(node => !dialler.IsCandidate(node));
             isLacking |= candidates.Count > 0;
             if (dialler.HasFreeSlot && candidates.Count > 0)
                 dialler.Dial(candidates[(int)random.NextBelow(candidates.Count)], now);

@@ -168,6 +168,31 @@ internal sealed class PeerAddressDirectory(
     /// </summary>
     public PeerAddress? Draw(Predicate<PeerAddress> fits) => _book.Draw(random, fits);
 
+    /// <summary>Picks one of the most trusted addresses that fit, a preferred one if possible; or null.</summary>
+    public PeerAddress? DrawMostTrusted(Predicate<PeerAddress> fits, Predicate<PeerAddress> isPreferred)
+    {
+        List<PeerAddress> best = [];
+        var highest = (PeerTrustLevel.None, false);
+        foreach (var address in All)
+        {
+            var trust = GetTrust(address);
+            if (trust == PeerTrustLevel.None || !fits(address)) continue;
+            var rank = (trust, isPreferred(address));
+            if (rank.CompareTo(highest) > 0) (highest, best) = (rank, []);
+            if (rank == highest) best.Add(address);
+        }
+        return best.Count == 0 ? null : best[(int)random.NextBelow(best.Count)];
+    }
+
+    /// <summary>
+    /// Returns how far the peer at an address is trusted. A recently joined node is not trusted, unless it was one of
+    /// this node's longest-lived neighbours in the previous run.
+    /// </summary>
+    public PeerTrustLevel GetTrust(PeerAddress address) =>
+        address.Trust == PeerTrustLevel.Anchor ? PeerTrustLevel.Anchor
+        : address.Peer is not { } peer || members.IsOnProbation(peer) ? PeerTrustLevel.None
+        : address.Trust > PeerTrustLevel.Known ? address.Trust : PeerTrustLevel.Known;
+
     /// <summary>Picks a random node with a known address. Tries to avoid new nodes not yet trusted.</summary>
     public NodeId DrawPeer()
     {

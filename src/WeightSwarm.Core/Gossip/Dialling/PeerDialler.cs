@@ -14,7 +14,7 @@ namespace WeightSwarm.Core.Gossip.Dialling;
 /// </summary>
 internal sealed class PeerDialler(
     GossipSessionTable sessions, PeerAddressDirectory addresses, PeerAdmissionControl admission,
-    GossipNeighbourManager overlay, IMembershipQueries members, GossipRecordSet records, SplitMix64 random)
+    GossipNeighbourManager overlay, IMembershipQueries members, GossipRecordSet records)
 {
     private const int MaxDials = 4;
 
@@ -33,6 +33,9 @@ internal sealed class PeerDialler(
     }
 
     public bool HasFreeSlot => addresses.PendingDials < MaxDials;
+
+    /// <summary>Whether a node is not connected and has a known address. This node's own are never listed.</summary>
+    public bool IsCandidate(NodeId peer) => sessions.FindByPeer(peer) is null && addresses.GetAddresses(peer).Count > 0;
 
     /// <summary>Dials a node at its first eligible address; returns false if there is none.</summary>
     public bool Dial(NodeId peer, Instant now)
@@ -60,7 +63,7 @@ internal sealed class PeerDialler(
         var wantsAny = overlay.WantsAnyNeighbours;
         if (wantsAny || overlay.NeedsTrustedOutbound)
             foreach (var address in addresses.All)
-                if (wantsAny || GetTrust(address) != PeerTrustLevel.None)
+                if (wantsAny || addresses.GetTrust(address) != PeerTrustLevel.None)
                     due = Math.Min(due, GetDueMs(address, now));
         if (!HasUnconnectedMonitor()) return due;
         foreach (var peer in members.OwnMonitors)
@@ -90,7 +93,9 @@ internal sealed class PeerDialler(
         if (!Array.Exists(addresses.All, a => IsEligible(a, now))) return null;
         if (overlay.WantsAnyNeighbours && ChooseNewlyLearnt(now) is { } other) return other;
         var networks = GetLinkedRanges();
-        if (overlay.NeedsTrustedOutbound && ChooseTrusted(networks, now) is { } trusted) return trusted;
+        if (overlay.NeedsTrustedOutbound
+            && addresses.DrawMostTrusted(a => IsEligible(a, now), a => !SharesRange(a, networks)) is { } trusted)
+            return trusted;
         if (!overlay.WantsAnyNeighbours) return null;
         return addresses.Draw(a => IsEligible(a, now) && !SharesRange(a, networks))
             ?? addresses.Draw(a => IsEligible(a, now))
@@ -118,30 +123,6 @@ internal sealed class PeerDialler(
             .MinBy(a => (a.NotBeforeMs, -a.KnownMs));
     }
 
-    private PeerAddress? ChooseTrusted(SortedSet<IpAddressPrefix> networks, Instant now)
-    {
-        List<PeerAddress> best = [];
-        var highest = (PeerTrustLevel.None, false);
-        foreach (var address in addresses.All)
-        {
-            var trust = GetTrust(address);
-            if (trust == PeerTrustLevel.None || !IsEligible(address, now)) continue;
-            var rank = (trust, !SharesRange(address, networks));
-            if (rank.CompareTo(highest) > 0) (highest, best) = (rank, []);
-            if (rank == highest) best.Add(address);
-        }
-        return best.Count == 0 ? null : best[(int)random.NextBelow(best.Count)];
-    }
-
-    /// <summary>
-    /// Returns how far the peer at an address is trusted. A recently joined node is not trusted, unless it was one of
-    /// this node's longest-lived neighbours in the previous run.
-    /// </summary>
-    private PeerTrustLevel GetTrust(PeerAddress address) =>
-        address.Trust == PeerTrustLevel.Anchor ? PeerTrustLevel.Anchor
-        : address.Peer is not { } peer || members.IsOnProbation(peer) ? PeerTrustLevel.None
-        : address.Trust > PeerTrustLevel.Known ? address.Trust : PeerTrustLevel.Known;
-
     private bool IsEligible(PeerAddress address, Instant now) => !address.Dialling && MayDial(address, now);
 
     private bool MayDial(PeerAddress address, Instant now) =>
@@ -155,12 +136,6 @@ internal sealed class PeerDialler(
     private static bool SharesRange(PeerAddress address, SortedSet<IpAddressPrefix> networks) =>
         IpAddressPrefix.GetWideRange(address.EndPoint.Address) is { } wide && networks.Contains(wide);
 
-    private SortedSet<IpAddressPrefix> GetLinkedRanges()
-    {
-        SortedSet<IpAddressPrefix> networks = [];
-        foreach (var session in sessions.All)
-            if (session.WeWantLink && IpAddressPrefix.GetWideRange(session.Remote.Address) is { } wide)
-                networks.Add(wide);
-        return networks;
-    }
+    private SortedSet<IpAddressPrefix> GetLinkedRanges() => [.. sessions.All.Where(s => s.WeWantLink)
+        .Select(s => IpAddressPrefix.GetWideRange(s.Remote.Address)).OfType<IpAddressPrefix>()];
 }

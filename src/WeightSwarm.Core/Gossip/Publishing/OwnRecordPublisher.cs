@@ -1,15 +1,14 @@
 using Google.Protobuf;
 using WeightSwarm.Core.Cluster.Membership;
 using WeightSwarm.Core.Common.Values;
-using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Gossip.Publishing;
 
 /// <summary>Publishes this node's records: signs, stores and broadcasts them.</summary>
 internal sealed class OwnRecordPublisher(
-    RecordSigner author, GossipRecordSet records, SwarmViewUpdater views, GossipCoordinator gossip, ClockMonitor clocks,
-    CoreOutputCollector outbox, StateMachineClock time)
+    RecordSigner author, GossipRecordSet records, SwarmViewUpdater updater, GossipCoordinator gossip,
+    ClockMonitor clocks, StateMachineClock time)
 {
     private bool TrustsClock => records.IsClockConfirmed || clocks.GetSuspectReason(time.Now, records.Timings) is null;
 
@@ -29,8 +28,7 @@ internal sealed class OwnRecordPublisher(
     {
         if (records.OfferLocal(record, time.Now) is not (AddRecordResult.Accepted or AddRecordResult.Equivocation))
             return;
-        outbox.Add(new CoreOutput.SaveRecordRequest(record));
-        views.OnAccepted(record, time.Now);
+        updater.OnNew(record, time.Now);
         gossip.Publish(record, time.Now);
     }
 

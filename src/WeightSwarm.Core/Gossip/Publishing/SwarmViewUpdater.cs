@@ -7,7 +7,7 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Gossip.Publishing;
 
-/// <summary>Keeps the network view in sync with the record set.</summary>
+/// <summary>Keeps the network view and the database in sync with the record set.</summary>
 internal sealed class SwarmViewUpdater(
     GossipRecordSet records, SwarmViewBuilder views, LivenessState liveness, CoreOutputCollector outbox)
 {
@@ -17,6 +17,13 @@ internal sealed class SwarmViewUpdater(
         views.OnAccepted(record, now);
         if (record.Kind == RecordKind.Charter) OnRemoved(records.DropUnauthorised(), now);
         OnRemoved(records.DropOldProposals(record), now);
+    }
+
+    /// <summary>Saves a record that is not in the database yet, and applies it.</summary>
+    public void OnNew(Record record, Instant now)
+    {
+        outbox.Add(new CoreOutput.SaveRecordRequest(record));
+        OnAccepted(record, now);
     }
 
     /// <summary>Removes the records outside the given catalogue shards.</summary>

@@ -31,7 +31,7 @@ public sealed record ReplicaDeletionStatus(
 /// surplus, advances it with <see cref="ReplicaDeletionProcedure"/>, and performs the resulting actions.
 /// </summary>
 internal sealed class ReplicaDeletionManager(
-    NodeId self, CoreOutputCollector outbox, ReplicationState replication, ReadOnlyMemory<byte> secret,
+    CoreOutputCollector outbox, ReplicationState replication, ReadOnlyMemory<byte> secret,
     SplitMix64 random, OwnRecordPublisher publisher, SurplusTimers surplus)
 {
     /// <summary>Maximum number of replica deletions announced at a time, to limit the damage of a mistake.</summary>
@@ -43,7 +43,7 @@ internal sealed class ReplicaDeletionManager(
     private readonly SortedDictionary<(Hash256 Model, int Slice), ReplicaDeletionAttempt> _releases = [];
     private readonly SortedSet<(Hash256 Model, int Slice)> _staleIntents = [];
     private readonly SliceDeletionSelector _selector =
-        new(self, replication, new SpaceRebalancer(self, outbox, replication, secret, random), surplus, random);
+        new(replication, new SpaceRebalancer(outbox, replication, secret, random), surplus, random);
     private ImmutableArray<FreeUpSpaceRequest> _demands = [];
     private int _pending, _pendingTrims;
 
@@ -134,14 +134,13 @@ internal sealed class ReplicaDeletionManager(
         PublishWithdrawals(view.Policy.Timings);
         if (_releases.Count == 0 || !planned && _pending == 0) return;
         var reader = _selector.CreateReader(view, now);
-        var rule = CreateRule(view);
         var order = _releases.Values.Where(r => planned || r.IsPending)
             .Select(r => (Release: r, Facts: ReadFacts(reader, r)))
             .OrderByDescending(r => r.Facts is { } input
                 ? ReplicaDeletionProcedure.CountAvailable(input) - input.GetRequiredReplicas(r.Release.Reason)
                 : int.MinValue);
         foreach (var (attempt, input) in order.ToList())
-            Advance(attempt, CompleteFacts(attempt, input, conditions, now), view.Policy.Timings, rule, now);
+            Advance(attempt, CompleteFacts(attempt, input, conditions, now), view, now);
     }
 
     /// <summary>
@@ -160,13 +159,11 @@ internal sealed class ReplicaDeletionManager(
         var received = ReplicaDeletionProcedure.RecordProof(attempt, proof.Holder, proof.Outcome, proof.TicketMs);
         _releases[key] = received;
         var input = ReadFacts(_selector.CreateReader(view, now), received);
-        Advance(received, CompleteFacts(received, input, conditions, now), view.Policy.Timings, CreateRule(view), now);
+        Advance(received, CompleteFacts(received, input, conditions, now), view, now);
     }
 
     private const string UnknownModelReason =
         "the model is not in the catalogue, or this node has only just started to track it";
-
-    private ReplicaDeletionProcedure CreateRule(SwarmView view) => new(self, view.Policy.Timings, random);
 
     private ReplicaDeletionInput? ReadFacts(PeerReplicaFinder reader, ReplicaDeletionAttempt attempt) =>
         reader.Read(attempt.Model, attempt.Slice) is { } input
@@ -196,12 +193,10 @@ internal sealed class ReplicaDeletionManager(
         };
     }
 
-    private void Advance(
-        ReplicaDeletionAttempt attempt, ReplicaDeletionInput input, TimingProfile timings,
-        ReplicaDeletionProcedure rule, Instant now)
+    private void Advance(ReplicaDeletionAttempt attempt, ReplicaDeletionInput input, SwarmView view, Instant now)
     {
-        var key = (attempt.Model, attempt.Slice);
-        var (next, action) = rule.Advance(attempt, input, now);
+        var (key, timings) = ((attempt.Model, attempt.Slice), view.Policy.Timings);
+        var (next, action) = new ReplicaDeletionProcedure(view.Self, timings, random).Advance(attempt, input, now);
         AdjustPendingCounts(attempt, -1);
         AdjustPendingCounts(next, 1);
         _releases[key] = next;
@@ -218,7 +213,7 @@ internal sealed class ReplicaDeletionManager(
                 break;
             case ReplicaDeletionAction.CompleteUnproven:
                 var left = ReplicaDeletionProcedure.CountAvailable(input);
-                PublishIntent(next with { Ticket = new ReplicaDeletionTicket(now.UnixMs, self) }, timings,
+                PublishIntent(next with { Ticket = new ReplicaDeletionTicket(now.UnixMs, view.Self) }, timings,
                     new V1.ReleaseIntent { Unproven = true, CopiesLeft = (uint)left });
                 CompleteRelease(next, left, unproven: true, timings, now);
                 break;

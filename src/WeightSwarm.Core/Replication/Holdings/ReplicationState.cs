@@ -1,5 +1,4 @@
 using WeightSwarm.Core.Cluster.Views;
-using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
@@ -16,7 +15,7 @@ namespace WeightSwarm.Core.Replication.Holdings;
 /// planner and passes its fetches to <see cref="ActiveFetchTracker"/>. Never blocks: the daemon does the I/O and
 /// reports the results.
 /// </summary>
-internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, OwnRecordPublisher publisher)
+internal sealed class ReplicationState(CoreOutputCollector outbox, OwnRecordPublisher publisher)
 {
     private readonly SortedDictionary<Hash256, StoredSlicesOfModel> _held = [];
     private readonly ActiveFetchTracker _fetches = new(outbox, publisher);
@@ -416,6 +415,4 @@ internal sealed class ReplicationState(NodeId self, CoreOutputCollector outbox, 
         if (!_held.TryGetValue(model, out var held)) _held[model] = held = new StoredSlicesOfModel();
         return held;
     }
-
-    public override string ToString() => $"{self.ShortId} holds parts of {_held.Count} models";
 }

@@ -1,5 +1,4 @@
 using WeightSwarm.Core.Cluster.Views;
-using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
@@ -31,7 +30,7 @@ internal sealed record SliceDeletionCandidate(
 /// the same files.
 /// </summary>
 internal sealed class SliceDeletionSelector(
-    NodeId self, ReplicationState replication, SpaceRebalancer rebalancer, SurplusTimers surplus, SplitMix64 random)
+    ReplicationState replication, SpaceRebalancer rebalancer, SurplusTimers surplus, SplitMix64 random)
 {
     private SortedDictionary<(Hash256 Model, int Slice), SliceDeletionCandidate> _candidates = [];
     private ReplicationPolicy? _policy;
@@ -48,7 +47,7 @@ internal sealed class SliceDeletionSelector(
     public IReadOnlyDictionary<(Hash256 Model, int Slice), SliceDeletionCandidate> All => _candidates;
 
     public PeerReplicaFinder CreateReader(SwarmView view, Instant now) =>
-        new(view, self, now) { NeedsSpace = !replication.Plan.Shortages.IsEmpty };
+        new(view, view.Self, now) { NeedsSpace = !replication.Plan.Shortages.IsEmpty };
 
     public SliceDeletionCandidate? Find(Hash256 model, int slice) => _candidates.GetValueOrDefault((model, slice));
 
@@ -153,9 +152,9 @@ internal sealed class SliceDeletionSelector(
         if (conditions.BlockedReason is not null) return;
         // Nor must a holder's night: the planner does not replace its replica, so it would not refetch this one.
         // A fragment waits in advance, so that it can go as soon as its space is needed.
-        var expected =
-            new PeerReplicaFinder(PeerReplicaFinder.AssumeSleepersOnline(view, now), self, now) { NeedsSpace = true };
-        var slices = view.Models.Where(model => MayBeSurplus(model, view.Policy))
+        var awake = PeerReplicaFinder.AssumeSleepersOnline(view, now);
+        var expected = new PeerReplicaFinder(awake, view.Self, now) { NeedsSpace = true };
+        var slices = view.Models.Where(model => MayBeSurplus(model, view))
             .SelectMany(model => replication.GetReleasable(model.Entry.ModelId).Slices
                 .Select(slice => (Model: model.Entry.ModelId, Slice: slice)))
             .Where(key => !_candidates.ContainsKey(key) && expected.IsSurplus(key.Model, key.Slice)).ToList();
@@ -175,8 +174,8 @@ internal sealed class SliceDeletionSelector(
     /// Cheaply rules out models that cannot have surplus replicas. These include pinned models, and models that may be
     /// impossible to download again from their original URL.
     /// </summary>
-    private bool MayBeSurplus(ModelReplicationSnapshot model, ReplicationPolicy policy) =>
-        model.Holders.Count(holder => holder.Node != self) >= model.GetCataloguedTarget(policy)
+    private bool MayBeSurplus(ModelReplicationSnapshot model, SwarmView view) =>
+        model.Holders.Count(holder => holder.Node != view.Self) >= model.GetCataloguedTarget(view.Policy)
         && !model.Origin.HasChanged && !replication.Pinned.Contains(model.Entry.ModelId);
 
     private static string? CheckEntrySettled(ModelReplicationSnapshot model, TimingProfile timings, Instant now)

@@ -15,8 +15,7 @@ namespace WeightSwarm.Core.Replication.Holdings;
 /// better-replicated slices, and fetches the needed ones into the freed space. See docs/internals/releases.md.
 /// </summary>
 internal sealed class SpaceRebalancer(
-    NodeId self, CoreOutputCollector outbox, ReplicationState replication, ReadOnlyMemory<byte> secret,
-    SplitMix64 random)
+    CoreOutputCollector outbox, ReplicationState replication, ReadOnlyMemory<byte> secret, SplitMix64 random)
 {
     // Models whose last round failed, and when they may have another, in monotonic milliseconds.
     private readonly SortedDictionary<Hash256, long> _retryMs = [];
@@ -98,7 +97,7 @@ internal sealed class SpaceRebalancer(
     {
         foreach (var (model, _) in _retryMs.Where(retry => retry.Value <= now.MonotonicMs).ToList())
             _retryMs.Remove(model);
-        var reader = new PeerReplicaFinder(view, self, now);
+        var reader = new PeerReplicaFinder(view, view.Self, now);
         var spare = SpaceRebalancePlan.ListSpare(view, replication, reader);
         var mostCopies = spare.Count == 0 ? 0 : spare.Max(slice => slice.Others);
         foreach (var group in shortages.Where(s => s.Copies < mostCopies && !_retryMs.ContainsKey(s.Model))
@@ -164,13 +163,13 @@ internal sealed class SpaceRebalancer(
     /// node did; null if that meets the target. This keeps all nodes from freeing space at once, which could leave
     /// other models with fewer replicas than this one.
     /// </summary>
-    private int? CountCopies(SwarmView view, Hash256 model, int copies, long roundStartedMs)
+    private static int? CountCopies(SwarmView view, Hash256 model, int copies, long roundStartedMs)
     {
         var tickets = view.Watched.SelectMany(other => other.Intents).Where(intent => intent.Beneficiary == model)
             .Select(intent => intent.Ticket).ToList();
-        var own = tickets.Where(ticket => ticket.Node == self && ticket.IssuedMs >= roundStartedMs)
-            .DefaultIfEmpty(new ReplicaDeletionTicket(long.MaxValue, self)).Min();
-        copies += tickets.Where(ticket => ticket.Node != self && ticket.CompareTo(own) < 0)
+        var own = tickets.Where(ticket => ticket.Node == view.Self && ticket.IssuedMs >= roundStartedMs)
+            .DefaultIfEmpty(new ReplicaDeletionTicket(long.MaxValue, view.Self)).Min();
+        copies += tickets.Where(ticket => ticket.Node != view.Self && ticket.CompareTo(own) < 0)
             .DistinctBy(ticket => ticket.Node).Count();
         return copies < view.Find(model)?.GetTarget(view.Policy) ? copies : null;
     }

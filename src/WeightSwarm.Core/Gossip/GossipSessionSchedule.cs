@@ -1,37 +1,18 @@
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
-using WeightSwarm.Core.Gossip.Buckets;
-using WeightSwarm.Core.Gossip.Dialling;
-using WeightSwarm.Core.Gossip.Exchange;
 using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Gossip;
 
-/// <summary>
-/// Computes when the gossip layer next has periodic work, such as pinging, dialling or reconciling records. Broadcasts
-/// are excluded, because they have their own timer.
-/// </summary>
-internal sealed class GossipSchedule(
-    GossipSessionTable sessions, GossipRecordSet records, HeartbeatPinger probes, IdleStreamFinder idle,
-    AntiEntropy antiEntropy, CatalogueShardReconciler shardReconciler, GossipNeighbourManager overlay,
-    PeerDialler dialler, PeerAddressDirectory addresses)
+/// <summary>Computes when each stream is next due to be pinged, reconciled or closed. Times are monotonic.</summary>
+internal sealed class GossipSessionSchedule(
+    GossipSessionTable sessions, GossipRecordSet records, HeartbeatPinger probes, IMembershipQueries members)
 {
+    // A relayed stream occupies one of the relay's few slots.
+    private const long MaxRelayedIdleMs = 120_000;
+
     // The due time of each stream, in session order. May be early if frames have postponed it since.
     private long[] _dues = [];
-    private long _overlayDueMs;
-
-    /// <summary>
-    /// Returns the monotonic time of the next periodic gossip work, assuming that no input arrives first. Set
-    /// <paramref name="onlyPostponed"/> if no deadline can have moved earlier since the last call; cached deadlines are
-    /// then reused.
-    /// </summary>
-    public long GetNextDueMs(Instant now, bool onlyPostponed)
-    {
-        if (!onlyPostponed || _overlayDueMs <= now.MonotonicMs)
-            _overlayDueMs = Math.Min(overlay.GetRequestDueMs(), dialler.GetNextDueMs(now));
-        var due = Math.Min(shardReconciler.EndMs, Math.Min(GetSessionsDueMs(now, onlyPostponed), _overlayDueMs));
-        return addresses.HasPeers ? Math.Min(due, antiEntropy.RandomPeerDueMs) : due;
-    }
 
     /// <summary>
     /// Returns the time up to which pings and reconciliations are brought forward to this tick: half a ping period
@@ -47,7 +28,12 @@ internal sealed class GossipSchedule(
         return now;
     }
 
-    private long GetSessionsDueMs(Instant now, bool onlyPostponed)
+    /// <summary>Whether this node opened a stream for reconciliation and no longer uses it.</summary>
+    public bool IsIdle(GossipSession session, Instant now) =>
+        session.IsEstablished && GetIdleDueMs(session, now) <= now.MonotonicMs;
+
+    /// <inheritdoc cref="GossipCoordinator.GetNextDueMs"/>
+    public long GetNextDueMs(Instant now, bool onlyPostponed)
     {
         var (all, timings, first) = (sessions.All, records.Timings, long.MaxValue);
         if (_dues.Length < all.Length) _dues = new long[2 * all.Length];
@@ -66,6 +52,20 @@ internal sealed class GossipSchedule(
         due = Math.Min(due, probes.GetPingDueMs(session));
         if (session.Active || session.ReconcileState.RepeatScheduled)
             due = Math.Min(due, PeriodicSchedule.GetNextDueMs(session.ReconcileState.LastMs, timings.ReconcileMs));
-        return Math.Min(due, idle.GetDueMs(session, now));
+        return Math.Min(due, GetIdleDueMs(session, now));
+    }
+
+    /// <summary>
+    /// Returns the monotonic time at which to close a gossip stream for being idle. A direct stream is not idle while
+    /// one of its two nodes monitors the other's liveness.
+    /// </summary>
+    private long GetIdleDueMs(GossipSession session, Instant now)
+    {
+        if (!session.Outbound || session.WeWantLink) return long.MaxValue;
+        var timeoutMs = records.Timings.ReconcileFarMs;
+        if (session.IsRelayed) return session.UsedMs + Math.Min(timeoutMs, MaxRelayedIdleMs) + 1;
+        if (session.UsedMs + timeoutMs < now.MonotonicMs && members.HasMonitoringLink(session.Peer))
+            session.UsedMs = now.MonotonicMs;
+        return session.UsedMs + timeoutMs + 1;
     }
 }
