@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Common.Collections;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Gossip.Buckets;
@@ -183,8 +184,7 @@ internal sealed class PlumtreeBroadcaster(
             missing.From.RemoveAt(0);
             missing.RequestedFrom = next;
             missing.DueMs = now.MonotonicMs + Timings.GraftRetryMs;
-            if (!grafts.TryGetValue(next, out var graft)) grafts.Add(next, graft = new V1.Graft());
-            graft.Ids.Add(id);
+            grafts.GetOrAdd(next).Ids.Add(id);
         }
         foreach (var (from, graft) in grafts)
         {

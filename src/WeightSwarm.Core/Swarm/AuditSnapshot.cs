@@ -39,7 +39,7 @@ public sealed class AuditSnapshot
     public AuditFreshnessEvaluator CreateEvaluator()
     {
         var tracker = new AuditTracker();
-        foreach (var (copy, history) in _histories) tracker.Restore(copy, history);
+        foreach (var (copy, history) in _histories) tracker.Put(copy, history);
         var reports = _reports.ToImmutableSortedDictionary(report => report.Author, report => report);
         return new AuditFreshnessEvaluator(_view, tracker, auditor => reports.GetValueOrDefault(auditor), _now);
     }

@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Cluster.Membership;
 using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Collections;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
@@ -256,7 +257,7 @@ internal sealed class FailureDetector(
         _monitors.Clear();
         _ownMonitors = null;
         UpdateAssignments();
-        foreach (var gone in _last.Keys.Where(s => !members.Nodes.ContainsKey(s)).ToList()) _last.Remove(gone);
+        _last.RemoveWhere((node, _) => !members.Nodes.ContainsKey(node));
     }
 
     private void UpdateAssignments()

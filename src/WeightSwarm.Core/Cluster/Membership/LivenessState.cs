@@ -96,8 +96,7 @@ internal sealed class LivenessState(NodeId self, long startedMs, ulong salt = 0)
             RemoveObservation(monitor, subject);
             return;
         }
-        if (!_votes.TryGetValue(subject, out var votes)) _votes[subject] = votes = [];
-        votes[monitor] = new NodeDownVote(sinceMs, castMs);
+        _votes.GetOrAdd(subject)[monitor] = new NodeDownVote(sinceMs, castMs);
         UpdateSuspicion(subject);
     }
 

@@ -1,4 +1,5 @@
 using System.Net;
+using WeightSwarm.Core.Common.Collections;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
@@ -117,8 +118,6 @@ internal sealed class MemberAdmissionTracker(NodeId self)
     private void ForgetLost(Instant now)
     {
         var lostMs = (_policy?.Timings ?? TimingProfile.Real).LostMs;
-        foreach (var (node, known) in _known.ToList())
-            if (!_members.ContainsKey(node) && now.MonotonicMs - known.LastMs > lostMs)
-                _known.Remove(node);
+        _known.RemoveWhere((node, known) => !_members.ContainsKey(node) && now.MonotonicMs - known.LastMs > lostMs);
     }
 }

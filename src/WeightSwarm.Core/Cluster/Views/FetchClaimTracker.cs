@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Common.Collections;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
@@ -86,7 +87,7 @@ internal sealed class FetchClaimTracker(NodeId self)
         GossipedModelRecords model, (int Slice, NodeId Node) key, int percent, SliceProgressMap reported,
         TimingProfile timings, Instant now)
     {
-        if (model.Attempts.Count > PruneThreshold) PruneAttempts(model, timings, now);
+        if (model.Attempts.Count > PruneThreshold) model.Attempts.RemoveWhere((_, old) => IsOld(old, timings, now));
         if (!model.Attempts.TryGetValue(key, out var known) || IsOld(known, timings, now))
             return FetchClaimProgress.Create(percent, reported, now.MonotonicMs);
         var next = known.WithClaim(percent, reported, now.MonotonicMs);
@@ -100,13 +101,6 @@ internal sealed class FetchClaimTracker(NodeId self)
         var (atMs, waits) = (now.MonotonicMs, timings.U0);
         if (attempt.Proof is { Failed: true } || atMs - attempt.StartedMs >= waits.MaxFetchMs) return true;
         return atMs - attempt.AcceptedAtMs >= waits.ClaimTtlMs && Reputation.IsStalled(author, waits.ClaimTtlMs, atMs);
-    }
-
-    private static void PruneAttempts(GossipedModelRecords model, TimingProfile timings, Instant now)
-    {
-        foreach (var (key, attempt) in model.Attempts.ToList())
-            if (IsOld(attempt, timings, now))
-                model.Attempts.Remove(key);
     }
 
     private static bool IsOld(FetchClaimProgress attempt, TimingProfile timings, Instant now) =>

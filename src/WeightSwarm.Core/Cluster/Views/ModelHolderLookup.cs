@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Common.Collections;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Protocol.Proofs;
 
@@ -22,15 +23,7 @@ internal static class ModelHolderLookup
 
     public static ModelSlicesOnNode? BinarySearch(this ImmutableArray<ModelSlicesOnNode> holders, NodeId node)
     {
-        int low = 0, high = holders.Length - 1;
-        while (low <= high)
-        {
-            var middle = (low + high) / 2;
-            var order = holders[middle].Node.CompareTo(node);
-            if (order == 0) return holders[middle];
-            if (order < 0) low = middle + 1;
-            else high = middle - 1;
-        }
-        return null;
+        var at = holders.LowerBound(node, holder => holder.Node);
+        return at < holders.Length && holders[at].Node == node ? holders[at] : null;
     }
 }

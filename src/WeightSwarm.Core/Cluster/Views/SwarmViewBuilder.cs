@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Common.Collections;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
@@ -224,7 +225,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     private GossipedModelRecords GetForUpdate(Record record)
     {
         var model = RecordBodyCodec.GetModel(record);
-        if (!_models.TryGetValue(model, out var records)) _models[model] = records = new GossipedModelRecords();
+        var records = _models.GetOrAdd(model);
         Invalidate(records);
         return records;
     }

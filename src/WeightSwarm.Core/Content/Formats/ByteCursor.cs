@@ -1,4 +1,4 @@
-using System.Buffers.Binary;
+using System.Numerics;
 
 namespace WeightSwarm.Core.Content.Formats;
 
@@ -9,35 +9,19 @@ internal ref struct ByteCursor(ReadOnlySpan<byte> window, bool bigEndian)
 
     public int Position { get; private set; }
 
-    public bool TryReadUInt16(out uint value)
+    public bool TryRead<T>(out T value) where T : struct, IBinaryInteger<T>, IUnsignedNumber<T>
     {
-        value = 0;
-        if (!TryReadBytes(2, out var b)) return false;
-        value = bigEndian ? BinaryPrimitives.ReadUInt16BigEndian(b) : BinaryPrimitives.ReadUInt16LittleEndian(b);
-        return true;
-    }
-
-    public bool TryReadUInt32(out uint value)
-    {
-        value = 0;
-        if (!TryReadBytes(4, out var b)) return false;
-        value = bigEndian ? BinaryPrimitives.ReadUInt32BigEndian(b) : BinaryPrimitives.ReadUInt32LittleEndian(b);
-        return true;
-    }
-
-    public bool TryReadUInt64(out ulong value)
-    {
-        value = 0;
-        if (!TryReadBytes(8, out var b)) return false;
-        value = bigEndian ? BinaryPrimitives.ReadUInt64BigEndian(b) : BinaryPrimitives.ReadUInt64LittleEndian(b);
+        value = T.Zero;
+        if (!TryReadBytes(value.GetByteCount(), out var bytes)) return false;
+        value = bigEndian ? T.ReadBigEndian(bytes, isUnsigned: true) : T.ReadLittleEndian(bytes, isUnsigned: true);
         return true;
     }
 
     /// <summary>Reads a length or count: 8 bytes if <paramref name="wide"/>, otherwise 4 (GGUF version 1).</summary>
     public bool TryReadSize(bool wide, out ulong value)
     {
-        if (wide) return TryReadUInt64(out value);
-        var enough = TryReadUInt32(out var narrow);
+        if (wide) return TryRead(out value);
+        var enough = TryRead(out uint narrow);
         value = narrow;
         return enough;
     }

@@ -50,7 +50,7 @@ internal sealed class GgufMetadataParser(ulong count, bool isWide)
         if (!cursor.TryReadSize(isWide, out var length)) return 0;
         if (length > GgufParser.MaxKeyBytes)
             Fail($"a key has {length} bytes; {GgufParser.MaxKeyBytes} is the limit");
-        if (Error is not null || !cursor.TryReadBytes((int)length, out var key) || !cursor.TryReadUInt32(out var type))
+        if (Error is not null || !cursor.TryReadBytes((int)length, out var key) || !cursor.TryRead(out uint type))
             return 0;
         if (type == TypeArray ? !TryReadArrayHeader(ref cursor, 1, bytesRemaining)
             : !TryReadValue(ref cursor, type, key, bytesRemaining)) return 0;
@@ -68,7 +68,7 @@ internal sealed class GgufMetadataParser(ulong count, bool isWide)
         if (width == 0) return Fail($"the value of '{JsonChunkParser.Abbreviate(key)}' has the unknown type {type}");
         if (type == TypeU16) return TryReadUInt16Value(ref cursor, key);
         if (type != TypeU32) return cursor.TryReadBytes(width, out _);
-        if (!cursor.TryReadUInt32(out var number)) return false;
+        if (!cursor.TryRead(out uint number)) return false;
         if (!key.SequenceEqual("general.alignment"u8)) return true;
         if (!uint.IsPow2(number)) return Fail($"general.alignment is {number}, which is not a power of two");
         Alignment = number;
@@ -77,8 +77,8 @@ internal sealed class GgufMetadataParser(ulong count, bool isWide)
 
     private bool TryReadUInt16Value(ref ByteCursor cursor, ReadOnlySpan<byte> key)
     {
-        if (!cursor.TryReadUInt16(out var number)) return false;
-        if (key.SequenceEqual("split.count"u8)) Splits = (int)number;
+        if (!cursor.TryRead(out ushort number)) return false;
+        if (key.SequenceEqual("split.count"u8)) Splits = number;
         return true;
     }
 
@@ -116,7 +116,7 @@ internal sealed class GgufMetadataParser(ulong count, bool isWide)
 
     private bool TryReadArrayHeader(ref ByteCursor cursor, int depth, long bytesRemaining)
     {
-        if (!cursor.TryReadUInt32(out var type) || !cursor.TryReadSize(isWide, out var elements)) return false;
+        if (!cursor.TryRead(out uint type) || !cursor.TryReadSize(isWide, out var elements)) return false;
         var width = (ulong)GetValueSize(type);
         var left = Math.Max(bytesRemaining - cursor.Position, 0);
         if (type > LastType) return Fail($"an array's elements have the unknown type {type}");

@@ -29,7 +29,7 @@ internal sealed class GgufTensorListParser(ulong count, bool isWide, uint alignm
     /// <summary>Parses one tensor. Returns the bytes consumed, or 0 if more are needed.</summary>
     public int Consume(ref ByteCursor cursor)
     {
-        if (!TryReadName(ref cursor, out var name, out var hash) || !cursor.TryReadUInt32(out var rank)) return 0;
+        if (!TryReadName(ref cursor, out var name, out var hash) || !cursor.TryRead(out uint rank)) return 0;
         if (rank > MaxDimensions)
             return Fail($"'{name}' has {rank} dimensions; {MaxDimensions} is the limit");
         UInt128 elements = 1;
@@ -42,7 +42,7 @@ internal sealed class GgufTensorListParser(ulong count, bool isWide, uint alignm
             if (i == 0) row = length;
             elements *= length;
         }
-        if (!cursor.TryReadUInt32(out var type) || !cursor.TryReadUInt64(out var offset)) return 0;
+        if (!cursor.TryRead(out uint type) || !cursor.TryRead(out ulong offset)) return 0;
         if (!_names.Add(hash)) return Fail($"more than one tensor is named '{name}'");
         AddTensor(name, type, (long)(ulong)elements, row, offset);
         Remaining--;

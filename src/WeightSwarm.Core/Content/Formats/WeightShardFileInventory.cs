@@ -1,3 +1,5 @@
+using WeightSwarm.Core.Common.Collections;
+
 namespace WeightSwarm.Core.Content.Formats;
 
 /// <summary>
@@ -21,7 +23,7 @@ public sealed record WeightShardFileInventory(
         {
             if (ShardFileName.Parse(path) is not { } name) continue;
             present.Add(path);
-            if (!sets.TryGetValue(name.SetKey, out var set)) sets[name.SetKey] = set = [];
+            var set = sets.GetOrAdd(name.SetKey);
             if (!set.TryAdd(name.Number, name)) duplicates.Add(path);
         }
         var count = 0;

@@ -108,15 +108,5 @@ public sealed class SliceMerkleLeafMap
             index, first, Math.Min(LeavesPerPiece, MerkleTree.CountLeaves(_files[index].Bytes) - first));
     }
 
-    private int FindFileAtPiece(int piece)
-    {
-        int low = 0, high = _files.Length;
-        while (low < high)
-        {
-            var middle = (low + high) / 2;
-            if (_files[middle].FirstPiece + _files[middle].Pieces <= piece) low = middle + 1;
-            else high = middle;
-        }
-        return low;
-    }
+    private int FindFileAtPiece(int piece) => TorrentFileLayout.FindFile(_files, piece);
 }

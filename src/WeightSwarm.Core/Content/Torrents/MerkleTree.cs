@@ -28,14 +28,9 @@ public static class MerkleTree
     /// <summary>Computes the root of a tree of the given height whose leaves are all zero hashes.</summary>
     public static Hash256 ComputePadHash(int height)
     {
-        Span<byte> pair = stackalloc byte[2 * Size];
-        pair.Clear();
-        for (; height > 0; height--)
-        {
-            SHA256.HashData(pair, pair[..Size]);
-            pair[..Size].CopyTo(pair[Size..]);
-        }
-        return new Hash256(pair[..Size]);
+        Hash256 pad = default;
+        for (; height > 0; height--) pad = HashPair(pad, pad);
+        return pad;
     }
 
     /// <summary>

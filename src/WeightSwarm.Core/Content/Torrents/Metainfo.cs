@@ -143,14 +143,7 @@ public sealed class Metainfo
     {
         ArgumentOutOfRangeException.ThrowIfNegative(piece);
         ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual(piece, Pieces);
-        int low = 0, high = Files.Length - 1;
-        while (low < high)
-        {
-            var middle = (low + high + 1) / 2;
-            if (Files[middle].FirstPiece <= piece) low = middle;
-            else high = middle - 1;
-        }
-        return low;
+        return TorrentFileLayout.FindFile(Files, piece);
     }
 
     /// <summary>

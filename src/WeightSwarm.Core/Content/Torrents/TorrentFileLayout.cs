@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Common.Collections;
 using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Content.Torrents;
@@ -26,6 +27,10 @@ internal static class TorrentFileLayout
         }
         return placed.DrainToImmutable();
     }
+
+    /// <summary>Returns the index of the file that contains a piece, which must exist.</summary>
+    public static int FindFile(ImmutableArray<MetainfoFileEntry> files, int piece) =>
+        files.LowerBound(piece, file => file.FirstPiece + file.Pieces - 1);
 
     /// <summary>
     /// Adds padding after every file, including the last, unless the torrent has a single file. This follows BEP 52 and

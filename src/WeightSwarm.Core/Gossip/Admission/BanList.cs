@@ -1,5 +1,6 @@
 using System.Net;
 using WeightSwarm.Core.Cluster.Membership;
+using WeightSwarm.Core.Common.Collections;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Protocol.Messages;
@@ -38,7 +39,7 @@ public sealed class BanList
         Prune(nowMs);
         _bans[ban.Peer] = ban;
         if (IpAddressPrefix.GetSubnet(ban.Remote) is not { } network) return;
-        if (!_networks.TryGetValue(network, out var hosts)) _networks.Add(network, hosts = []);
+        var hosts = _networks.GetOrAdd(network);
         var host = IpAddressPrefix.GetHost(ban.Remote)!.Value;
         hosts.RemoveAll(h => h.Host == host && h.UntilMs <= ban.UntilMs);
         hosts.Add((host, ban.UntilMs));
@@ -61,10 +62,8 @@ public sealed class BanList
 
     private void Prune(long nowMs)
     {
-        foreach (var old in _bans.Values.Where(b => b.UntilMs + RetentionMs <= nowMs).ToList()) _bans.Remove(old.Peer);
+        _bans.RemoveWhere((_, ban) => ban.UntilMs + RetentionMs <= nowMs);
         if (_bans.Count >= MaxBans) _bans.Remove(_bans.Values.MinBy(b => b.UntilMs)!.Peer);
-        foreach (var (network, hosts) in _networks.ToList())
-            if (hosts.RemoveAll(h => h.UntilMs <= nowMs) > 0 && hosts.Count == 0)
-                _networks.Remove(network);
+        _networks.RemoveWhere((_, hosts) => hosts.RemoveAll(h => h.UntilMs <= nowMs) > 0 && hosts.Count == 0);
     }
 }

@@ -70,11 +70,14 @@ internal sealed record GossipRateLimits
             Contents = new TokenBucketRate(4096, 32 * One).Scale(speedup),
             Control = new TokenBucketRate(256, 4 * One).Scale(speedup),
             Promises = new TokenBucketRate(1024, 10 * One).Scale(speedup),
-            HighVolumeKind = new TokenBucketRate(4096, PerMs(16, timings.HoldingGapMs)),
+            HighVolumeKind = GetHighVolumeRate(timings),
             LowVolumeKind = new TokenBucketRate(16, PerMs(1, timings.HoldingGapMs)),
             UnknownAuthors = new TokenBucketRate(1 << 18, 500 * One),
         };
     }
+
+    public static TokenBucketRate GetHighVolumeRate(TimingProfile timings) =>
+        new(4096, PerMs(16, timings.HoldingGapMs));
 
     private static long PerMs(long tokens, long ms) => tokens * 1_000_000 / ms;
 }

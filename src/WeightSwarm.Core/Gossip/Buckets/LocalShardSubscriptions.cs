@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Common.Collections;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
@@ -74,9 +75,7 @@ internal sealed class LocalShardSubscriptions(NodeId self, CatalogueShardingRule
         (IsSharded, _leftMs) = (true, null);
         if (knewAll) _buckets.Clear();
         Subscribe(wanted, knewAll, now);
-        foreach (var (bucket, subscription) in _buckets.ToList())
-            if (subscription.LastWantedMs != now.MonotonicMs)
-                _buckets.Remove(bucket);
+        _buckets.RemoveWhere((_, subscription) => subscription.LastWantedMs != now.MonotonicMs);
     }
 
     /// <summary>
@@ -92,10 +91,9 @@ internal sealed class LocalShardSubscriptions(NodeId self, CatalogueShardingRule
     {
         if (!IsSharded) return false;
         var added = Subscribe(wanted, knows: false, now);
-        var dropped = _buckets.Where(s => now.MonotonicMs - s.Value.LastWantedMs >= GetRetentionMs(timings))
-            .Select(s => s.Key).ToList();
-        foreach (var bucket in dropped) _buckets.Remove(bucket);
-        return added || dropped.Count > 0;
+        var before = _buckets.Count;
+        _buckets.RemoveWhere((_, shard) => now.MonotonicMs - shard.LastWantedMs >= GetRetentionMs(timings));
+        return added || _buckets.Count < before;
     }
 
     /// <summary>Records that a shard has been fully reconciled with another subscriber.</summary>

@@ -1,4 +1,5 @@
 using System.Net;
+using WeightSwarm.Core.Common.Collections;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
@@ -228,8 +229,7 @@ internal sealed class PeerAddressDirectory(
         if (address.Peer == peer) return;
         ClearPeer(address);
         address.Peer = peer;
-        if (!_byPeer.TryGetValue(peer, out var all)) _byPeer.Add(peer, all = []);
-        all.Add(address);
+        _byPeer.GetOrAdd(peer).Add(address);
     }
 
     private void ClearPeer(PeerAddress address)

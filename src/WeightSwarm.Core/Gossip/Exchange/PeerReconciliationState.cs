@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Common.Collections;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Protocol.Reconciliation;
@@ -27,13 +28,7 @@ internal sealed class PeerReconciliationState
     public bool IsOpen => Reconciler is { IsOpen: true } ||
         ByBucket is not null && ByBucket.Values.Any(state => state.Reconciler is { IsOpen: true });
 
-    public ShardReconciliationState GetBucket(int bucket)
-    {
-        ByBucket ??= [];
-        if (!ByBucket.TryGetValue(bucket, out var state))
-            ByBucket.Add(bucket, state = new ShardReconciliationState());
-        return state;
-    }
+    public ShardReconciliationState GetBucket(int bucket) => (ByBucket ??= []).GetOrAdd(bucket);
 
     /// <summary>
     /// Schedules another reconciliation soon. A peer receives broadcasts only once it is a neighbour, so it can miss

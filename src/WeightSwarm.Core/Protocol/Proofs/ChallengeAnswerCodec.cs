@@ -10,12 +10,15 @@ namespace WeightSwarm.Core.Protocol.Proofs;
 /// <summary>The fields common to all kinds of challenge.</summary>
 internal readonly record struct ChallengeHeader(Nonce Nonce, Hash256 Model, int Slice)
 {
-    /// <summary>Encodes the fields common to all challenges; the caller adds the kind-specific ones.</summary>
-    public V1.Challenge ToMessage() => new()
+    /// <summary>Encodes a challenge. The one argument that is given determines its kind.</summary>
+    public V1.Challenge ToMessage(int leaves = 0, int spans = 0, ReadOnlySpan<byte> parts = default) => new()
     {
         Nonce = ByteString.CopyFrom(Nonce.ToArray()),
         Model = ByteString.CopyFrom(Model.ToArray()),
         Slice = (uint)Slice,
+        Leaves = (uint)leaves,
+        Spans = (uint)spans,
+        Parts = ByteString.CopyFrom(parts),
     };
 
     /// <summary>Decodes a challenge's nonce, model id and slice number; null if any of them is invalid.</summary>
@@ -49,6 +52,25 @@ internal static class ChallengeAnswerCodec
         : !verifier.Verify(answer.Author.Span, signed, answer.Signature.Span) ? "the answer's signature is invalid"
         : null;
 
+    /// <summary>
+    /// Judges an authentic answer to a request for Merkle proofs. <paramref name="selectLeaves"/> is called only if
+    /// the node claims to have the data, and returns null if there is nothing that it could be asked to prove.
+    /// </summary>
+    public static ChallengeVerdict Judge(
+        V1.Answer answer, long ticketMs, SliceMerkleLeafMap layout,
+        Func<IReadOnlyList<MerkleLeafPosition>?> selectLeaves)
+    {
+        if (answer.State is V1.AnswerState.NotHeld or V1.AnswerState.Trash)
+            return new ChallengeVerdict(StorageChallengeOutcome.NotHeld, ticketMs, "");
+        if (answer.State != V1.AnswerState.Held)
+            return new ChallengeVerdict(StorageChallengeOutcome.Unknown, ticketMs, "the node is busy");
+        if (selectLeaves() is not { } leaves)
+            return new ChallengeVerdict(StorageChallengeOutcome.Unknown, ticketMs, "the challenge covers no file data");
+        return PossessionProof.FindFault(layout, leaves, [.. answer.Proofs.Select(FromMessage)]) is { } fault
+            ? new ChallengeVerdict(StorageChallengeOutcome.Failed, ticketMs, fault)
+            : new ChallengeVerdict(StorageChallengeOutcome.Proven, ticketMs, "");
+    }
+
     /// <summary>Returns the bytes that an answer's signature covers. Integers are little-endian.</summary>
     public static byte[] GetSignedBytes(
         ReadOnlySpan<byte> domain, NetworkId network, ChallengeHeader head, V1.AnswerState state,
@@ -71,7 +93,7 @@ internal static class ChallengeAnswerCodec
         Uncles = UnsafeByteOperations.UnsafeWrap(HashListCodec.Write(proof.Uncles.AsSpan())),
     };
 
-    public static MerkleLeafProof FromMessage(V1.LeafProof proof)
+    private static MerkleLeafProof FromMessage(V1.LeafProof proof)
     {
         // If the length is not a multiple of 32, use an uncle count that no file has, so the check fails.
         var uncles = proof.Uncles.Length % Hash256.Size == 0 ? HashListCodec.Read(proof.Uncles.Span) : new Hash256[64];

@@ -28,8 +28,7 @@ public static class ChallengeLeafSelector
         var leaves = runs.Sum(run => run.Leaves);
         var drawn = new SortedSet<long>();
         for (var draw = 0; drawn.Count < Math.Min(count, leaves) && draw < MaxDraws; draw++)
-            drawn.Add(
-                (long)Math.BigMul(NonceDerivedRandom.Compute(Domain, nonce, model, slice, draw), (ulong)leaves, out _));
+            drawn.Add(nonce.Draw(Domain, model, slice, draw, leaves));
         return [.. drawn.Select(index => Locate(runs, index))];
     }
 
@@ -42,8 +41,7 @@ public static class ChallengeLeafSelector
     {
         var runs = layout.GetRuns(slice, parts);
         if (runs.IsEmpty) return null;
-        var draw = NonceDerivedRandom.Compute(PartsDomain, nonce, model, slice, 0);
-        return Locate(runs, (long)Math.BigMul(draw, (ulong)runs.Sum(run => run.Leaves), out _));
+        return Locate(runs, nonce.Draw(PartsDomain, model, slice, 0, runs.Sum(run => run.Leaves)));
     }
 
     private static MerkleLeafPosition Locate(ImmutableArray<MerkleLeafRange> runs, long index)

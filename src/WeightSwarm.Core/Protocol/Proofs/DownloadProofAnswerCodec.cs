@@ -17,12 +17,7 @@ public sealed record DownloadProofChallenge(Nonce Nonce, Hash256 Model, int Slic
     /// <summary>
     /// Encodes the challenge. Older versions read it as a possession challenge for zero blocks, and do not answer.
     /// </summary>
-    public V1.Challenge ToMessage()
-    {
-        var message = Head.ToMessage();
-        message.Parts = ByteString.CopyFrom(Parts.ToArray());
-        return message;
-    }
+    public V1.Challenge ToMessage() => Head.ToMessage(parts: Parts.ToArray());
 
     /// <summary>Decodes a challenge; null if a field is invalid or it is another kind of challenge.</summary>
     public static DownloadProofChallenge? Read(V1.Challenge message) =>
@@ -61,25 +56,9 @@ public static class DownloadProofAnswerCodec
         var signed = GetSignedBytes(answer, network, challenge);
         if (ChallengeAnswerCodec.FindFault(answer, claimant, challenge.Head, verifier, signed) is { } mismatch)
             return new ChallengeVerdict(StorageChallengeOutcome.Unknown, 0, mismatch);
-        return answer.State switch
-        {
-            V1.AnswerState.NotHeld or V1.AnswerState.Trash =>
-                new ChallengeVerdict(StorageChallengeOutcome.NotHeld, 0, ""),
-            V1.AnswerState.Held => Check(answer, challenge, layout),
-            _ => new ChallengeVerdict(StorageChallengeOutcome.Unknown, 0, "the node is busy"),
-        };
-    }
-
-    private static ChallengeVerdict Check(V1.Answer answer, DownloadProofChallenge challenge, SliceMerkleLeafMap layout)
-    {
         // A challenge for parts that the slice lacks proves nothing and is not the claimant's fault.
-        if (challenge.SelectLeaf(layout) is not { } leaf)
-            return new ChallengeVerdict(StorageChallengeOutcome.Unknown, 0, "the challenge covers no file data");
-        var fault = PossessionProof.FindFault(
-            layout, [leaf], [.. answer.Proofs.Select(ChallengeAnswerCodec.FromMessage)]);
-        return fault is null
-            ? new ChallengeVerdict(StorageChallengeOutcome.Proven, 0, "")
-            : new ChallengeVerdict(StorageChallengeOutcome.Failed, 0, fault);
+        return ChallengeAnswerCodec.Judge(
+            answer, ticketMs: 0, layout, () => challenge.SelectLeaf(layout) is { } leaf ? [leaf] : null);
     }
 
     private static byte[] GetSignedBytes(V1.Answer answer, NetworkId network, DownloadProofChallenge challenge)

@@ -38,11 +38,7 @@ public static class HashChallengeRangeSelector
         if (leaves <= (long)count * LeavesPerSpan) return runs;
         var drawn = ImmutableArray.CreateBuilder<MerkleLeafRange>();
         for (var span = 0; span < count; span++)
-        {
-            var places = (ulong)(leaves - LeavesPerSpan + 1);
-            Add(drawn, runs,
-                (long)Math.BigMul(NonceDerivedRandom.Compute(Domain, nonce, model, slice, span), places, out _));
-        }
+            Add(drawn, runs, nonce.Draw(Domain, model, slice, span, leaves - LeavesPerSpan + 1));
         return drawn.DrainToImmutable();
     }
 

@@ -39,24 +39,17 @@ public readonly record struct Nonce(UInt128 Value)
         byte[] bytes = [.. Domain, .. secret, .. numbers, .. model.ToArray(), .. holder.Hash.ToArray()];
         return new Nonce(Hash256.Compute(bytes).High);
     }
-}
 
-/// <summary>Unpredictable numbers derived from the nonce of a challenge.</summary>
-internal static class NonceDerivedRandom
-{
     /// <summary>
-    /// Returns the first 64 bits of SHA-256(domain | nonce | model | model slice | number); integers are little-endian.
+    /// Returns an unpredictable number in [0, <paramref name="bound"/>), scaled from the first 64 bits of
+    /// SHA-256(domain | nonce | model | model slice | draw). Integers are little-endian.
     /// </summary>
-    public static ulong Compute(ReadOnlySpan<byte> domain, Nonce nonce, Hash256 model, int slice, int number)
+    internal long Draw(ReadOnlySpan<byte> domain, Hash256 model, int slice, int draw, long bound)
     {
-        Span<byte> bytes = stackalloc byte[domain.Length + Nonce.Size + Hash256.Size + 2 * sizeof(int)];
-        domain.CopyTo(bytes);
-        var rest = bytes[domain.Length..];
-        nonce.ToArray().CopyTo(rest);
-        model.CopyTo(rest[Nonce.Size..]);
-        rest = rest[(Nonce.Size + Hash256.Size)..];
-        BinaryPrimitives.WriteInt32LittleEndian(rest, slice);
-        BinaryPrimitives.WriteInt32LittleEndian(rest[sizeof(int)..], number);
-        return Hash256.Compute(bytes).Prefix;
+        var numbers = new byte[2 * sizeof(int)];
+        BinaryPrimitives.WriteInt32LittleEndian(numbers, slice);
+        BinaryPrimitives.WriteInt32LittleEndian(numbers.AsSpan(sizeof(int)), draw);
+        var hash = Hash256.Compute([.. domain, .. ToArray(), .. model.ToArray(), .. numbers]);
+        return (long)Math.BigMul(hash.Prefix, (ulong)bound, out _);
     }
 }

@@ -15,12 +15,7 @@ public sealed record PossessionChallenge(Nonce Nonce, Hash256 Model, int Slice, 
     internal ChallengeHeader Head => new(Nonce, Model, Slice);
 
     /// <summary>Encodes the challenge.</summary>
-    public V1.Challenge ToMessage()
-    {
-        var message = Head.ToMessage();
-        message.Leaves = (uint)Leaves;
-        return message;
-    }
+    public V1.Challenge ToMessage() => Head.ToMessage(leaves: Leaves);
 
     /// <summary>Decodes a challenge; null if a field is invalid.</summary>
     public static PossessionChallenge? Read(V1.Challenge message) =>
@@ -62,22 +57,8 @@ public static class PossessionChallengeAnswer
         if (ChallengeAnswerCodec.FindFault(answer, holder, challenge.Head, verifier, signed) is { } mismatch)
             return new ChallengeVerdict(StorageChallengeOutcome.Unknown, 0, mismatch);
         var ticket = (long)Math.Min(answer.TicketMs, 1UL << 53);
-        switch (answer.State)
-        {
-            case V1.AnswerState.NotHeld:
-            case V1.AnswerState.Trash:
-                return new ChallengeVerdict(StorageChallengeOutcome.NotHeld, ticket, "");
-            case V1.AnswerState.Held:
-                var drawn = ChallengeLeafSelector.Select(
-                    layout, challenge.Nonce, challenge.Model, challenge.Slice, challenge.Leaves);
-                var fault = PossessionProof.FindFault(
-                    layout, drawn, [.. answer.Proofs.Select(ChallengeAnswerCodec.FromMessage)]);
-                return fault is null
-                    ? new ChallengeVerdict(StorageChallengeOutcome.Proven, ticket, "")
-                    : new ChallengeVerdict(StorageChallengeOutcome.Failed, ticket, fault);
-            default:
-                return new ChallengeVerdict(StorageChallengeOutcome.Unknown, ticket, "the node is busy");
-        }
+        return ChallengeAnswerCodec.Judge(answer, ticket, layout, () => ChallengeLeafSelector.Select(
+            layout, challenge.Nonce, challenge.Model, challenge.Slice, challenge.Leaves));
     }
 
     private static byte[] GetSignedBytes(V1.Answer answer, NetworkId network, PossessionChallenge challenge)

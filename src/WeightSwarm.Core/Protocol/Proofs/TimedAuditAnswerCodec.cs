@@ -15,12 +15,7 @@ public sealed record TimedAuditChallenge(Nonce Nonce, Hash256 Model, int Slice, 
     /// <summary>
     /// Encodes the challenge. Older versions read it as a request for zero blocks, and do not answer.
     /// </summary>
-    public V1.Challenge ToMessage()
-    {
-        var message = Head.ToMessage();
-        message.Spans = (uint)Spans;
-        return message;
-    }
+    public V1.Challenge ToMessage() => Head.ToMessage(spans: Spans);
 
     /// <summary>Decodes a challenge; null if a field is out of range or it is another kind of challenge.</summary>
     public static TimedAuditChallenge? Read(V1.Challenge message) =>

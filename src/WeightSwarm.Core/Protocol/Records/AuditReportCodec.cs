@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using WeightSwarm.Core.Common.Collections;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
@@ -58,8 +59,7 @@ public static class AuditReportCodec
             var agoMs = Math.Max(0, unixMs - audits.PassedMs);
             if (agoMs >= GetWindowMs(timings) || !audits.HasCredit) continue;
             var key = ((uint)(agoMs * PartsPerPeriod / timings.AuditMs), ComputeCopyId(copy.Holder, copy.Model));
-            if (!passes.TryGetValue(key, out var slices)) passes.Add(key, slices = []);
-            slices.Add(copy.Slice);
+            passes.GetOrAdd(key).Add(copy.Slice);
         }
         var report = new V1.AuditReport();
         report.Passes.AddRange(passes.Take(MaxPasses).Select(p => new V1.AuditPass

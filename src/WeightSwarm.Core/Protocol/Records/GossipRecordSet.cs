@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Common.Collections;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
@@ -265,8 +266,7 @@ public sealed class GossipRecordSet
             Timings = Charter.Policy.Timings;
         }
         if (record.Kind != RecordKind.Proposal) return;
-        if (!_proposals.TryGetValue(record.Author, out var proposals)) _proposals[record.Author] = proposals = [];
-        proposals[record.Key] = record;
+        _proposals.GetOrAdd(record.Author)[record.Key] = record;
     }
 
     private IReadOnlyList<Record> Remove(IReadOnlyList<Record> records)

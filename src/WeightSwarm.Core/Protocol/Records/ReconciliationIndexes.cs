@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Common.Collections;
 using WeightSwarm.Core.Protocol.Reconciliation;
 
 namespace WeightSwarm.Core.Protocol.Records;
@@ -86,19 +87,11 @@ internal sealed class PerShardRecordIndexes(int bits)
 
     public void Remove(Record record) => GetIndex(record).Remove(record.IndexItem);
 
-    public RecordReconciliationIndex GetBucket(int bucket)
-    {
-        if (!_buckets.TryGetValue(bucket, out var index)) _buckets.Add(bucket, index = new RecordReconciliationIndex());
-        return index;
-    }
+    public RecordReconciliationIndex GetBucket(int bucket) => _buckets.GetOrAdd(bucket);
 
     /// <summary>Drops the indexes of empty catalogue shards that this node does not subscribe to.</summary>
-    public void Trim(SubscribedRecordFilter filter)
-    {
-        foreach (var bucket in _buckets.Where(b => b.Value.Count == 0 && !filter.Has(b.Key)).Select(b => b.Key)
-            .ToList())
-            _buckets.Remove(bucket);
-    }
+    public void Trim(SubscribedRecordFilter filter) =>
+        _buckets.RemoveWhere((bucket, index) => index.Count == 0 && !filter.Has(bucket));
 
     private RecordReconciliationIndex GetIndex(Record record)
     {

@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Common.Collections;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Protocol.Proofs;
 
@@ -66,7 +67,7 @@ internal sealed class AuditQueue
     /// <summary>Queues an audit. If the replica already has one, the higher <see cref="AuditCause"/> wins.</summary>
     public void Add(ScheduledAudit audit)
     {
-        var audits = GetOrAdd(audit.Copy.Holder);
+        var audits = _holders.GetOrAdd(audit.Copy.Holder);
         if (_byCopy.TryGetValue(audit.Copy, out var other))
         {
             if (other.Cause >= audit.Cause) return;
@@ -95,21 +96,18 @@ internal sealed class AuditQueue
     /// </summary>
     public void OnChallengeStarted(NodeId holder, long notBeforeMs)
     {
-        var audits = GetOrAdd(holder);
+        var audits = _holders.GetOrAdd(holder);
         (audits.IsChallenged, audits.NotBeforeMs) = (true, notBeforeMs);
         Reorder(holder, audits);
     }
 
     public void OnChallengeEnded(NodeId holder, bool timedOut)
     {
-        var audits = GetOrAdd(holder);
+        var audits = _holders.GetOrAdd(holder);
         audits.IsChallenged = false;
         audits.HasTimedOut |= timedOut;
         Reorder(holder, audits);
     }
-
-    private PerHolderAuditQueue GetOrAdd(NodeId holder) =>
-        _holders.TryGetValue(holder, out var audits) ? audits : _holders[holder] = new PerHolderAuditQueue();
 
     private void Remove(PerHolderAuditQueue audits, ScheduledAudit audit)
     {

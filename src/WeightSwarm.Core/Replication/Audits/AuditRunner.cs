@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Collections;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
@@ -48,7 +49,7 @@ internal sealed class AuditRunner(
 
     public void Restore(IEnumerable<KeyValuePair<ReplicaKey, ReplicaAuditHistory>> saved)
     {
-        foreach (var (copy, audits) in saved) Tracker.Restore(copy, audits);
+        foreach (var (copy, audits) in saved) Tracker.Put(copy, audits);
     }
 
     /// <summary>Republishes the audit report at the next tick, because some nodes may have dropped it.</summary>
@@ -229,9 +230,7 @@ internal sealed class AuditRunner(
             Tracker.Forget(copy);
             outbox.Add(new CoreOutput.SaveAuditHistoryRequest(copy, null));
         }
-        foreach (var (holder, at) in _suspectMs.ToList())
-            if (now.MonotonicMs - at >= timings.AuditMs)
-                _suspectMs.Remove(holder);
+        _suspectMs.RemoveWhere((_, atMs) => now.MonotonicMs - atMs >= timings.AuditMs);
     }
 
     private static long GetStartMs(SwarmView view, NodeId holder) =>

@@ -60,8 +60,6 @@ public sealed class AuditTracker
     /// <summary>Returns the audit history of a replica.</summary>
     public ReplicaAuditHistory Get(ReplicaKey copy) => _copies.GetValueOrDefault(copy, ReplicaAuditHistory.None);
 
-    internal void Restore(ReplicaKey copy, ReplicaAuditHistory audits) => Put(copy, audits);
-
     /// <summary>Records an audit triggered by the audited node's restart, so that it is not repeated soon.</summary>
     internal void RecordRestart(ReplicaKey copy, long unixMs) => Put(copy, Get(copy) with { RestartMs = unixMs });
 
@@ -147,7 +145,7 @@ public sealed class AuditTracker
             : ApplyFailure(audits, context, "the node denies holding a part that it advertises");
     }
 
-    private void Put(ReplicaKey copy, ReplicaAuditHistory audits)
+    internal void Put(ReplicaKey copy, ReplicaAuditHistory audits)
     {
         _copies[copy] = audits;
         Failed = audits.HasCredit ? Failed.Remove(copy) : Failed.SetItem(copy, audits.FailedMs);

@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Collections;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
@@ -134,8 +135,7 @@ internal sealed class RoutineAuditPlanner(
                 if (!plans.TryGetValue(holder.Node, out var plan)) continue;
                 var turns = FindTurns(view, model.Entry.ModelId, holder, plan, getSchedule(), freshness, now);
                 if (turns.Count == 0) continue;
-                if (!batches.TryGetValue(holder.Node, out var list)) batches.Add(holder.Node, list = []);
-                list.Add(turns);
+                batches.GetOrAdd(holder.Node).Add(turns);
             }
         foreach (var (holder, list) in batches)
             QueueBatches(

@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Gossip.Admission;
 using WeightSwarm.Core.Gossip.Publishing;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Protocol.Records;
@@ -18,7 +19,7 @@ internal sealed class ActiveFetchTracker(CoreOutputCollector outbox, OwnRecordPu
     private readonly SortedDictionary<(Hash256 Model, int Slice), ActiveFetch> _fetching = [];
     private readonly SortedSet<(Hash256 Model, int Slice)> _staleClaims = [];
     private readonly FetchThroughputMeter _throughput = new();
-    private readonly FetchClaimRateLimiter _claimRate = new();
+    private TokenBucket _claims;
     // Models of which a fetch has finished since the last planner pass.
     private readonly SortedSet<Hash256> _advanced = [];
     // For each model being fetched: when data last arrived or its first fetch began, and the driver's byte counter.
@@ -86,7 +87,7 @@ internal sealed class ActiveFetchTracker(CoreOutputCollector outbox, OwnRecordPu
         _throughput.Add(fetch.Step.Bytes - fetch.DoneBytes, isComplete: true);
         _advanced.Add(model);
         _received[model] = _received[model] with { AtMs = now.MonotonicMs };
-        return _claimRate.AllowsBatch(timings, now);
+        return AllowsBatch(timings, now);
     }
 
     public void OnFailed(Hash256 model, int slice, TimingProfile timings, Instant now)
@@ -121,7 +122,7 @@ internal sealed class ActiveFetchTracker(CoreOutputCollector outbox, OwnRecordPu
     public FetchThroughput MeasureThroughput(TimingProfile timings, Instant now)
     {
         AdvanceMeter(timings, now);
-        return _claimRate.AllowsBatch(timings, now) ? _throughput.Get(timings) : default;
+        return AllowsBatch(timings, now) ? _throughput.Get(timings) : default;
     }
 
     /// <summary>
@@ -174,6 +175,21 @@ internal sealed class ActiveFetchTracker(CoreOutputCollector outbox, OwnRecordPu
     private void AdvanceMeter(TimingProfile timings, Instant now) =>
         _throughput.Advance(_fetching.Count > 0, timings, now);
 
+    /// <summary>Whether a full batch of new fetches could be announced within the rate limit.</summary>
+    private bool AllowsBatch(TimingProfile timings, Instant now) =>
+        _claims.Has(GetClaimRate(timings), ConcurrentFetchLimiter.MaxClaims, now.MonotonicMs);
+
+    /// <summary>
+    /// Returns the rate at which this node may publish claims. Peers drop excess records and penalise their author,
+    /// which could happen to a fast node that fetches thousands of small models.
+    /// </summary>
+    private static TokenBucketRate GetClaimRate(TimingProfile timings)
+    {
+        var peers = GossipRateLimits.GetHighVolumeRate(timings);
+        // The other half is for progress reports, and for claims that peers remember from before a restart.
+        return peers with { Burst = peers.Burst / 2 };
+    }
+
     private ActiveFetch PublishClaim(ActiveFetch fetch, bool cancelled, TimingProfile timings, Instant now)
     {
         var body = new V1.Claim
@@ -189,7 +205,7 @@ internal sealed class ActiveFetchTracker(CoreOutputCollector outbox, OwnRecordPu
         publisher.Publish(
             RecordKind.Claim, RecordBodyCodec.CreateSliceSubject(fetch.Step.Model, fetch.Step.Slice), body,
             Math.Min(ttl, timings.LeaseTtlMs));
-        _claimRate.OnPublished(timings, now);
+        _claims.TryTake(GetClaimRate(timings), 1, now.MonotonicMs);
         return fetch with { PublishedPercent = fetch.Percent, PublishedMs = now.MonotonicMs };
     }
 }

@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Collections;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
@@ -45,8 +46,7 @@ internal sealed class CacheEvictionManager(
     /// </summary>
     public void Review(SwarmView view, bool knowsNetwork, Instant now)
     {
-        foreach (var key in _unprovenMs.Keys.Where(key => !Cache.IsMarked(key.Model, key.Slice)).ToList())
-            _unprovenMs.Remove(key);
+        _unprovenMs.RemoveWhere((key, _) => !Cache.IsMarked(key.Model, key.Slice));
         var cached = Cache.Stored.IsEmpty ? [] : new CacheEvictionEvaluator(view, replication, now).List();
         var needed = cached.Where(slice => knowsNetwork && slice.Need != RepairUrgency.None
             && (!replication.CircuitBreakerOpen || slice.Need <= RepairUrgency.U1));

@@ -1,6 +1,5 @@
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Identity;
-using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Replication.Planning.Counting;
@@ -86,11 +85,7 @@ internal sealed class PeerReplicaFinder(SwarmView view, NodeId self, Instant now
         };
     }
 
-    private ImmutableArray<string> GetDomains(NetworkMemberSnapshot node)
-    {
-        if (view.Policy.Domains != FailureDomainRule.Subnet) return [];
-        if (!_domains.TryGetValue(node.Id, out var domains))
-            _domains[node.Id] = domains = FailureDomains.FromNode(node);
-        return domains;
-    }
+    private ImmutableArray<string> GetDomains(NetworkMemberSnapshot node) =>
+        _domains.TryGetValue(node.Id, out var domains) ? domains
+        : _domains[node.Id] = FailureDomains.FromNode(node, view.Policy);
 }

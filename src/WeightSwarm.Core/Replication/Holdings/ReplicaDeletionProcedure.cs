@@ -3,6 +3,7 @@ using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Protocol.Proofs;
+using WeightSwarm.Core.Replication.Planning.Counting;
 
 namespace WeightSwarm.Core.Replication.Holdings;
 
@@ -89,17 +90,12 @@ internal sealed class ReplicaDeletionProcedure(NodeId self, TimingProfile timing
     /// </summary>
     public static int CountIndependent(IEnumerable<PeerReplica> holders, int target)
     {
-        SortedSet<string>? taken = null;
+        var taken = new SortedSet<string>(StringComparer.Ordinal);
         int count = 0, onProbation = 0;
         foreach (var holder in holders.OrderBy(h => h.OnProbation))
         {
             if (holder.OnProbation && onProbation == target / 3) break;
-            if (!holder.Domains.IsEmpty)
-            {
-                taken ??= new SortedSet<string>(StringComparer.Ordinal);
-                if (holder.Domains.Any(taken.Contains)) continue;
-                taken.UnionWith(holder.Domains);
-            }
+            if (!FailureDomains.TryOccupy(taken, holder.Domains)) continue;
             count++;
             if (holder.OnProbation) onProbation++;
         }
@@ -237,11 +233,6 @@ internal sealed class ReplicaDeletionProcedure(NodeId self, TimingProfile timing
         new(attempt.StatusText == why ? attempt : attempt with { StatusText = why }, ReplicaDeletionAction.None);
 
     // Until this node has a ticket, every known intent precedes it.
-    private static bool HasIntent(ReplicaDeletionInput input, NodeId node)
-    {
-        foreach (var intent in input.Intents)
-            if (intent.Ticket.Node == node)
-                return true;
-        return false;
-    }
+    private static bool HasIntent(ReplicaDeletionInput input, NodeId node) =>
+        input.Intents.Any(intent => intent.Ticket.Node == node);
 }

@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Collections;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
@@ -412,7 +413,6 @@ internal sealed class ReplicationState(CoreOutputCollector outbox, OwnRecordPubl
     private StoredSlicesOfModel GetOrAddHeld(Hash256 model)
     {
         _idleUntilMs = long.MinValue;
-        if (!_held.TryGetValue(model, out var held)) _held[model] = held = new StoredSlicesOfModel();
-        return held;
+        return _held.GetOrAdd(model);
     }
 }

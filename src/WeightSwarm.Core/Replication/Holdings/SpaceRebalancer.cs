@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Collections;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
@@ -95,8 +96,7 @@ internal sealed class SpaceRebalancer(
 
     private void Start(SwarmView view, ImmutableArray<SliceAwaitingSpace> shortages, Instant now)
     {
-        foreach (var (model, _) in _retryMs.Where(retry => retry.Value <= now.MonotonicMs).ToList())
-            _retryMs.Remove(model);
+        _retryMs.RemoveWhere((_, retryMs) => retryMs <= now.MonotonicMs);
         var reader = new PeerReplicaFinder(view, view.Self, now);
         var spare = SpaceRebalancePlan.ListSpare(view, replication, reader);
         var mostCopies = spare.Count == 0 ? 0 : spare.Max(slice => slice.Others);

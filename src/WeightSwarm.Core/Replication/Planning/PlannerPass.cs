@@ -162,7 +162,7 @@ internal sealed class PlannerPass
         _fetches.Add(
             new ReplicationPlanStep(action, model.ModelId, slice, count.UrgencyBeforeClaims, bytes, claim.Score, 0,
             why ?? $"fetching, {claim.ProgressPercent} % done{(isStalled ? "; no data is arriving" : "")}"));
-        _allocation.Add(tally, slice, tally.Count(slice, withOwnClaim: true), IsAddition(tally.Model));
+        _allocation.Add(tally, slice, tally.Count(slice, withOwnClaim: true));
     }
 
     private void AddDeficit(ModelReplicaCounter tally, int slice, SliceReplicaTally count, bool held)
@@ -185,13 +185,10 @@ internal sealed class PlannerPass
             Stall = obstacle is null ? _stalls.Get(_view, _own, tally.Model, slice) : default,
             JitterMs = _candidates.GetJitterMs(slice, _nodes.Timings.GetFetchDelays(count.Urgency).StepMs / 5),
             Obstacle = obstacle,
-            IsAddition = IsAddition(tally.Model),
+            IsAddition = _nodes.IsAddition(tally.Model),
         });
-        _allocation.Add(tally, slice, count, IsAddition(tally.Model));
+        _allocation.Add(tally, slice, count);
     }
-
-    private bool IsAddition(ModelReplicationSnapshot model) =>
-        _nodes.Now.UnixMs - model.AddedMs < _nodes.Timings.CuratorSettleMs;
 
     private string? FindObstacle(CatalogueEntry model, SliceReplicaTally count)
     {

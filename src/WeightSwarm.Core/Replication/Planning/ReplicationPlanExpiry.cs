@@ -27,9 +27,7 @@ internal static class ReplicationPlanExpiry
             if (view.Find(step.Model)?.IsStoredOn(view.Self, step.Slice) != true)
                 until = Math.Min(until, now.MonotonicMs + view.Policy.Timings.OnlineMs);
         }
-        foreach (var model in view.Watched)
-            if (IsTimeDependent(model))
-                return now.MonotonicMs;
+        if (view.Watched.Any(IsTimeDependent)) return now.MonotonicMs;
         foreach (var node in view.Nodes.Values)
         {
             if (node.AbsentSinceMs is { } since)
@@ -61,16 +59,9 @@ internal static class ReplicationPlanExpiry
     /// Whether time alone can change a model's plan: some slices are unavailable, or a node has announced a fetch and
     /// does not yet hold that slice.
     /// </summary>
-    private static bool IsTimeDependent(ModelReplicationSnapshot model)
-    {
-        foreach (var holder in model.Holders)
-            if (!holder.Unavailable.IsEmpty)
-                return true;
-        foreach (var claim in model.Claims)
-            if (!model.IsStoredOn(claim.Node, claim.Slice))
-                return true;
-        return false;
-    }
+    private static bool IsTimeDependent(ModelReplicationSnapshot model) =>
+        model.Holders.Any(holder => !holder.Unavailable.IsEmpty)
+        || model.Claims.Any(claim => !model.IsStoredOn(claim.Node, claim.Slice));
 
     private static long GetNextPresenceChangeMs(long sinceMs, long usualMs, TimingProfile timings, Instant now)
     {

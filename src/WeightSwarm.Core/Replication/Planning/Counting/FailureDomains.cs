@@ -19,18 +19,26 @@ public static class FailureDomains
         return domains.DrainToImmutable();
     }
 
+    /// <summary>Returns the labels that apply under the network's rules; none if each node is its own domain.</summary>
+    internal static ImmutableArray<string> FromNode(NetworkMemberSnapshot node, ReplicationPolicy policy) =>
+        policy.Domains == FailureDomainRule.Subnet ? FromNode(node) : [];
+
+    /// <summary>Adds a node's domains to those that have a replica. Returns false instead if one already has.</summary>
+    internal static bool TryOccupy(SortedSet<string> taken, ImmutableArray<string> domains)
+    {
+        if (domains.Any(taken.Contains)) return false;
+        foreach (var domain in domains) taken.Add(domain);
+        return true;
+    }
+
     /// <summary>Picks at most one of the nodes from each failure domain, preferring those that come first.</summary>
     public static IEnumerable<NetworkMemberSnapshot> PickIndependent(
         SwarmView view, IEnumerable<NetworkMemberSnapshot> nodes)
     {
         var taken = new SortedSet<string>(StringComparer.Ordinal);
         foreach (var node in nodes)
-        {
-            var domains = view.Policy.Domains == FailureDomainRule.Subnet ? FromNode(node) : [];
-            if (domains.Any(taken.Contains)) continue;
-            taken.UnionWith(domains);
-            yield return node;
-        }
+            if (TryOccupy(taken, FromNode(node, view.Policy)))
+                yield return node;
     }
 
     private static string WithoutFamily(string subnet) =>

@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Collections;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Protocol.Proofs;
@@ -124,14 +125,7 @@ internal sealed class ModelReplicaCounter
     /// <summary>Returns all fetch claims for a slice, whether or not they count.</summary>
     public ReadOnlySpan<FetchClaim> GetClaims(int slice)
     {
-        var low = 0;
-        var high = Model.Claims.Length;
-        while (low < high)
-        {
-            var middle = (low + high) / 2;
-            if (Model.Claims[middle].Slice < slice) low = middle + 1;
-            else high = middle;
-        }
+        var low = Model.Claims.LowerBound(slice, claim => claim.Slice);
         var end = low;
         while (end < Model.Claims.Length && Model.Claims[end].Slice == slice) end++;
         return Model.Claims.AsSpan()[low..end];

@@ -42,8 +42,6 @@ internal enum NodeExclusionKind { Holding, Idle, Occupied }
 /// </summary>
 internal sealed class PlannerNodeTable
 {
-    private static readonly int[] _noDomains = [];
-
     private readonly List<string> _domainNames = [];
     private readonly int[] _holding, _idle, _counted, _occupied, _reserved;
     private readonly int[] _countedBy, _occupiedBy;
@@ -118,6 +116,9 @@ internal sealed class PlannerNodeTable
     /// <summary>Returns a model's catalogue shard, or <see cref="CatalogueShard.None"/> without sharding.</summary>
     public int GetBucket(CatalogueEntry model) =>
         IsSharded ? CatalogueShard.Compute(model.ModelId, View.BucketBits) : CatalogueShard.None;
+
+    /// <summary>Whether a model was catalogued recently. Such models are replicated after older ones.</summary>
+    public bool IsAddition(ModelReplicationSnapshot model) => Now.UnixMs - model.AddedMs < Timings.CuratorSettleMs;
 
     /// <summary>Whether a node subscribes to a catalogue shard. It stores no models from other shards.</summary>
     public bool FollowsBucket(int node, int bucket) =>
@@ -238,8 +239,8 @@ internal sealed class PlannerNodeTable
             Presences[at] = GetPresence(AbsentMs[at], view.Policy.Timings);
             if (Presences[at] == NodeOnlineStatus.Grace && node.IsAwayAsUsual(now))
                 Presences[at] = NodeOnlineStatus.Recent;
-            Domains[at] = view.Policy.Domains == FailureDomainRule.Subnet
-                ? GetDomainNumbers(node, numbers) : _noDomains;
+            Domains[at] =
+                [.. FailureDomains.FromNode(node, view.Policy).Select(name => GetOrAddDomainNumber(name, numbers))];
             Digests[at] = RendezvousHashing.ComputeNodeDigest(id);
             Weights[at] = RendezvousHashing.GetWeight(node.FreeBytes);
             var takes = AbsentMs[at] == 0 && !node.Draining && !node.AcceptsNothingNew;
@@ -274,12 +275,6 @@ internal sealed class PlannerNodeTable
         : absentMs <= timings.OnlineMs ? NodeOnlineStatus.Online
         : absentMs <= timings.RecentMs ? NodeOnlineStatus.Recent
         : NodeOnlineStatus.Grace;
-
-    private int[] GetDomainNumbers(NetworkMemberSnapshot node, SortedDictionary<string, int> numbers)
-    {
-        var names = FailureDomains.FromNode(node);
-        return names.IsEmpty ? _noDomains : [.. names.Select(name => GetOrAddDomainNumber(name, numbers))];
-    }
 
     private int GetOrAddDomainNumber(string name, SortedDictionary<string, int> numbers)
     {

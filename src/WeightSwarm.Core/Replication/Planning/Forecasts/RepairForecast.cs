@@ -76,7 +76,6 @@ internal sealed class RepairForecast(PlannerNodeTable nodes)
     {
         var tally = new ModelReplicaCounter(nodes, model);
         var totals = new ModelTotals(model);
-        var isAddition = nodes.Now.UnixMs - model.AddedMs < nodes.Timings.CuratorSettleMs;
         for (var slice = 0; slice < model.Entry.Slices; slice++)
         {
             var count = tally.Count(slice, withOwnClaim: true);
@@ -84,7 +83,7 @@ internal sealed class RepairForecast(PlannerNodeTable nodes)
             // A fetch cannot finish once every copy of its slice is gone.
             totals.After[slice] = count.Counts.Durable == 0 && count.Sources == 0 ? 0 : count.Copies;
             if (count.Need > 0 && count.Sources > 0)
-                needs.Add((new SliceAwaitingReplicas(tally, slice, count, isAddition), totals));
+                needs.Add((new SliceAwaitingReplicas(tally, slice, count, nodes.IsAddition(model)), totals));
             else totals.Unplaced += count.Need * model.Entry.GetSliceBytes(slice);
         }
         return totals;

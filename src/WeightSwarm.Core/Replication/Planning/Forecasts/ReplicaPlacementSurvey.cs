@@ -38,8 +38,7 @@ public sealed class ReplicaPlacementSurvey(SwarmView view, Instant now, NodeConn
         foreach (var holder in model.Holders.Where(holder => !holder.Verified.IsEmpty))
         {
             paths |= connectivity.GetPaths(holder.Node);
-            stored[holder.Node] = holder.Verified.Slices.Where(slice => slice < model.Entry.Slices)
-                .Sum(model.Entry.GetSliceBytes);
+            stored[holder.Node] = ModelFetchProgress.GetBytes(model.Entry, holder.Verified.Slices);
         }
         // A fetch has reserved its space.
         var claimed = model.Claims.Where(c => c.Slice < model.Entry.Slices && !model.IsStoredOn(c.Node, c.Slice))

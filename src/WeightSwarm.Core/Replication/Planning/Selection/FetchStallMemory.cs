@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Collections;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Replication.Planning.Counting;
@@ -30,8 +31,8 @@ internal sealed class FetchStallMemory
     public void Update(SwarmView view, LocalPlannerInput own, Instant now)
     {
         var oldestMs = now.MonotonicMs - view.Policy.Timings.U0.MaxFetchMs;
-        foreach (var model in _models.Where(m => m.Value < oldestMs).ToList()) _models.Remove(model.Key);
-        foreach (var holder in _holders.Where(h => h.Value < oldestMs).ToList()) _holders.Remove(holder.Key);
+        _models.RemoveWhere((_, atMs) => atMs < oldestMs);
+        _holders.RemoveWhere((_, atMs) => atMs < oldestMs);
         if (!own.TrustsView) return;
         foreach (var model in own.Stalled.Select(view.Find).OfType<ModelReplicationSnapshot>())
         {

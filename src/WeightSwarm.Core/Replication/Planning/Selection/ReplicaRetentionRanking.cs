@@ -1,6 +1,5 @@
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Identity;
-using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Replication.Planning.Ranking;
@@ -45,13 +44,8 @@ internal sealed class ReplicaRetentionRanking
         var duplicates = others.Where(holder => !TryOccupy(holder)).ToList();
         _order.AddRange(others.Except(duplicates).Concat(duplicates).Select(holder => holder.Node.Id));
 
-        bool TryOccupy(RankedNode holder)
-        {
-            var own = view.Policy.Domains == FailureDomainRule.Subnet ? FailureDomains.FromNode(holder.Node) : [];
-            if (own.Any(domains.Contains)) return false;
-            domains.UnionWith(own);
-            return true;
-        }
+        bool TryOccupy(RankedNode holder) =>
+            FailureDomains.TryOccupy(domains, FailureDomains.FromNode(holder.Node, view.Policy));
     }
 
     /// <summary>Whether a node is one of those that should hold the whole model.</summary>

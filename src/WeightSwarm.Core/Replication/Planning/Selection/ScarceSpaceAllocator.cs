@@ -25,13 +25,13 @@ internal sealed class ScarceSpaceAllocator(PlannerNodeTable nodes, ReplicaPlacem
     /// <summary>
     /// Adds a slice to be allocated, if it needs more replicas and can be downloaded. Call it even for slices that this
     /// node stores or is fetching, because they take space on other nodes. <paramref name="count"/> includes this
-    /// node's fetch. <paramref name="isAddition"/> marks a recently catalogued model, which gets space last.
+    /// node's fetch. A recently catalogued model gets space last.
     /// </summary>
-    public void Add(ModelReplicaCounter tally, int slice, SliceReplicaTally count, bool isAddition)
+    public void Add(ModelReplicaCounter tally, int slice, SliceReplicaTally count)
     {
         var isHere = count.Sources > 0 || nodes.Self >= 0 && nodes.IsHolding(nodes.Self);
         if (count.Need > 0 && isHere)
-            _needs.Add(new UnderReplicatedSlice(tally, slice, (isAddition, GetUrgency(count), count.Copies)));
+            _needs.Add(new(tally, slice, (nodes.IsAddition(tally.Model), GetUrgency(count), count.Copies)));
     }
 
     /// <summary>
