@@ -1,5 +1,6 @@
 using WeightSwarm.Torrent.Interop;
 using static WeightSwarm.Torrent.Interop.NativeCallResults;
+using static WeightSwarm.Torrent.Interop.NativeMethods;
 
 namespace WeightSwarm.Torrent;
 
@@ -25,10 +26,8 @@ public static unsafe class LibtorrentMetainfo
         NativeLibraryCheck.Run();
         fixed (byte* bytes = metainfo)
         {
-            NativeError error;
-            NativeMetainfo result;
-            var code = NativeMethods.ws_metainfo_describe(new NativeSpan(bytes, metainfo.Length), &result, &error);
-            Check(code, &error, "read the metainfo");
+            var code = ws_metainfo_describe(new NativeSpan(bytes, metainfo.Length), out var result, out var error);
+            Check(code, error, "read the metainfo");
             return (result.GetKey(), result.Pieces);
         }
     }
@@ -41,7 +40,7 @@ public static unsafe class LibtorrentMetainfo
     /// them.</param>
     /// <exception cref="TorrentEngineException">libtorrent rejects the files, or hashes are missing.</exception>
     internal static byte[] Create(
-        string name, long pieceLength, IReadOnlyList<MetainfoInputFile> files, ReadOnlySpan<byte> v1Hashes)
+        string name, long pieceLength, IReadOnlyList<MetainfoInputFile> files, ReadOnlyMemory<byte> v1Hashes)
     {
         NativeLibraryCheck.Run();
         using var pins = new PinnedMemoryScope();
@@ -53,16 +52,9 @@ public static unsafe class LibtorrentMetainfo
                 Length = files[i].Length,
                 PieceHashes = pins.Pin(files[i].PieceHashes),
             };
-        var nameSpan = pins.Pin(name);
-        fixed (NativeMetainfoInputFile* first = natives)
-        fixed (byte* hashes = v1Hashes)
-        {
-            NativeError error;
-            NativeBuffer result;
-            var code = NativeMethods.ws_metainfo_create(
-                nameSpan, pieceLength, first, natives.Length, new NativeSpan(hashes, v1Hashes.Length), &result, &error);
-            Check(code, &error, $"create the metainfo for {name}");
-            return CopyAndFree(&result);
-        }
+        var code = ws_metainfo_create(
+            pins.Pin(name), pieceLength, natives, natives.Length, pins.Pin(v1Hashes), out var result, out var error);
+        Check(code, error, $"create the metainfo for {name}");
+        return CopyAndFree(result);
     }
 }

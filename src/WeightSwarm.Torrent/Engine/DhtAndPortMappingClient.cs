@@ -34,7 +34,10 @@ internal sealed class DhtAndPortMappingClient(
         try
         {
             await Task.Run(() => session.DhtGetPeers(key.Span), cancellation).ConfigureAwait(false);
-            if (await CompletesWithinAsync(lookup.FirstPeers, wait, cancellation).ConfigureAwait(false))
+            await lookup.FirstPeers.WaitAsync(wait, cancellation)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            cancellation.ThrowIfCancellationRequested();
+            if (lookup.FirstPeers.IsCompleted)
                 await Task.Delay(GetExtraWait(wait, started), cancellation).ConfigureAwait(false);
             return lookup.GetPeers();
         }
@@ -87,14 +90,5 @@ internal sealed class DhtAndPortMappingClient(
     {
         var left = wait - Stopwatch.GetElapsedTime(started);
         return left <= TimeSpan.Zero ? TimeSpan.Zero : left < _morePeersWait ? left : _morePeersWait;
-    }
-
-    private static async Task<bool> CompletesWithinAsync(Task task, TimeSpan wait, CancellationToken cancellation)
-    {
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        var ended = await Task.WhenAny(task, Task.Delay(wait, ending.Token)).ConfigureAwait(false);
-        await ending.CancelAsync().ConfigureAwait(false);
-        cancellation.ThrowIfCancellationRequested();
-        return ended == task;
     }
 }

@@ -31,13 +31,8 @@ internal static class LibtorrentSettingsBuilder
     }
 
     /// <summary>Formats the two rate limits, in bytes per second; 0 is unlimited.</summary>
-    public static string FormatLimits(int upload, int download)
-    {
-        var text = new StringBuilder();
-        Add(text, "upload_rate_limit", upload);
-        Add(text, "download_rate_limit", download);
-        return text.ToString();
-    }
+    public static string FormatLimits(int upload, int download) =>
+        FormattableString.Invariant($"upload_rate_limit={upload}\ndownload_rate_limit={download}\n");
 
     /// <summary>
     /// Formats the libtorrent settings that restrict traffic to one network interface. <paramref name="bound"/> is null

@@ -33,7 +33,7 @@ internal sealed class NetworkInterfaceBinder : IDisposable
     {
         var initial = options.FindInterface?.Invoke();
         var session = NativeTorrentSession.Create(
-            LibtorrentSettingsBuilder.FromOptions(options, initial), options.SavedState.Span,
+            LibtorrentSettingsBuilder.FromOptions(options, initial), options.SavedState,
             plainPeers: !options.UsesInternet);
         var utp = new OutgoingUtpToggle(session, options);
         var binder = options.FindInterface is null ? null : new NetworkInterfaceBinder(session, utp, options, initial);

@@ -40,12 +40,7 @@ internal sealed class RunLengthPieceMap
         return values;
     }
 
-    public bool[] ToFlags()
-    {
-        var flags = new bool[_runs.Length == 0 ? 0 : _runs[^1].End];
-        foreach (var run in _runs) flags.AsSpan(run.Start..run.End).Fill(run.Value != 0);
-        return flags;
-    }
+    public bool[] ToFlags() => Array.ConvertAll(ToBytes(), value => value != 0);
 
     /// <summary>Whether any piece in a range is wanted (non-zero here) but not <paramref name="present"/>.</summary>
     public bool HasSetPieceMissingFrom(RunLengthPieceMap present, int start, int end) => present._runs.Any(absent =>

@@ -9,8 +9,6 @@ namespace WeightSwarm.Torrent.Engine;
 /// </summary>
 internal sealed class SessionAlertHandler
 {
-    private const int DhtKeySize = 20;
-
     private readonly Lock _lock = new();
     private readonly List<DhtLookup> _lookups = [];
     private readonly string[] _counterNames = NativeTorrentSession.GetCounterNames();
@@ -64,7 +62,7 @@ internal sealed class SessionAlertHandler
                 Counters.CompleteNext(ReadCounters(alert.Data.Bytes));
                 break;
             case NativeAlertType.DhtPeers:
-                AddPeers(alert.Data.Bytes);
+                AddPeers(alert.DhtKey, alert.ReadDhtPeers());
                 break;
             case NativeAlertType.PortMapped:
                 Ports.OnMapped(ToMapping(alert), (int)alert.B);
@@ -86,12 +84,8 @@ internal sealed class SessionAlertHandler
         return counters;
     }
 
-    private void AddPeers(ReadOnlySpan<byte> bytes)
+    private void AddPeers(ReadOnlySpan<byte> key, IPEndPoint[] peers)
     {
-        var key = bytes[..DhtKeySize];
-        var peers = new List<IPEndPoint>();
-        foreach (ref readonly var peer in MemoryMarshal.Cast<byte, NativeEndpoint>(bytes[DhtKeySize..]))
-            peers.Add(peer.ToEndPoint());
         lock (_lock)
             foreach (var lookup in _lookups)
                 if (key.SequenceEqual(lookup.Key))

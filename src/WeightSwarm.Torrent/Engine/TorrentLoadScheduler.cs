@@ -7,8 +7,6 @@ namespace WeightSwarm.Torrent.Engine;
 /// <summary>Drives the on-demand loading and unloading of torrents from libtorrent's alerts and a timer.</summary>
 internal sealed class TorrentLoadScheduler : IDisposable
 {
-    private const int InfoHashBytes = 20;
-
     private readonly Lock _updating = new();
     private readonly TorrentTable _torrents;
     private readonly InfoHashOnlyTorrentManager _encrypted;
@@ -46,9 +44,7 @@ internal sealed class TorrentLoadScheduler : IDisposable
                 _encrypted.OnNamed(ReadPeer(in alert).Address);
                 break;
             case NativeAlertType.DhtPeers:
-                var peers = MemoryMarshal.Cast<byte, NativeEndpoint>(alert.Data.Bytes[InfoHashBytes..]).ToArray();
-                var infoHash = Convert.ToHexStringLower(alert.Data.Bytes[..InfoHashBytes]);
-                Announcer.OnPeersFound(infoHash, peers.Select(peer => peer.ToEndPoint()));
+                Announcer.OnPeersFound(Convert.ToHexStringLower(alert.DhtKey), alert.ReadDhtPeers());
                 break;
         }
     }

@@ -7,20 +7,20 @@ internal static unsafe class NativeCallResults
     /// Returns a call's result, or throws <see cref="TorrentEngineException"/> if it is negative. The message reads
     /// "Cannot OPERATION: ...".
     /// </summary>
-    public static int Check(int result, NativeError* error, string operation) => result >= 0
+    public static int Check(int result, in NativeError error, string operation) => result >= 0
         ? result
-        : throw new TorrentEngineException($"Cannot {operation}: {error->GetMessage()}");
+        : throw new TorrentEngineException($"Cannot {operation}: {error.GetMessage()}");
 
     /// <summary>Copies and frees a buffer that a native call allocated.</summary>
-    public static byte[] CopyAndFree(NativeBuffer* buffer)
+    public static byte[] CopyAndFree(NativeBuffer buffer)
     {
         try
         {
-            return new ReadOnlySpan<byte>(buffer->Data, checked((int)buffer->Length)).ToArray();
+            return new ReadOnlySpan<byte>(buffer.Data, checked((int)buffer.Length)).ToArray();
         }
         finally
         {
-            NativeMethods.ws_buffer_free(buffer);
+            NativeMethods.ws_buffer_free(&buffer);
         }
     }
 }

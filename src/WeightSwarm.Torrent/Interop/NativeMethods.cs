@@ -17,28 +17,28 @@ internal static unsafe partial class NativeMethods
 
     [LibraryImport(Library)]
     public static partial int ws_session_create(
-        NativeSpan settings, NativeSpan state, int plainPeers, nint* session, NativeError* error);
+        NativeSpan settings, NativeSpan state, int plainPeers, out nint session, out NativeError error);
 
     [LibraryImport(Library)]
     public static partial int ws_session_apply(
-        LibtorrentSessionHandle session, NativeSpan settings, NativeError* error);
+        LibtorrentSessionHandle session, NativeSpan settings, out NativeError error);
 
     [LibraryImport(Library)]
     public static partial int ws_session_save_state(
-        LibtorrentSessionHandle session, NativeBuffer* state, NativeError* error);
+        LibtorrentSessionHandle session, out NativeBuffer state, out NativeError error);
 
     [LibraryImport(Library)]
     public static partial int ws_session_bind(
-        LibtorrentSessionHandle session, NativeSpan device, NativeSpan loopback, NativeError* error);
+        LibtorrentSessionHandle session, NativeSpan device, NativeSpan loopback, out NativeError error);
 
     [LibraryImport(Library)]
-    public static partial int ws_session_listen_again(LibtorrentSessionHandle session, NativeError* error);
+    public static partial int ws_session_listen_again(LibtorrentSessionHandle session, out NativeError error);
 
     [LibraryImport(Library)]
-    public static partial int ws_session_pause(LibtorrentSessionHandle session, NativeError* error);
+    public static partial int ws_session_pause(LibtorrentSessionHandle session, out NativeError error);
 
     [LibraryImport(Library)]
-    public static partial int ws_session_resume(LibtorrentSessionHandle session, NativeError* error);
+    public static partial int ws_session_resume(LibtorrentSessionHandle session, out NativeError error);
 
     [LibraryImport(Library)]
     public static partial void ws_session_destroy(nint session);
@@ -46,122 +46,125 @@ internal static unsafe partial class NativeMethods
     [LibraryImport(Library)]
     public static partial int ws_session_on_unknown_torrent(
         LibtorrentSessionHandle session, delegate* unmanaged<nint, byte*, NativeEndpoint*, void> callback, nint context,
-        NativeError* error);
+        out NativeError error);
 
     [LibraryImport(Library)]
     public static partial int ws_placeholder_add(
-        LibtorrentSessionHandle session, ulong tag, NativeSpan v1, NativeSpan v2, NativeError* error);
+        LibtorrentSessionHandle session, ulong tag, NativeSpan v1, NativeSpan v2, out NativeError error);
 
     [LibraryImport(Library)]
     public static partial void ws_trim_memory();
 
     [LibraryImport(Library)]
-    public static partial int ws_wait_alerts(LibtorrentSessionHandle session, int milliseconds, NativeError* error);
+    public static partial int ws_wait_alerts(LibtorrentSessionHandle session, int milliseconds, out NativeError error);
 
     [LibraryImport(Library)]
-    public static partial int ws_pop_alerts(LibtorrentSessionHandle session, NativeAlert** alerts, NativeError* error);
+    public static partial int ws_pop_alerts(
+        LibtorrentSessionHandle session, out NativeAlert* alerts, out NativeError error);
 
     [LibraryImport(Library)]
-    public static partial int ws_wake(LibtorrentSessionHandle session, NativeError* error);
+    public static partial int ws_wake(LibtorrentSessionHandle session, out NativeError error);
 
     [LibraryImport(Library)]
     public static partial int ws_stalled_volumes(
-        LibtorrentSessionHandle session, int ms, NativeBuffer* volumes, NativeError* error);
+        LibtorrentSessionHandle session, int ms, out NativeBuffer volumes, out NativeError error);
 
     [LibraryImport(Library)]
-    public static partial int ws_counter_names(NativeBuffer* names, NativeError* error);
+    public static partial int ws_counter_names(out NativeBuffer names, out NativeError error);
 
     [LibraryImport(Library)]
-    public static partial int ws_post_counters(LibtorrentSessionHandle session, NativeError* error);
+    public static partial int ws_post_counters(LibtorrentSessionHandle session, out NativeError error);
 
     [LibraryImport(Library)]
     public static partial int ws_map_port(
-        LibtorrentSessionHandle session, int port, int* mappings, int capacity, NativeError* error);
+        LibtorrentSessionHandle session, int port, Span<int> mappings, int capacity, out NativeError error);
 
     [LibraryImport(Library)]
-    public static partial int ws_unmap_port(LibtorrentSessionHandle session, int mapping, NativeError* error);
+    public static partial int ws_unmap_port(LibtorrentSessionHandle session, int mapping, out NativeError error);
 
     [LibraryImport(Library)]
     public static partial int ws_dht_add_node(
-        LibtorrentSessionHandle session, NativeEndpoint* node, NativeError* error);
+        LibtorrentSessionHandle session, in NativeEndpoint node, out NativeError error);
 
     [LibraryImport(Library)]
     public static partial int ws_dht_announce(
-        LibtorrentSessionHandle session, byte* key, int port, int seed, NativeError* error);
+        LibtorrentSessionHandle session, ReadOnlySpan<byte> key, int port, int seed, out NativeError error);
 
     [LibraryImport(Library)]
-    public static partial int ws_dht_get_peers(LibtorrentSessionHandle session, byte* key, NativeError* error);
+    public static partial int ws_dht_get_peers(
+        LibtorrentSessionHandle session, ReadOnlySpan<byte> key, out NativeError error);
 
     [LibraryImport(Library)]
-    public static partial int ws_metainfo_describe(NativeSpan metainfo, NativeMetainfo* result, NativeError* error);
+    public static partial int ws_metainfo_describe(
+        NativeSpan metainfo, out NativeMetainfo result, out NativeError error);
 
     [LibraryImport(Library)]
     public static partial int ws_metainfo_create(
-        NativeSpan name, long pieceLength, NativeMetainfoInputFile* files, long fileCount, NativeSpan v1Hashes,
-        NativeBuffer* metainfo, NativeError* error);
+        NativeSpan name, long pieceLength, ReadOnlySpan<NativeMetainfoInputFile> files, long fileCount,
+        NativeSpan v1Hashes, out NativeBuffer metainfo, out NativeError error);
 
     [LibraryImport(Library)]
     public static partial int ws_magnet_add(
-        LibtorrentSessionHandle session, ulong tag, NativeSpan magnet, NativeError* error);
+        LibtorrentSessionHandle session, ulong tag, NativeSpan magnet, out NativeError error);
 
     [LibraryImport(Library)]
     public static partial int ws_magnet_metainfo(
-        LibtorrentSessionHandle session, ulong tag, NativeBuffer* metainfo, NativeError* error);
+        LibtorrentSessionHandle session, ulong tag, out NativeBuffer metainfo, out NativeError error);
 
     [LibraryImport(Library)]
     public static partial int ws_torrent_add(
-        LibtorrentSessionHandle session, NativeAddTorrentParams* add, NativeError* error);
+        LibtorrentSessionHandle session, in NativeAddTorrentParams add, out NativeError error);
 
     [LibraryImport(Library)]
-    public static partial int ws_torrent_remove(LibtorrentSessionHandle session, ulong tag, NativeError* error);
+    public static partial int ws_torrent_remove(LibtorrentSessionHandle session, ulong tag, out NativeError error);
 
     [LibraryImport(Library)]
     public static partial int ws_torrent_status(
-        LibtorrentSessionHandle session, ulong tag, NativeTorrentStatus* status, NativeError* error);
+        LibtorrentSessionHandle session, ulong tag, out NativeTorrentStatus status, out NativeError error);
 
     [LibraryImport(Library)]
     public static partial int ws_torrent_have(
-        LibtorrentSessionHandle session, ulong tag, byte* pieces, long capacity, NativeError* error);
+        LibtorrentSessionHandle session, ulong tag, Span<byte> pieces, long capacity, out NativeError error);
 
     [LibraryImport(Library)]
     public static partial int ws_torrent_priorities(
-        LibtorrentSessionHandle session, ulong tag, byte* priorities, long capacity, NativeError* error);
+        LibtorrentSessionHandle session, ulong tag, Span<byte> priorities, long capacity, out NativeError error);
 
     [LibraryImport(Library)]
     public static partial int ws_torrent_set_priorities(
-        LibtorrentSessionHandle session, ulong tag, NativeSpan priorities, NativeError* error);
+        LibtorrentSessionHandle session, ulong tag, NativeSpan priorities, out NativeError error);
 
     [LibraryImport(Library)]
     public static partial int ws_torrent_deadline(
-        LibtorrentSessionHandle session, ulong tag, int piece, int milliseconds, NativeError* error);
+        LibtorrentSessionHandle session, ulong tag, int piece, int milliseconds, out NativeError error);
 
     [LibraryImport(Library)]
     public static partial int ws_torrent_announce(
-        LibtorrentSessionHandle session, ulong tag, int port, NativeError* error);
+        LibtorrentSessionHandle session, ulong tag, int port, out NativeError error);
 
     [LibraryImport(Library)]
     public static partial int ws_torrent_connect(
-        LibtorrentSessionHandle session, ulong tag, NativeEndpoint* peer, NativeError* error);
+        LibtorrentSessionHandle session, ulong tag, in NativeEndpoint peer, out NativeError error);
 
     [LibraryImport(Library)]
     public static partial int ws_torrent_peers(
-        LibtorrentSessionHandle session, ulong tag, NativeBuffer* peers, NativeError* error);
+        LibtorrentSessionHandle session, ulong tag, out NativeBuffer peers, out NativeError error);
 
     [LibraryImport(Library)]
     public static partial int ws_torrent_add_web_seed(
-        LibtorrentSessionHandle session, ulong tag, NativeSpan url, NativeError* error);
+        LibtorrentSessionHandle session, ulong tag, NativeSpan url, out NativeError error);
 
     [LibraryImport(Library)]
     public static partial int ws_torrent_remove_web_seed(
-        LibtorrentSessionHandle session, ulong tag, NativeSpan url, NativeError* error);
+        LibtorrentSessionHandle session, ulong tag, NativeSpan url, out NativeError error);
 
     [LibraryImport(Library)]
     public static partial int ws_torrent_add_tracker(
-        LibtorrentSessionHandle session, ulong tag, NativeSpan url, NativeError* error);
+        LibtorrentSessionHandle session, ulong tag, NativeSpan url, out NativeError error);
 
     [LibraryImport(Library)]
-    public static partial int ws_torrent_stop(LibtorrentSessionHandle session, ulong tag, NativeError* error);
+    public static partial int ws_torrent_stop(LibtorrentSessionHandle session, ulong tag, out NativeError error);
 
     [LibraryImport(Library)]
-    public static partial int ws_torrent_flush(LibtorrentSessionHandle session, ulong tag, NativeError* error);
+    public static partial int ws_torrent_flush(LibtorrentSessionHandle session, ulong tag, out NativeError error);
 }

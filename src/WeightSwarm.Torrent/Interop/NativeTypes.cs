@@ -109,6 +109,12 @@ internal struct NativeAlert
     public NativeSpan Data;
     public NativeSpan Text;
     public NativeSpan Message;
+
+    /// <summary>The key that a <see cref="NativeAlertType.DhtPeers"/> alert is about.</summary>
+    public readonly ReadOnlySpan<byte> DhtKey => Data.Bytes[..20];
+
+    public readonly IPEndPoint[] ReadDhtPeers() => Array.ConvertAll(
+        MemoryMarshal.Cast<byte, NativeEndpoint>(Data.Bytes[DhtKey.Length..]).ToArray(), peer => peer.ToEndPoint());
 }
 
 [StructLayout(LayoutKind.Sequential)]
