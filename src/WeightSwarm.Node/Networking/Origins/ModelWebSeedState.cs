@@ -10,7 +10,8 @@ internal sealed class ModelWebSeedState(ValidatedModelMetadata content, WebSeedU
     private const int MaxVerifiers = 16;
 
     private readonly Dictionary<(int File, long Offset), StreamingPieceVerifier> _verifiers = [];
-    private readonly Dictionary<string, int> _files = BuildFileIndex(content.Metainfo);
+    private readonly Dictionary<string, int> _files =
+        content.Metainfo.Files.Index().ToDictionary(file => file.Item.Path, file => file.Index);
 
     public string Name => content.Entry.Model;
 
@@ -66,12 +67,5 @@ internal sealed class ModelWebSeedState(ValidatedModelMetadata content, WebSeedU
             if (_verifiers.Remove((file, verifier.Offset), out var same)) same.Dispose();
             _verifiers[(file, verifier.Offset)] = verifier;
         }
-    }
-
-    private static Dictionary<string, int> BuildFileIndex(Metainfo metainfo)
-    {
-        var files = new Dictionary<string, int>(StringComparer.Ordinal);
-        for (var i = 0; i < metainfo.Files.Length; i++) files[metainfo.Files[i].Path] = i;
-        return files;
     }
 }

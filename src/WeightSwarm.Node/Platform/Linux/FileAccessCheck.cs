@@ -19,11 +19,7 @@ internal static class FileAccessCheck
     public static bool IsReadDenied(string path) => IsDenied(path, Read);
 
     /// <summary>Whether writing a path, or creating it in its nearest existing parent, is not permitted.</summary>
-    public static bool IsWriteDenied(string path)
-    {
-        while (!Path.Exists(path) && Path.GetDirectoryName(path) is { } parent) path = parent;
-        return IsDenied(path, Write);
-    }
+    public static bool IsWriteDenied(string path) => IsDenied(SymlinkPathResolver.FindNearestExisting(path), Write);
 
     /// <summary>Returns the folder, or a path in it, that this process may not write; null if there is none.</summary>
     public static string? FindUnwritable(string folder) => IsWriteDenied(folder) ? folder
@@ -81,7 +77,7 @@ internal static class FileAccessCheck
     private static bool HasOwnerPermissions(string path)
     {
         const UnixFileMode ReadWrite = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        while (!Path.Exists(path) && Path.GetDirectoryName(path) is { } parent) path = parent;
+        path = SymlinkPathResolver.FindNearestExisting(path);
         try
         {
             return FileOwner.GetUserId(path) != FileOwner.CurrentUserId

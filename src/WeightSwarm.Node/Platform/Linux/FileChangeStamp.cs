@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
 namespace WeightSwarm.Node.Platform.Linux;
@@ -17,7 +18,9 @@ public readonly record struct FileChangeStamp(
     public static FileChangeStamp? Read(string path) => LinuxFileSyscalls.Stat(path, followLinks: true, out _);
 
     /// <summary>Reads the change-detection metadata of an open file.</summary>
-    public static FileChangeStamp Read(SafeFileHandle file) => LinuxFileSyscalls.Stat(file);
+    public static FileChangeStamp Read(SafeFileHandle file) =>
+        Libc.Statx(file, "", Libc.EmptyPath, Libc.BasicStats, out var stat) == 0 ? stat.ToStamp()
+        : throw new IOException($"statx: {Marshal.GetLastPInvokeErrorMessage()}");
 
     /// <summary>
     /// Whether the content is unchanged since an earlier stamp: same file, size and modification time. Ignores

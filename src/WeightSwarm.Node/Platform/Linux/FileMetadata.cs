@@ -29,13 +29,6 @@ public sealed record FileMetadata(
 {
     /// <summary>Reads a path's metadata. Returns null if the path does not exist.</summary>
     /// <exception cref="IOException">The file system returned an error.</exception>
-    public static FileMetadata? Read(string path)
-    {
-        if (Posix.Statx(Path.GetFullPath(path)) is not { } stat) return null;
-        var modified = stat.ModifiedSeconds * 1_000_000_000 + stat.ModifiedNanoseconds;
-        var device = (ulong)stat.DeviceMajor << 32 | stat.DeviceMinor;
-        return new FileMetadata(
-            LinuxFileSyscalls.GetKind(stat.Mode), (long)stat.Size, (long)stat.Blocks * 512, modified, device,
-            stat.Inode, (int)stat.Links);
-    }
+    public static FileMetadata? Read(string path) => Posix.Statx(Path.GetFullPath(path)) is not { } stat ? null : new(
+        stat.Kind, (long)stat.Size, (long)stat.Blocks * 512, stat.ModifiedNs, stat.Device, stat.Inode, (int)stat.Links);
 }

@@ -1,13 +1,10 @@
 using System.Runtime.InteropServices;
-using Microsoft.Win32.SafeHandles;
 
 namespace WeightSwarm.Node.Platform.Linux;
 
 /// <summary>Reads and changes the ownership and permissions of files and folders.</summary>
 public static class FileOwner
 {
-    private const int NoFollow = 0x100, EmptyPath = 0x1000;  // AT_SYMLINK_NOFOLLOW, AT_EMPTY_PATH
-    private const uint BasicStats = 0x7FF;
     private const uint SameGroup = uint.MaxValue;
 
     /// <summary>The effective user id of this process.</summary>
@@ -15,12 +12,12 @@ public static class FileOwner
 
     /// <summary>Returns the id of the user who owns a path. Symbolic links are not followed.</summary>
     public static uint GetUserId(string path) =>
-        Libc.Statx(Libc.CurrentFolder, path, NoFollow, BasicStats, out var stat) == 0
+        Libc.Statx(Libc.CurrentFolder, path, Libc.NoFollow, Libc.BasicStats, out var stat) == 0
             ? stat.User : throw CreateException(path);
 
     /// <summary>Returns the id of the user who owns an open file.</summary>
     public static uint GetUserId(SafeHandle file) =>
-        Libc.Statx(Libc.CurrentFolder, LinuxFileSyscalls.GetProcPath(file), 0, BasicStats, out var stat) == 0
+        Libc.Statx(Libc.CurrentFolder, LinuxFileSyscalls.GetProcPath(file), 0, Libc.BasicStats, out var stat) == 0
             ? stat.User : throw CreateException(LinuxFileSyscalls.GetProcPath(file));
 
     /// <summary>
@@ -31,14 +28,13 @@ public static class FileOwner
     /// <exception cref="IOException">The owner cannot be read or changed.</exception>
     public static void Change(string path, uint from, uint to)
     {
-        var descriptor = Libc.Open(
-            path, LinuxOpenFlags.PathOnly | LinuxOpenFlags.Current.NoFollow | LinuxOpenFlags.CloseOnExec, 0);
-        if (descriptor < 0 && Marshal.GetLastPInvokeError() == LinuxFileSyscalls.NotFound) return;
-        if (descriptor < 0) throw CreateException(path);
-        using var owned = new SafeFileHandle(descriptor, ownsHandle: true);
-        if (Libc.Statx(descriptor, "", EmptyPath, BasicStats, out var stat) != 0) throw CreateException(path);
+        var flags = LinuxOpenFlags.PathOnly | LinuxOpenFlags.Current.NoFollow;
+        using var file = LinuxFileSyscalls.Open(path, flags, out var error);
+        if (error == LinuxFileSyscalls.NotFound) return;
+        if (file is null) throw CreateException(path);
+        if (Libc.Statx(file, "", Libc.EmptyPath, Libc.BasicStats, out var stat) != 0) throw CreateException(path);
         if (stat.User != from || from == to) return;
-        if (Libc.ChangeOwner(descriptor, "", to, SameGroup, EmptyPath) != 0) throw CreateException(path);
+        if (Libc.ChangeOwner(file, "", to, SameGroup, Libc.EmptyPath) != 0) throw CreateException(path);
     }
 
     /// <summary>

@@ -17,10 +17,9 @@ internal static class FileSystemIdentifier
     public static ulong GetId(string folder)
     {
         var stat = Posix.Statx(folder) ?? throw new DirectoryNotFoundException($"{folder} does not exist");
-        var device = MakeDeviceId(stat.DeviceMajor, stat.DeviceMinor);
         // Major number 0 marks a virtual device; any other identifies a real disk.
-        return stat.DeviceMajor != 0 || stat.Mount is not { } mount ? device
-            : GetId(mount, File.ReadLines(Mounts)) ?? device;
+        return stat.DeviceMajor != 0 || stat.Mount is not { } mount ? stat.Device
+            : GetId(mount, File.ReadLines(Mounts)) ?? stat.Device;
     }
 
     /// <summary>

@@ -43,7 +43,7 @@ public static class HardLink
 
     private static HardLinkResult ToOutcome(int result, out string reason)
     {
-        var error = result == 0 ? 0 : Marshal.GetLastPInvokeError();
+        var error = LinuxFileSyscalls.GetError(result);
         reason = error == 0 ? "" : LinuxFileSyscalls.Describe(error);
         return error switch
         {

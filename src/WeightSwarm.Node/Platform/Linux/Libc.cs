@@ -11,11 +11,11 @@ internal static class Libc
     /// <summary>AT_FDCWD: resolve relative paths against the working directory.</summary>
     internal const int CurrentFolder = -100;
 
+    internal const int NoFollow = 0x100, EmptyPath = 0x1000; // AT_SYMLINK_NOFOLLOW, AT_EMPTY_PATH
+    internal const uint BasicStats = 0x7FF;                  // STATX_BASIC_STATS
+
     [DllImport("libc", EntryPoint = "open", SetLastError = true)]
     internal static extern int Open([MarshalAs(UnmanagedType.LPUTF8Str)] string path, int flags, int mode);
-
-    [DllImport("libc", EntryPoint = "close")]
-    internal static extern int Close(int descriptor);
 
     [DllImport("libc", EntryPoint = "mkdir", SetLastError = true)]
     internal static extern int MakeFolder([MarshalAs(UnmanagedType.LPUTF8Str)] string path, int mode);
@@ -24,7 +24,7 @@ internal static class Libc
     internal static extern long Seek(SafeHandle file, long offset, int whence);
 
     [DllImport("libc", EntryPoint = "fsync", SetLastError = true)]
-    internal static extern int Fsync(int descriptor);
+    internal static extern int Fsync(SafeHandle file);
 
     [DllImport("libc", EntryPoint = "fallocate", SetLastError = true)]
     internal static extern int Fallocate(SafeHandle file, int mode, long offset, long bytes);
@@ -42,12 +42,17 @@ internal static class Libc
     internal static extern int Statx(
         int folder, [MarshalAs(UnmanagedType.LPUTF8Str)] string path, int flags, uint mask, out StatxResult result);
 
+    [DllImport("libc", EntryPoint = "statx", SetLastError = true)]
+    internal static extern int Statx(
+        SafeHandle file, [MarshalAs(UnmanagedType.LPUTF8Str)] string path, int flags, uint mask,
+        out StatxResult result);
+
     [DllImport("libc", EntryPoint = "statvfs", SetLastError = true)]
     internal static extern int Statvfs([MarshalAs(UnmanagedType.LPUTF8Str)] string path, out StatvfsResult result);
 
     [DllImport("libc", EntryPoint = "fchownat", SetLastError = true)]
     internal static extern int ChangeOwner(
-        int folder, [MarshalAs(UnmanagedType.LPUTF8Str)] string path, uint user, uint group, int flags);
+        SafeHandle file, [MarshalAs(UnmanagedType.LPUTF8Str)] string path, uint user, uint group, int flags);
 
     [DllImport("libc", EntryPoint = "geteuid")]
     internal static extern uint EffectiveUser();
@@ -160,6 +165,23 @@ internal struct StatxResult
 
     /// <summary>The mount id in /proc/self/mountinfo; null before Linux 5.8.</summary>
     internal readonly ulong? Mount => (Mask & WithMount) != 0 ? _mount : null;
+
+    internal readonly ulong Device => (ulong)DeviceMajor << 32 | DeviceMinor;
+
+    internal readonly long ModifiedNs => ModifiedSeconds * 1_000_000_000 + ModifiedNanoseconds;
+
+    /// <summary>The file type. The mask is S_IFMT from inode(7).</summary>
+    internal readonly FileKind Kind => (Mode & 0xF000) switch
+    {
+        0x8000 => FileKind.File,
+        0x4000 => FileKind.Folder,
+        0xA000 => FileKind.Link,
+        0xC000 => FileKind.Socket,
+        _ => FileKind.Other,
+    };
+
+    internal readonly FileChangeStamp ToStamp() =>
+        new((long)Size, ModifiedNs, ChangedSeconds * 1_000_000_000 + ChangedNanoseconds, Inode, Device, Kind);
 }
 
 /// <summary>struct statvfs as laid out on 64-bit systems.</summary>

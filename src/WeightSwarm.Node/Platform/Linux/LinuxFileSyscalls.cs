@@ -1,18 +1,17 @@
 using System.Runtime.InteropServices;
+using Microsoft.Win32.SafeHandles;
 
 namespace WeightSwarm.Node.Platform.Linux;
 
-/// <summary>Linux file calls that .NET does not expose: statx, renameat2, fsync, posix_fadvise and fcntl.</summary>
+/// <summary>Linux file calls that .NET does not expose: open, statx, renameat2, posix_fadvise and fcntl.</summary>
 internal static class LinuxFileSyscalls
 {
     public const int NotFound = 2, NoAccess = 13, Exists = 17, OtherVolume = 18, NotAFolder = 20, Invalid = 22;
 
-    private const int NotPermitted = 1, NotImplemented = 38, NotSupported = 95; // EPERM, ENOSYS, EOPNOTSUPP
+    public const int NotPermitted = 1, NotImplemented = 38, NotSupported = 95;  // EPERM, ENOSYS, EOPNOTSUPP
     private const int CreateNew = 0x1 | 0x40 | 0x80;                            // O_WRONLY | O_CREAT | O_EXCL
     private const int OwnerOnly = 0b110_000_000;
 
-    private const int NoFollow = 0x100, EmptyPath = 0x1000;
-    private const uint BasicStats = 0x7FF;
     private const uint NoReplace = 1;
     private const int Sequential = 2, WillNeed = 3, DontNeed = 4;
     private const int ReadAheadStep = 128 << 10;
@@ -21,27 +20,20 @@ internal static class LinuxFileSyscalls
     /// <summary>Calls statx(2) on a path. On failure, returns null and sets the error number.</summary>
     public static FileChangeStamp? Stat(string path, bool followLinks, out int error)
     {
-        var failed = Libc.Statx(Libc.CurrentFolder, path, followLinks ? 0 : NoFollow, BasicStats, out var stat) != 0;
-        error = failed ? Marshal.GetLastPInvokeError() : 0;
-        return failed ? null : ToStamp(stat);
+        var flags = followLinks ? 0 : Libc.NoFollow;
+        error = GetError(Libc.Statx(Libc.CurrentFolder, path, flags, Libc.BasicStats, out var stat));
+        return error == 0 ? stat.ToStamp() : null;
     }
 
-    /// <summary>Calls statx(2) on an open file.</summary>
-    public static FileChangeStamp Stat(SafeHandle file)
+    /// <summary>Returns the error number of the call that has just returned this result; 0 for success.</summary>
+    public static int GetError(int result) => result < 0 ? Marshal.GetLastPInvokeError() : 0;
+
+    /// <summary>Calls open(2) with O_CLOEXEC. On failure, returns null and sets the error number.</summary>
+    public static SafeFileHandle? Open(string path, int flags, out int error)
     {
-        var held = false;
-        file.DangerousAddRef(ref held);
-        try
-        {
-            var fd = (int)file.DangerousGetHandle();
-            if (Libc.Statx(fd, "", EmptyPath, BasicStats, out var stat) != 0)
-                throw new IOException($"statx: {Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError())}");
-            return ToStamp(stat);
-        }
-        finally
-        {
-            if (held) file.DangerousRelease();
-        }
+        var descriptor = Libc.Open(path, flags | LinuxOpenFlags.CloseOnExec, OwnerOnly);
+        error = GetError(descriptor);
+        return descriptor < 0 ? null : new SafeFileHandle(descriptor, ownsHandle: true);
     }
 
     /// <summary>Returns a path that refers to an open file or folder for as long as it stays open.</summary>
@@ -53,7 +45,7 @@ internal static class LinuxFileSyscalls
         var error = Rename(from, to, NoReplace);
         // Some FUSE and network file systems do not support RENAME_NOREPLACE.
         if (error is not (Invalid or NotImplemented)) return error;
-        error = Link(from, to);
+        error = GetError(Libc.Link(from, to));
         if (error == 0) File.Delete(from);
         return error is NotPermitted or NotImplemented or NotSupported ? RenameOverPlaceholder(from, to) : error;
     }
@@ -64,37 +56,15 @@ internal static class LinuxFileSyscalls
     /// </summary>
     private static int RenameOverPlaceholder(string from, string to)
     {
-        var descriptor = Libc.Open(to, CreateNew | LinuxOpenFlags.CloseOnExec, OwnerOnly);
-        if (descriptor < 0) return Marshal.GetLastPInvokeError();
-        _ = Libc.Close(descriptor);
-        var error = Rename(from, to, flags: 0);
+        Open(to, CreateNew, out var error)?.Dispose();
+        if (error != 0) return error;
+        error = Rename(from, to, flags: 0);
         if (error != 0) File.Delete(to);
         return error;
     }
 
     private static int Rename(string from, string to, uint flags) =>
-        Libc.Rename(Libc.CurrentFolder, from, Libc.CurrentFolder, to, flags) == 0 ? 0 : Marshal.GetLastPInvokeError();
-
-    /// <summary>Creates a hard link without replacing anything. Returns 0 or the error number.</summary>
-    private static int Link(string from, string to) =>
-        Libc.Link(from, to) == 0 ? 0 : Marshal.GetLastPInvokeError();
-
-    /// <summary>Syncs a file. Returns 0 or the error number; 0 if the file system does not support fsync.</summary>
-    public static int Flush(SafeHandle file)
-    {
-        var error = Libc.Fsync((int)file.DangerousGetHandle()) == 0 ? 0 : Marshal.GetLastPInvokeError();
-        return error is Invalid or NotSupported ? 0 : error;
-    }
-
-    /// <summary>Syncs a folder. Returns 0 or the error number; 0 if unsupported (FUSE, network file systems).</summary>
-    public static int FlushFolder(string path)
-    {
-        var fd = Libc.Open(path, LinuxOpenFlags.Current.Folder | LinuxOpenFlags.CloseOnExec, 0);
-        if (fd < 0) return Marshal.GetLastPInvokeError();
-        var error = Libc.Fsync(fd) == 0 ? 0 : Marshal.GetLastPInvokeError();
-        _ = Libc.Close(fd);
-        return error == Invalid ? 0 : error;
-    }
+        GetError(Libc.Rename(Libc.CurrentFolder, from, Libc.CurrentFolder, to, flags));
 
     /// <summary>Advises the kernel that the file is read sequentially, so that it reads further ahead.</summary>
     public static void AdviseSequential(SafeHandle file) => _ = Libc.Fadvise(file, 0, 0, Sequential);
@@ -132,21 +102,4 @@ internal static class LinuxFileSyscalls
     /// <summary>Creates an exception for the last failed system call, which was made on the given path.</summary>
     public static IOException CreateLastError(string path) =>
         new($"'{path}': {Describe(Marshal.GetLastPInvokeError())}");
-
-    private static FileChangeStamp ToStamp(in StatxResult s) => new(
-        (long)s.Size, ToNanoseconds(s.ModifiedSeconds, s.ModifiedNanoseconds),
-        ToNanoseconds(s.ChangedSeconds, s.ChangedNanoseconds), s.Inode, ((ulong)s.DeviceMajor << 32) | s.DeviceMinor,
-        GetKind(s.Mode));
-
-    private static long ToNanoseconds(long seconds, uint nanoseconds) => seconds * 1_000_000_000 + nanoseconds;
-
-    /// <summary>Returns the file type encoded in a mode. The mask is S_IFMT from inode(7).</summary>
-    internal static FileKind GetKind(ushort mode) => (mode & 0xF000) switch
-    {
-        0x8000 => FileKind.File,
-        0x4000 => FileKind.Folder,
-        0xA000 => FileKind.Link,
-        0xC000 => FileKind.Socket,
-        _ => FileKind.Other,
-    };
 }

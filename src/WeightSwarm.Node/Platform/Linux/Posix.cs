@@ -6,8 +6,6 @@ namespace WeightSwarm.Node.Platform.Linux;
 /// <summary>Linux calls that .NET does not expose. All paths are absolute.</summary>
 internal static class Posix
 {
-    private const int NoFollow = 0x100;              // AT_SYMLINK_NOFOLLOW
-    private const uint BasicStats = 0x7FF | StatxResult.WithMount;
     private const int CanWrite = 2;                  // W_OK
     private const int NoEntry = 2, NotAFolder = 20;  // ENOENT, ENOTDIR
     private const int PunchKeepSize = 3;             // FALLOC_FL_KEEP_SIZE | FALLOC_FL_PUNCH_HOLE
@@ -17,9 +15,7 @@ internal static class Posix
     /// <summary>Reads the beginning of a file without taking .NET's advisory lock on it.</summary>
     internal static byte[] ReadUnlocked(string path, int maxBytes)
     {
-        var descriptor = Libc.Open(path, LinuxOpenFlags.CloseOnExec, 0);
-        if (descriptor < 0) throw CreateException("open", path);
-        using var handle = new Microsoft.Win32.SafeHandles.SafeFileHandle(descriptor, ownsHandle: true);
+        using var handle = LinuxFileSyscalls.Open(path, flags: 0, out _) ?? throw CreateException("open", path);
         var bytes = new byte[maxBytes];
         return bytes[..RandomAccess.Read(handle, bytes, 0)];
     }
@@ -27,7 +23,8 @@ internal static class Posix
     /// <summary>Calls statx(2) without following links. Returns null if the path does not exist.</summary>
     internal static StatxResult? Statx(string path)
     {
-        if (Libc.Statx(Libc.CurrentFolder, path, NoFollow, BasicStats, out var result) == 0) return result;
+        const uint Mask = Libc.BasicStats | StatxResult.WithMount;
+        if (Libc.Statx(Libc.CurrentFolder, path, Libc.NoFollow, Mask, out var result) == 0) return result;
         return Marshal.GetLastPInvokeError() is NoEntry or NotAFolder ? null : throw CreateException("statx", path);
     }
 

@@ -19,9 +19,8 @@ public static class SymlinkPathResolver
     /// <exception cref="IOException">The path cannot be opened, or contains a symbolic link.</exception>
     internal static SafeFileHandle Open(string realPath)
     {
-        var descriptor = Libc.Open(realPath, LinuxOpenFlags.PathOnly | LinuxOpenFlags.CloseOnExec, 0);
-        if (descriptor < 0) throw LinuxFileSyscalls.CreateLastError(realPath);
-        var file = new SafeFileHandle(descriptor, ownsHandle: true);
+        var file = LinuxFileSyscalls.Open(realPath, LinuxOpenFlags.PathOnly, out _)
+            ?? throw LinuxFileSyscalls.CreateLastError(realPath);
         if (new FileInfo(LinuxFileSyscalls.GetProcPath(file)).LinkTarget == realPath) return file;
         file.Dispose();
         throw new IOException($"'{realPath}' leads through a symbolic link");

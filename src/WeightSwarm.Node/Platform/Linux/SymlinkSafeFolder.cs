@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
 namespace WeightSwarm.Node.Platform.Linux;
@@ -66,7 +65,7 @@ public sealed class SymlinkSafeFolder : IDisposable
     /// <summary>Creates a subfolder.</summary>
     /// <exception cref="IOException">The name already exists, or the disk failed.</exception>
     public void Create(string name) => RunChecked(name, path =>
-        Libc.MakeFolder(path, 0b111_111_111) == 0 ? 0 : Marshal.GetLastPInvokeError());
+        LinuxFileSyscalls.GetError(Libc.MakeFolder(path, 0b111_111_111)));
 
     /// <summary>Renames a file or subfolder in this folder without overwriting an existing one.</summary>
     /// <exception cref="IOException">The new name already exists, or the disk failed.</exception>
@@ -112,14 +111,8 @@ public sealed class SymlinkSafeFolder : IDisposable
             : CreateIOException(name, error);
     }
 
-    private static SafeFileHandle? OpenHandle(string path, out int error)
-    {
-        var flags = LinuxOpenFlags.PathOnly | LinuxOpenFlags.Current.Folder | LinuxOpenFlags.Current.NoFollow
-            | LinuxOpenFlags.CloseOnExec;
-        var descriptor = Libc.Open(path, flags, 0);
-        error = descriptor < 0 ? Marshal.GetLastPInvokeError() : 0;
-        return descriptor < 0 ? null : new SafeFileHandle(descriptor, ownsHandle: true);
-    }
+    private static SafeFileHandle? OpenHandle(string path, out int error) => LinuxFileSyscalls.Open(
+        path, LinuxOpenFlags.PathOnly | LinuxOpenFlags.Current.Folder | LinuxOpenFlags.Current.NoFollow, out error);
 
     private IOException CreateIOException(string name, int error) =>
         new($"'{System.IO.Path.Combine(Path, name)}': {LinuxFileSyscalls.Describe(error)}", error);

@@ -1,5 +1,3 @@
-using Microsoft.Win32.SafeHandles;
-
 namespace WeightSwarm.Node.Platform.Linux;
 
 /// <summary>
@@ -8,7 +6,7 @@ namespace WeightSwarm.Node.Platform.Linux;
 /// </summary>
 public static class UserOwnedFolderCreator
 {
-    private const int Mode = 0b111_101_101, EmptyPath = 0x1000; // AT_EMPTY_PATH
+    private const int Mode = 0b111_101_101;
 
     /// <summary>Creates a folder with mode 0755. Missing parents get the owner of the nearest existing one.</summary>
     /// <param name="realPath">An absolute path without symbolic links.</param>
@@ -34,7 +32,7 @@ public static class UserOwnedFolderCreator
         // The parent's owner may have renamed somebody else's folder to this name in the meantime.
         if (Directory.EnumerateFileSystemEntries(LinuxFileSyscalls.GetProcPath(folder)).Any())
             throw new IOException($"'{realPath}' was replaced while it was being created");
-        if (TryChangeOwner(folder, owner))
+        if (Libc.ChangeOwner(folder, "", owner.Id, owner.Groups[0], Libc.EmptyPath) == 0)
         {
             // The umask may have removed permissions.
             File.SetUnixFileMode(LinuxFileSyscalls.GetProcPath(folder), (UnixFileMode)Mode);
@@ -45,7 +43,4 @@ public static class UserOwnedFolderCreator
         Directory.Delete(entry);
         throw error;
     }
-
-    private static bool TryChangeOwner(SafeFileHandle folder, UnixUser owner) =>
-        Libc.ChangeOwner((int)folder.DangerousGetHandle(), "", owner.Id, owner.Groups[0], EmptyPath) == 0;
 }

@@ -11,34 +11,18 @@ internal static class VolumeReadAhead
     public static long GetBytes(ulong device)
     {
         var number = string.Create(CultureInfo.InvariantCulture, $"{device >> 32}:{(uint)device}");
-        return Read($"/sys/class/bdi/{number}/read_ahead_kb") ?? ReadForPartition($"/sys/dev/block/{number}") ?? 0;
-    }
-
-    private static long? ReadForPartition(string link)
-    {
         try
         {
+            var path = $"/sys/class/bdi/{number}/read_ahead_kb";
             // A partition's folder is inside that of its disk.
-            return Directory.Exists(link)
-                ? Read(Path.Combine(Path.GetDirectoryName(Posix.RealPath(link))!, "queue/read_ahead_kb"))
-                : null;
-        }
-        catch (IOException)
-        {
-            return null;
-        }
-    }
-
-    private static long? Read(string path)
-    {
-        try
-        {
+            if (!File.Exists(path) && $"/sys/dev/block/{number}" is var link && Directory.Exists(link))
+                path = Path.Combine(Path.GetDirectoryName(Posix.RealPath(link))!, "queue/read_ahead_kb");
             var text = File.Exists(path) ? File.ReadAllText(path) : "";
-            return long.TryParse(text.Trim(), CultureInfo.InvariantCulture, out var kib) ? kib << 10 : null;
+            return long.TryParse(text.Trim(), CultureInfo.InvariantCulture, out var kib) ? kib << 10 : 0;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return null;
+            return 0;
         }
     }
 }
