@@ -107,7 +107,6 @@ public sealed class LibtorrentEngine : ITorrentEngine
             torrent.Loaded?.Usage.Touch();
     }, cancellation);
 
-    /// <summary>Returns the number of torrents that are in memory.</summary>
     internal int CountLoaded() => _torrents.Loaded.Count();
 
     /// <inheritdoc />

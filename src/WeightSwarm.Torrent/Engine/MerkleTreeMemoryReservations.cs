@@ -12,7 +12,6 @@ internal sealed class MerkleTreeMemoryReservations(
     private readonly List<FilePieceRange> _waiting = [];
     private long _budgetedBytes, _firstReservedAt;
 
-    /// <summary>A file's range of pieces, and the size of its Merkle tree.</summary>
     private readonly record struct FilePieceRange(int Start, int End, long TreeBytes);
 
     /// <summary>Whether <see cref="Admit"/> has let any file start downloading. Thread-safe.</summary>

@@ -107,7 +107,8 @@ internal sealed class Outsourcing : Scenario
     {
         var slow = honest.SelectMany(n => n.Core.TimedHashes.Copies).Where(c => c.Value.WasSlow).Select(c => c.Key)
             .ToHashSet();
-        if (slow.FirstOrDefault(c => !liars.Contains(world.GetNode(c.Holder))) is { Model.IsZero: false } misjudged)
+        if (slow.FirstOrDefault(c => !liars.Contains(world.GetNode(c.Holder))) is var misjudged
+            && misjudged != default)
             throw new ScenarioFailedException(
                 $"honest holder n{world.GetNode(misjudged.Holder).Number} is reported as slow");
         return 100 * slow.Count / liars.Sum(n => n.Core.Held.Values.Sum(slices => slices.Count));

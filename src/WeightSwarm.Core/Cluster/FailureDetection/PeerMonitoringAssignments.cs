@@ -1,5 +1,5 @@
 using System.Runtime.InteropServices;
-using WeightSwarm.Core.Cluster.Membership;
+using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Identity;
 
 namespace WeightSwarm.Core.Cluster.FailureDetection;

@@ -195,3 +195,6 @@ internal sealed class MemberTable(NodeId self, ulong salt)
         return $"{(ip.Length == 4 ? "v4" : "v6")}:{new IPAddress(masked)}/{(ip.Length == 4 ? 24 : 48)}";
     }
 }
+
+/// <summary>A node that became a member (<paramref name="IsNew"/>) or published an address after having none.</summary>
+internal readonly record struct MemberArrival(NodeId Node, bool IsNew, bool GainedAddress);

@@ -57,9 +57,6 @@ public readonly record struct Hash256 : IComparable<Hash256>
     /// <summary>The last sixteen bytes, big-endian.</summary>
     public UInt128 Low => new(_c, _d);
 
-    /// <summary>Whether all bytes are zero, which means "none".</summary>
-    public bool IsZero => (_a | _b | _c | _d) == 0;
-
     /// <summary>Writes the 32 bytes.</summary>
     public void CopyTo(Span<byte> destination)
     {

@@ -10,7 +10,6 @@ internal struct SafetensorsTensorEntry()
     public string FullName { get; init; } = "";
     /// <summary>Hash of <see cref="FullName"/>, for detecting duplicates.</summary>
     public ulong Hash { get; init; }
-    /// <summary>File offset of the name.</summary>
     public long NameOffset { get; init; }
     public string Dtype { get; set; } = "";
     /// <summary>Bit mask of the entry's JSON fields that have been parsed so far.</summary>

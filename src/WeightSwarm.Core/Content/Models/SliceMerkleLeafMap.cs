@@ -81,9 +81,6 @@ public sealed class SliceMerkleLeafMap
             .Where(piece => parts.Contains((piece - first) / perPart)).Select(GetPieceRun)];
     }
 
-    /// <summary>Returns the number of 16 KiB Merkle leaves in a model slice.</summary>
-    public long CountLeaves(int slice) => GetRuns(slice).Sum(run => run.Leaves);
-
     /// <summary>Returns the index of the torrent piece that contains a Merkle leaf.</summary>
     public int GetPieceIndex(MerkleLeafPosition position) =>
         _files[position.File].FirstPiece + (int)(position.Leaf / LeavesPerPiece);

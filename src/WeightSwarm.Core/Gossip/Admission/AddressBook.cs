@@ -43,7 +43,6 @@ internal sealed class AddressBook<T>(ReadOnlyMemory<byte> secret)
 
     public int Count => _new.Count + _tried.Count;
 
-    /// <summary>Number of addresses that have responded.</summary>
     public int TriedCount => _tried.Count;
 
     /// <summary>

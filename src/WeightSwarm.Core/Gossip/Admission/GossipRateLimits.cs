@@ -10,7 +10,6 @@ namespace WeightSwarm.Core.Gossip.Admission;
 /// </summary>
 internal sealed record GossipRateLimits
 {
-    /// <summary>Maximum size of a gossip frame, in bytes.</summary>
     public const int FrameBytes = 64 * 1024;
     /// <summary>Maximum size in bytes of a frame that carries model metadata or proofs of possession.</summary>
     public const int BulkFrameBytes = 256 * 1024;

@@ -40,7 +40,8 @@ internal sealed class ReconciliationExchange(
                 ProtocolViolation.Malformed, $"a reconciliation message was rejected: {step.Reason}");
         if (step.ToPush.Count > 0) sender.Push(session, step.ToPush.Select(records.Find).OfType<Record>(), now);
         if (step.ToWant.Count > 0) sender.Want(session, step.ToWant);
-        if (step.Reply is null or { Ranges.Count: 0 }) RecordSender.ResetSentRenewals(session);
+        // The next exchange must send the lease renewals again.
+        if (step.Reply is null or { Ranges.Count: 0 }) session.Renewals = null;
         if (step.Reply is not { } reply) return null;
         session.Budget.AllowReconciliation();
         reply.Scope = message.Scope;

@@ -18,16 +18,13 @@ internal sealed class RecordSender(GossipRecordSet records, CoreOutputCollector 
     {
         // Forget sent renewals after a while, so that a lost one is resent in the next reconciliation.
         if (session.Renewals is { } sent && now.MonotonicMs - sent.SinceMs >= records.Timings.ReconcileMs / 2)
-            ResetSentRenewals(session);
+            session.Renewals = null;
         foreach (var record in toPush)
         {
             if (LeaseRenewalCodec.IsRequiredFor(record, now)) PushRenewals(session, records.FindRenewals(record), now);
             if (record.Kind != RecordKind.Renewal || !WasSentAhead(session, record)) outbox.Push(session.Id, record);
         }
     }
-
-    /// <summary>Forgets which lease renewals a peer was sent, so that the next exchange sends them again.</summary>
-    public static void ResetSentRenewals(GossipSession session) => session.Renewals = null;
 
     /// <summary>Requests records by id, except those that have arrived in the meantime.</summary>
     public void Want(GossipSession session, IReadOnlyList<Hash256> wanted)

@@ -12,7 +12,6 @@ internal static class CatalogueShard
     /// <summary>Maximum number of bits in a shard number, which allows 1,024 catalogue shards.</summary>
     public const int MaxBits = 10;
 
-    /// <summary>Maximum number of catalogue shards that one node subscribes to.</summary>
     public const int MaxPerNode = 64;
 
     /// <summary>The shard number of records that belong to no catalogue shard, which every node stores.</summary>

@@ -20,28 +20,19 @@ internal sealed class HuggingFaceDependencyReader(HuggingFaceClient client, Hugg
         var origin = WebSeedUrl.Parse(hub.GetFilesUrl(model.Name, model.Commit), out _);
         using var deadline = new CancellationTokenSource(_timeout, clock.Time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellation);
-        try
-        {
-            foreach (var path in origin is null ? [] : reader.ConfigPaths.Where(small.Contains))
-                await ReadAsync(reader, origin!, path, linked.Token);
-        }
-        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
-        {
-            // Use what has been read so far.
-        }
+        foreach (var path in origin is null ? [] : reader.ConfigPaths.Where(small.Contains))
+            try
+            {
+                reader.Read(path, await client.GetBytesAsync(origin!.GetFileUrl(path), linked.Token));
+            }
+            catch (CommandException)
+            {
+                // The download will report why the file is unavailable.
+            }
+            catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+            {
+                break;
+            }
         return reader.Build(model.Card);
-    }
-
-    private async Task ReadAsync(
-        RelatedModelsReader reader, WebSeedUrl origin, string path, CancellationToken cancellation)
-    {
-        try
-        {
-            reader.Read(path, await client.GetBytesAsync(origin.GetFileUrl(path), cancellation));
-        }
-        catch (CommandException)
-        {
-            // The download will report why the file is unavailable.
-        }
     }
 }

@@ -25,7 +25,6 @@ internal sealed class WebSeedCircuitBreaker
         }
     }
 
-    /// <summary>Returns the remaining backoff in milliseconds.</summary>
     public long GetRemainingBackoffMs(long nowMs)
     {
         lock (_lock) return Math.Max(0, _untilMs - nowMs);

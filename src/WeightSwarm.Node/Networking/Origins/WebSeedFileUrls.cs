@@ -16,7 +16,6 @@ internal sealed class WebSeedFileUrls(WebSeedUrl origin, Func<int, (string Path,
     /// <summary>Whether the server has rejected the token, which is then no longer sent.</summary>
     public bool IsTokenRejected { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
-    /// <summary>A file's path and size in bytes.</summary>
     public (string Path, long Bytes) this[int file] => fileAt(file);
 
     /// <summary>Returns a file's URL at the download origin, before any redirect.</summary>

@@ -25,15 +25,6 @@ public readonly record struct ColocatedSliceRange(int First, int Count)
         }
     }
 
-    /// <summary>Whether this range contains any of the given model slices.</summary>
-    public bool Overlaps(SliceSet slices)
-    {
-        for (var slice = First; slice < First + Count; slice++)
-            if (slices.Contains(slice))
-                return true;
-        return false;
-    }
-
     private static bool IsLikePrevious(ModelReplicationSnapshot model, int slice, SwarmView view)
     {
         if (model.Entry.SliceLeaves[slice] != model.Entry.SliceLeaves[slice - 1]) return false;

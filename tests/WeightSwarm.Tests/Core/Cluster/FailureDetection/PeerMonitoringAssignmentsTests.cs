@@ -1,5 +1,5 @@
 using WeightSwarm.Core.Cluster.FailureDetection;
-using WeightSwarm.Core.Cluster.Membership;
+using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Values;
 

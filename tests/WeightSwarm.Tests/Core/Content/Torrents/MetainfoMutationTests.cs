@@ -57,7 +57,7 @@ public sealed class MetainfoMutationTests(ITestOutputHelper output)
         for (var piece = 0; piece < metainfo.Pieces; piece++)
         {
             Assert.Equal(metainfo.IsHybrid ? 20 : 0, metainfo.GetPieceHashV1(piece).Length);
-            Assert.False(metainfo.GetPieceHashV2(piece).IsZero);
+            Assert.NotEqual(default, metainfo.GetPieceHashV2(piece));
         }
         Assert.Equal(metainfo.InfoHashV2, Metainfo.Parse(metainfo.ToEngineBytes()).Metainfo!.InfoHashV2);
     }

@@ -22,7 +22,7 @@ public sealed class PossessionProofTests
                 var runs = layout.GetRuns(slice);
                 Assert.Equal(expected, runs.SelectMany(r => Enumerable.Range(0, (int)r.Leaves)
                     .Select(i => new MerkleLeafPosition(r.File, r.FirstLeaf + i))));
-                Assert.Equal(expected.Count, layout.CountLeaves(slice));
+                Assert.Equal(expected.Count, layout.GetRuns(slice).Sum(run => run.Leaves));
             }
         }
     }
