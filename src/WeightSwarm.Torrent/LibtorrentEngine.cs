@@ -22,8 +22,8 @@ public sealed class LibtorrentEngine : ITorrentEngine
     private readonly NetworkInterfaceBinder? _binder;
     private readonly int? _externalPort;
     private readonly TorrentTable _torrents;
-    private readonly TorrentLoadScheduler _onDemand;
-    private readonly SessionAlertHandler _replies = new();
+    private readonly TorrentLoadScheduler _scheduler;
+    private readonly SessionAlertHandler _alerts = new();
     private readonly DhtAndPortMappingClient _network;
     private readonly Channel<TorrentEvent> _events = Channel.CreateUnbounded<TorrentEvent>();
     private readonly LibtorrentAlertReader _reader;
@@ -35,9 +35,9 @@ public sealed class LibtorrentEngine : ITorrentEngine
         (_session, _utp, _binder) = NetworkInterfaceBinder.CreateSession(options);
         _externalPort = options.ExternalPort;
         _torrents = new TorrentTable(_session, options.Memory);
-        _onDemand = new TorrentLoadScheduler(_session, _torrents, _utp, options.Memory);
-        _network = new DhtAndPortMappingClient(_session, _replies, options);
-        _reader = new LibtorrentAlertReader(_session, _torrents, _replies, _onDemand, _events);
+        _scheduler = new TorrentLoadScheduler(_session, _torrents, _utp, options.Memory);
+        _network = new DhtAndPortMappingClient(_session, _alerts, options);
+        _reader = new LibtorrentAlertReader(_session, _torrents, _alerts, _scheduler, _events);
         _reader.Start();
     }
 
@@ -60,7 +60,7 @@ public sealed class LibtorrentEngine : ITorrentEngine
         var engine = await Task.Run(() => new LibtorrentEngine(options)).ConfigureAwait(false);
         try
         {
-            engine.ListenPort = await engine._replies.WaitUntilListeningAsync().WaitAsync(_listenTimeout)
+            engine.ListenPort = await engine._alerts.WaitUntilListeningAsync().WaitAsync(_listenTimeout)
                 .ConfigureAwait(false);
             return engine;
         }
@@ -103,7 +103,7 @@ public sealed class LibtorrentEngine : ITorrentEngine
     /// <inheritdoc />
     public Task ExpectPeerAsync(string key, IPAddress peer, CancellationToken cancellation) => RunAsync(() =>
     {
-        if (_torrents.FindByKey(key) is { } torrent && _onDemand.Loader.TryLoad(torrent, peer))
+        if (_torrents.FindByKey(key) is { } torrent && _scheduler.Loader.TryLoad(torrent, peer))
             torrent.Loaded?.Usage.Touch();
     }, cancellation);
 
@@ -139,7 +139,7 @@ public sealed class LibtorrentEngine : ITorrentEngine
         {
             _utp.Update();
             var torrent = _torrents.GetRequired(key);
-            _onDemand.Loader.TryLoad(torrent, peer.Address);
+            _scheduler.Loader.TryLoad(torrent, peer.Address);
             torrent.Connect(peer);
         }, cancellation);
 
@@ -205,7 +205,7 @@ public sealed class LibtorrentEngine : ITorrentEngine
     public async Task<IReadOnlyDictionary<string, long>> GetCountersAsync(CancellationToken cancellation)
     {
         ThrowIfDisposed();
-        var reply = _replies.Counters.Enqueue();
+        var reply = _alerts.Counters.Enqueue();
         await RunAsync(_session.PostCounters, CancellationToken.None).ConfigureAwait(false);
         return await reply.WaitAsync(cancellation).ConfigureAwait(false);
     }
@@ -221,7 +221,7 @@ public sealed class LibtorrentEngine : ITorrentEngine
     public Task AnnounceAsync(string key, CancellationToken cancellation) => RunAsync(() =>
     {
         if (_torrents.FindByKey(key) is { } torrent && !torrent.TryAnnounce(_externalPort ?? 0) && !_isPaused)
-            _onDemand.Announcer.Announce(torrent, _externalPort);
+            _scheduler.Announcer.Announce(torrent, _externalPort);
     }, cancellation);
 
     /// <inheritdoc />
@@ -249,8 +249,8 @@ public sealed class LibtorrentEngine : ITorrentEngine
 
     /// <inheritdoc />
     public int? GetExternalPort(int localPort) =>
-        localPort == ListenPort ? _externalPort ?? _replies.Ports.GetExternalPort(isOther: false)
-        : localPort == _replies.Ports.OtherPort ? _replies.Ports.GetExternalPort(isOther: true) : null;
+        localPort == ListenPort ? _externalPort ?? _alerts.Ports.GetExternalPort(isOther: false)
+        : localPort == _alerts.Ports.OtherPort ? _alerts.Ports.GetExternalPort(isOther: true) : null;
 
     /// <inheritdoc />
     public async ValueTask DisposeAsync()
@@ -260,13 +260,13 @@ public sealed class LibtorrentEngine : ITorrentEngine
         await Task.Run(() =>
         {
             _binder?.Dispose();
-            _onDemand.Dispose();
+            _scheduler.Dispose();
             _session.Pause();
             _reader.Stop();
             _session.Dispose();
         }).ConfigureAwait(false);
         var disposed = new ObjectDisposedException(nameof(LibtorrentEngine));
-        _replies.Fail(disposed);
+        _alerts.Fail(disposed);
         foreach (var torrent in _torrents.Loaded)
         {
             torrent.Fail(disposed);

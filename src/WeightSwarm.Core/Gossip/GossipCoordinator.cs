@@ -21,42 +21,42 @@ internal sealed class GossipCoordinator
     /// <summary>Maximum duration of a dial: 10 s to connect and another 10 s for the handshake.</summary>
     private const long MaxDialMs = 20_000;
 
-    private readonly GossipServices _dependencies;
+    private readonly GossipServices _services;
     private readonly CoreOutputCollector _outbox;
     private readonly GossipRecordSet _records;
     private readonly GossipSessionTable _sessions = new();
-    private readonly HeartbeatPinger _probes;
+    private readonly HeartbeatPinger _pinger;
     private readonly PlumtreeBroadcaster _broadcast;
-    private readonly GossipNeighbourManager _overlay;
+    private readonly GossipNeighbourManager _neighbours;
     private readonly AnchorPeerTracker _anchors;
     private readonly PeerDialler _dialler;
     private readonly RecordSender _sender;
     private readonly AntiEntropy _antiEntropy;
-    private readonly CatalogueShardReconciler _bucketReconciliation;
-    private readonly PerShardNeighbourSelector _bucketLinks;
+    private readonly CatalogueShardReconciler _bucketReconciler;
+    private readonly PerShardNeighbourSelector _bucketNeighbours;
     private readonly GossipSessionSchedule _schedule;
     private long _overlayDueMs;
 
-    public GossipCoordinator(GossipServices dependencies)
+    public GossipCoordinator(GossipServices services)
     {
-        var (self, records, outbox, random, secret, members, _, clocks, timeout) = dependencies;
-        (_dependencies, _outbox, _records) = (dependencies, outbox, records);
+        var (self, records, outbox, random, secret, members, _, clocks, timeout) = services;
+        (_services, _outbox, _records) = (services, outbox, records);
         Handshake = new Handshake(self, records, outbox);
         Admission = new PeerAdmissionControl(records, _sessions, members, outbox, secret);
         Addresses = new PeerAddressDirectory(self, records, members, outbox, random, secret);
         Reachability = new InboundReachabilityTracker(_sessions, outbox);
-        _probes = new HeartbeatPinger(_sessions, records, timeout, clocks, outbox, random);
+        _pinger = new HeartbeatPinger(_sessions, records, timeout, clocks, outbox, random);
         _sender = new RecordSender(records, outbox);
-        _broadcast = new PlumtreeBroadcaster(_sessions, records, dependencies.Buckets, _sender, outbox);
-        _overlay = new GossipNeighbourManager(_sessions, _broadcast, Admission, records, outbox, random);
+        _broadcast = new PlumtreeBroadcaster(_sessions, records, services.Buckets, _sender, outbox);
+        _neighbours = new GossipNeighbourManager(_sessions, _broadcast, Admission, records, outbox, random);
         _anchors = new AnchorPeerTracker(_sessions, Admission, outbox);
-        _dialler = new PeerDialler(_sessions, Addresses, Admission, _overlay, members, records);
-        var exchange = new ReconciliationExchange(records, _sender, outbox, secret, dependencies.TrustsPeers);
+        _dialler = new PeerDialler(_sessions, Addresses, Admission, _neighbours, members, records);
+        var exchange = new ReconciliationExchange(records, _sender, outbox, secret, services.TrustsPeers);
         _antiEntropy = new AntiEntropy(records, _sessions, exchange);
-        _bucketReconciliation = new CatalogueShardReconciler(records, _sessions, dependencies.Buckets, exchange);
-        _bucketLinks = new PerShardNeighbourSelector(
-            records, _sessions, dependencies.Buckets, _overlay, _dialler, random);
-        _schedule = new GossipSessionSchedule(_sessions, records, _probes, members);
+        _bucketReconciler = new CatalogueShardReconciler(records, _sessions, services.Buckets, exchange);
+        _bucketNeighbours = new PerShardNeighbourSelector(
+            records, _sessions, services.Buckets, _neighbours, _dialler, random);
+        _schedule = new GossipSessionSchedule(_sessions, records, _pinger, members);
     }
 
     public Handshake Handshake { get; }
@@ -92,8 +92,8 @@ internal sealed class GossipCoordinator
     public long GetNextDueMs(Instant now, bool onlyPostponed = false)
     {
         if (!onlyPostponed || _overlayDueMs <= now.MonotonicMs)
-            _overlayDueMs = Math.Min(_overlay.GetRequestDueMs(), _dialler.GetNextDueMs(now));
-        var due = Math.Min(_bucketReconciliation.EndMs, _overlayDueMs);
+            _overlayDueMs = Math.Min(_neighbours.GetRequestDueMs(), _dialler.GetNextDueMs(now));
+        var due = Math.Min(_bucketReconciler.EndMs, _overlayDueMs);
         due = Math.Min(due, _schedule.GetNextDueMs(now, onlyPostponed));
         return Addresses.HasPeers ? Math.Min(due, _antiEntropy.RandomPeerDueMs) : due;
     }
@@ -101,7 +101,7 @@ internal sealed class GossipCoordinator
     public void OnOpened(CoreInput.SessionOpened input, Instant now)
     {
         if (input.Outbound) Addresses.OnConnected(input.Remote, input.Peer);
-        if (input.Outbound && input.Peer == _dependencies.Self) Addresses.MarkOwn(input.Remote);
+        if (input.Outbound && input.Peer == _services.Self) Addresses.MarkOwn(input.Remote);
         if (GetRejectionReason(input, now) is { } reason)
         {
             if (input.Outbound) Addresses.OnDialFailed(input.Remote, now);
@@ -136,7 +136,7 @@ internal sealed class GossipCoordinator
     public void OnClosed(SessionId id)
     {
         if (_sessions.Find(id) is not { } session) return;
-        if (_sessions.Remove(session)) _dependencies.Clocks.Forget(session.Peer);
+        if (_sessions.Remove(session)) _services.Clocks.Forget(session.Peer);
         if (session.Outbound) Addresses.OnClosed(session);
         if (session.Active && session.Tree.Eager) _broadcast.Reroute();
     }
@@ -149,7 +149,7 @@ internal sealed class GossipCoordinator
     {
         if (_sessions.Find(id) is not { } session || !Admit(session, frame, now)) yield break;
         session.LastHeardMs = now.MonotonicMs;
-        if (session.Liveness is { } liveness) _dependencies.Liveness.OnFrame(liveness, now.MonotonicMs);
+        if (session.Liveness is { } liveness) _services.Liveness.OnFrame(liveness, now.MonotonicMs);
         if (frame.KindCase == V1.Frame.KindOneofCase.Push)
             foreach (var record in HandlePush(session, frame.Push, now))
                 yield return record;
@@ -160,8 +160,8 @@ internal sealed class GossipCoordinator
     public void Tick(Instant now)
     {
         var soon = _schedule.GetHorizon(now);
-        foreach (var silent in _probes.Update(now, soon)) Drop(silent, "silent");
-        _overlay.Update(now);
+        foreach (var silent in _pinger.Update(now, soon)) Drop(silent, "silent");
+        _neighbours.Update(now);
         _dialler.Update(now);
         _anchors.Update();
         foreach (var session in _sessions.All)
@@ -170,7 +170,7 @@ internal sealed class GossipCoordinator
         UpdateBroadcast(now);
         _antiEntropy.Update(now, soon);
         ReconcileWithRandomPeer(now);
-        _bucketReconciliation.ForgetScopes(now);
+        _bucketReconciler.ForgetScopes(now);
     }
 
     /// <summary>Sends queued record ids to peers, and requests records that they announced but never sent.</summary>
@@ -189,12 +189,12 @@ internal sealed class GossipCoordinator
     public bool UpdateBuckets(Instant now)
     {
         if (!_records.IsSharded) return false;
-        _bucketReconciliation.Update(now);
-        return _bucketLinks.Update(now);
+        _bucketReconciler.Update(now);
+        return _bucketNeighbours.Update(now);
     }
 
     /// <summary>Drops the neighbours kept only for a shared catalogue shard, after leaving sharded mode.</summary>
-    public void UnlinkBuckets() => _bucketLinks.UnlinkAll();
+    public void UnlinkBuckets() => _bucketNeighbours.UnlinkAll();
 
     /// <summary>Broadcasts one of this node's own records.</summary>
     public void Publish(Record record, Instant now) => _broadcast.Forward(record, from: null, now);
@@ -205,7 +205,7 @@ internal sealed class GossipCoordinator
     public void OnCharterChanged(Instant now) => _antiEntropy.ReconcileWithAll(now);
 
     /// <summary>Pings all peers after a clock change, to compare clocks without waiting for the next ping.</summary>
-    public void OnClockSet(Instant now) => _probes.PingAll(now);
+    public void OnClockSet(Instant now) => _pinger.PingAll(now);
 
     /// <summary>
     /// Reconciles after a clock correction, to resend records that either side rejected because of their timestamps.
@@ -239,7 +239,7 @@ internal sealed class GossipCoordinator
 
     private string? GetRejectionReason(CoreInput.SessionOpened input, Instant now)
     {
-        if (input.Peer == _dependencies.Self) return "this is my own address";
+        if (input.Peer == _services.Self) return "this is my own address";
         if (Admission.GetRejectionReason(input.Peer, input.Remote.Address, now) is { } reason) return reason;
         // With two handshakes in progress, each side could keep a different stream and close the other.
         if (input.Outbound && _sessions.All.Any(
@@ -270,17 +270,18 @@ internal sealed class GossipCoordinator
             case V1.Frame.KindOneofCase.Hello: return OnHello(session, frame.Hello, now);
             case V1.Frame.KindOneofCase.Membership: return OnMembership(session, frame.Membership);
             case V1.Frame.KindOneofCase.Neighbour:
-                if (_overlay.OnNeighbour(session, frame.Neighbour, now)) _bucketLinks.OnRequestAnswered(session);
+                if (_neighbours.OnNeighbour(session, frame.Neighbour, now))
+                    _bucketNeighbours.OnRequestAnswered(session);
                 break;
             case V1.Frame.KindOneofCase.IHave: return _broadcast.OnIHave(session, frame.IHave, now);
             case V1.Frame.KindOneofCase.Graft: return _broadcast.OnGraft(session, frame.Graft, now);
             case V1.Frame.KindOneofCase.Prune: _broadcast.OnPrune(session); break;
-            case V1.Frame.KindOneofCase.Ping: _probes.OnPing(session, frame.Ping, now); break;
-            case V1.Frame.KindOneofCase.Pong: _probes.OnPong(session, frame.Pong, now); break;
+            case V1.Frame.KindOneofCase.Ping: _pinger.OnPing(session, frame.Ping, now); break;
+            case V1.Frame.KindOneofCase.Pong: _pinger.OnPong(session, frame.Pong, now); break;
             case V1.Frame.KindOneofCase.Reconcile when frame.Reconcile.Scope == _antiEntropy.MainScope:
                 return _antiEntropy.OnReconcile(session, frame.Reconcile, now);
             case V1.Frame.KindOneofCase.Reconcile:
-                return _bucketReconciliation.OnReconcile(session, frame.Reconcile, now);
+                return _bucketReconciler.OnReconcile(session, frame.Reconcile, now);
             case V1.Frame.KindOneofCase.Want: return _sender.OnWant(session, frame.Want, now);
             case V1.Frame.KindOneofCase.ContentGet:
             case V1.Frame.KindOneofCase.ContentPart:
@@ -331,16 +332,16 @@ internal sealed class GossipCoordinator
         session.KeepsCatalogue = hello.KeepsCatalogue;
         _sessions.MarkEstablished(session);
         if (session.Outbound) Addresses.OnHandshakeCompleted(session, now);
-        session.Liveness = _dependencies.Liveness.GetNode(session.Peer);
-        _dependencies.Liveness.OnFrame(session.Liveness, now.MonotonicMs);
+        session.Liveness = _services.Liveness.GetNode(session.Peer);
+        _services.Liveness.OnFrame(session.Liveness, now.MonotonicMs);
         if (!session.IsRelayed)
         {
             if (hello.ObservedIp.Length is 4 or 16)
                 Reachability.OnAddressObserved(session, new IPAddress(hello.ObservedIp.Span));
             Reachability.OnHandshakeCompleted(session, hello);
         }
-        _overlay.RequestIfWanted(session, now);
-        _bucketLinks.OnHandshakeCompleted(session, now);
+        _neighbours.RequestIfWanted(session, now);
+        _bucketNeighbours.OnHandshakeCompleted(session, now);
         // Only the dialler initiates; one session covers both directions.
         if (session.Outbound) _antiEntropy.ReconcileInTurn(session, now);
         return null;
@@ -355,7 +356,7 @@ internal sealed class GossipCoordinator
     private bool ResolveDuplicateStream(GossipSession session)
     {
         if (_sessions.FindByPeer(session.Peer) is not { } other) return true;
-        var keepOutbound = _dependencies.Self.CompareTo(session.Peer) < 0;
+        var keepOutbound = _services.Self.CompareTo(session.Peer) < 0;
         var newWins = session.OpenedMs - other.OpenedMs >= MaxDialMs || (session.IsRelayed != other.IsRelayed
             ? other.IsRelayed
             : session.Outbound == other.Outbound || session.Outbound == keepOutbound);
@@ -383,7 +384,7 @@ internal sealed class GossipCoordinator
                     yield return new NewlyAcceptedRecord(record, session.Remote.Address);
                     if (_broadcast.IsOldRecord(record, now)) _antiEntropy.OnOldRecord(session, now);
                     // Records from nodes over their address range's limit are not broadcast, only reconciled.
-                    if (_dependencies.Members.IsAdmitted(record.Author)) _broadcast.Forward(record, session.Id, now);
+                    if (_services.Members.IsAdmitted(record.Author)) _broadcast.Forward(record, session.Id, now);
                 }
                 // Duplicates are expected during reconciliation, since another peer may have delivered them first.
                 else if (pushed.IsDuplicate && session.Active && !session.ReconcileState.IsOpen)
@@ -400,7 +401,7 @@ internal sealed class GossipCoordinator
     private void ReconcileWithRandomPeer(Instant now)
     {
         if (_antiEntropy.RandomPeerDueMs > now.MonotonicMs || !Addresses.HasPeers) return;
-        _overlay.Rotate(now);
+        _neighbours.Rotate(now);
         var peer = Addresses.DrawPeer();
         var open = _sessions.FindByPeer(peer);
         if (open is not null) _antiEntropy.ReconcileInTurn(open, now);
@@ -419,7 +420,7 @@ internal sealed class GossipCoordinator
     {
         if (Penalise(session.Peer, session.Remote.Address, violation, now)) return;
         if (PeerScore.IsInvalid(violation.Violation)) Drop(session, violation.Detail);
-        else if (session.Active && !Admission.MayLink(session.Peer, now)) _overlay.Unlink(session);
+        else if (session.Active && !Admission.MayLink(session.Peer, now)) _neighbours.Unlink(session);
     }
 
     /// <summary>Lowers a peer's score for a protocol violation; returns whether the peer is now banned.</summary>
@@ -436,7 +437,7 @@ internal sealed class GossipCoordinator
     private void PenaliseAuthor(Record record, Instant now)
     {
         // A node does not ban itself because a clone uses its key.
-        if (record.Author == _dependencies.Self) return;
+        if (record.Author == _services.Self) return;
         var violation = new ProtocolViolationReport(
             ProtocolViolation.Equivocation, $"two {record.Kind} records with sequence number {record.Seq}");
         if (_sessions.FindByPeer(record.Author) is { } session) Penalise(session, violation, now);

@@ -6,7 +6,7 @@ namespace WeightSwarm.Core.Gossip;
 
 /// <summary>Computes when each stream is next due to be pinged, reconciled or closed. Times are monotonic.</summary>
 internal sealed class GossipSessionSchedule(
-    GossipSessionTable sessions, GossipRecordSet records, HeartbeatPinger probes, IMembershipQueries members)
+    GossipSessionTable sessions, GossipRecordSet records, HeartbeatPinger pinger, IMembershipQueries members)
 {
     // A relayed stream occupies one of the relay's few slots.
     private const long MaxRelayedIdleMs = 120_000;
@@ -21,7 +21,7 @@ internal sealed class GossipSessionSchedule(
     public Instant GetHorizon(Instant now)
     {
         foreach (var session in sessions.All)
-            if (session.IsEstablished && probes.GetPingDueMs(session) <= now.MonotonicMs ||
+            if (session.IsEstablished && pinger.GetPingDueMs(session) <= now.MonotonicMs ||
                 (session.Active || session.ReconcileState.RepeatScheduled) &&
                 PeriodicSchedule.IsDue(session.ReconcileState.LastMs, records.Timings.ReconcileMs, now))
                 return now.Plus(records.Timings.ProbeMs / 2);
@@ -47,9 +47,9 @@ internal sealed class GossipSessionSchedule(
 
     private long GetDueMs(GossipSession session, TimingProfile timings, Instant now)
     {
-        var due = probes.GetSilenceDeadlineMs(session);
+        var due = pinger.GetSilenceDeadlineMs(session);
         if (!session.IsEstablished) return due;
-        due = Math.Min(due, probes.GetPingDueMs(session));
+        due = Math.Min(due, pinger.GetPingDueMs(session));
         if (session.Active || session.ReconcileState.RepeatScheduled)
             due = Math.Min(due, PeriodicSchedule.GetNextDueMs(session.ReconcileState.LastMs, timings.ReconcileMs));
         return Math.Min(due, GetIdleDueMs(session, now));

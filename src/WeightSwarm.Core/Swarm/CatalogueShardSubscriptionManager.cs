@@ -18,7 +18,7 @@ namespace WeightSwarm.Core.Swarm;
 internal sealed class CatalogueShardSubscriptionManager(
     LocalShardSubscriptions subscriptions, GossipRecordSet records, SwarmViewBuilder views,
     SwarmViewUpdater updater, GossipCoordinator gossip, ReplicationState replication, NodeRecordPublisher node,
-    LocalNodeHealthMonitor trust, SwarmViewProvider view)
+    LocalNodeHealthMonitor health, SwarmViewProvider view)
 {
     private ImmutableSortedSet<Hash256> _wanted = [];
     private IReadOnlyList<int> _underserved = [];
@@ -91,7 +91,7 @@ internal sealed class CatalogueShardSubscriptionManager(
     /// </summary>
     private void FindUnderservedBuckets(Instant now)
     {
-        if (!subscriptions.IsSharded || trust.IsQuiet(now)
+        if (!subscriptions.IsSharded || health.IsQuiet(now)
             || now.MonotonicMs - _underservedCheckedMs < Timings.ReconcileMs) return;
         (_underserved, _underservedCheckedMs) =
             (UndersubscribedShardSelector.SelectBuckets(view.Get(), subscriptions, now), now.MonotonicMs);

@@ -8,10 +8,10 @@ namespace WeightSwarm.Core.Swarm;
 
 /// <summary>Implements the gossip layer's membership queries, using the node records.</summary>
 internal sealed class GossipMembershipProvider(
-    NodeId self, MemberTable members, FailureDetector watch, StateMachineClock time)
+    NodeId self, MemberTable members, FailureDetector detector, StateMachineClock time)
     : IMembershipQueries
 {
-    public IReadOnlyList<NodeId> OwnMonitors => watch.GetMonitors(self);
+    public IReadOnlyList<NodeId> OwnMonitors => detector.GetMonitors(self);
 
     public bool IsMember(NodeId node) => members.Contains(node);
 
@@ -19,5 +19,5 @@ internal sealed class GossipMembershipProvider(
 
     public bool IsOnProbation(NodeId node) => members.Admission.GetProbationEndMs(node) > time.Now.MonotonicMs;
 
-    public bool HasMonitoringLink(NodeId peer) => watch.HasMonitoringLink(peer);
+    public bool HasMonitoringLink(NodeId peer) => detector.HasMonitoringLink(peer);
 }

@@ -12,7 +12,7 @@ namespace WeightSwarm.Core.Swarm;
 /// sleep, and while the node is too slow or hears from too few peers (see <see cref="LocalNodeHealthScore"/>).
 /// </summary>
 internal sealed class LocalNodeHealthMonitor(
-    GossipRecordSet records, ClockMonitor clocks, FailureDetector watch, LivenessState liveness)
+    GossipRecordSet records, ClockMonitor clocks, FailureDetector detector, LivenessState liveness)
 {
     private readonly LocalNodeHealthScore _health = new();
     private readonly long _startedMs = liveness.AwakeSinceMs;
@@ -69,7 +69,7 @@ internal sealed class LocalNodeHealthMonitor(
     /// <summary>Updates the local health score from the share of monitored nodes that are responding.</summary>
     public void UpdateReach(Instant now)
     {
-        var (reached, watched) = watch.CountResponding(now, Timings);
+        var (reached, watched) = detector.CountResponding(now, Timings);
         _health.UpdateResponding(reached, watched, now, Timings);
     }
 
@@ -78,5 +78,5 @@ internal sealed class LocalNodeHealthMonitor(
     /// health score. Returns now if the peer timeouts have not been adjusted to the current score yet.
     /// </summary>
     public long GetNextDueMs(Instant now) =>
-        watch.Health == GetHealth(now) ? _health.GetNextDueMs(now, Timings) : now.MonotonicMs;
+        detector.Health == GetHealth(now) ? _health.GetNextDueMs(now, Timings) : now.MonotonicMs;
 }

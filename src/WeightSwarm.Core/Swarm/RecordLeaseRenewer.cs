@@ -11,7 +11,7 @@ namespace WeightSwarm.Core.Swarm;
 /// </summary>
 internal sealed class RecordLeaseRenewer(
     GossipRecordSet records, OwnRecordPublisher publisher, NodeRecordPublisher node,
-    ReplicationState replication, ClonedNodeDetector clones, LocalNodeHealthMonitor trust)
+    ReplicationState replication, ClonedNodeDetector clones, LocalNodeHealthMonitor health)
 {
     private long _renewedMs = long.MinValue;
     private bool _forceRenewal;
@@ -47,7 +47,7 @@ internal sealed class RecordLeaseRenewer(
         // Renew only records published by this run, or earlier ones that it has not replaced yet.
         if (node.GetCurrentRecord() is { } own) current.Add(own);
         current.AddRange(replication.GetCurrentHoldings(
-            LeaseRenewalCodec.MaxPages * LeaseRenewalCodec.MaxListed - current.Count, trust.IsRecovering(now)));
+            LeaseRenewalCodec.MaxPages * LeaseRenewalCodec.MaxListed - current.Count, health.IsRecovering(now)));
         Publish(current);
     }
 

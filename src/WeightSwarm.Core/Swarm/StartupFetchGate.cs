@@ -10,7 +10,7 @@ namespace WeightSwarm.Core.Swarm;
 /// because an unnecessary fetch costs only traffic.
 /// </summary>
 internal sealed class StartupFetchGate(
-    GossipRecordSet records, GossipCoordinator gossip, LocalNodeHealthMonitor trust, Instant start)
+    GossipRecordSet records, GossipCoordinator gossip, LocalNodeHealthMonitor health, Instant start)
 {
     // The records that a reconciliation found missing arrive after it ends. The wait for them is a multiple of the
     // graft delay, because that is the one timer that follows the network's latency in every timing profile.
@@ -28,14 +28,14 @@ internal sealed class StartupFetchGate(
     /// Whether this node may start fetches. Synchronising with a peer normally ends the wait after startup early. After
     /// system sleep or a jump of the wall clock, connections may be dead, so the node waits the full time.
     /// </summary>
-    public bool IsOpen(Instant now) => trust.HasRecovered
-        && (!trust.IsQuiet(now) || IsReconciled && !IsSearchPending && !trust.WasInterrupted);
+    public bool IsOpen(Instant now) => health.HasRecovered
+        && (!health.IsQuiet(now) || IsReconciled && !IsSearchPending && !health.WasInterrupted);
 
     /// <summary>
     /// Whether this node has just started and has peers, but has not yet synchronised with one. While true, call
     /// <see cref="Update"/> on every tick.
     /// </summary>
-    public bool IsWaitingForPeers(Instant now) => !IsReconciled && trust.IsQuiet(now) && gossip.SessionCount > 0;
+    public bool IsWaitingForPeers(Instant now) => !IsReconciled && health.IsQuiet(now) && gossip.SessionCount > 0;
 
     public void OnRecord(Record record, Instant now)
     {

@@ -20,10 +20,10 @@ internal sealed class SwarmComponents
 {
     public SwarmComponents(SwarmCoreDependencies dependencies, Instant now)
     {
-        var author = new RecordSigner(dependencies.Signer, dependencies.Network, dependencies.Sequence);
+        var signer = new RecordSigner(dependencies.Signer, dependencies.Network, dependencies.Sequence);
         var random = new SplitMix64(dependencies.Seed);
         var salt = BinaryPrimitives.ReadUInt64LittleEndian(RangeFingerprintKey.DeriveSalt(dependencies.Secret.Span, 0));
-        Self = author.Id;
+        Self = signer.Id;
         Time = new StateMachineClock(now);
         Records = new GossipRecordSet(dependencies.Network, dependencies.Verifier, dependencies.Known, salt);
         Views = new SwarmViewBuilder(Self, salt) { BucketBits = dependencies.Buckets.Bits };
@@ -46,7 +46,7 @@ internal sealed class SwarmComponents
         FetchGate = new StartupFetchGate(Records, Gossip, Health, now);
         Updater = new SwarmViewUpdater(Records, Views, Liveness, Outbox);
         Lapsed = new LapsedRecordKeeper(this);
-        Publisher = new OwnRecordPublisher(author, Records, Updater, Gossip, Clocks, Time);
+        Publisher = new OwnRecordPublisher(signer, Records, Updater, Gossip, Clocks, Time);
 
         Replication = new ReplicationState(Outbox, Publisher);
         Releases = new ReplicaDeletionManager(

@@ -9,7 +9,7 @@ namespace WeightSwarm.Core.Swarm;
 /// Builds this node's view of the network on demand rather than for every record received, since the planner reads it
 /// only once a minute.
 /// </summary>
-internal sealed class SwarmViewProvider(SwarmViewBuilder views, LivenessState liveness, FailureDetector watch)
+internal sealed class SwarmViewProvider(SwarmViewBuilder views, LivenessState liveness, FailureDetector detector)
 {
     private SwarmView? _view;
     private long _liveness = -1;
@@ -24,5 +24,5 @@ internal sealed class SwarmViewProvider(SwarmViewBuilder views, LivenessState li
 
     /// <summary>Returns the monotonic time at which a node became unreachable, or null if it is reachable.</summary>
     public long? GetAbsentSinceMs(NodeId node) =>
-        liveness.Suspects.Contains(node) ? liveness.GetAbsentSinceMs(node, watch.GetMonitors(node)) : null;
+        liveness.Suspects.Contains(node) ? liveness.GetAbsentSinceMs(node, detector.GetMonitors(node)) : null;
 }

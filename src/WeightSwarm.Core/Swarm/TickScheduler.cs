@@ -18,7 +18,7 @@ internal sealed class TickScheduler(SwarmComponents parts, PlanningScheduler pla
     }
 
     private long _nonGossipDueMs = long.MinValue;
-    private TickUrgency _need = TickUrgency.Tick, _recordNeed;
+    private TickUrgency _urgency = TickUrgency.Tick, _recordNeed;
     private int _streamsSeen;
 
     /// <summary>Time (monotonic) at which the next tick is needed.</summary>
@@ -27,10 +27,10 @@ internal sealed class TickScheduler(SwarmComponents parts, PlanningScheduler pla
     /// <summary>Recomputes <see cref="NextMs"/> and returns whether that time has come.</summary>
     public bool IsDue(Instant now)
     {
-        if (_nonGossipDueMs <= now.MonotonicMs && _need != TickUrgency.Tick)
+        if (_nonGossipDueMs <= now.MonotonicMs && _urgency != TickUrgency.Tick)
             _nonGossipDueMs = GetNonGossipDueMs(now, parts.Detector.RefreshDueMs(parts.Records.Timings, now));
-        NextMs = Math.Min(_nonGossipDueMs, parts.Gossip.GetNextDueMs(now, onlyPostponed: _need == TickUrgency.None));
-        if (_need == TickUrgency.Recheck) _need = TickUrgency.None;
+        NextMs = Math.Min(_nonGossipDueMs, parts.Gossip.GetNextDueMs(now, onlyPostponed: _urgency == TickUrgency.None));
+        if (_urgency == TickUrgency.Recheck) _urgency = TickUrgency.None;
         return NextMs <= now.MonotonicMs;
     }
 
@@ -40,10 +40,10 @@ internal sealed class TickScheduler(SwarmComponents parts, PlanningScheduler pla
     /// </summary>
     public void OnRecord(Record record)
     {
-        var need = record.Author != parts.Self &&
+        var urgency = record.Author != parts.Self &&
             record.Kind is RecordKind.AuditReport or RecordKind.Holding or RecordKind.Claim
                 ? TickUrgency.Recheck : TickUrgency.Tick;
-        if (need > _recordNeed) _recordNeed = need;
+        if (urgency > _recordNeed) _recordNeed = urgency;
     }
 
     /// <summary>
@@ -58,18 +58,18 @@ internal sealed class TickScheduler(SwarmComponents parts, PlanningScheduler pla
             var due = Math.Min(_nonGossipDueMs, parts.Gossip.GetNextDueMs(now));
             NextMs = Math.Max(due, now.MonotonicMs + 1);
             // No peer is reported down during the quiet period, so a tick must catch up when it ends.
-            _need = parts.Health.IsQuiet(now) ? TickUrgency.Tick : TickUrgency.None;
+            _urgency = parts.Health.IsQuiet(now) ? TickUrgency.Tick : TickUrgency.None;
         }
-        else if (GetNeed(input) is not TickUrgency.None and var need)
+        else if (GetNeed(input) is not TickUrgency.None and var urgency)
         {
-            if (need > _need) _need = need;
+            if (urgency > _urgency) _urgency = urgency;
             NextMs = _nonGossipDueMs = now.MonotonicMs;
         }
         (_streamsSeen, _recordNeed) = (parts.Gossip.SessionCount, TickUrgency.None);
     }
 
     public void RequestTick(Instant now) =>
-        (_need, NextMs, _nonGossipDueMs) = (TickUrgency.Tick, now.MonotonicMs, now.MonotonicMs);
+        (_urgency, NextMs, _nonGossipDueMs) = (TickUrgency.Tick, now.MonotonicMs, now.MonotonicMs);
 
     private TickUrgency GetNeed(CoreInput input) =>
         parts.Health.IsIsolated || plan.HasLivenessChanged || _streamsSeen != parts.Gossip.SessionCount ||

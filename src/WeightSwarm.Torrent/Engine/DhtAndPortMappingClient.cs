@@ -8,7 +8,7 @@ namespace WeightSwarm.Torrent.Engine;
 
 /// <summary>Handles the engine's DHT lookups and port mappings, whose replies may arrive late or never.</summary>
 internal sealed class DhtAndPortMappingClient(
-    NativeTorrentSession session, SessionAlertHandler replies, TorrentEngineOptions options)
+    NativeTorrentSession session, SessionAlertHandler alerts, TorrentEngineOptions options)
 {
     private const int DhtKeySize = 20;
 
@@ -30,7 +30,7 @@ internal sealed class DhtAndPortMappingClient(
         ReadOnlyMemory<byte> key, TimeSpan wait, CancellationToken cancellation)
     {
         var started = Stopwatch.GetTimestamp();
-        var lookup = replies.StartLookup(key.Span);
+        var lookup = alerts.StartLookup(key.Span);
         try
         {
             await Task.Run(() => session.DhtGetPeers(key.Span), cancellation).ConfigureAwait(false);
@@ -43,7 +43,7 @@ internal sealed class DhtAndPortMappingClient(
         }
         finally
         {
-            replies.EndLookup(lookup);
+            alerts.EndLookup(lookup);
         }
     }
 
@@ -53,13 +53,13 @@ internal sealed class DhtAndPortMappingClient(
             return;
         lock (_mapping)
         {
-            foreach (var mapping in replies.Ports.ReleaseAll())
+            foreach (var mapping in alerts.Ports.ReleaseAll())
                 session.UnmapPort(mapping);
             _mappedFor = GetLocalAddresses();
             var others = session.MapPort(port);
             // libtorrent treats the most recently mapped external port as its own, and advertises it to trackers and
             // peers. So always map the engine's port again after the other port.
-            replies.Ports.RecordRequest(port, others, session.MapPort(enginePort));
+            alerts.Ports.RecordRequest(port, others, session.MapPort(enginePort));
         }
     }
 
@@ -67,11 +67,11 @@ internal sealed class DhtAndPortMappingClient(
     {
         session.ListenAgain();
         var addresses = GetLocalAddresses();
-        replies.Ports.RetainAddresses(addresses);
+        alerts.Ports.RetainAddresses(addresses);
         // Sockets on new addresses have no mapping for the other port. Remapping may change the external ports, so do
         // it only when needed.
-        if (replies.Ports.OtherPort is > 0 and var port &&
-            (replies.Ports.GetExternalPort(isOther: true) is null || !addresses.IsSubsetOf(_mappedFor)))
+        if (alerts.Ports.OtherPort is > 0 and var port &&
+            (alerts.Ports.GetExternalPort(isOther: true) is null || !addresses.IsSubsetOf(_mappedFor)))
             MapPort(port, enginePort);
     }
 

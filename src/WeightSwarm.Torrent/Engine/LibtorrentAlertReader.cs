@@ -5,7 +5,7 @@ namespace WeightSwarm.Torrent.Engine;
 
 /// <summary>Reads libtorrent's alerts on a dedicated thread and turns them into events and replies.</summary>
 internal sealed class LibtorrentAlertReader(
-    NativeTorrentSession session, TorrentTable torrents, SessionAlertHandler replies, TorrentLoadScheduler onDemand,
+    NativeTorrentSession session, TorrentTable torrents, SessionAlertHandler alerts, TorrentLoadScheduler scheduler,
     Channel<TorrentEvent> events)
 {
     private const int NoSpace = 28; // ENOSPC
@@ -45,7 +45,7 @@ internal sealed class LibtorrentAlertReader(
             var fatal = new TorrentEngineException(
                 "The torrent engine's alert reader failed; restart the daemon.", error);
             events.Writer.TryComplete(fatal);
-            replies.Fail(fatal);
+            alerts.Fail(fatal);
             foreach (var torrent in torrents.Loaded)
                 torrent.Fail(fatal);
         }
@@ -53,13 +53,13 @@ internal sealed class LibtorrentAlertReader(
 
     private void Handle(in NativeAlert alert)
     {
-        onDemand.Observe(in alert);
+        scheduler.Observe(in alert);
         if (alert.Type == NativeAlertType.Dropped)
             CatchUp();
         else if (torrents.FindByTag(alert.Tag) is { } torrent)
             HandleTorrent(torrent, in alert);
         else
-            replies.Handle(in alert);
+            alerts.Handle(in alert);
     }
 
     private void HandleTorrent(LoadedTorrent torrent, in NativeAlert alert)

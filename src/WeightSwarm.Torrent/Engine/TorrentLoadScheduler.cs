@@ -9,7 +9,7 @@ internal sealed class TorrentLoadScheduler : IDisposable
 {
     private readonly Lock _updating = new();
     private readonly TorrentTable _torrents;
-    private readonly InfoHashOnlyTorrentManager _encrypted;
+    private readonly InfoHashOnlyTorrentManager _placeholders;
     private readonly ITimer _timer;
     private bool _isDisposed;
 
@@ -19,7 +19,7 @@ internal sealed class TorrentLoadScheduler : IDisposable
         _torrents = torrents;
         Loader = new TorrentLoader(torrents, limits);
         Announcer = new IdleTorrentAnnouncer(session, torrents, Loader, limits);
-        _encrypted = new InfoHashOnlyTorrentManager(torrents, Loader, utp, limits);
+        _placeholders = new InfoHashOnlyTorrentManager(torrents, Loader, utp, limits);
         session.HandleUnknownTorrents(OnUnknownTorrent);
         var interval = limits.IdleTimeout / 30;
         _timer = limits.Time.CreateTimer(_ => Update(), null, interval, interval);
@@ -35,13 +35,13 @@ internal sealed class TorrentLoadScheduler : IDisposable
         switch (alert.Type)
         {
             case NativeAlertType.PeerAccepted:
-                _encrypted.OnAccepted(ReadPeer(in alert).Address);
+                _placeholders.OnAccepted(ReadPeer(in alert).Address);
                 break;
             case NativeAlertType.PeerAttached when _torrents.FindByPlaceholder(alert.Tag) is { } torrent:
-                _encrypted.OnPlaceholderReached(torrent, ReadPeer(in alert));
+                _placeholders.OnPlaceholderReached(torrent, ReadPeer(in alert));
                 break;
             case NativeAlertType.PeerAttached:
-                _encrypted.OnNamed(ReadPeer(in alert).Address);
+                _placeholders.OnNamed(ReadPeer(in alert).Address);
                 break;
             case NativeAlertType.DhtPeers:
                 Announcer.OnPeersFound(Convert.ToHexStringLower(alert.DhtKey), alert.ReadDhtPeers());
@@ -61,7 +61,7 @@ internal sealed class TorrentLoadScheduler : IDisposable
     private void OnUnknownTorrent(string infoHash, IPEndPoint peer)
     {
         if (Volatile.Read(ref _isDisposed)) return;
-        _encrypted.OnNamed(peer.Address);
+        _placeholders.OnNamed(peer.Address);
         Loader.OnHandshake(infoHash, peer.Address);
         if (Loader.IsOverSoftLimit) ThreadPool.QueueUserWorkItem(_ => Update());
     }
@@ -71,7 +71,7 @@ internal sealed class TorrentLoadScheduler : IDisposable
         if (!_updating.TryEnter()) return;
         try
         {
-            _encrypted.Update();
+            _placeholders.Update();
             Announcer.Update();
             Loader.Update();
         }

@@ -3,7 +3,6 @@ using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Core.Replication.Holdings;
 using WeightSwarm.Core.Replication.Planning;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Replication.Planning.Ranking;
@@ -289,7 +288,7 @@ internal sealed class GroupPolicy : RepairPolicy
         // Other nodes are never short of space here: each donates several times what it holds.
         var nodes = new PlannerNodeTable(CreateEmptyView(node), World.Now);
         return new SliceFetchScheduler(
-            nodes, own, CreateBudget(node), memory, othersUsableBytes: Int128.MaxValue / 2, allocation: null);
+            nodes, own, CreateBudget(node), memory, othersUsableBytes: Int128.MaxValue / 2, allocator: null);
     }
 
     /// <summary>

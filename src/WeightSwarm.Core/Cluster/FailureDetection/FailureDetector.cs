@@ -27,7 +27,7 @@ internal sealed class FailureDetector(
     private readonly SortedDictionary<NodeId, (bool Down, long AtMs)> _last = [];
     private readonly SortedDictionary<NodeId, IReadOnlyList<NodeId>> _monitors = [];
     private IReadOnlyList<NodeId>? _ownMonitors;
-    private readonly SortedDictionary<NodeId, MonitoredNode> _watched = [];
+    private readonly SortedDictionary<NodeId, MonitoredNode> _monitored = [];
     private MonitoredNode[]? _all;
     private readonly List<NodeId> _newSubjects = [];
     private readonly PeerMonitoringAssignments _assignments = new(self);
@@ -57,7 +57,7 @@ internal sealed class FailureDetector(
     private bool IsSmall => members.Reachable.Count <= SmallNetwork;
 
     /// <summary>The monitored nodes, ordered by id. Cached until the set changes.</summary>
-    private MonitoredNode[] All => _all ??= [.. _watched.Values];
+    private MonitoredNode[] All => _all ??= [.. _monitored.Values];
 
     /// <summary>Returns the nodes assigned to monitor the given node. Cached until the membership changes.</summary>
     public IReadOnlyList<NodeId> GetMonitors(NodeId subject)
@@ -71,7 +71,7 @@ internal sealed class FailureDetector(
 
     /// <summary>Whether this node monitors the other node or is monitored by it.</summary>
     public bool HasMonitoringLink(NodeId other) =>
-        _watched.GetValueOrDefault(other) is { IsAssigned: true } || GetMonitors(self).Contains(other);
+        _monitored.GetValueOrDefault(other) is { IsAssigned: true } || GetMonitors(self).Contains(other);
 
     /// <summary>
     /// Restores a report from before a restart. A node that was down, since the monotonic time
@@ -80,8 +80,8 @@ internal sealed class FailureDetector(
     public void Restore(NodeId subject, long? downSinceMs, Instant now)
     {
         (_last[subject], _idleUntilMs) = ((downSinceMs is not null, long.MinValue), long.MinValue);
-        if (downSinceMs is null || _watched.ContainsKey(subject)) return;
-        _watched[subject] = new MonitoredNode(liveness.GetNode(subject), now.MonotonicMs)
+        if (downSinceMs is null || _monitored.ContainsKey(subject)) return;
+        _monitored[subject] = new MonitoredNode(liveness.GetNode(subject), now.MonotonicMs)
         {
             MarkedMs = now.MonotonicMs,
         };
@@ -108,7 +108,7 @@ internal sealed class FailureDetector(
         if (now.MonotonicMs < _idleUntilMs) return [];
         foreach (var subject in _newSubjects)
         {
-            _watched.TryAdd(subject, new MonitoredNode(liveness.GetNode(subject), now.MonotonicMs)
+            _monitored.TryAdd(subject, new MonitoredNode(liveness.GetNode(subject), now.MonotonicMs)
             {
                 IsAssigned = _assignments.Contains(subject),
             });
@@ -116,18 +116,18 @@ internal sealed class FailureDetector(
         }
         _newSubjects.Clear();
         List<LivenessChange> changes = [];
-        foreach (var watched in All)
+        foreach (var monitored in All)
         {
-            var subject = watched.State.Node;
+            var subject = monitored.State.Node;
             // Once marked, the timeout no longer matters: a longer one must not make the node appear to be back.
-            var silent = IsSilent(watched, timings, now) || watched.HeardMs <= watched.MarkedMs;
+            var silent = IsSilent(monitored, timings, now) || monitored.HeardMs <= monitored.MarkedMs;
             if (silent && !_mayReportDown) continue;
             // Other monitors may have seen the node go while this one was off.
-            if (silent && watched.MarkedMs is null)
+            if (silent && monitored.MarkedMs is null)
                 liveness.SetSilent(subject, true, liveness.GetAbsentSinceMs(subject, GetMonitors(subject))
-                    ?? Math.Max(watched.HeardMs, liveness.AwakeSinceMs));
+                    ?? Math.Max(monitored.HeardMs, liveness.AwakeSinceMs));
             if (!silent) liveness.SetSilent(subject, false);
-            watched.MarkedMs = silent ? watched.MarkedMs ?? now.MonotonicMs : null;
+            monitored.MarkedMs = silent ? monitored.MarkedMs ?? now.MonotonicMs : null;
             if (RecordObservation(subject, silent, timings, now) is { } change) changes.Add(change);
         }
         return changes;
@@ -141,14 +141,14 @@ internal sealed class FailureDetector(
     public (int Reached, int Watched) CountResponding(Instant now, TimingProfile timings)
     {
         var (reached, all) = (0, 0);
-        foreach (var watched in IsSmall ? [] : All)
+        foreach (var monitored in IsSmall ? [] : All)
         {
             // If most of the network is really gone, all survivors would wait for one another to say so.
-            var isDown = watched.State.IsSuspect
-                || _hasPeers && now.MonotonicMs - watched.HeardMs > GetDoubtMs(timings);
-            if (isDown || members.Admission.GetProbationEndMs(watched.State.Node) > now.MonotonicMs) continue;
+            var isDown = monitored.State.IsSuspect
+                || _hasPeers && now.MonotonicMs - monitored.HeardMs > GetDoubtMs(timings);
+            if (isDown || members.Admission.GetProbationEndMs(monitored.State.Node) > now.MonotonicMs) continue;
             all++;
-            if (now.MonotonicMs < _idleUntilMs || !IsSilent(watched, timings, now)) reached++;
+            if (now.MonotonicMs < _idleUntilMs || !IsSilent(monitored, timings, now)) reached++;
         }
         return (reached, all);
     }
@@ -188,16 +188,17 @@ internal sealed class FailureDetector(
         var due = _newSubjects.Count > 0 ? now.MonotonicMs : long.MaxValue;
         var isIdle = true;
         var renewMs = Math.Min(timings.LeaseTtlMs, MaxTtlMs) / 2;
-        foreach (var watched in All)
+        foreach (var monitored in All)
         {
-            var last = _last.GetValueOrDefault(watched.State.Node);
-            isIdle &= !last.Down && !IsSilent(watched, timings, now);
+            var last = _last.GetValueOrDefault(monitored.State.Node);
+            isIdle &= !last.Down && !IsSilent(monitored, timings, now);
             if (last.Down && _mayReportDown)
                 due = Math.Min(due, last.AtMs == long.MinValue ? now.MonotonicMs : last.AtMs + renewMs);
             // Silence that cannot be reported now is reported when the quiet period ends or a peer is heard. A subject
             // already reported counts against local health again when its timeout ends.
-            if (!IsSilent(watched, timings, now)) due = Math.Min(due, watched.HeardMs + timeout.GetSilenceMs(timings));
-            if (Health > 0 && watched.HeardMs + GetDoubtMs(timings) + 1 is var doubtMs && doubtMs > now.MonotonicMs)
+            if (!IsSilent(monitored, timings, now))
+                due = Math.Min(due, monitored.HeardMs + timeout.GetSilenceMs(timings));
+            if (Health > 0 && monitored.HeardMs + GetDoubtMs(timings) + 1 is var doubtMs && doubtMs > now.MonotonicMs)
                 due = Math.Min(due, doubtMs);
         }
         // Frames from responsive subjects only postpone the deadline, but a silent one may return at any time.
@@ -205,8 +206,8 @@ internal sealed class FailureDetector(
         return due;
     }
 
-    private bool IsSilent(MonitoredNode watched, TimingProfile timings, Instant now) =>
-        now.MonotonicMs - watched.HeardMs >= timeout.GetSilenceMs(timings);
+    private bool IsSilent(MonitoredNode monitored, TimingProfile timings, Instant now) =>
+        now.MonotonicMs - monitored.HeardMs >= timeout.GetSilenceMs(timings);
 
     private LivenessChange? RecordObservation(NodeId subject, bool down, TimingProfile timings, Instant now)
     {
@@ -228,17 +229,17 @@ internal sealed class FailureDetector(
         if (_liveness == liveness.Version || _liveness >= 0 && !IsSmall) return;
         var subjects = !IsSmall ? _assignments.Subjects
             : [.. members.Nodes.Keys.Where(node => _assignments.Contains(node) || NeedsStandIn(node))];
-        foreach (var subject in _watched.Keys.Except(subjects).ToList())
+        foreach (var subject in _monitored.Keys.Except(subjects).ToList())
         {
-            _watched.Remove(subject);
+            _monitored.Remove(subject);
             _all = null;
             liveness.SetSilent(subject, false);
         }
-        foreach (var (subject, watched) in _watched) watched.IsAssigned = _assignments.Contains(subject);
+        foreach (var (subject, monitored) in _monitored) monitored.IsAssigned = _assignments.Contains(subject);
         foreach (var subject in IsSmall ? subjects : [])
             liveness.GetNode(subject).IsOwnMonitor = GetMonitors(self).Contains(subject);
         _newSubjects.Clear();
-        _newSubjects.AddRange(subjects.Where(subject => !_watched.ContainsKey(subject)));
+        _newSubjects.AddRange(subjects.Where(subject => !_monitored.ContainsKey(subject)));
         (_liveness, _idleUntilMs) = (liveness.Version, long.MinValue);
     }
 
@@ -247,7 +248,7 @@ internal sealed class FailureDetector(
     /// witness, or a member whose monitors are all down. One that was found silent is watched until it is heard.
     /// </summary>
     private bool NeedsStandIn(NodeId node) => node != self && members.Admission.IsAdmitted(node)
-        && (_watched.GetValueOrDefault(node)?.MarkedMs is not null || GetMonitors(self).Contains(node)
+        && (_monitored.GetValueOrDefault(node)?.MarkedMs is not null || GetMonitors(self).Contains(node)
             || GetMonitors(node).All(liveness.Suspects.Contains));
 
     private void SyncAssignments()

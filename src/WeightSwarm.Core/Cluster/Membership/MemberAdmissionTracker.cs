@@ -19,7 +19,7 @@ internal sealed class MemberAdmissionTracker(NodeId self)
 
     private readonly SortedDictionary<NodeId, (long FirstMs, long LastMs)> _known = [];
     private readonly SortedDictionary<NodeId, IReadOnlyList<IPAddress>> _members = [];
-    private SubnetMemberLimiter _caps = new();
+    private SubnetMemberLimiter _limiter = new();
     private ReplicationPolicy? _policy;
     private long? _joinedMs;
 
@@ -29,7 +29,7 @@ internal sealed class MemberAdmissionTracker(NodeId self)
     public long? JoinedMs => IsOpen ? _joinedMs : null;
 
     /// <summary>Number of members over the membership limit of their IP address range.</summary>
-    public int OverLimitCount => _caps.OverLimitCount;
+    public int OverLimitCount => _limiter.OverLimitCount;
 
     /// <summary>
     /// Restores when a node was first seen or, for this node, when it joined. The time is monotonic and may be long
@@ -45,7 +45,7 @@ internal sealed class MemberAdmissionTracker(NodeId self)
     public void ApplyPolicy(ReplicationPolicy policy)
     {
         _policy = policy;
-        _caps = new SubnetMemberLimiter();
+        _limiter = new SubnetMemberLimiter();
         if (!IsOpen)
         {
             _members.Clear();
@@ -53,7 +53,7 @@ internal sealed class MemberAdmissionTracker(NodeId self)
             return;
         }
         foreach (var node in _members.Keys.OrderBy(GetFirstSeenMs).ThenBy(n => n).ToList())
-            _caps.Join(node, _members[node]);
+            _limiter.Join(node, _members[node]);
     }
 
     /// <summary>
@@ -68,7 +68,7 @@ internal sealed class MemberAdmissionTracker(NodeId self)
             if (node == self || _members.ContainsKey(node)) continue;
             RestoreFirstSeen(node, joined);
             _members[node] = [.. body.Endpoints.Select(endpoint => new IPAddress(endpoint.Ip.Span))];
-            _caps.Join(node, _members[node]);
+            _limiter.Join(node, _members[node]);
         }
     }
 
@@ -80,18 +80,18 @@ internal sealed class MemberAdmissionTracker(NodeId self)
         if (_known.TryGetValue(node, out var known)) _known[node] = known with { LastMs = now.MonotonicMs };
         else Track(node, now);
         _members[node] = addresses;
-        if (IsOpen) _caps.Join(node, addresses);
+        if (IsOpen) _limiter.Join(node, addresses);
     }
 
     /// <summary>Removes an expired member, and returns the waiting nodes that are admitted in its place.</summary>
     public IReadOnlyList<NodeId> OnLeft(NodeId node)
     {
         _members.Remove(node);
-        return IsOpen ? _caps.Leave(node) : [];
+        return IsOpen ? _limiter.Leave(node) : [];
     }
 
     /// <summary>Whether a member is admitted: it is counted and dialled, and its records are relayed.</summary>
-    public bool IsAdmitted(NodeId node) => !_caps.IsOverLimit(node);
+    public bool IsAdmitted(NodeId node) => !_limiter.IsOverLimit(node);
 
     /// <summary>
     /// Returns the monotonic time at which a new node has been known long enough to be trusted. Returns null for this

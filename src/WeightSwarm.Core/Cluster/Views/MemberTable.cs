@@ -114,7 +114,7 @@ internal sealed class MemberTable(NodeId self, ulong salt)
     /// keep their cached snapshots.
     /// </summary>
     internal ImmutableSortedDictionary<NodeId, NetworkMemberSnapshot> GetViews(
-        Func<NodeId, long?> absentSinceMs, IReadOnlyCollection<NodeId> suspects, FetchReliabilityTracker claims)
+        Func<NodeId, long?> absentSinceMs, IReadOnlyCollection<NodeId> suspects, FetchReliabilityTracker reliability)
     {
         _changed.UnionWith(suspects);
         _changed.UnionWith(_absent);
@@ -127,7 +127,7 @@ internal sealed class MemberTable(NodeId self, ulong salt)
             if (since is null) _absent.Remove(id);
             else _absent.Add(id);
             var probationEndMs = Admission.GetProbationEndMs(id);
-            var unreliable = claims.IsUnreliable(id);
+            var unreliable = reliability.IsUnreliable(id);
             views[id] = since is null && probationEndMs is null && !unreliable ? node.View
                 : node.View with { AbsentSinceMs = since, ProbationEndMs = probationEndMs, BreaksClaims = unreliable };
         }

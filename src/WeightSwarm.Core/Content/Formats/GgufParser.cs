@@ -26,21 +26,21 @@ public sealed class GgufParser(string file, long fileBytes) : StreamingFileParse
 
     private bool _bigEndian;
     private ulong _tensorCount;
-    private GgufMetadataParser? _keys;
+    private GgufMetadataParser? _metadata;
     private GgufTensorListParser? _tensors;
 
     /// <summary>The tensor, parameter and byte counts. Also set if the file is truncated after its header.</summary>
     public TensorTotals Totals { get; private set; } = TensorTotals.None;
     /// <summary>The value of general.architecture, or empty. See <see cref="ModelWeightMetadata"/>.</summary>
-    public string Architecture => _keys?.Architecture ?? "";
+    public string Architecture => _metadata?.Architecture ?? "";
     /// <summary>Whether the file is an adapter for another model rather than a standalone model.</summary>
-    public bool IsAdapter => _keys?.Type == "adapter";
+    public bool IsAdapter => _metadata?.Type == "adapter";
     /// <summary>The declared, unvalidated URLs of the base models.</summary>
-    public IReadOnlyList<string> Bases => _keys?.Bases ?? [];
+    public IReadOnlyList<string> Bases => _metadata?.Bases ?? [];
     /// <summary>The declared licence, or empty.</summary>
-    public string Licence => _keys?.Licence ?? "";
+    public string Licence => _metadata?.Licence ?? "";
     /// <summary>Number of files the model is split into; 0 if not declared.</summary>
-    public int Splits => _keys?.Splits ?? 0;
+    public int Splits => _metadata?.Splits ?? 0;
     /// <summary>The format's version.</summary>
     public uint Version { get; private set; }
     /// <summary>False for a version newer than this program supports, in which case nothing else is parsed.</summary>
@@ -52,11 +52,11 @@ public sealed class GgufParser(string file, long fileBytes) : StreamingFileParse
     protected override int Consume(ReadOnlySpan<byte> window, bool isLast)
     {
         var cursor = new ByteCursor(window, _bigEndian);
-        var consumed = _keys is null ? ReadPreamble(window)
-            : _tensors is null ? ReadKeys(_keys, ref cursor) : ReadTensor(_tensors, ref cursor);
-        if (IsDone || _keys is not { IsDone: true }) return consumed;
-        var skipped = _tensors is null ? _keys.BytesToSkip : 0;
-        _tensors ??= new GgufTensorListParser(_tensorCount, IsWide, _keys.Alignment, fileBytes);
+        var consumed = _metadata is null ? ReadPreamble(window)
+            : _tensors is null ? ReadKeys(_metadata, ref cursor) : ReadTensor(_tensors, ref cursor);
+        if (IsDone || _metadata is not { IsDone: true }) return consumed;
+        var skipped = _tensors is null ? _metadata.BytesToSkip : 0;
+        _tensors ??= new GgufTensorListParser(_tensorCount, IsWide, _metadata.Alignment, fileBytes);
         if (_tensors.Remaining == 0) Finish(_tensors, Position + consumed + skipped);
         return consumed;
     }
@@ -66,8 +66,8 @@ public sealed class GgufParser(string file, long fileBytes) : StreamingFileParse
         Fail(fileBytes,
             $"the file is truncated: it ends within its header, with {DescribeRemainder()} still to be read");
 
-    private string DescribeRemainder() => _keys is null ? "its counts"
-        : _tensors is null ? $"{_keys.Remaining} keys and {_tensorCount} tensors" : $"{_tensors.Remaining} tensors";
+    private string DescribeRemainder() => _metadata is null ? "its counts"
+        : _tensors is null ? $"{_metadata.Remaining} keys and {_tensorCount} tensors" : $"{_tensors.Remaining} tensors";
 
     private int ReadPreamble(ReadOnlySpan<byte> window)
     {
@@ -83,7 +83,7 @@ public sealed class GgufParser(string file, long fileBytes) : StreamingFileParse
             return 0;
         if (tensors > MaxTensors) Fail(8, $"the header claims {tensors} tensors; {MaxTensors} is the limit");
         if (keys > MaxKeys) Fail(8, $"the header claims {keys} keys; {MaxKeys} is the limit");
-        (_tensorCount, _keys) = (tensors, new GgufMetadataParser(keys, IsWide));
+        (_tensorCount, _metadata) = (tensors, new GgufMetadataParser(keys, IsWide));
         return 8 + cursor.Position;
     }
 

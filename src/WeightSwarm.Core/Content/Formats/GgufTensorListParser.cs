@@ -9,7 +9,7 @@ internal sealed class GgufTensorListParser(ulong count, bool isWide, uint alignm
 {
     private const int MaxDimensions = 8;
 
-    private readonly TensorTotalsBuilder _tally = new();
+    private readonly TensorTotalsBuilder _totals = new();
     private readonly SortedSet<ulong> _names = [];
     private TensorRange? _last;
 
@@ -24,7 +24,7 @@ internal sealed class GgufTensorListParser(ulong count, bool isWide, uint alignm
     public string? Error { get; private set; }
     /// <summary>Whether the error is that the file ends too early.</summary>
     public bool IsTruncated { get; private set; }
-    public TensorTotals Totals => _tally.ToTotals();
+    public TensorTotals Totals => _totals.ToTotals();
 
     /// <summary>Parses one tensor. Returns the bytes consumed, or 0 if more are needed.</summary>
     public int Consume(ref ByteCursor cursor)
@@ -76,7 +76,7 @@ internal sealed class GgufTensorListParser(ulong count, bool isWide, uint alignm
         else if (ValidateStart(name, offset) is { } gap)
             Fail(gap);
         if (Error is not null) return;
-        _tally.Add(GgmlType.GetName(type), elements, (long)(ulong)bytes);
+        _totals.Add(GgmlType.GetName(type), elements, (long)(ulong)bytes);
         _last = new TensorRange(
             name, offset + bytes, offset + GgmlType.GetMinBytes(type, elements, bytes),
             isSized && !GgmlType.DiffersInForks(type));

@@ -16,7 +16,7 @@ public sealed class SafetensorsParser(string file, long fileBytes, QuantisationC
     public const long MaxHeaderBytes = 100_000_000;
 
     private readonly QuantisationConfig _quantisation = quantisation ?? new QuantisationConfig();
-    private readonly TensorTotalsBuilder _tally = new();
+    private readonly TensorTotalsBuilder _totals = new();
     private readonly TensorRangeValidator _layout = new();
     private SafetensorsTensorEntry _tensor = new();
     private TensorField _field;
@@ -152,7 +152,7 @@ public sealed class SafetensorsParser(string file, long fileBytes, QuantisationC
             return;
         }
         _layout.Add(_tensor);
-        _tally.Add(
+        _totals.Add(
             _tensor.Dtype, _quantisation.CountParameters(_tensor.FullName, _tensor.Dtype, _tensor.Elements),
             _tensor.End - _tensor.Start);
     }
@@ -169,7 +169,7 @@ public sealed class SafetensorsParser(string file, long fileBytes, QuantisationC
             Fail(fileBytes, $"the file is truncated: its tensors extend to offset {end}");
         else if (end < (ulong)fileBytes)
             Fail((long)end, $"{(ulong)fileBytes - end} bytes follow the last tensor");
-        Totals = _tally.ToTotals();
+        Totals = _totals.ToTotals();
         Complete();
     }
 }

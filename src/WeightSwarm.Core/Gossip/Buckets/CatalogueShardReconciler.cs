@@ -12,7 +12,7 @@ namespace WeightSwarm.Core.Gossip.Buckets;
 /// reconciles each with its other subscribers. A node that follows all of them only answers such requests.
 /// </summary>
 internal sealed class CatalogueShardReconciler(
-    GossipRecordSet records, GossipSessionTable sessions, CatalogueShardSubscriberTracker? buckets,
+    GossipRecordSet records, GossipSessionTable sessions, CatalogueShardSubscriberTracker? subscribers,
     ReconciliationExchange exchange)
 {
     private const int MaxConcurrent = 4;
@@ -80,23 +80,23 @@ internal sealed class CatalogueShardReconciler(
     private void ReconcileBuckets(GossipSession session, Instant now)
     {
         var started = 0;
-        foreach (var bucket in buckets!.Own.Own)
+        foreach (var bucket in subscribers!.Own.Own)
         {
-            if (!buckets.IsSubscribed(session.Peer, bucket)) continue;
+            if (!subscribers.IsSubscribed(session.Peer, bucket)) continue;
             var state = session.ReconcileState.GetBucket(bucket);
             if (!PeriodicSchedule.IsDue(state.LastMs, Timings.ReconcileMs, now) || started++ >= MaxConcurrent) continue;
             state.LastMs = now.MonotonicMs;
             state.Reconciler ??= exchange.CreateReconciler(
-                records.Indexes.GetBucket(bucket, buckets.Own.Rules.Bits));
+                records.Indexes.GetBucket(bucket, subscribers.Own.Rules.Bits));
             exchange.Start(session, state.Reconciler, (uint)bucket + FirstBucketScope);
         }
     }
 
     private void MarkReconciled(GossipSession session, int bucket, Instant now)
     {
-        if (!records.IsSharded || !buckets!.Own.Has(bucket)) return;
+        if (!records.IsSharded || !subscribers!.Own.Has(bucket)) return;
         session.ReconcileState.GetBucket(bucket).LastMs = now.MonotonicMs;
-        if (buckets.IsSubscribed(session.Peer, bucket)) buckets.Own.MarkReconciled(bucket);
+        if (subscribers.IsSubscribed(session.Peer, bucket)) subscribers.Own.MarkReconciled(bucket);
     }
 
     private static bool IsEqual(ReconcileStep step) =>
@@ -106,12 +106,12 @@ internal sealed class CatalogueShardReconciler(
 
     private RecordReconciliationIndex? FindIndex(GossipSession session, uint scope, Instant now)
     {
-        if (scope == AntiEntropy.AllScope || buckets is null) return null;
-        if (scope >= FirstBucketScope && !buckets.Own.Has((int)(scope - FirstBucketScope))) return null;
+        if (scope == AntiEntropy.AllScope || subscribers is null) return null;
+        if (scope >= FirstBucketScope && !subscribers.Own.Has((int)(scope - FirstBucketScope))) return null;
         _lastRequestMs = now.MonotonicMs;
         if (scope == AntiEntropy.GlobalScope && !session.KeepsCatalogue)
             return records.Indexes.LeasedGlobal.Get(records.GetLeaseCutoffMs(now));
-        var bits = buckets.Own.Rules.Bits;
+        var bits = subscribers.Own.Rules.Bits;
         return scope == AntiEntropy.GlobalScope ? records.Indexes.GetGlobal(bits)
             : scope - FirstBucketScope < 1u << bits ? records.Indexes.GetBucket((int)(scope - FirstBucketScope), bits)
             : null;

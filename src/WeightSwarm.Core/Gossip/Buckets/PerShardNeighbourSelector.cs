@@ -10,8 +10,8 @@ namespace WeightSwarm.Core.Gossip.Buckets;
 /// addition to its six general neighbours. It seeks at most 48 such links, so with many shards each gets fewer.
 /// </summary>
 internal sealed class PerShardNeighbourSelector(
-    GossipRecordSet records, GossipSessionTable sessions, CatalogueShardSubscriberTracker? buckets,
-    GossipNeighbourManager overlay, PeerDialler dialler, SplitMix64 random)
+    GossipRecordSet records, GossipSessionTable sessions, CatalogueShardSubscriberTracker? subscribers,
+    GossipNeighbourManager neighbours, PeerDialler dialler, SplitMix64 random)
 {
     private const int LinksPerBucket = 3, MaxBucketLinks = 48;
 
@@ -23,7 +23,7 @@ internal sealed class PerShardNeighbourSelector(
     public bool Update(Instant now)
     {
         foreach (var session in sessions.All)
-            if (session.Active && session.ForBucket && !ServesBucket(session.Peer)) overlay.Unlink(session);
+            if (session.Active && session.ForBucket && !ServesBucket(session.Peer)) neighbours.Unlink(session);
         if (FindUnderlinked() is not { Count: > 0 } underlinked) return false;
         foreach (var session in sessions.All)
             if (session.IsEstablished && TryRequestLink(session, underlinked, now))
@@ -36,7 +36,7 @@ internal sealed class PerShardNeighbourSelector(
     {
         foreach (var session in sessions.All)
         {
-            if (session.ForBucket && session.Active) overlay.Unlink(session);
+            if (session.ForBucket && session.Active) neighbours.Unlink(session);
             session.ForBucket = false;
         }
     }
@@ -56,22 +56,23 @@ internal sealed class PerShardNeighbourSelector(
     /// reason does not count towards the target of six neighbours.
     /// </summary>
     private bool ServesBucket(NodeId peer) =>
-        records.IsSharded && buckets!.Own.Own.Any(b => buckets.IsSubscribed(peer, b));
+        records.IsSharded && subscribers!.Own.Own.Any(b => subscribers.IsSubscribed(peer, b));
 
     private bool TryRequestLink(GossipSession session, List<(int Links, int Bucket)> underlinked, Instant now)
     {
-        if (session.WeWantLink || !underlinked.Exists(l => buckets!.IsSubscribed(session.Peer, l.Bucket))) return false;
-        if (!overlay.RequestLink(session, now)) return false;
+        if (session.WeWantLink || !underlinked.Exists(l => subscribers!.IsSubscribed(session.Peer, l.Bucket)))
+            return false;
+        if (!neighbours.RequestLink(session, now)) return false;
         return session.ForBucket = true;
     }
 
     private bool Dial(List<(int Links, int Bucket)> underlinked, Instant now)
     {
-        var subscribers = buckets!.GetSubscribers(underlinked.Select(l => l.Bucket));
+        var byBucket = subscribers!.GetSubscribers(underlinked.Select(l => l.Bucket));
         var isLacking = false;
         foreach (var (_, bucket) in underlinked)
         {
-            var candidates = subscribers[bucket];
+            var candidates = byBucket[bucket];
             candidates.RemoveAll(node => !dialler.IsCandidate(node));
             isLacking |= candidates.Count > 0;
             if (dialler.HasFreeSlot && candidates.Count > 0)
@@ -85,9 +86,9 @@ internal sealed class PerShardNeighbourSelector(
     {
         if (sessions.All.Count(static s => s.ForBucket && s.WeWantLink) >= MaxBucketLinks) return [];
         List<(int Links, int Bucket)> underlinked = [];
-        foreach (var bucket in buckets!.Own.Own)
+        foreach (var bucket in subscribers!.Own.Own)
         {
-            var links = sessions.All.Count(s => s.WeWantLink && buckets.IsSubscribed(s.Peer, bucket));
+            var links = sessions.All.Count(s => s.WeWantLink && subscribers.IsSubscribed(s.Peer, bucket));
             if (links < LinksPerBucket) underlinked.Add((links, bucket));
         }
         underlinked.Sort();

@@ -14,7 +14,7 @@ namespace WeightSwarm.Core.Gossip.Dialling;
 /// </summary>
 internal sealed class PeerDialler(
     GossipSessionTable sessions, PeerAddressDirectory addresses, PeerAdmissionControl admission,
-    GossipNeighbourManager overlay, IMembershipQueries members, GossipRecordSet records)
+    GossipNeighbourManager neighbours, IMembershipQueries members, GossipRecordSet records)
 {
     private const int MaxDials = 4;
 
@@ -28,7 +28,7 @@ internal sealed class PeerDialler(
             foreach (var peer in members.OwnMonitors)
                 if (freeSlots > 0 && sessions.FindByPeer(peer) is null && Dial(peer, now))
                     freeSlots--;
-        if (!overlay.WantsNeighbours) return;
+        if (!neighbours.WantsNeighbours) return;
         for (; freeSlots > 0 && Choose(now) is { } address; freeSlots--) addresses.Dial(address);
     }
 
@@ -60,8 +60,8 @@ internal sealed class PeerDialler(
         // All dial slots are busy, and their results will trigger a tick.
         if (!HasFreeSlot) return long.MaxValue;
         var due = long.MaxValue;
-        var wantsAny = overlay.WantsAnyNeighbours;
-        if (wantsAny || overlay.NeedsTrustedOutbound)
+        var wantsAny = neighbours.WantsAnyNeighbours;
+        if (wantsAny || neighbours.NeedsTrustedOutbound)
             foreach (var address in addresses.All)
                 if (wantsAny || addresses.GetTrust(address) != PeerTrustLevel.None)
                     due = Math.Min(due, GetDueMs(address, now));
@@ -91,12 +91,12 @@ internal sealed class PeerDialler(
     {
         // Do not consume random numbers when no address is eligible, so that an extra tick has no effect.
         if (!Array.Exists(addresses.All, a => IsEligible(a, now))) return null;
-        if (overlay.WantsAnyNeighbours && ChooseNewlyLearnt(now) is { } other) return other;
+        if (neighbours.WantsAnyNeighbours && ChooseNewlyLearnt(now) is { } other) return other;
         var networks = GetLinkedRanges();
-        if (overlay.NeedsTrustedOutbound
+        if (neighbours.NeedsTrustedOutbound
             && addresses.DrawMostTrusted(a => IsEligible(a, now), a => !SharesRange(a, networks)) is { } trusted)
             return trusted;
-        if (!overlay.WantsAnyNeighbours) return null;
+        if (!neighbours.WantsAnyNeighbours) return null;
         return addresses.Draw(a => IsEligible(a, now) && !SharesRange(a, networks))
             ?? addresses.Draw(a => IsEligible(a, now))
             ?? ChooseOutsideBook(now);

@@ -7,7 +7,7 @@ namespace WeightSwarm.Core.Gossip.Publishing;
 
 /// <summary>Publishes this node's records: signs, stores and broadcasts them.</summary>
 internal sealed class OwnRecordPublisher(
-    RecordSigner author, GossipRecordSet records, SwarmViewUpdater updater, GossipCoordinator gossip,
+    RecordSigner signer, GossipRecordSet records, SwarmViewUpdater updater, GossipCoordinator gossip,
     ClockMonitor clocks, StateMachineClock time)
 {
     private bool TrustsClock => records.IsClockConfirmed || clocks.GetSuspectReason(time.Now, records.Timings) is null;
@@ -18,7 +18,7 @@ internal sealed class OwnRecordPublisher(
     /// </summary>
     public Record Publish(RecordKind kind, ReadOnlySpan<byte> subject, IMessage body, long ttlMs)
     {
-        var record = author.Create(
+        var record = signer.Create(
             kind, subject, body, Math.Max(ttlMs, GetRemainingLeaseMs(kind, subject)), time.Now, TrustsClock);
         Publish(record);
         return record;
@@ -33,14 +33,14 @@ internal sealed class OwnRecordPublisher(
     }
 
     /// <summary>Republishes an earlier record's content with the current time.</summary>
-    public void Republish(Record record) => Publish(author.Reissue(record, time.Now, TrustsClock));
+    public void Republish(Record record) => Publish(signer.Reissue(record, time.Now, TrustsClock));
 
     /// <inheritdoc cref="RecordSigner.JumpAbove"/>
-    public void JumpAbove(Record record) => author.JumpAbove(record);
+    public void JumpAbove(Record record) => signer.JumpAbove(record);
 
     /// <summary>Finds this node's record of a kind about a subject (such as a model id), or null.</summary>
     public Record? Find(RecordKind kind, ReadOnlySpan<byte> subject) =>
-        records.Find(RecordKey.Create(author.Id, kind, subject));
+        records.Find(RecordKey.Create(signer.Id, kind, subject));
 
     /// <summary>
     /// Returns the remaining lifetime of the record that is about to be replaced. The new record must live at least as

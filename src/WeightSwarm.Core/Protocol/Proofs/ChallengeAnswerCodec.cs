@@ -57,7 +57,7 @@ internal static class ChallengeAnswerCodec
     /// the node claims to have the data, and returns null if there is nothing that it could be asked to prove.
     /// </summary>
     public static ChallengeVerdict Judge(
-        V1.Answer answer, long ticketMs, SliceMerkleLeafMap layout,
+        V1.Answer answer, long ticketMs, SliceMerkleLeafMap leafMap,
         Func<IReadOnlyList<MerkleLeafPosition>?> selectLeaves)
     {
         if (answer.State is V1.AnswerState.NotHeld or V1.AnswerState.Trash)
@@ -66,7 +66,7 @@ internal static class ChallengeAnswerCodec
             return new ChallengeVerdict(StorageChallengeOutcome.Unknown, ticketMs, "the node is busy");
         if (selectLeaves() is not { } leaves)
             return new ChallengeVerdict(StorageChallengeOutcome.Unknown, ticketMs, "the challenge covers no file data");
-        return PossessionProof.FindFault(layout, leaves, [.. answer.Proofs.Select(FromMessage)]) is { } fault
+        return PossessionProof.FindFault(leafMap, leaves, [.. answer.Proofs.Select(FromMessage)]) is { } fault
             ? new ChallengeVerdict(StorageChallengeOutcome.Failed, ticketMs, fault)
             : new ChallengeVerdict(StorageChallengeOutcome.Proven, ticketMs, "");
     }

@@ -20,11 +20,11 @@ public static class ChallengeLeafSelector
 
     /// <summary>Selects <paramref name="count"/> distinct leaves, ascending, or all if the slice has fewer.</summary>
     public static ImmutableArray<MerkleLeafPosition> Select(
-        SliceMerkleLeafMap layout, Nonce nonce, Hash256 model, int slice, int count)
+        SliceMerkleLeafMap leafMap, Nonce nonce, Hash256 model, int slice, int count)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(count, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(count, MaxLeaves);
-        var runs = layout.GetRuns(slice);
+        var runs = leafMap.GetRuns(slice);
         var leaves = runs.Sum(run => run.Leaves);
         var drawn = new SortedSet<long>();
         for (var draw = 0; drawn.Count < Math.Min(count, leaves) && draw < MaxDraws; draw++)
@@ -37,9 +37,9 @@ public static class ChallengeLeafSelector
     /// independent of <see cref="Select"/>, even for the same nonce.
     /// </summary>
     public static MerkleLeafPosition? SelectWithin(
-        SliceMerkleLeafMap layout, Nonce nonce, Hash256 model, int slice, SliceProgressMap parts)
+        SliceMerkleLeafMap leafMap, Nonce nonce, Hash256 model, int slice, SliceProgressMap parts)
     {
-        var runs = layout.GetRuns(slice, parts);
+        var runs = leafMap.GetRuns(slice, parts);
         if (runs.IsEmpty) return null;
         return Locate(runs, nonce.Draw(PartsDomain, model, slice, 0, runs.Sum(run => run.Leaves)));
     }

@@ -28,8 +28,8 @@ public sealed record DownloadProofChallenge(Nonce Nonce, Hash256 Model, int Slic
             : null;
 
     /// <summary>Returns the Merkle leaf to prove; null if <see cref="Parts"/> covers no file data.</summary>
-    public MerkleLeafPosition? SelectLeaf(SliceMerkleLeafMap layout) =>
-        ChallengeLeafSelector.SelectWithin(layout, Nonce, Model, Slice, Parts);
+    public MerkleLeafPosition? SelectLeaf(SliceMerkleLeafMap leafMap) =>
+        ChallengeLeafSelector.SelectWithin(leafMap, Nonce, Model, Slice, Parts);
 }
 
 /// <summary>Creates and checks signed answers to a <see cref="DownloadProofChallenge"/>.</summary>
@@ -51,14 +51,14 @@ public static class DownloadProofAnswerCodec
     /// <summary>Checks an answer using only the manifest. Never throws, even on malformed input.</summary>
     public static ChallengeVerdict Check(
         V1.Answer answer, NodeId claimant, NetworkId network, ISignatureVerifier verifier,
-        DownloadProofChallenge challenge, SliceMerkleLeafMap layout)
+        DownloadProofChallenge challenge, SliceMerkleLeafMap leafMap)
     {
         var signed = GetSignedBytes(answer, network, challenge);
         if (ChallengeAnswerCodec.FindFault(answer, claimant, challenge.Head, verifier, signed) is { } mismatch)
             return new ChallengeVerdict(StorageChallengeOutcome.Unknown, 0, mismatch);
         // A challenge for parts that the slice lacks proves nothing and is not the claimant's fault.
         return ChallengeAnswerCodec.Judge(
-            answer, ticketMs: 0, layout, () => challenge.SelectLeaf(layout) is { } leaf ? [leaf] : null);
+            answer, ticketMs: 0, leafMap, () => challenge.SelectLeaf(leafMap) is { } leaf ? [leaf] : null);
     }
 
     private static byte[] GetSignedBytes(V1.Answer answer, NetworkId network, DownloadProofChallenge challenge)

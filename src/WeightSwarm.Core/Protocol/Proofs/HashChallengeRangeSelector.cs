@@ -29,11 +29,11 @@ public static class HashChallengeRangeSelector
     /// Returns the ranges of leaves to hash, in order. Each is within one file, and they may overlap.
     /// </summary>
     public static ImmutableArray<MerkleLeafRange> Select(
-        SliceMerkleLeafMap layout, Nonce nonce, Hash256 model, int slice, int count)
+        SliceMerkleLeafMap leafMap, Nonce nonce, Hash256 model, int slice, int count)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(count, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(count, MaxSpans);
-        var runs = layout.GetRuns(slice);
+        var runs = leafMap.GetRuns(slice);
         var leaves = runs.Sum(run => run.Leaves);
         if (leaves <= (long)count * LeavesPerSpan) return runs;
         var drawn = ImmutableArray.CreateBuilder<MerkleLeafRange>();
@@ -43,9 +43,9 @@ public static class HashChallengeRangeSelector
     }
 
     /// <summary>Returns the total size in bytes of the data in the given ranges of Merkle leaves.</summary>
-    public static long CountBytes(SliceMerkleLeafMap layout, ImmutableArray<MerkleLeafRange> runs) => runs.Sum(
+    public static long CountBytes(SliceMerkleLeafMap leafMap, ImmutableArray<MerkleLeafRange> runs) => runs.Sum(
         run => (run.Leaves - 1) * PieceLength.LeafBytes
-            + layout.GetLeafBytes(new MerkleLeafPosition(run.File, run.FirstLeaf + run.Leaves - 1)));
+            + leafMap.GetLeafBytes(new MerkleLeafPosition(run.File, run.FirstLeaf + run.Leaves - 1)));
 
     private static void Add(
         ImmutableArray<MerkleLeafRange>.Builder drawn, ImmutableArray<MerkleLeafRange> runs, long from)

@@ -51,14 +51,14 @@ public static class PossessionChallengeAnswer
     /// <summary>Checks a node's answer using only the manifest. Never throws, even on malformed input.</summary>
     public static ChallengeVerdict Check(
         V1.Answer answer, NodeId holder, NetworkId network, ISignatureVerifier verifier, PossessionChallenge challenge,
-        SliceMerkleLeafMap layout)
+        SliceMerkleLeafMap leafMap)
     {
         var signed = GetSignedBytes(answer, network, challenge);
         if (ChallengeAnswerCodec.FindFault(answer, holder, challenge.Head, verifier, signed) is { } mismatch)
             return new ChallengeVerdict(StorageChallengeOutcome.Unknown, 0, mismatch);
         var ticket = (long)Math.Min(answer.TicketMs, 1UL << 53);
-        return ChallengeAnswerCodec.Judge(answer, ticket, layout, () => ChallengeLeafSelector.Select(
-            layout, challenge.Nonce, challenge.Model, challenge.Slice, challenge.Leaves));
+        return ChallengeAnswerCodec.Judge(answer, ticket, leafMap, () => ChallengeLeafSelector.Select(
+            leafMap, challenge.Nonce, challenge.Model, challenge.Slice, challenge.Leaves));
     }
 
     private static byte[] GetSignedBytes(V1.Answer answer, NetworkId network, PossessionChallenge challenge)

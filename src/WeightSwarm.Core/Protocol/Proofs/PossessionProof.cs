@@ -21,17 +21,17 @@ public static class PossessionProof
     /// piece hashes (BEP 52 piece layers).
     /// </summary>
     public static MerkleLeafProof Prove(
-        Metainfo metainfo, SliceMerkleLeafMap layout, MerkleLeafPosition place, ReadOnlyMemory<byte> piece)
+        Metainfo metainfo, SliceMerkleLeafMap leafMap, MerkleLeafPosition position, ReadOnlyMemory<byte> piece)
     {
-        var file = layout.GetFile(place.File);
-        var perPiece = layout.PieceLength / PieceLength.LeafBytes;
-        var (pieceInFile, leafInPiece) = ((int)(place.Leaf / perPiece), (int)(place.Leaf % perPiece));
-        var block = piece.Slice(leafInPiece * PieceLength.LeafBytes, layout.GetLeafBytes(place));
+        var file = leafMap.GetFile(position.File);
+        var perPiece = leafMap.PieceLength / PieceLength.LeafBytes;
+        var (pieceInFile, leafInPiece) = ((int)(position.Leaf / perPiece), (int)(position.Leaf % perPiece));
+        var block = piece.Slice(leafInPiece * PieceLength.LeafBytes, leafMap.GetLeafBytes(position));
         var row = MerkleTree.HashLeaves(piece.Span);
         if (file.Pieces <= 1)
             return new MerkleLeafProof(
-                block, MerkleTree.BuildProof(row, leafInPiece, layout.GetTreeHeight(place.File), default));
-        var pieceHeight = MerkleTree.GetPieceHeight(layout.PieceLength);
+                block, MerkleTree.BuildProof(row, leafInPiece, leafMap.GetTreeHeight(position.File), default));
+        var pieceHeight = MerkleTree.GetPieceHeight(leafMap.PieceLength);
         var below = MerkleTree.BuildProof(row, leafInPiece, pieceHeight, default);
         var above = MerkleTree.BuildProof(
             metainfo.GetPieceLayer(file), pieceInFile, MerkleTree.GetHeight(file.Pieces),
@@ -41,25 +41,25 @@ public static class PossessionProof
 
     /// <summary>Returns null if every challenged block has a valid proof, in order, and otherwise the fault.</summary>
     public static string? FindFault(
-        SliceMerkleLeafMap layout, IReadOnlyList<MerkleLeafPosition> drawn, IReadOnlyList<MerkleLeafProof> proofs)
+        SliceMerkleLeafMap leafMap, IReadOnlyList<MerkleLeafPosition> drawn, IReadOnlyList<MerkleLeafProof> proofs)
     {
         if (drawn.Count == 0) return "the challenge covers no file data";
         if (proofs.Count != drawn.Count) return $"the answer has {proofs.Count} blocks, not {drawn.Count}";
         for (var i = 0; i < drawn.Count; i++)
-            if (FindFault(layout, drawn[i], proofs[i]) is { } fault)
-                return $"block {drawn[i].Leaf} of '{layout.GetFile(drawn[i].File).Path}' {fault}";
+            if (FindFault(leafMap, drawn[i], proofs[i]) is { } fault)
+                return $"block {drawn[i].Leaf} of '{leafMap.GetFile(drawn[i].File).Path}' {fault}";
         return null;
     }
 
-    private static string? FindFault(SliceMerkleLeafMap layout, MerkleLeafPosition place, MerkleLeafProof proof)
+    private static string? FindFault(SliceMerkleLeafMap leafMap, MerkleLeafPosition position, MerkleLeafProof proof)
     {
-        var bytes = layout.GetLeafBytes(place);
+        var bytes = leafMap.GetLeafBytes(position);
         if (proof.Block.Length != bytes) return $"has {proof.Block.Length} bytes, not {bytes}";
         // The file determines the height, so an inner node cannot be passed off as a leaf.
-        var height = layout.GetTreeHeight(place.File);
+        var height = leafMap.GetTreeHeight(position.File);
         if (proof.Uncles.Length != height) return $"has {proof.Uncles.Length} hashes in its proof, not {height}";
         var leaf = MerkleTree.HashLeaf(proof.Block.Span);
-        return MerkleTree.VerifyProof(leaf, place.Leaf, proof.Uncles, layout.GetFile(place.File).PiecesRoot)
+        return MerkleTree.VerifyProof(leaf, position.Leaf, proof.Uncles, leafMap.GetFile(position.File).PiecesRoot)
             ? null : "does not match the file's hash";
     }
 }

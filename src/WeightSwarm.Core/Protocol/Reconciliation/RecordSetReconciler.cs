@@ -36,11 +36,11 @@ internal sealed class RecordSetReconciler(RecordReconciliationIndex index, bool 
     {
         _key = CreateKey(salt);
         (_session, _salt, Rounds) = (session, ByteString.CopyFrom(salt), 1);
-        var comparison = new ReconcileRangeComparer(index, _key);
+        var comparer = new ReconcileRangeComparer(index, _key);
         // Neighbours are usually in sync, and then one fingerprint each way is enough.
-        comparison.Open(asOne: _wasEqual && index.Count > 0);
+        comparer.Open(asOne: _wasEqual && index.Count > 0);
         _wasEqual = false;
-        return BuildMessage(comparison);
+        return BuildMessage(comparer);
     }
 
     /// <summary>Handles a message as either initiator or responder. Never throws on invalid peer input.</summary>
@@ -54,41 +54,41 @@ internal sealed class RecordSetReconciler(RecordReconciliationIndex index, bool 
             if (message.Answer) _key = null;
             return ReconcileStep.Malformed(reason);
         }
-        var comparison = new ReconcileRangeComparer(index, message.Answer ? _key! : CreateKey(message.Salt.Span));
-        comparison.Compare(ranges);
-        return message.Answer ? ContinueSession(comparison) : Answer(comparison, message.Session);
+        var comparer = new ReconcileRangeComparer(index, message.Answer ? _key! : CreateKey(message.Salt.Span));
+        comparer.Compare(ranges);
+        return message.Answer ? ContinueSession(comparer) : Answer(comparer, message.Session);
     }
 
     private RangeFingerprintKey CreateKey(ReadOnlySpan<byte> salt) =>
         trusts ? RangeFingerprintKey.CreateTrusting(salt) : RangeFingerprintKey.From(salt);
 
-    private static ReconcileStep Answer(ReconcileRangeComparer comparison, ulong session)
+    private static ReconcileStep Answer(ReconcileRangeComparer comparer, ulong session)
     {
-        var answer = new Reconcile { Session = session, Answer = true, Ranges = { comparison.Writer.Ranges } };
+        var answer = new Reconcile { Session = session, Answer = true, Ranges = { comparer.Writer.Ranges } };
         return CreateStep(
-            comparison.Writer.IsEmpty ? ReconcileOutcome.Done : ReconcileOutcome.Continue, answer, comparison);
+            comparer.Writer.IsEmpty ? ReconcileOutcome.Done : ReconcileOutcome.Continue, answer, comparer);
     }
 
-    private ReconcileStep ContinueSession(ReconcileRangeComparer comparison)
+    private ReconcileStep ContinueSession(ReconcileRangeComparer comparer)
     {
-        ReconcileOutcome outcome = comparison.Writer.IsEmpty ? ReconcileOutcome.Done
+        ReconcileOutcome outcome = comparer.Writer.IsEmpty ? ReconcileOutcome.Done
             : Rounds >= ReconcileLimits.MaxRounds ? ReconcileOutcome.OutOfRounds
             : ReconcileOutcome.Continue;
         if (outcome == ReconcileOutcome.Continue)
         {
             Rounds++;
-            return CreateStep(outcome, BuildMessage(comparison), comparison);
+            return CreateStep(outcome, BuildMessage(comparer), comparer);
         }
         _key = null;
-        _wasEqual = outcome == ReconcileOutcome.Done && Rounds == 1 && comparison.ToPush.Count == 0 &&
-            comparison.ToWant.Count == 0;
-        return CreateStep(outcome, null, comparison);
+        _wasEqual = outcome == ReconcileOutcome.Done && Rounds == 1 && comparer.ToPush.Count == 0 &&
+            comparer.ToWant.Count == 0;
+        return CreateStep(outcome, null, comparer);
     }
 
-    private Reconcile BuildMessage(ReconcileRangeComparer comparison) =>
-        new() { Session = _session, Salt = _salt, Ranges = { comparison.Writer.Ranges } };
+    private Reconcile BuildMessage(ReconcileRangeComparer comparer) =>
+        new() { Session = _session, Salt = _salt, Ranges = { comparer.Writer.Ranges } };
 
     private static ReconcileStep CreateStep(
-        ReconcileOutcome outcome, Reconcile? reply, ReconcileRangeComparer comparison) =>
-        new(outcome, reply, comparison.ToPush, comparison.ToWant, comparison.ItemsRead, null);
+        ReconcileOutcome outcome, Reconcile? reply, ReconcileRangeComparer comparer) =>
+        new(outcome, reply, comparer.ToPush, comparer.ToWant, comparer.ItemsRead, null);
 }

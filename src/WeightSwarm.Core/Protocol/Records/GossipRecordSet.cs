@@ -30,7 +30,7 @@ public sealed class GossipRecordSet
     private readonly ISignatureVerifier _verifier;
     private readonly IVerifiedRecordCache? _known;
     private readonly RecordTable _table;
-    private readonly RecordExpiryCalculator _leases;
+    private readonly RecordExpiryCalculator _expiries;
     private readonly SortedSet<NodeId> _equivocators = [];
     private readonly SortedDictionary<NodeId, SortedDictionary<RecordKey, Record>> _proposals = [];
     private SubscribedRecordFilter? _filter;
@@ -44,7 +44,7 @@ public sealed class GossipRecordSet
     {
         (Network, _verifier, _known) = (network, verifier, known);
         _table = new RecordTable(salt);
-        _leases = new RecordExpiryCalculator(_table);
+        _expiries = new RecordExpiryCalculator(_table);
         Indexes = new ReconciliationIndexes(_table);
     }
 
@@ -90,7 +90,7 @@ public sealed class GossipRecordSet
     public Record? Find(RecordKey key) => _table.Find(key);
 
     /// <summary>Returns the records that renew the given record's lease.</summary>
-    public IEnumerable<Record> FindRenewals(Record record) => _leases.FindRenewals(record);
+    public IEnumerable<Record> FindRenewals(Record record) => _expiries.FindRenewals(record);
 
     /// <summary>Finds any one record by an author; null if there is none.</summary>
     public Record? FindByAuthor(NodeId author)
@@ -124,7 +124,7 @@ public sealed class GossipRecordSet
         var horizon = now.UnixMs + ClockSkewMs;
         var future = Remove(List(r => r.Author == author && !r.IsPermanent && r.IsDatedAfter(horizon)));
         foreach (var record in future.Where(r => r.Kind == RecordKind.Renewal))
-            _leases.Update(null, record, ClockSkewMs, now);
+            _expiries.Update(null, record, ClockSkewMs, now);
         return future;
     }
 
@@ -220,7 +220,7 @@ public sealed class GossipRecordSet
         if (!mayBeFuture && record.IsDatedAfter(horizon)) return AddRecordResult.Future;
         if (record.TtlMs > GetMaxTtlMs(record.Kind)) return AddRecordResult.TooLongLived;
         if (!record.IsPermanent && record.IssuedMs + record.TtlMs <= GetLeaseCutoffMs(now) &&
-            !_leases.IsRenewed(record, now))
+            !_expiries.IsRenewed(record, now))
             return AddRecordResult.Expired;
         if (!isVerified && !RecordBodyCodec.IsWellFormed(record)) return AddRecordResult.Malformed;
         if (!MayAuthor(record)) return AddRecordResult.NotAuthorised;
@@ -254,10 +254,10 @@ public sealed class GossipRecordSet
 
     private void Put(Record record, Instant now)
     {
-        var old = _table.Put(record, _leases.ComputeExpiryMs(record, ClockSkewMs, AdjustToPeers(now)));
+        var old = _table.Put(record, _expiries.ComputeExpiryMs(record, ClockSkewMs, AdjustToPeers(now)));
         if (old is not null) Forget(old);
         Indexes.Add(record);
-        if (record.Kind == RecordKind.Renewal) _leases.Update(record, old, ClockSkewMs, AdjustToPeers(now));
+        if (record.Kind == RecordKind.Renewal) _expiries.Update(record, old, ClockSkewMs, AdjustToPeers(now));
         if (record.Kind == RecordKind.Charter)
         {
             Charter = RecordBodyCodec.MapCharter(record);

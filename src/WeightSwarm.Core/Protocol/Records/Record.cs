@@ -11,11 +11,11 @@ namespace WeightSwarm.Core.Protocol.Records;
 public sealed class Record
 {
     private readonly byte[] _bytes;
-    private readonly EnvelopeFieldOffsets _parts;
+    private readonly EnvelopeFieldOffsets _offsets;
 
     internal Record(byte[] bytes, V1.Envelope envelope, Hash256 id)
     {
-        (_bytes, _parts) = (bytes, EnvelopeFieldOffsets.Locate(bytes, envelope));
+        (_bytes, _offsets) = (bytes, EnvelopeFieldOffsets.Locate(bytes, envelope));
         (Id, Seq, IssuedMs, TtlS) = (id, envelope.Seq, (long)envelope.IssuedMs, envelope.TtlS);
         Key = RecordKey.Create(NodeId.FromPublicKey(PublicKey), (RecordKind)envelope.Kind, Subject);
     }
@@ -39,12 +39,12 @@ public sealed class Record
     /// <summary><see cref="IssuedMs"/> in days since 1970-01-01. Reconciliation sorts records by this first.</summary>
     public uint IssuedDay => (uint)(IssuedMs / 86_400_000);
     /// <summary>What the record is about, such as a model id. The format depends on the record's kind.</summary>
-    public ReadOnlySpan<byte> Subject => _parts.Subject.Slice(_bytes);
+    public ReadOnlySpan<byte> Subject => _offsets.Subject.Slice(_bytes);
     /// <summary>The serialised message for the record's kind.</summary>
-    public ReadOnlySpan<byte> Body => _parts.Body.Slice(_bytes);
+    public ReadOnlySpan<byte> Body => _offsets.Body.Slice(_bytes);
     /// <summary>The author's SubjectPublicKeyInfo (DER).</summary>
-    public ReadOnlySpan<byte> PublicKey => _parts.Author.Slice(_bytes);
-    internal ReadOnlySpan<byte> Signature => _parts.Signature.Slice(_bytes);
+    public ReadOnlySpan<byte> PublicKey => _offsets.Author.Slice(_bytes);
+    internal ReadOnlySpan<byte> Signature => _offsets.Signature.Slice(_bytes);
     internal uint TtlS { get; }
     internal RecordIndexItem IndexItem => new(IssuedDay, Id);
 

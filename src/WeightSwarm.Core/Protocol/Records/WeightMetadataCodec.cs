@@ -25,18 +25,18 @@ internal static class WeightMetadataCodec
             body.Needed.Select(needed => new RequiredModel(needed.Model, [.. needed.Parts])), body.MadeFrom),
     };
 
-    public static V1.Facts Map(ModelWeightMetadata facts) => new()
+    public static V1.Facts Map(ModelWeightMetadata metadata) => new()
     {
-        Parameters = (ulong)facts.Parameters,
-        Dtypes = { facts.Dtypes.Select(Map) },
-        Architecture = facts.Architecture,
-        ShardsPresent = (uint)facts.ShardsPresent,
-        ShardsExpected = (uint)facts.ShardsExpected,
-        BrokenFiles = (uint)facts.BrokenFiles,
-        Missing = { facts.Missing },
-        Hazards = { facts.Hazards },
-        Needed = { facts.Related.Required.Select(r => new V1.NeededModel { Model = r.Model, Parts = { r.Parts } }) },
-        MadeFrom = { facts.Related.DerivedFrom },
+        Parameters = (ulong)metadata.Parameters,
+        Dtypes = { metadata.Dtypes.Select(Map) },
+        Architecture = metadata.Architecture,
+        ShardsPresent = (uint)metadata.ShardsPresent,
+        ShardsExpected = (uint)metadata.ShardsExpected,
+        BrokenFiles = (uint)metadata.BrokenFiles,
+        Missing = { metadata.Missing },
+        Hazards = { metadata.Hazards },
+        Needed = { metadata.Related.Required.Select(r => new V1.NeededModel { Model = r.Model, Parts = { r.Parts } }) },
+        MadeFrom = { metadata.Related.DerivedFrom },
     };
 
     private static V1.DtypeCount Map(TensorDtypeCount count) =>

@@ -82,16 +82,16 @@ public sealed class AuditFreshnessEvaluator(
             m => m.Entry.ModelId, m => CountMinVerified(new ModelReplicaCounter(nodes, m)));
     }
 
-    private int CountMinVerified(ModelReplicaCounter tally)
+    private int CountMinVerified(ModelReplicaCounter counter)
     {
         var min = int.MaxValue;
-        for (var slice = 0; slice < tally.Model.Entry.Slices; slice++)
+        for (var slice = 0; slice < counter.Model.Entry.Slices; slice++)
         {
-            tally.Count(slice, withOwnClaim: true);
+            counter.Count(slice, withOwnClaim: true);
             var verified = 0;
-            for (var i = 0; i < tally.Statuses.Length; i++)
-                if (tally.Statuses[i] == ReplicaCountingDecision.Counted &&
-                    IsVerified(new ReplicaKey(tally.Model.Holders[i].Node, tally.Model.Entry.ModelId, slice)))
+            for (var i = 0; i < counter.Statuses.Length; i++)
+                if (counter.Statuses[i] == ReplicaCountingDecision.Counted &&
+                    IsVerified(new ReplicaKey(counter.Model.Holders[i].Node, counter.Model.Entry.ModelId, slice)))
                     verified++;
             min = Math.Min(min, verified);
         }

@@ -31,7 +31,7 @@ internal sealed class AuditRunner(
     private readonly SortedDictionary<ReplicaKey, (Nonce Nonce, ScheduledAudit Audit)> _open = [];
     private readonly SortedSet<ReplicaKey> _unsaved = [];
     private readonly SortedDictionary<NodeId, long> _suspectMs = [];
-    private DueAuditFinder? _scanner;
+    private DueAuditFinder? _finder;
     private long? _unreportedMs;
     private long _reportedMs = long.MinValue, _saveDueMs = long.MaxValue;
     private bool _republish;
@@ -44,12 +44,12 @@ internal sealed class AuditRunner(
     /// <summary>
     /// Monotonic time of the next audit work: finding replicas to audit, sending a challenge or saving results.
     /// </summary>
-    public long NextDueMs => Math.Min(Math.Min(_scanner?.NextMs ?? long.MaxValue, _saveDueMs),
+    public long NextDueMs => Math.Min(Math.Min(_finder?.NextMs ?? long.MaxValue, _saveDueMs),
         _open.Count < MaxConcurrent ? _queue.NextDueMs : long.MaxValue);
 
     public void Restore(IEnumerable<KeyValuePair<ReplicaKey, ReplicaAuditHistory>> saved)
     {
-        foreach (var (copy, audits) in saved) Tracker.Put(copy, audits);
+        foreach (var (copy, history) in saved) Tracker.Put(copy, history);
     }
 
     /// <summary>Republishes the audit report at the next tick, because some nodes may have dropped it.</summary>
@@ -66,13 +66,13 @@ internal sealed class AuditRunner(
     /// <summary>Looks for replicas to audit, if the view has changed or a new audit window has started.</summary>
     public void Scan(SwarmView view, Instant now)
     {
-        _scanner ??= new DueAuditFinder(self, Tracker, _queue, FindReport);
-        if (_scanner.IsWindowDue(view.Policy.Timings, now))
+        _finder ??= new DueAuditFinder(self, Tracker, _queue, FindReport);
+        if (_finder.IsWindowDue(view.Policy.Timings, now))
         {
             CorrectFutureTimes(view.Policy.Timings, now);
             Prune(view, now);
         }
-        _scanner.Run(view, now);
+        _finder.Run(view, now);
     }
 
     public void Update(SwarmView view, Instant now)
@@ -120,7 +120,7 @@ internal sealed class AuditRunner(
                 break;
             case AuditVerdict.Inconclusive when audit.Cause == AuditCause.Routine:
                 // The next window repeats the turn. A retry before that would wake the holder's disks.
-                if (ended.Outcome == StorageChallengeOutcome.Offline) _scanner!.RecordMissed(ended.Copy.Holder);
+                if (ended.Outcome == StorageChallengeOutcome.Offline) _finder!.RecordMissed(ended.Copy.Holder);
                 break;
             case AuditVerdict.Inconclusive when context.IsAdvertised && audit.Tries + 1 < MaxTries:
                 _queue.Add(audit with { Tries = audit.Tries + 1, DueMs = now.MonotonicMs + GetRetryDelayMs(timings) });
@@ -159,7 +159,7 @@ internal sealed class AuditRunner(
         // An offline holder is not challenged; retry once it may be back.
         if (!view.Nodes.TryGetValue(copy.Holder, out var holder) || holder.AbsentSinceMs is not null)
         {
-            if (isTurn) _scanner!.RecordMissed(copy.Holder);
+            if (isTurn) _finder!.RecordMissed(copy.Holder);
             else if (audit.Tries + 1 < MaxTries * 4)
                 _queue.Add(audit with { Tries = audit.Tries + 1, DueMs = now.MonotonicMs + GetRetryDelayMs(timings) });
             return;
@@ -182,7 +182,7 @@ internal sealed class AuditRunner(
         var timings = view.Policy.Timings;
         var since = RoutineAuditPlanner.GetSufficientPassMs(copy.Holder, now.UnixMs, timings);
         return Tracker.Get(copy).PassedMs >= since
-            || _scanner!.GetAuditors(copy, RoutineAuditPlanner.GetEpoch(copy, now.UnixMs, timings), view, now).Any(
+            || _finder!.GetAuditors(copy, RoutineAuditPlanner.GetEpoch(copy, now.UnixMs, timings), view, now).Any(
                 auditor => auditor != self && FindReport(auditor) is { } report
                     && AuditReportCodec.GetPassedMs(report, copy, timings) >= since);
     }
@@ -221,9 +221,9 @@ internal sealed class AuditRunner(
         var timings = view.Policy.Timings;
         var oldestMs = now.UnixMs - Math.Max(timings.LostMs, 4 * timings.AuditMs);
         var outdatedMs = Tracker.Copies.Count > MaxHistories ? now.UnixMs - AuditReportCodec.GetFreshMs(timings) : 0;
-        bool IsUnused(ReplicaKey copy, ReplicaAuditHistory audits) => audits.RestartMs < oldestMs
-            && (audits is { HasCredit: true, DeniedMs: 0 } && audits.PassedMs < outdatedMs
-                || Math.Max(audits.PassedMs, audits.FailedMs) < oldestMs && !view.IsAdvertised(copy));
+        bool IsUnused(ReplicaKey copy, ReplicaAuditHistory history) => history.RestartMs < oldestMs
+            && (history is { HasCredit: true, DeniedMs: 0 } && history.PassedMs < outdatedMs
+                || Math.Max(history.PassedMs, history.FailedMs) < oldestMs && !view.IsAdvertised(copy));
         foreach (var (copy, _) in Tracker.Copies.Where(copy => IsUnused(copy.Key, copy.Value)).ToList())
         {
             _unsaved.Remove(copy);

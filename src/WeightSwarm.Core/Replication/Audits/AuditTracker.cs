@@ -72,13 +72,13 @@ public sealed class AuditTracker
         var horizon = unixMs + timings.ClockSkewMs;
         var changed = _copies.Where(copy => copy.Value.PassedMs > horizon || copy.Value.FailedMs > horizon
             || copy.Value.DeniedMs > horizon || copy.Value.RestartMs > horizon).ToList();
-        foreach (var (copy, audits) in changed)
-            Put(copy, audits with
+        foreach (var (copy, history) in changed)
+            Put(copy, history with
             {
-                PassedMs = audits.PassedMs > horizon ? 1 : audits.PassedMs,
-                FailedMs = Math.Min(audits.FailedMs, unixMs),
-                DeniedMs = audits.DeniedMs > horizon ? 0 : audits.DeniedMs,
-                RestartMs = Math.Min(audits.RestartMs, unixMs),
+                PassedMs = history.PassedMs > horizon ? 1 : history.PassedMs,
+                FailedMs = Math.Min(history.FailedMs, unixMs),
+                DeniedMs = history.DeniedMs > horizon ? 0 : history.DeniedMs,
+                RestartMs = Math.Min(history.RestartMs, unixMs),
             });
         return changed.ConvertAll(copy => copy.Key);
     }
@@ -93,7 +93,7 @@ public sealed class AuditTracker
         ReplicaKey copy, StorageChallengeOutcome outcome, int leaves, AuditVerdictContext context,
         TimingProfile timings, string fault = "")
     {
-        var (audits, verdict) = outcome switch
+        var (history, verdict) = outcome switch
         {
             StorageChallengeOutcome.Proven => ApplyPass(Get(copy), leaves, context),
             StorageChallengeOutcome.Failed => ApplyFailure(Get(copy), context, fault),
@@ -102,52 +102,52 @@ public sealed class AuditTracker
                 (Get(copy) with { Offline = Get(copy).Offline + 1 }, AuditVerdict.Inconclusive),
             _ => (Get(copy) with { Unknown = Get(copy).Unknown + 1 }, AuditVerdict.Inconclusive),
         };
-        Put(copy, audits);
+        Put(copy, history);
         return verdict;
     }
 
     private static (ReplicaAuditHistory, AuditVerdict) ApplyPass(
-        ReplicaAuditHistory audits, int leaves, AuditVerdictContext context)
+        ReplicaAuditHistory history, int leaves, AuditVerdictContext context)
     {
-        var passed = audits with { PassedMs = context.UnixMs, Passes = audits.Passes + 1, DeniedMs = 0 };
-        if (audits.HasCredit) return (passed, AuditVerdict.Passed);
-        var since = audits.LeavesSince + leaves;
+        var passed = history with { PassedMs = context.UnixMs, Passes = history.Passes + 1, DeniedMs = 0 };
+        if (history.HasCredit) return (passed, AuditVerdict.Passed);
+        var since = history.LeavesSince + leaves;
         return since < ClearingLeaves
             ? (passed with { LeavesSince = since }, AuditVerdict.Passed)
             : (passed with { LeavesSince = 0, FailedMs = 0, Fault = "" }, AuditVerdict.Cleared);
     }
 
     private static (ReplicaAuditHistory, AuditVerdict) ApplyFailure(
-        ReplicaAuditHistory audits, AuditVerdictContext context, string fault) =>
+        ReplicaAuditHistory history, AuditVerdictContext context, string fault) =>
         context.CircuitBreakerOpen
-            ? (audits, AuditVerdict.Inconclusive)
-            : (audits with
+            ? (history, AuditVerdict.Inconclusive)
+            : (history with
             {
                 FailedMs = context.UnixMs,
                 Fault = fault,
                 LeavesSince = 0,
                 DeniedMs = 0,
-                Fails = audits.Fails + 1,
+                Fails = history.Fails + 1,
             }, AuditVerdict.Failed);
 
     private static (ReplicaAuditHistory, AuditVerdict) ApplyDenial(
-        ReplicaAuditHistory audits, AuditVerdictContext context, TimingProfile timings)
+        ReplicaAuditHistory history, AuditVerdictContext context, TimingProfile timings)
     {
-        if (!context.IsAdvertised) return (audits with { DeniedMs = 0 }, AuditVerdict.Inconclusive);
-        if (context.CircuitBreakerOpen) return (audits, AuditVerdict.Inconclusive);
-        if (audits.DeniedMs == 0 || audits.DeniedStartMs != context.HolderStartMs)
+        if (!context.IsAdvertised) return (history with { DeniedMs = 0 }, AuditVerdict.Inconclusive);
+        if (context.CircuitBreakerOpen) return (history, AuditVerdict.Inconclusive);
+        if (history.DeniedMs == 0 || history.DeniedStartMs != context.HolderStartMs)
         {
-            var denied = audits with { DeniedMs = context.UnixMs, DeniedStartMs = context.HolderStartMs };
+            var denied = history with { DeniedMs = context.UnixMs, DeniedStartMs = context.HolderStartMs };
             return (denied, AuditVerdict.Denied);
         }
-        return context.UnixMs - audits.DeniedMs < timings.AuditConfirmMs
-            ? (audits, AuditVerdict.Denied)
-            : ApplyFailure(audits, context, "the node denies holding a part that it advertises");
+        return context.UnixMs - history.DeniedMs < timings.AuditConfirmMs
+            ? (history, AuditVerdict.Denied)
+            : ApplyFailure(history, context, "the node denies holding a part that it advertises");
     }
 
-    internal void Put(ReplicaKey copy, ReplicaAuditHistory audits)
+    internal void Put(ReplicaKey copy, ReplicaAuditHistory history)
     {
-        _copies[copy] = audits;
-        Failed = audits.HasCredit ? Failed.Remove(copy) : Failed.SetItem(copy, audits.FailedMs);
+        _copies[copy] = history;
+        Failed = history.HasCredit ? Failed.Remove(copy) : Failed.SetItem(copy, history.FailedMs);
     }
 }

@@ -23,7 +23,7 @@ internal sealed class DueAuditFinder(
 
     private const int MaxDoublings = 5;
 
-    private readonly RoutineAuditPlanner _turns = new(self, tracker, queue, findReport);
+    private readonly RoutineAuditPlanner _planner = new(self, tracker, queue, findReport);
     private readonly SortedDictionary<Hash256, ScannedModel> _seen = [];
     private readonly SortedDictionary<NodeId, (long StartedMs, bool IsAbsent)> _members = [];
     private ImmutableSortedDictionary<NodeId, NetworkMemberSnapshot>? _nodes;
@@ -45,7 +45,7 @@ internal sealed class DueAuditFinder(
     public bool IsWindowDue(TimingProfile timings, Instant now) =>
         AuditTimeWindows.GetWindow(now.UnixMs, timings) != _window;
 
-    public void RecordMissed(NodeId holder) => _turns.RecordMissed(holder);
+    public void RecordMissed(NodeId holder) => _planner.RecordMissed(holder);
 
     public ImmutableArray<NodeId> GetAuditors(ReplicaKey copy, long epoch, SwarmView view, Instant now)
     {
@@ -67,10 +67,11 @@ internal sealed class DueAuditFinder(
         if (window == _window && view.Version == _version && ReferenceEquals(_nodes, view.Nodes)) return;
         (_scanned, _schedule) = ((view, now), null);
         if (view.Version != _version) ScanChangedModels(view, now);
-        if (!ReferenceEquals(_nodes, view.Nodes)) _turns.PlanReturns(view, ScanMembers(view, now), () => Schedule, now);
+        if (!ReferenceEquals(_nodes, view.Nodes))
+            _planner.PlanReturns(view, ScanMembers(view, now), () => Schedule, now);
         if (window != _window)
         {
-            _turns.PlanWindow(view, () => Schedule, now);
+            _planner.PlanWindow(view, () => Schedule, now);
             ScheduleRetries(now, timings);
         }
         (_version, _nodes, _window) = (view.Version, view.Nodes, window);

@@ -23,7 +23,7 @@ internal sealed record CachedSlice(
 internal sealed class CacheEvictionEvaluator(SwarmView view, ReplicationState replication, Instant now)
 {
     private readonly SliceReplicaCounter _counter = new(view, now);
-    private readonly PeerReplicaFinder _reader = new(view, view.Self, now);
+    private readonly PeerReplicaFinder _finder = new(view, view.Self, now);
 
     /// <summary>Lists the cached slices of the models that this node tracks, least recently read first.</summary>
     public List<CachedSlice> List() =>
@@ -37,9 +37,9 @@ internal sealed class CacheEvictionEvaluator(SwarmView view, ReplicationState re
     public CachedSlice? Find(Hash256 model, int slice)
     {
         if (!replication.Cache.GetStored(model).Contains(slice) || view.Find(model) is not { } seen
-            || slice >= seen.Entry.Slices || _reader.Read(model, slice) is not { } facts) return null;
-        var holders = facts.Holders
-            .Where(holder => holder.Counts && !facts.Intents.Any(intent => intent.Ticket.Node == holder.Node));
+            || slice >= seen.Entry.Slices || _finder.Read(model, slice) is not { } input) return null;
+        var holders = input.Holders
+            .Where(holder => holder.Counts && !input.Intents.Any(intent => intent.Ticket.Node == holder.Node));
         return new CachedSlice(
             model, slice, seen.Entry.GetSliceBytes(slice), GetNeed(seen, slice), [.. holders.Select(h => h.Node)]);
     }

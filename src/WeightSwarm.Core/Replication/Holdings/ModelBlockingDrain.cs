@@ -29,10 +29,10 @@ public sealed record ModelBlockingDrain(CatalogueEntry Entry, int Target, int Re
         SwarmView view, IEnumerable<(Hash256 Model, int Slice)> slices, Instant now)
     {
         view = PeerReplicaFinder.AssumeSleepersOnline(view, now);
-        var (reader, paths) = (new PeerReplicaFinder(view, view.Self, now), new NodeConnectivity(view, [], []));
+        var (finder, paths) = (new PeerReplicaFinder(view, view.Self, now), new NodeConnectivity(view, [], []));
         var donors = view.Nodes.Values
             .Where(node => node is { AbsentSinceMs: null, Draining: false, AcceptsNothingNew: false })
-            .Where(node => node.Id != view.Self).Select(node => new Donor(node, reader.Describe(node.Id, counts: true)))
+            .Where(node => node.Id != view.Self).Select(node => new Donor(node, finder.Describe(node.Id, counts: true)))
             .OrderByDescending(donor => donor.FreeBytes).Take(MaxDonors).ToList();
         List<ModelBlockingDrain> obstacles = [];
         foreach (var group in slices.GroupBy(key => key.Model, key => key.Slice))
@@ -43,7 +43,7 @@ public sealed record ModelBlockingDrain(CatalogueEntry Entry, int Target, int Re
                 donor.Node.Declines.FindMatchingRule(model.Entry) is null && paths.CanConnect(donor.Node.Id, sources));
             var target = model.GetCataloguedTarget(view.Policy);
             var blocked = group.Where(slice => slice < model.Entry.Slices)
-                .Select(slice => FindHomes(model, slice, reader.Read(group.Key, slice)!, eligible))
+                .Select(slice => FindHomes(model, slice, finder.Read(group.Key, slice)!, eligible))
                 .Where(homes => ReplicaDeletionProcedure.CountIndependent(homes, target) < target).ToList();
             if (blocked.Count == 0) continue;
             var ends = blocked.ConvertAll(homes => ReplicaDeletionProcedure.GetProbationEndMs(homes, target, target));
@@ -63,17 +63,17 @@ public sealed record ModelBlockingDrain(CatalogueEntry Entry, int Target, int Re
 
     /// <summary>Returns a slice's present and future replicas elsewhere. Charges the donors for the latter.</summary>
     private static List<PeerReplica> FindHomes(
-        ModelReplicationSnapshot model, int slice, ReplicaDeletionInput facts, List<Donor> donors)
+        ModelReplicationSnapshot model, int slice, ReplicaDeletionInput input, List<Donor> donors)
     {
-        var homes = facts.Holders.Where(holder => holder.Counts).ToList();
-        if (ReplicaDeletionProcedure.CountSeen(facts) >= facts.Target) return homes;
+        var homes = input.Holders.Where(holder => holder.Counts).ToList();
+        if (ReplicaDeletionProcedure.CountSeen(input) >= input.Target) return homes;
         var fetching = model.Claims.Where(claim => claim.Slice == slice).Select(claim => claim.Node).ToList();
         foreach (var donor in donors.OrderBy(d => (d.Replica.OnProbation, !fetching.Contains(d.Node.Id), -d.FreeBytes)))
         {
             // Like the planner, use a node on probation only while the target is not met at all.
-            var basis = donor.Replica.OnProbation ? int.MaxValue : facts.Target;
+            var basis = donor.Replica.OnProbation ? int.MaxValue : input.Target;
             var count = ReplicaDeletionProcedure.CountIndependent(homes, basis);
-            if (count >= facts.Target) break;
+            if (count >= input.Target) break;
             var bytes = fetching.Contains(donor.Node.Id) ? 0 : model.Entry.GetSliceBytes(slice);
             if (donor.FreeBytes < bytes || model.IsStoredOn(donor.Node.Id, slice)
                 || ReplicaDeletionProcedure.CountIndependent([.. homes, donor.Replica], basis) <= count) continue;

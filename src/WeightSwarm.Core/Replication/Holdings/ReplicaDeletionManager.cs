@@ -69,8 +69,8 @@ internal sealed class ReplicaDeletionManager(
     public ImmutableArray<ReplicaDeletionStatus> GetStatuses(SwarmView? view, Instant now)
     {
         if (view is null) return [];
-        var reader = _selector.CreateReader(view, now);
-        var requested = _demands.SelectMany(demand => _selector.Preview(demand, reader).Select(key =>
+        var finder = _selector.CreateFinder(view, now);
+        var requested = _demands.SelectMany(demand => _selector.Preview(demand, finder).Select(key =>
             new ReplicaDeletionAttempt
             {
                 Model = key.Model,
@@ -83,7 +83,7 @@ internal sealed class ReplicaDeletionManager(
         [
             .. _releases.Values.UnionBy(requested, attempt => (attempt.Model, attempt.Slice))
                 .OrderBy(attempt => (attempt.Model, attempt.Slice))
-                .Select(attempt => GetStatus(attempt, ReadFacts(reader, attempt), now)),
+                .Select(attempt => GetStatus(attempt, ReadInput(finder, attempt), now)),
         ];
     }
 
@@ -133,14 +133,14 @@ internal sealed class ReplicaDeletionManager(
     {
         PublishWithdrawals(view.Policy.Timings);
         if (_releases.Count == 0 || !planned && _pending == 0) return;
-        var reader = _selector.CreateReader(view, now);
+        var finder = _selector.CreateFinder(view, now);
         var order = _releases.Values.Where(r => planned || r.IsPending)
-            .Select(r => (Release: r, Facts: ReadFacts(reader, r)))
-            .OrderByDescending(r => r.Facts is { } input
+            .Select(r => (Release: r, Input: ReadInput(finder, r)))
+            .OrderByDescending(r => r.Input is { } input
                 ? ReplicaDeletionProcedure.CountAvailable(input) - input.GetRequiredReplicas(r.Release.Reason)
                 : int.MinValue);
         foreach (var (attempt, input) in order.ToList())
-            Advance(attempt, CompleteFacts(attempt, input, conditions, now), view, now);
+            Advance(attempt, CompleteInput(attempt, input, conditions, now), view, now);
     }
 
     /// <summary>
@@ -158,22 +158,22 @@ internal sealed class ReplicaDeletionManager(
             return;
         var received = ReplicaDeletionProcedure.RecordProof(attempt, proof.Holder, proof.Outcome, proof.TicketMs);
         _releases[key] = received;
-        var input = ReadFacts(_selector.CreateReader(view, now), received);
-        Advance(received, CompleteFacts(received, input, conditions, now), view, now);
+        var input = ReadInput(_selector.CreateFinder(view, now), received);
+        Advance(received, CompleteInput(received, input, conditions, now), view, now);
     }
 
     private const string UnknownModelReason =
         "the model is not in the catalogue, or this node has only just started to track it";
 
-    private ReplicaDeletionInput? ReadFacts(PeerReplicaFinder reader, ReplicaDeletionAttempt attempt) =>
-        reader.Read(attempt.Model, attempt.Slice) is { } input
+    private ReplicaDeletionInput? ReadInput(PeerReplicaFinder finder, ReplicaDeletionAttempt attempt) =>
+        finder.Read(attempt.Model, attempt.Slice) is { } input
             ? input with { CopiesToLeave = _selector.Find(attempt.Model, attempt.Slice)?.CopiesToLeave } : null;
 
     /// <summary>
     /// Adds this node's own state to the inputs of a deletion. If this node does not track the model, it knows no
     /// holders to ask for proof, and deletes the slice only once the deadline to free space has passed.
     /// </summary>
-    private ReplicaDeletionInput CompleteFacts(
+    private ReplicaDeletionInput CompleteInput(
         ReplicaDeletionAttempt attempt, ReplicaDeletionInput? input, ReplicaDeletionConditions conditions, Instant now)
     {
         var candidate = _selector.Find(attempt.Model, attempt.Slice);

@@ -46,7 +46,7 @@ internal sealed class SliceDeletionSelector(
 
     public IReadOnlyDictionary<(Hash256 Model, int Slice), SliceDeletionCandidate> All => _candidates;
 
-    public PeerReplicaFinder CreateReader(SwarmView view, Instant now) =>
+    public PeerReplicaFinder CreateFinder(SwarmView view, Instant now) =>
         new(view, view.Self, now) { NeedsSpace = !replication.Plan.Shortages.IsEmpty };
 
     public SliceDeletionCandidate? Find(Hash256 model, int slice) => _candidates.GetValueOrDefault((model, slice));
@@ -74,11 +74,11 @@ internal sealed class SliceDeletionSelector(
     public void Choose(
         SwarmView view, ImmutableArray<FreeUpSpaceRequest> demands, ReplicaDeletionConditions conditions, Instant now)
     {
-        var reader = CreateReader(view, now);
+        var finder = CreateFinder(view, now);
         var before = _candidates;
         _candidates = [];
         foreach (var demand in demands)
-            foreach (var key in Select(demand, before, reader))
+            foreach (var key in Select(demand, before, finder))
                 _candidates[key] = new SliceDeletionCandidate(
                     demand.Reason,
                     before.GetValueOrDefault(key)?.DelayMs ?? random.NextBelow(view.Policy.Timings.ReleaseStepMs),
@@ -91,37 +91,37 @@ internal sealed class SliceDeletionSelector(
                 {
                     CopiesToLeave = copiesToLeave,
                 });
-        ChooseTrims(view, before, reader, conditions, now);
+        ChooseTrims(view, before, finder, conditions, now);
     }
 
     /// <summary>Returns the slices that the next <see cref="Choose"/> would select for a request.</summary>
-    public IEnumerable<(Hash256 Model, int Slice)> Preview(FreeUpSpaceRequest demand, PeerReplicaFinder reader) =>
-        Select(demand, _candidates, reader);
+    public IEnumerable<(Hash256 Model, int Slice)> Preview(FreeUpSpaceRequest demand, PeerReplicaFinder finder) =>
+        Select(demand, _candidates, finder);
 
     private IEnumerable<(Hash256 Model, int Slice)> Select(
         FreeUpSpaceRequest demand, SortedDictionary<(Hash256 Model, int Slice), SliceDeletionCandidate> before,
-        PeerReplicaFinder reader)
+        PeerReplicaFinder finder)
     {
         var candidates = demand.From
             .SelectMany(held => held.Value.Slices.Select(slice => (Model: held.Key, Slice: slice)))
             .Where(key => replication.GetReleasable(key.Model).Contains(key.Slice))
             // The owner did not set this deadline, so it must not delete a model withdrawn from the catalogue.
-            .Where(key => demand.Reason != SliceDeletionReason.LowSpace || reader.FindModel(key.Model) is not null)
-            .Select(key => (Key: key, Facts: reader.Read(key.Model, key.Slice)))
-            .Select(c => (c.Key, c.Facts,
-                Spare: c.Facts is { } facts ? ReplicaDeletionProcedure.CountSeen(facts) - facts.Target : int.MinValue))
+            .Where(key => demand.Reason != SliceDeletionReason.LowSpace || finder.FindModel(key.Model) is not null)
+            .Select(key => (Key: key, Input: finder.Read(key.Model, key.Slice)))
+            .Select(c => (c.Key, c.Input,
+                Spare: c.Input is { } input ? ReplicaDeletionProcedure.CountSeen(input) - input.Target : int.MinValue))
             // A deadline needs no proofs, so even a pinned slice goes before the only copy of another.
-            .OrderBy(c => demand.DeadlineUnixMs is not null && c.Facts is not { Holders.IsEmpty: false })
+            .OrderBy(c => demand.DeadlineUnixMs is not null && c.Input is not { Holders.IsEmpty: false })
             .ThenBy(c => replication.Pinned.Contains(c.Key.Model))
             // An earlier choice may never find a home, so it must not hold up a slice that can go now.
             .ThenByDescending(c => c.Spare >= 0)
             .ThenByDescending(c => before.TryGetValue(c.Key, out var candidate) && candidate.Reason == demand.Reason)
             .ThenByDescending(c => c.Spare).ThenBy(c => c.Key.Model).ThenBy(c => c.Key.Slice);
-        var wanted = demand.Bytes - GetCachedBytes(demand, reader);
+        var wanted = demand.Bytes - GetCachedBytes(demand, finder);
         foreach (var (key, _, _) in candidates)
         {
             if (wanted <= 0) yield break;
-            var bytes = reader.FindModel(key.Model)?.Entry is { } entry && key.Slice < entry.Slices
+            var bytes = finder.FindModel(key.Model)?.Entry is { } entry && key.Slice < entry.Slices
                 ? entry.GetSliceBytes(key.Slice) : 1;
             wanted -= Math.Min(bytes, wanted);
             yield return key;
@@ -129,11 +129,11 @@ internal sealed class SliceDeletionSelector(
     }
 
     /// <summary>Returns the bytes that cache evictions can contribute to a request to free space.</summary>
-    private long GetCachedBytes(FreeUpSpaceRequest demand, PeerReplicaFinder reader)
+    private long GetCachedBytes(FreeUpSpaceRequest demand, PeerReplicaFinder finder)
     {
         var (cache, bytes) = (replication.Cache, 0L);
         foreach (var (model, slices) in demand.From)
-            if (reader.FindModel(model)?.Entry is { } entry)
+            if (finder.FindModel(model)?.Entry is { } entry)
                 bytes += slices.Slices.Where(slice => slice < entry.Slices
                         && (cache.GetStored(model).Contains(slice) || cache.Erasing.ContainsKey((model, slice))))
                     .Sum(entry.GetSliceBytes);
@@ -142,7 +142,7 @@ internal sealed class SliceDeletionSelector(
 
     private void ChooseTrims(
         SwarmView view, SortedDictionary<(Hash256 Model, int Slice), SliceDeletionCandidate> before,
-        PeerReplicaFinder reader, ReplicaDeletionConditions conditions, Instant now)
+        PeerReplicaFinder finder, ReplicaDeletionConditions conditions, Instant now)
     {
         // A change of policy restarts the wait, so that a mistake can be undone before anything is trimmed.
         if ((_policy ??= view.Policy) != view.Policy) surplus.Update([], now.UnixMs);
@@ -163,7 +163,7 @@ internal sealed class SliceDeletionSelector(
         _awaitsSurplus = false;
         foreach (var key in slices)
             if (now.UnixMs - surplus.GetSinceMs(key.Model, key.Slice) < timings.SurplusMs) _awaitsSurplus = true;
-            else if (reader.IsSurplus(key.Model, key.Slice))
+            else if (finder.IsSurplus(key.Model, key.Slice))
                 _candidates[key] = new SliceDeletionCandidate(
                     SliceDeletionReason.Trim,
                     before.GetValueOrDefault(key)?.DelayMs ?? random.NextBelow(timings.ReleaseJitterMs),

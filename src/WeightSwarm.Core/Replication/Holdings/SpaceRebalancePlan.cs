@@ -43,7 +43,7 @@ internal sealed record SpaceRebalancePlan(
     /// least, last slice first, so that complete copies stay intact.
     /// </summary>
     public static List<DeletableReplica> ListSpare(
-        SwarmView view, ReplicationState replication, PeerReplicaFinder reader)
+        SwarmView view, ReplicationState replication, PeerReplicaFinder finder)
     {
         var spare = new List<(DeletableReplica Slice, long HeldBytes)>();
         foreach (var model in view.Watched.Where(model => !model.Origin.HasChanged))
@@ -54,10 +54,10 @@ internal sealed record SpaceRebalancePlan(
             var heldBytes = held.Sum(entry.GetSliceBytes);
             foreach (var slice in held)
             {
-                var facts = reader.Read(entry.ModelId, slice)!;
-                var others = ReplicaDeletionProcedure.CountAvailable(facts);
+                var input = finder.Read(entry.ModelId, slice)!;
+                var others = ReplicaDeletionProcedure.CountAvailable(input);
                 if (others >= floor || view.Policy.RescuesSingleCopies && RescueFloor
-                    <= ReplicaDeletionProcedure.CountAvailable(facts with { CopiesToLeave = RescueFloor }))
+                    <= ReplicaDeletionProcedure.CountAvailable(input with { CopiesToLeave = RescueFloor }))
                     spare.Add(
                         (new DeletableReplica(entry.ModelId, slice, entry.GetSliceBytes(slice), others, floor),
                             heldBytes));

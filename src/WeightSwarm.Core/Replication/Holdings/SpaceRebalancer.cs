@@ -24,9 +24,9 @@ internal sealed class SpaceRebalancer(
     private RebalanceRound? _round;
 
     private sealed class RebalanceRound(
-        SpaceRebalancePlan exchange, int copies, ReplicationPolicy policy, Instant started)
+        SpaceRebalancePlan plan, int copies, ReplicationPolicy policy, Instant started)
     {
-        public SpaceRebalancePlan Exchange { get; } = exchange;
+        public SpaceRebalancePlan Exchange { get; } = plan;
         public Hash256 Model => Exchange.Fetches[0].Model;
         public ReplicationPolicy Policy { get; } = policy;
         public Instant Started { get; } = started;
@@ -97,20 +97,20 @@ internal sealed class SpaceRebalancer(
     private void Start(SwarmView view, ImmutableArray<SliceAwaitingSpace> shortages, Instant now)
     {
         _retryMs.RemoveWhere((_, retryMs) => retryMs <= now.MonotonicMs);
-        var reader = new PeerReplicaFinder(view, view.Self, now);
-        var spare = SpaceRebalancePlan.ListSpare(view, replication, reader);
+        var finder = new PeerReplicaFinder(view, view.Self, now);
+        var spare = SpaceRebalancePlan.ListSpare(view, replication, finder);
         var mostCopies = spare.Count == 0 ? 0 : spare.Max(slice => slice.Others);
         foreach (var group in shortages.Where(s => s.Copies < mostCopies && !_retryMs.ContainsKey(s.Model))
             .GroupBy(s => (s.Copies, s.Model)).OrderBy(group => group.Key))
         {
             var sources = group.OrderBy(s => s.Slice).Take(SpaceRebalancePlan.MaxSlices)
-                .Select(s => (Slice: s, Holders: reader.Read(s.Model, s.Slice)!.Holders.RemoveAll(h => !h.Counts)))
+                .Select(s => (Slice: s, Holders: finder.Read(s.Model, s.Slice)!.Holders.RemoveAll(h => !h.Counts)))
                 .Where(source => !source.Holders.IsEmpty).ToList();
             if (sources.Count == 0 || CountCopies(view, group.Key.Model, group.Key.Copies, now.UnixMs) is not { } copies
                 || SpaceRebalancePlan.Create([.. sources.Select(s => s.Slice)], copies, spare, replication.FreeBytes)
-                    is not { } exchange) continue;
-            _round = new RebalanceRound(exchange, copies, view.Policy, now);
-            foreach (var (slice, holders) in sources.Take(exchange.Fetches.Length))
+                    is not { } plan) continue;
+            _round = new RebalanceRound(plan, copies, view.Policy, now);
+            foreach (var (slice, holders) in sources.Take(plan.Fetches.Length))
                 Challenge(_round, slice, holders[(int)random.NextBelow(holders.Length)].Node, view.Policy.Timings);
             return;
         }

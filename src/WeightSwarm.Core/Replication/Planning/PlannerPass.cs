@@ -16,12 +16,12 @@ internal sealed class PlannerPass
     private readonly SwarmView _view;
     private readonly LocalPlannerInput _own;
     private readonly PlannerNodeTable _nodes;
-    private readonly ReplicaPlacementRanker _candidates;
-    private readonly ConcurrentFetchLimiter _budget;
-    private readonly DownloadProofSelector _claimChecks;
-    private readonly ScarceSpaceAllocator _allocation;
-    private readonly PartialCopyCompleter _consolidator;
-    private readonly PriorityFetchScheduler _committed;
+    private readonly ReplicaPlacementRanker _ranker;
+    private readonly ConcurrentFetchLimiter _limiter;
+    private readonly DownloadProofSelector _proofSelector;
+    private readonly ScarceSpaceAllocator _allocator;
+    private readonly PartialCopyCompleter _completer;
+    private readonly PriorityFetchScheduler _priorityFetches;
     private readonly FetchStallMemory _stalls;
     // The running fetches that receive nothing, by index in _fetches.
     private readonly List<(int Index, FetchStall Stall)> _stalled = [];
@@ -34,19 +34,19 @@ internal sealed class PlannerPass
     private string? _declined;
 
     public PlannerPass(
-        SwarmView view, LocalPlannerInput own, PartialCopyCompleter consolidator, FetchStallMemory stalls, Instant now)
+        SwarmView view, LocalPlannerInput own, PartialCopyCompleter completer, FetchStallMemory stalls, Instant now)
     {
         stalls.Update(view, own, now);
         _stalls = stalls;
         _view = view;
         _own = own;
-        _consolidator = consolidator;
+        _completer = completer;
         _nodes = new PlannerNodeTable(view, now);
-        _candidates = new ReplicaPlacementRanker(_nodes, own);
-        _budget = new ConcurrentFetchLimiter(view.Policy, own);
-        _committed = new PriorityFetchScheduler(own, _budget, view.Policy.Timings);
-        _claimChecks = new DownloadProofSelector(_nodes, _candidates);
-        _allocation = new ScarceSpaceAllocator(_nodes, _candidates);
+        _ranker = new ReplicaPlacementRanker(_nodes, own);
+        _limiter = new ConcurrentFetchLimiter(view.Policy, own);
+        _priorityFetches = new PriorityFetchScheduler(own, _limiter, view.Policy.Timings);
+        _proofSelector = new DownloadProofSelector(_nodes, _ranker);
+        _allocator = new ScarceSpaceAllocator(_nodes, _ranker);
     }
 
     /// <summary>
@@ -57,23 +57,23 @@ internal sealed class PlannerPass
     {
         foreach (var model in _view.Watched) ScanModel(model);
         CancelUnknown();
-        _fetches.AddRange(_committed.Decide(likelyToStall: false));
-        var rest = _own with { FreeBytes = Math.Max(0, _own.FreeBytes - _committed.ReservedBytes) };
-        var loop = new SliceFetchScheduler(_nodes, rest, _budget, memory, _candidates.OthersUsableBytes, _allocation);
-        var decided = loop.Decide(_deficits);
-        memory = loop.StillWaiting;
-        _fetches.AddRange(_committed.Decide(likelyToStall: true));
+        _fetches.AddRange(_priorityFetches.Decide(likelyToStall: false));
+        var rest = _own with { FreeBytes = Math.Max(0, _own.FreeBytes - _priorityFetches.ReservedBytes) };
+        var scheduler = new SliceFetchScheduler(_nodes, rest, _limiter, memory, _ranker.OthersUsableBytes, _allocator);
+        var decided = scheduler.Decide(_deficits);
+        memory = scheduler.StillWaiting;
+        _fetches.AddRange(_priorityFetches.Decide(likelyToStall: true));
         GiveWay();
-        var spareBytes = _budget.Open == 0 && _own.ClaimLimit > 0 ? loop.SpareBytes : 0;
-        if (_consolidator.Decide(_view, _own, _partialCopies, spareBytes, _nodes.Now) is { } take) decided.Add(take);
+        var spareBytes = _limiter.Open == 0 && _own.ClaimLimit > 0 ? scheduler.SpareBytes : 0;
+        if (_completer.Decide(_view, _own, _partialCopies, spareBytes, _nodes.Now) is { } take) decided.Add(take);
         // OrderBy is stable, so the order within an urgency class is kept.
         var steps = _fetches.Concat(decided).Concat(_keeps).OrderBy(step => step.Urgency);
         return new ReplicationPlan(_view.Version, _view.Epoch, [.. steps])
         {
-            ClaimChecks = [.. _claimChecks.Found],
-            ConsolidationDueMs = _consolidator.DueMs,
+            ClaimChecks = [.. _proofSelector.Found],
+            ConsolidationDueMs = _completer.DueMs,
             // Space that was freed now would go to the committed slices.
-            Shortages = _committed.ReservedBytes > 0 ? []
+            Shortages = _priorityFetches.ReservedBytes > 0 ? []
                 : [.. _deficits.Select(deficit => SliceAwaitingSpace.FromDeficit(deficit, _own))
                     .OfType<SliceAwaitingSpace>()],
         };
@@ -81,7 +81,7 @@ internal sealed class PlannerPass
 
     private void ScanModel(ModelReplicationSnapshot model)
     {
-        var tally = new ModelReplicaCounter(_nodes, model);
+        var counter = new ModelReplicaCounter(_nodes, model);
         var fetching = _own.Fetching.GetValueOrDefault(model.Entry.ModelId, SliceSet.Empty);
         var held = _own.Held.GetValueOrDefault(model.Entry.ModelId, SliceSet.Empty);
         _declined = _own.Declines.FindMatchingRule(model.Entry) is { } rule
@@ -90,17 +90,17 @@ internal sealed class PlannerPass
         var (needsRepair, nextMissing) = (false, -1);
         for (var slice = 0; slice < model.Entry.Slices; slice++)
         {
-            var count = tally.Count(slice, withOwnClaim: false);
-            needsRepair |= count.NeedBeforeClaims > 0;
-            if (nextMissing < 0 && !held.IsEmpty && !held.Contains(slice) && FindObstacle(model.Entry, count) is null)
+            var tally = counter.Count(slice, withOwnClaim: false);
+            needsRepair |= tally.NeedBeforeClaims > 0;
+            if (nextMissing < 0 && !held.IsEmpty && !held.Contains(slice) && FindObstacle(model.Entry, tally) is null)
                 nextMissing = slice;
             if (!model.Claims.IsEmpty && _own.TrustsView)
-                SelectClaimsToCheck(tally, slice, count, fetching.Contains(slice) || held.Contains(slice));
+                SelectClaimsToCheck(counter, slice, tally, fetching.Contains(slice) || held.Contains(slice));
             if (fetching.Contains(slice))
-                ReviewFetch(tally, slice, count, held.Contains(slice), committed.Contains(slice));
-            else if (committed.Contains(slice) && !held.Contains(slice)) AddCommitted(model, slice, count);
-            else if (count.Need > 0) AddDeficit(tally, slice, count, held.Contains(slice));
-            else if (held.Contains(slice)) _keeps.Add(CreateKeepStep(model.Entry, slice, count));
+                ReviewFetch(counter, slice, tally, held.Contains(slice), committed.Contains(slice));
+            else if (committed.Contains(slice) && !held.Contains(slice)) AddCommitted(model, slice, tally);
+            else if (tally.Need > 0) AddDeficit(counter, slice, tally, held.Contains(slice));
+            else if (held.Contains(slice)) _keeps.Add(CreateKeepStep(model.Entry, slice, tally));
         }
         if (!needsRepair && nextMissing >= 0 && committed.IsEmpty) AddPartialCopy(model, held, nextMissing);
     }
@@ -111,7 +111,7 @@ internal sealed class PlannerPass
     /// </summary>
     private void GiveWay()
     {
-        foreach (var (index, _) in _stalled.Where(fetch => _budget.BestRefused?.CompareTo(fetch.Stall) < 0))
+        foreach (var (index, _) in _stalled.Where(fetch => _limiter.BestRefused?.CompareTo(fetch.Stall) < 0))
             _fetches[index] = _fetches[index] with
             {
                 Action = ReplicationPlanAction.Cancel,
@@ -119,80 +119,81 @@ internal sealed class PlannerPass
             };
     }
 
-    private void AddCommitted(ModelReplicationSnapshot model, int slice, SliceReplicaTally count)
+    private void AddCommitted(ModelReplicationSnapshot model, int slice, SliceReplicaTally tally)
     {
-        _candidates.SelectGroup(model.Entry, slice);
-        _committed.Add(
-            model.Entry, slice, count.Urgency, _candidates.OwnScore, FindOwnObstacle(model.Entry, count),
+        _ranker.SelectGroup(model.Entry, slice);
+        _priorityFetches.Add(
+            model.Entry, slice, tally.Urgency, _ranker.OwnScore, FindOwnObstacle(model.Entry, tally),
             _stalls.Get(_view, _own, model, slice));
     }
 
     private void AddPartialCopy(ModelReplicationSnapshot model, SliceSet held, int slice)
     {
-        _candidates.SelectGroup(model.Entry, slice);
+        _ranker.SelectGroup(model.Entry, slice);
         var missing = Enumerable.Range(0, model.Entry.Slices).Where(other => !held.Contains(other));
         _partialCopies.Add(
-            new PartialCopy(model, slice, _candidates.OwnScore, ModelFetchProgress.GetBytes(model.Entry, missing)));
+            new PartialCopy(model, slice, _ranker.OwnScore, ModelFetchProgress.GetBytes(model.Entry, missing)));
     }
 
-    private void SelectClaimsToCheck(ModelReplicaCounter tally, int slice, SliceReplicaTally count, bool mine)
+    private void SelectClaimsToCheck(ModelReplicaCounter counter, int slice, SliceReplicaTally tally, bool mine)
     {
-        var model = tally.Model.Entry;
-        _claimChecks.Examine(tally, slice, count, () => !mine && FindObstacle(model, count) is null &&
+        var model = counter.Model.Entry;
+        _proofSelector.Examine(counter, slice, tally, () => !mine && FindObstacle(model, tally) is null &&
             _own.FreeBytesByModel.GetValueOrDefault(model.ModelId, _own.FreeBytes) >= model.GetSliceBytes(slice));
     }
 
-    private void ReviewFetch(ModelReplicaCounter tally, int slice, SliceReplicaTally count, bool held, bool isCommitted)
+    private void ReviewFetch(
+        ModelReplicaCounter counter, int slice, SliceReplicaTally tally, bool held, bool isCommitted)
     {
-        var model = tally.Model.Entry;
-        _candidates.SelectGroup(model, slice);
+        var model = counter.Model.Entry;
+        _ranker.SelectGroup(model, slice);
         var bytes = model.GetSliceBytes(slice);
-        _budget.Add(bytes, count.UrgencyBeforeClaims);
-        var claim = FetchCancellationRule.GetOwnClaim(_nodes, tally, slice, _candidates.OwnScore);
+        _limiter.Add(bytes, tally.UrgencyBeforeClaims);
+        var claim = FetchCancellationRule.GetOwnClaim(_nodes, counter, slice, _ranker.OwnScore);
         // Never cancel the repair of a slice that is already held.
         var why = held ? null : _declined ?? FetchCancellationRule.FindCancelReason(
-            _nodes, tally, count, claim, _own, isCommitted || _consolidator.IsFetching(model.ModelId, slice));
+            _nodes, counter, tally, claim, _own, isCommitted || _completer.IsFetching(model.ModelId, slice));
         if (why is null && !held && !isCommitted && _own.TrustsView && FetchCancellationRule.MayCancel(claim)
-            && _candidates.HasLostRace(tally, count, bytes))
+            && _ranker.HasLostRace(counter, tally, bytes))
             why = "other nodes started copying this model at the same time";
         var action = why is null ? ReplicationPlanAction.Fetch : ReplicationPlanAction.Cancel;
         var isStalled = _own.TrustsView && _own.Stalled.Contains(model.ModelId);
         if (isStalled && why is null && !held)
-            _stalled.Add((_fetches.Count, _stalls.Get(_view, _own, tally.Model, slice)));
+            _stalled.Add((_fetches.Count, _stalls.Get(_view, _own, counter.Model, slice)));
         _fetches.Add(
-            new ReplicationPlanStep(action, model.ModelId, slice, count.UrgencyBeforeClaims, bytes, claim.Score, 0,
+            new ReplicationPlanStep(action, model.ModelId, slice, tally.UrgencyBeforeClaims, bytes, claim.Score, 0,
             why ?? $"fetching, {claim.ProgressPercent} % done{(isStalled ? "; no data is arriving" : "")}"));
-        _allocation.Add(tally, slice, tally.Count(slice, withOwnClaim: true));
+        _allocator.Add(counter, slice, counter.Count(slice, withOwnClaim: true));
     }
 
-    private void AddDeficit(ModelReplicaCounter tally, int slice, SliceReplicaTally count, bool held)
+    private void AddDeficit(ModelReplicaCounter counter, int slice, SliceReplicaTally tally, bool held)
     {
-        var model = tally.Model.Entry;
+        var model = counter.Model.Entry;
         var bytes = model.GetSliceBytes(slice);
-        _candidates.SelectGroup(model, slice);
-        var obstacle = held ? "already held by this node" : FindObstacle(model, count);
+        _ranker.SelectGroup(model, slice);
+        var obstacle = held ? "already held by this node" : FindObstacle(model, tally);
         _deficits.Add(new ReplicaDeficit
         {
             Model = model,
             Slice = slice,
-            Tally = count,
+            Tally = tally,
             Bytes = bytes,
-            Score = _candidates.OwnScore,
-            Order = (_candidates.OwnModelScore, _candidates.GetPosition(slice)),
-            Candidates = obstacle is null ? _candidates.Count(bytes) : default,
-            Workers = obstacle is null ? _candidates.FindWorkersAhead(tally, count, bytes) : default,
-            IsStarted = _candidates.IsWorking,
-            Stall = obstacle is null ? _stalls.Get(_view, _own, tally.Model, slice) : default,
-            JitterMs = _candidates.GetJitterMs(slice, _nodes.Timings.GetFetchDelays(count.Urgency).StepMs / 5),
+            Score = _ranker.OwnScore,
+            Order = (_ranker.OwnModelScore, _ranker.GetPosition(slice)),
+            Candidates = obstacle is null ? _ranker.Count(bytes) : default,
+            Workers = obstacle is null ? _ranker.FindWorkersAhead(counter, tally, bytes) : default,
+            IsStarted = _ranker.IsWorking,
+            Stall = obstacle is null ? _stalls.Get(_view, _own, counter.Model, slice) : default,
+            JitterMs = _ranker.GetJitterMs(slice, _nodes.Timings.GetFetchDelays(tally.Urgency).StepMs / 5),
             Obstacle = obstacle,
-            IsAddition = _nodes.IsAddition(tally.Model),
+            IsAddition = _nodes.IsAddition(counter.Model),
         });
-        _allocation.Add(tally, slice, count);
+        _allocator.Add(counter, slice, tally);
     }
 
-    private string? FindObstacle(CatalogueEntry model, SliceReplicaTally count)
+    private string? FindObstacle(CatalogueEntry model, SliceReplicaTally tally)
     {
-        if (FindOwnObstacle(model, count) is { } obstacle) return obstacle;
+        if (FindOwnObstacle(model, tally) is { } obstacle) return obstacle;
         var clash = _nodes.Self < 0 ? -1 : _nodes.FindOccupiedConflict(_nodes.Self, out _);
         return clash < 0 ? null : $"there is already a copy in the same {_nodes.GetDomainName(clash)}";
     }
@@ -200,11 +201,11 @@ internal sealed class PlannerPass
     /// <summary>
     /// Returns why this node cannot fetch the counted slice, space and failure domains aside; else null.
     /// </summary>
-    private string? FindOwnObstacle(CatalogueEntry model, SliceReplicaTally count)
+    private string? FindOwnObstacle(CatalogueEntry model, SliceReplicaTally tally)
     {
         // An origin is not a replica, but it is a valid source because all data is verified.
-        if (count.Sources == 0 && !_own.Origins.Contains(model.ModelId))
-            return count.Holders == 0 ? "lost: no known holder" : DescribeNoSource(count.ShortestAbsenceMs);
+        if (tally.Sources == 0 && !_own.Origins.Contains(model.ModelId))
+            return tally.Holders == 0 ? "lost: no known holder" : DescribeNoSource(tally.ShortestAbsenceMs);
         if (_own.Draining) return "draining: not accepting new parts";
         if (_own.IsPaused) return "paused: not accepting new parts";
         if (_declined is not null) return _declined;
@@ -216,9 +217,9 @@ internal sealed class PlannerPass
         ? "no source: no holder has been seen recently"
         : $"no source: no holder is online; one was last seen {DurationFormatter.FormatCompact(absenceMs)} ago";
 
-    private ReplicationPlanStep CreateKeepStep(CatalogueEntry model, int slice, SliceReplicaTally count)
+    private ReplicationPlanStep CreateKeepStep(CatalogueEntry model, int slice, SliceReplicaTally tally)
     {
-        var (copies, target) = (count.Counts.Durable, count.Counts.Target);
+        var (copies, target) = (tally.Counts.Durable, tally.Counts.Target);
         if (!_keepReasons.TryGetValue((copies, target), out var reason))
             _keepReasons[(copies, target)] = reason = $"held; {Plural.Format(copies, "copy", "copies")} of {target}";
         return new ReplicationPlanStep(

@@ -20,7 +20,7 @@ namespace WeightSwarm.Core.Replication.Planning;
 internal sealed class ReplicationPlanner
 {
     private SortedDictionary<(Hash256 Model, int Slice), SliceFetchWaitState> _firstSeen = [];
-    private readonly PartialCopyCompleter _consolidator = new();
+    private readonly PartialCopyCompleter _completer = new();
     private readonly FetchStallMemory _stalls = new();
 
     /// <summary>Number of model slices that this node was waiting its turn to fetch in the last pass.</summary>
@@ -31,5 +31,5 @@ internal sealed class ReplicationPlanner
     /// the times in <paramref name="view"/> at which nodes went offline.
     /// </summary>
     public ReplicationPlan Plan(SwarmView view, LocalPlannerInput own, Instant now) =>
-        new PlannerPass(view, own, _consolidator, _stalls, now).Run(ref _firstSeen);
+        new PlannerPass(view, own, _completer, _stalls, now).Run(ref _firstSeen);
 }

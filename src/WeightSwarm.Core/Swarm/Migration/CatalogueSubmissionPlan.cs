@@ -33,7 +33,8 @@ public sealed class CatalogueSubmissionPlan
     /// shares. The plan is empty while the wall clock may be wrong.
     /// </summary>
     public static CatalogueSubmissionPlan Compute(
-        SwarmCore core, IEnumerable<PendingCatalogueSubmission> offers, IReadOnlySet<Hash256> shared, bool isFounder)
+        SwarmCore core, IEnumerable<PendingCatalogueSubmission> submissions, IReadOnlySet<Hash256> shared,
+        bool isFounder)
     {
         var plan = new CatalogueSubmissionPlan();
         if (core.ClockSuspectReason is not null && !core.IsClockConfirmed) return plan;
@@ -43,20 +44,20 @@ public sealed class CatalogueSubmissionPlan
             .OrderBy(r => r.Seq).ToList();
         var budget = GetFreeBudget(core);
         List<PendingCatalogueSubmission> open = [];
-        foreach (var offer in offers)
+        foreach (var submission in submissions)
         {
-            var (entry, model) = (offer.Entry, offer.Entry.ModelId);
+            var (entry, model) = (submission.Entry, submission.Entry.ModelId);
             var proposal = live.Find(r => RecordBodyCodec.GetModel(r) == model);
-            if (IsDecided(core, offer)) plan._finished.Add(model);
+            if (IsDecided(core, submission)) plan._finished.Add(model);
             else if (!shared.Contains(model))
             {
                 plan._finished.Add(model);
-                if (proposal is not null && offer.RejectionReason is null) plan._retract.Add(entry);
+                if (proposal is not null && submission.RejectionReason is null) plan._retract.Add(entry);
             }
-            else if (offer.RejectionReason is not null) continue;
-            else if (refusals[model].MaxBy(r => r.IssuedMs) is { } refusal && refusal.IssuedMs > offer.OverridesMs)
+            else if (submission.RejectionReason is not null) continue;
+            else if (refusals[model].MaxBy(r => r.IssuedMs) is { } refusal && refusal.IssuedMs > submission.OverridesMs)
             {
-                plan._refused.Add(offer with { RejectionReason = RecordBodyCodec.ReadRefusal(refusal).Reason });
+                plan._refused.Add(submission with { RejectionReason = RecordBodyCodec.ReadRefusal(refusal).Reason });
                 // A renewal that crossed with the rejection makes the proposal look open to curators.
                 if (proposal?.IssuedMs >= refusal.IssuedMs) plan._retract.Add(entry);
             }
@@ -66,16 +67,16 @@ public sealed class CatalogueSubmissionPlan
                 plan._catalogue.Add(entry);
                 budget -= entry.Bytes;
             }
-            else open.Add(offer);
+            else open.Add(submission);
         }
         plan.ChooseProposals(open, live, core.Now.UnixMs);
         return plan;
     }
 
     /// <summary>Whether a model that this node submitted has since been catalogued or withdrawn.</summary>
-    public static bool IsDecided(SwarmCore core, PendingCatalogueSubmission offer) =>
-        core.View?.Find(offer.Entry.ModelId) is not null
-        || GetWithdrawnMs(core, offer.Entry.ModelId) > offer.OverridesMs;
+    public static bool IsDecided(SwarmCore core, PendingCatalogueSubmission submission) =>
+        core.View?.Find(submission.Entry.ModelId) is not null
+        || GetWithdrawnMs(core, submission.Entry.ModelId) > submission.OverridesMs;
 
     /// <summary>
     /// Creates catalogue submissions that disregard any earlier rejection or withdrawal of their models.
@@ -95,27 +96,27 @@ public sealed class CatalogueSubmissionPlan
     private void ChooseProposals(List<PendingCatalogueSubmission> open, List<Record> live, long nowMs)
     {
         var liveModels = new SortedSet<Hash256>(live.Select(RecordBodyCodec.GetModel));
-        var announced = open.Where(offer => liveModels.Contains(offer.Entry.ModelId)).ToList();
-        var added = open.Where(offer => !liveModels.Contains(offer.Entry.ModelId))
+        var announced = open.Where(submission => liveModels.Contains(submission.Entry.ModelId)).ToList();
+        var added = open.Where(submission => !liveModels.Contains(submission.Entry.ModelId))
             .Take(CatalogueProposal.MaxPerProposer - announced.Count).ToList();
         var toDisplace = live.Count + added.Count - CatalogueProposal.MaxPerProposer;
         foreach (var record in live)
         {
             var model = RecordBodyCodec.GetModel(record);
-            if (announced.Find(offer => offer.Entry.ModelId == model) is { } offer)
+            if (announced.Find(submission => submission.Entry.ModelId == model) is { } submission)
             {
-                if (toDisplace > 0 || IsOutdated(record, offer, nowMs)) _propose.Add(offer.Entry);
+                if (toDisplace > 0 || IsOutdated(record, submission, nowMs)) _propose.Add(submission.Entry);
             }
             else if (toDisplace-- > 0) _retract.RemoveAll(entry => entry.ModelId == model);
         }
-        _propose.AddRange(added.Select(offer => offer.Entry));
+        _propose.AddRange(added.Select(submission => submission.Entry));
     }
 
-    private static bool IsOutdated(Record proposal, PendingCatalogueSubmission offer, long nowMs) =>
+    private static bool IsOutdated(Record proposal, PendingCatalogueSubmission submission, long nowMs) =>
         proposal.IssuedMs + proposal.TtlMs - nowMs < GossipRecordSet.ProposalTtlMs / 2
-        || proposal.IssuedMs < offer.OverridesMs && offer.OverridesMs <= nowMs
+        || proposal.IssuedMs < submission.OverridesMs && submission.OverridesMs <= nowMs
         || !RecordBodyCodec.MapEntry(RecordBodyCodec.MapProposal(proposal).Entry)
-            .Equals(RecordBodyCodec.MapEntry(offer.Entry));
+            .Equals(RecordBodyCodec.MapEntry(submission.Entry));
 
     private static bool MayCurate(SwarmCore core, CatalogueEntry entry) =>
         core.Charter!.IsCurator(core.Self, entry.Model, core.Now.UnixMs)

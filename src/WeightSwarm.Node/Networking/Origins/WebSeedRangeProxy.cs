@@ -15,7 +15,7 @@ internal sealed partial class WebSeedRangeProxy(
     // A request that makes no progress is held for this many times OriginWaitMs; the engine's own timeout is longer.
     private const int HoldWaits = 3;
 
-    private readonly HttpRangeDownloader _source = new(client, clock);
+    private readonly HttpRangeDownloader _downloader = new(client, clock);
 
     /// <summary>Streams a byte range of a file to the torrent engine; false if the engine should retry later.</summary>
     public async Task<bool> RunAsync(
@@ -29,7 +29,7 @@ internal sealed partial class WebSeedRangeProxy(
             while (verifier.Offset <= range.Last)
             {
                 if (!await WaitForBackoffAsync(model, until, cancellation)) return false;
-                var (received, error) = await _source.CopyAsync(
+                var (received, error) = await _downloader.CopyAsync(
                     model.Server, model.Files, file, range with { First = verifier.Offset }, timings, WriteAsync,
                     cancellation);
                 if (error is not null && verifier.BadPiece is null) RecordFailure(model, error);

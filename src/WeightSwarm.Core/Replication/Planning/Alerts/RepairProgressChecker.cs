@@ -19,17 +19,18 @@ internal sealed class RepairProgressChecker(PeerReachability reach, bool accepts
 
     public (RepairProgress Progress, PlacementFailure? Obstacle) Check(ModelReplicationSnapshot model)
     {
-        var (tally, needed) = (new ModelReplicaCounter(_nodes, model), Math.Min(2, model.GetTarget(reach.View.Policy)));
+        var counter = new ModelReplicaCounter(_nodes, model);
+        var needed = Math.Min(2, model.GetTarget(reach.View.Policy));
         (RepairProgress Progress, PlacementFailure? Obstacle) result = (RepairProgress.NotNeeded, null);
         foreach (var (slice, _) in ColocatedSliceRange.Split(model, reach.View))
         {
-            var count = tally.Count(slice, withOwnClaim: true);
-            if (count.Counts.Durable == 0) return (RepairProgress.Lost, null);
-            var copies = reach.CountCopies(tally, slice);
+            var tally = counter.Count(slice, withOwnClaim: true);
+            if (tally.Counts.Durable == 0) return (RepairProgress.Lost, null);
+            var copies = reach.CountCopies(counter, slice);
             if (result.Progress == RepairProgress.Blocked
-                || copies.Expected >= (acceptsSingleCopy ? Math.Min(needed, count.Counts.Durable) : needed)) continue;
-            var (obstacle, isFetching) = (_placement.Find(model, slice), count.Counts.Claims > 0);
-            if (copies.Online + count.Sources == 0 || obstacle is { LacksPath: true }
+                || copies.Expected >= (acceptsSingleCopy ? Math.Min(needed, tally.Counts.Durable) : needed)) continue;
+            var (obstacle, isFetching) = (_placement.Find(model, slice), tally.Counts.Claims > 0);
+            if (copies.Online + tally.Sources == 0 || obstacle is { LacksPath: true }
                 || !isFetching && !_placement.HasCandidate(model, slice))
                 result = (RepairProgress.Blocked, obstacle);
             // A node fetches a few slices at a time, so the others wait their turn.

@@ -19,13 +19,13 @@ internal readonly record struct ModelFetchProgress(int Slices, long Bytes, int C
     /// <summary>Returns how much of a model each known node stores or is fetching, by node index.</summary>
     public static SortedList<int, ModelFetchProgress> Collect(PlannerNodeTable nodes, ModelReplicationSnapshot model)
     {
-        var shares = new SortedList<int, ModelFetchProgress>();
+        var byNode = new SortedList<int, ModelFetchProgress>();
         var verified = new SortedList<int, SliceSet>();
         foreach (var holder in model.Holders)
         {
             if (holder.Verified.IsEmpty || nodes.Find(holder.Node) is not (>= 0 and var node)) continue;
             verified[node] = holder.Verified;
-            shares[node] = _none with
+            byNode[node] = _none with
             {
                 Slices = holder.Verified.Count,
                 Bytes = GetBytes(model.Entry, holder.Verified.Slices),
@@ -36,16 +36,16 @@ internal readonly record struct ModelFetchProgress(int Slices, long Bytes, int C
         {
             var node = nodes.Find(claim.Node);
             if (node < 0 || nodes.Nodes[node].BreaksClaims || disproved.Contains(claim.Node)) continue;
-            var share = shares.GetValueOrDefault(node, _none);
+            var progress = byNode.GetValueOrDefault(node, _none);
             var isFulfilled = verified.TryGetValue(node, out var held) && held.Contains(claim.Slice);
-            shares[node] = share with
+            byNode[node] = progress with
             {
-                ClaimedPercent = share.ClaimedPercent + (isFulfilled ? 0 : claim.ProgressPercent),
-                IdleMs = Math.Min(share.IdleMs, nodes.Now.MonotonicMs - claim.ProgressAtMs),
-                StartedMs = Math.Min(share.StartedMs ?? long.MaxValue, claim.StartedMs),
+                ClaimedPercent = progress.ClaimedPercent + (isFulfilled ? 0 : claim.ProgressPercent),
+                IdleMs = Math.Min(progress.IdleMs, nodes.Now.MonotonicMs - claim.ProgressAtMs),
+                StartedMs = Math.Min(progress.StartedMs ?? long.MaxValue, claim.StartedMs),
             };
         }
-        return shares;
+        return byNode;
     }
 
     /// <summary>Whether data might fit on a node, whose published free space may be up to a third too low.</summary>

@@ -103,14 +103,14 @@ public sealed record ModelHealthReport(ImmutableArray<ModelHealth> Models)
     {
         var most = model.Entry.Slices == 0 ? 0 : int.MaxValue;
         int counted = most, fetching = most, online = most, expected = most, usable = most, worst = 0, below = 0;
-        var (target, tally) = (model.GetTarget(reach.View.Policy), new ModelReplicaCounter(nodes, model));
+        var (target, counter) = (model.GetTarget(reach.View.Policy), new ModelReplicaCounter(nodes, model));
         foreach (var (slice, slices) in ColocatedSliceRange.Split(model, reach.View))
         {
-            var counts = tally.Count(slice, withOwnClaim: true).Counts;
+            var counts = counter.Count(slice, withOwnClaim: true).Counts;
             if (counts.Durable < counted) (counted, worst) = (counts.Durable, slice);
             if (counts.Durable < target) below += slices;
             fetching = Math.Min(fetching, counts.Claims);
-            var copies = reach.CountCopies(tally, slice);
+            var copies = reach.CountCopies(counter, slice);
             online = Math.Min(online, copies.Online);
             expected = Math.Min(expected, copies.Expected);
             usable = Math.Min(usable, copies.Expected - copies.NoPath);
@@ -137,13 +137,13 @@ public sealed record ModelHealthReport(ImmutableArray<ModelHealth> Models)
     {
         var complete = model.Holders.RemoveAll(holder => holder.Verified.Count < model.Entry.Slices);
         if (complete.IsEmpty) return 0;
-        var tally = new ModelReplicaCounter(nodes, model with { Holders = complete, Claims = [] });
+        var counter = new ModelReplicaCounter(nodes, model with { Holders = complete, Claims = [] });
         var isExcluded = new bool[complete.Length];
-        foreach (var run in ColocatedSliceRange.Split(tally.Model, nodes.View))
+        foreach (var run in ColocatedSliceRange.Split(counter.Model, nodes.View))
         {
-            tally.Count(run.First, withOwnClaim: true);
+            counter.Count(run.First, withOwnClaim: true);
             for (var holder = 0; holder < complete.Length; holder++)
-                isExcluded[holder] |= tally.Statuses[holder] != ReplicaCountingDecision.Counted;
+                isExcluded[holder] |= counter.Statuses[holder] != ReplicaCountingDecision.Counted;
         }
         return isExcluded.Count(excluded => !excluded);
     }

@@ -105,16 +105,16 @@ public sealed class PeerReachability(SwarmView view, NodeConnectivity connectivi
     ];
 
     /// <summary>
-    /// Classifies the counted replicas of the slice that <paramref name="tally"/> counted last. <c>Expected</c> ones
+    /// Classifies the counted replicas of the slice that <paramref name="counter"/> counted last. <c>Expected</c> ones
     /// are online or on a node that is away as usual; <c>NoPath</c> ones are online, but cannot be read from here.
     /// </summary>
-    internal (int Online, int Expected, int NoPath) CountCopies(ModelReplicaCounter tally, int slice)
+    internal (int Online, int Expected, int NoPath) CountCopies(ModelReplicaCounter counter, int slice)
     {
         int online = 0, away = 0, noPath = 0;
-        for (var at = 0; at < tally.Statuses.Length; at++)
+        for (var at = 0; at < counter.Statuses.Length; at++)
         {
-            if (tally.Statuses[at] != ReplicaCountingDecision.Counted || tally.IsAway(at, slice)) continue;
-            var node = tally.Model.Holders[at].Node;
+            if (counter.Statuses[at] != ReplicaCountingDecision.Counted || counter.IsAway(at, slice)) continue;
+            var node = counter.Model.Holders[at].Node;
             if (IsOnline(node)) online++;
             else if (view.Nodes[node].IsAwayAsUsual(now)) away++;
             if (Check(node) == UnreachableReason.NoPath) noPath++;

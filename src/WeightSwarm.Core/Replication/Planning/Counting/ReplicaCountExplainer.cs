@@ -9,14 +9,14 @@ namespace WeightSwarm.Core.Replication.Planning.Counting;
 /// counted: reason". It reads state left by counting that slice, so it must run before the next slice is counted.
 /// </summary>
 internal sealed class ReplicaCountExplainer(
-    PlannerNodeTable nodes, ModelReplicaCounter tally, int slice, SliceReplicaTally count)
+    PlannerNodeTable nodes, ModelReplicaCounter counter, int slice, SliceReplicaTally tally)
 {
     public ImmutableArray<ReplicaCountingExplanation> Write()
     {
         var verdicts = ImmutableArray.CreateBuilder<ReplicaCountingExplanation>();
-        for (var i = 0; i < tally.NodeIndexes.Length; i++)
-            if (tally.Statuses[i] != ReplicaCountingDecision.NotHolding)
-                verdicts.Add(ExplainCopy(i, tally.NodeIndexes[i], tally.Statuses[i]));
+        for (var i = 0; i < counter.NodeIndexes.Length; i++)
+            if (counter.Statuses[i] != ReplicaCountingDecision.NotHolding)
+                verdicts.Add(ExplainCopy(i, counter.NodeIndexes[i], counter.Statuses[i]));
         AddClaims(verdicts);
         verdicts.Sort(static (a, b) => a.Node.CompareTo(b.Node));
         return verdicts.ToImmutable();
@@ -24,9 +24,9 @@ internal sealed class ReplicaCountExplainer(
 
     private ReplicaCountingExplanation ExplainCopy(int at, int node, ReplicaCountingDecision status)
     {
-        var holder = tally.Model.Holders[at];
+        var holder = counter.Model.Holders[at];
         var counted = status == ReplicaCountingDecision.Counted;
-        var online = counted && tally.GetPresence(at, slice) <= NodeOnlineStatus.Online;
+        var online = counted && counter.GetPresence(at, slice) <= NodeOnlineStatus.Online;
         return new ReplicaCountingExplanation(holder.Node, counted, online, status switch
         {
             ReplicaCountingDecision.Counted =>
@@ -37,7 +37,7 @@ internal sealed class ReplicaCountExplainer(
             ReplicaCountingDecision.OverGrace => $"not counted: {DescribeAbsence(at, node)}, over the {Grace} limit",
             ReplicaCountingDecision.Probation => "not counted: " + DescribeProbation(node),
             ReplicaCountingDecision.FailedAudit => "not counted: failed an audit " +
-                DurationFormatter.FormatCompact(Math.Max(1, nodes.Now.UnixMs - tally.GetFailedAuditMs(at, slice))) +
+                DurationFormatter.FormatCompact(Math.Max(1, nodes.Now.UnixMs - counter.GetFailedAuditMs(at, slice))) +
                 " ago",
             _ => "not counted: " + DescribeConflict(nodes.FindCountedConflict(node, out var by), by),
         });
@@ -48,15 +48,15 @@ internal sealed class ReplicaCountExplainer(
     private string LostAfter => DurationFormatter.FormatCompact(nodes.Timings.LostMs);
 
     private string DescribeAbsence(int at, int node) =>
-        tally.IsAway(at, slice) && tally.GetAwayMs(at) > nodes.AbsentMs[node]
-            ? $"volume unavailable for {DurationFormatter.FormatCompact(tally.GetAwayMs(at))}"
+        counter.IsAway(at, slice) && counter.GetAwayMs(at) > nodes.AbsentMs[node]
+            ? $"volume unavailable for {DurationFormatter.FormatCompact(counter.GetAwayMs(at))}"
             : $"offline for {DescribeAbsence(node)}";
 
     private string DescribeAbsence(int node) => DurationFormatter.FormatCompact(nodes.AbsentMs[node]);
 
     private string DescribePresence(int at, int node, bool releasing)
     {
-        var isHere = nodes.AbsentMs[node] == 0 && !tally.IsAway(at, slice);
+        var isHere = nodes.AbsentMs[node] == 0 && !counter.IsAway(at, slice);
         var seen = isHere ? "present" : $"{DescribeAbsence(at, node)}, less than {Grace}";
         return nodes.Nodes[node].Draining ? seen + "; the node is draining, so one more copy is needed"
             : releasing ? seen + "; the node's owner is reclaiming the space, so one more copy is needed"
@@ -70,7 +70,7 @@ internal sealed class ReplicaCountExplainer(
             ? "new node, on probation for another " +
                 $"{DurationFormatter.FormatCompact(nodes.Nodes[node].ProbationEndMs!.Value - nodes.Now.MonotonicMs)}"
             : "on probation because the node failed audits of other parts";
-        return $"{why}; at most {tally.ProbationMax} of {count.Counts.Target} copies may be on nodes on probation";
+        return $"{why}; at most {counter.ProbationMax} of {tally.Counts.Target} copies may be on nodes on probation";
     }
 
     private string DescribeConflict(int domain, int by) =>
@@ -78,8 +78,8 @@ internal sealed class ReplicaCountExplainer(
 
     private void AddClaims(ImmutableArray<ReplicaCountingExplanation>.Builder verdicts)
     {
-        var urgency = ReplicaDeficitCalculator.GetClass(count.Counts);
-        foreach (var claim in tally.GetClaims(slice))
+        var urgency = ReplicaDeficitCalculator.GetClass(tally.Counts);
+        foreach (var claim in counter.GetClaims(slice))
         {
             var node = nodes.Find(claim.Node);
             // A holder's stale claim adds nothing to the verdict on its replica.
@@ -91,9 +91,9 @@ internal sealed class ReplicaCountExplainer(
     private string ExplainClaim(FetchClaim claim, int node, RepairUrgency urgency)
     {
         var fetched = $"fetching, {claim.ProgressPercent} % done";
-        if (tally.HasValidClaim(claim.Node)) return $"in progress: {fetched}";
+        if (counter.HasValidClaim(claim.Node)) return $"in progress: {fetched}";
         var delays = nodes.Timings.GetFetchDelays(urgency);
-        return "download not counted: " + tally.EvaluateClaim(claim, node, urgency) switch
+        return "download not counted: " + counter.EvaluateClaim(claim, node, urgency) switch
         {
             FetchClaimStatus.NoRecord => "the node has not been seen recently",
             FetchClaimStatus.Absent => $"offline for {DescribeAbsence(node)}",

@@ -34,7 +34,7 @@ public sealed record SliceReplicaCount(
 /// </summary>
 public sealed class SliceReplicaCounter(SwarmView view, Instant now)
 {
-    private ModelReplicaCounter? _tally;
+    private ModelReplicaCounter? _counter;
 
     /// <summary>Counts the replicas of one model slice, without the per-node explanations.</summary>
     public SliceReplicaCount Count(ModelReplicationSnapshot model, int slice) => ToCount(TallySlice(model, slice), []);
@@ -45,20 +45,21 @@ public sealed class SliceReplicaCounter(SwarmView view, Instant now)
     /// </summary>
     public SliceReplicaCount Explain(ModelReplicationSnapshot model, int slice)
     {
-        var tally = GetModelTally(model);
-        var count = tally.Count(slice, withOwnClaim: true);
-        return ToCount(count, new ReplicaCountExplainer(Nodes, tally, slice, count).Write());
+        var counter = GetCounter(model);
+        var tally = counter.Count(slice, withOwnClaim: true);
+        return ToCount(tally, new ReplicaCountExplainer(Nodes, counter, slice, tally).Write());
     }
 
     internal PlannerNodeTable Nodes { get; } = new(view, now);
 
     internal SliceReplicaTally TallySlice(ModelReplicationSnapshot model, int slice) =>
-        GetModelTally(model).Count(slice, withOwnClaim: true);
+        GetCounter(model).Count(slice, withOwnClaim: true);
 
-    private ModelReplicaCounter GetModelTally(ModelReplicationSnapshot model)
+    private ModelReplicaCounter GetCounter(ModelReplicationSnapshot model)
     {
-        if (_tally is null || !ReferenceEquals(_tally.Model, model)) _tally = new ModelReplicaCounter(Nodes, model);
-        return _tally;
+        if (_counter is null || !ReferenceEquals(_counter.Model, model))
+            _counter = new ModelReplicaCounter(Nodes, model);
+        return _counter;
     }
 
     private static SliceReplicaCount ToCount(

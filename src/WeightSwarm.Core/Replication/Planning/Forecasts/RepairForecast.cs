@@ -34,16 +34,16 @@ internal sealed class RepairForecast(PlannerNodeTable nodes)
         new RepairForecast(new PlannerNodeTable(view with { Self = default }, now)).Run();
 
     private sealed class SliceAwaitingReplicas(
-        ModelReplicaCounter tally, int slice, SliceReplicaTally count, bool isAddition)
+        ModelReplicaCounter counter, int slice, SliceReplicaTally tally, bool isAddition)
     {
-        public ModelReplicaCounter Tally => tally;
+        public ModelReplicaCounter Tally => counter;
         public int Slice => slice;
         public bool IsAddition => isAddition;
-        public RepairUrgency Urgency => count.Urgency;
-        public int Online => count.Counts.Online;
-        public int Copies { get; set; } = count.Counts.Durable;
-        public int Remaining { get; set; } = count.Need;
-        public long Bytes { get; } = tally.Model.Entry.GetSliceBytes(slice);
+        public RepairUrgency Urgency => tally.Urgency;
+        public int Online => tally.Counts.Online;
+        public int Copies { get; set; } = tally.Counts.Durable;
+        public int Remaining { get; set; } = tally.Need;
+        public long Bytes { get; } = counter.Model.Entry.GetSliceBytes(slice);
         public List<int> Placed { get; } = [];
     }
 
@@ -74,17 +74,17 @@ internal sealed class RepairForecast(PlannerNodeTable nodes)
 
     private ModelTotals CollectNeeds(ModelReplicationSnapshot model, List<(SliceAwaitingReplicas, ModelTotals)> needs)
     {
-        var tally = new ModelReplicaCounter(nodes, model);
+        var counter = new ModelReplicaCounter(nodes, model);
         var totals = new ModelTotals(model);
         for (var slice = 0; slice < model.Entry.Slices; slice++)
         {
-            var count = tally.Count(slice, withOwnClaim: true);
-            totals.Before[slice] = count.Counts.Durable;
+            var tally = counter.Count(slice, withOwnClaim: true);
+            totals.Before[slice] = tally.Counts.Durable;
             // A fetch cannot finish once every copy of its slice is gone.
-            totals.After[slice] = count.Counts.Durable == 0 && count.Sources == 0 ? 0 : count.Copies;
-            if (count.Need > 0 && count.Sources > 0)
-                needs.Add((new SliceAwaitingReplicas(tally, slice, count, nodes.IsAddition(model)), totals));
-            else totals.Unplaced += count.Need * model.Entry.GetSliceBytes(slice);
+            totals.After[slice] = tally.Counts.Durable == 0 && tally.Sources == 0 ? 0 : tally.Copies;
+            if (tally.Need > 0 && tally.Sources > 0)
+                needs.Add((new SliceAwaitingReplicas(counter, slice, tally, nodes.IsAddition(model)), totals));
+            else totals.Unplaced += tally.Need * model.Entry.GetSliceBytes(slice);
         }
         return totals;
     }

@@ -36,7 +36,7 @@ internal sealed class LocationAwareRanking(
     }
 
     /// <summary>Fills in this node's rank, and the replica limit, if any, that its location has reached.</summary>
-    public FetchCandidateRank RankSelf(FetchCandidateRank count)
+    public FetchCandidateRank RankSelf(FetchCandidateRank rank)
     {
         var waiting = CollectEligible();
         int ahead = 0, lessCrowded = 0;
@@ -47,7 +47,7 @@ internal sealed class LocationAwareRanking(
             lessCrowded = ahead;
         }
         for (var i = 0; i < ahead; i++) locations.Remove(_ahead[i]);
-        return count with
+        return rank with
         {
             Rank = ahead,
             Location = locations.Explain(self, crowding),
@@ -59,11 +59,11 @@ internal sealed class LocationAwareRanking(
 
     private int CollectEligible()
     {
-        var count = 0;
+        var rank = 0;
         foreach (var candidate in _byScore)
-            if (candidate == candidates.Length) _waiting[count++] = self;
-            else if (eligible[candidate]) _waiting[count++] = candidates[candidate];
-        return count;
+            if (candidate == candidates.Length) _waiting[rank++] = self;
+            else if (eligible[candidate]) _waiting[rank++] = candidates[candidate];
+        return rank;
     }
 
     /// <summary>

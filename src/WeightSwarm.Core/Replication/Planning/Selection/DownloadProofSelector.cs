@@ -15,7 +15,7 @@ internal sealed record PeerDownloadToVerify(ReplicaKey Claim, long TtlMs);
 /// <see cref="Challengers"/> nodes in line to take over a fetch ask for proof, so the cost does not grow with the
 /// network. Other nodes trust the announcement. New fetches are not checked, since most finish quickly.
 /// </summary>
-internal sealed class DownloadProofSelector(PlannerNodeTable nodes, ReplicaPlacementRanker candidates)
+internal sealed class DownloadProofSelector(PlannerNodeTable nodes, ReplicaPlacementRanker ranker)
 {
     /// <summary>Number of nodes that verify the progress of one peer's download.</summary>
     public const int Challengers = 3;
@@ -28,36 +28,38 @@ internal sealed class DownloadProofSelector(PlannerNodeTable nodes, ReplicaPlace
     public IReadOnlyList<PeerDownloadToVerify> Found => _found;
 
     /// <summary>
-    /// Adds the downloads of one slice that must be verified to <see cref="Found"/>. <paramref name="tally"/> must have
-    /// just produced <paramref name="count"/>, leaving out this node's fetch. <paramref name="mayTake"/> returns
+    /// Adds the downloads of one slice that must be verified to <see cref="Found"/>. <paramref name="counter"/> must
+    /// have just produced <paramref name="tally"/>, leaving out this node's fetch. <paramref name="mayTake"/> returns
     /// whether this node could store the slice.
     /// </summary>
-    public void Examine(ModelReplicaCounter tally, int slice, SliceReplicaTally count, Func<bool> mayTake)
+    public void Examine(ModelReplicaCounter counter, int slice, SliceReplicaTally tally, Func<bool> mayTake)
     {
-        if (count.NeedBeforeClaims == 0) return;
-        var urgency = ReplicaDeficitCalculator.GetClass(count.Counts.Target, count.Counts.Recent);
+        if (tally.NeedBeforeClaims == 0) return;
+        var urgency = ReplicaDeficitCalculator.GetClass(tally.Counts.Target, tally.Counts.Recent);
         var ttl = nodes.Timings.GetFetchDelays(urgency).ClaimTtlMs;
         bool? isNext = null;
-        foreach (var claim in tally.GetClaims(slice))
+        foreach (var claim in counter.GetClaims(slice))
         {
             if (claim.Node == nodes.View.Self || _found.Count >= MaxChecks) continue;
             // A challenged claim stays selected, so that a later proof makes it count again.
-            if (claim.IsSuspect || IsDue(claim, tally, ttl) && (isNext ??= mayTake() && IsNext(tally, slice, count)))
-                _found.Add(new PeerDownloadToVerify(new ReplicaKey(claim.Node, tally.Model.Entry.ModelId, slice), ttl));
+            if (claim.IsSuspect
+                || IsDue(claim, counter, ttl) && (isNext ??= mayTake() && IsNext(counter, slice, tally)))
+                _found.Add(
+                    new PeerDownloadToVerify(new ReplicaKey(claim.Node, counter.Model.Entry.ModelId, slice), ttl));
         }
     }
 
-    private bool IsDue(FetchClaim claim, ModelReplicaCounter tally, long ttlMs) =>
-        nodes.Now.MonotonicMs - claim.StartedMs >= ttlMs / 2 && tally.HasValidClaim(claim.Node);
+    private bool IsDue(FetchClaim claim, ModelReplicaCounter counter, long ttlMs) =>
+        nodes.Now.MonotonicMs - claim.StartedMs >= ttlMs / 2 && counter.HasValidClaim(claim.Node);
 
-    private bool IsNext(ModelReplicaCounter tally, int slice, SliceReplicaTally count)
+    private bool IsNext(ModelReplicaCounter counter, int slice, SliceReplicaTally tally)
     {
-        candidates.SelectGroup(tally.Model.Entry, slice);
-        var bytes = tally.Model.Entry.GetSliceBytes(slice);
-        var workers = candidates.FindWorkersAhead(tally, count, bytes);
+        ranker.SelectGroup(counter.Model.Entry, slice);
+        var bytes = counter.Model.Entry.GetSliceBytes(slice);
+        var workers = ranker.FindWorkersAhead(counter, tally, bytes);
         // With a need that nobody covers, this node is about to fetch the slice whatever the claim is worth.
-        if (count.Need > 0 && workers.GetTimeoutFactor(count) == 0) return false;
+        if (tally.Need > 0 && workers.GetTimeoutFactor(tally) == 0) return false;
         // Workers do not take up the places, or a few dishonest ones could be each other's only challengers.
-        return candidates.Peek(bytes).Rank - workers.Count < Challengers;
+        return ranker.Peek(bytes).Rank - workers.Count < Challengers;
     }
 }

@@ -37,7 +37,7 @@ internal sealed class PlacementOrder(PlannerNodeTable nodes, CatalogueEntry mode
 
     /// <summary>Whether a node has recently made progress in fetching the model.</summary>
     public bool IsWorking(int node) =>
-        Progress.TryGetValue(node, out var share) && share.IdleMs <= nodes.Timings.U2.ClaimTtlMs;
+        Progress.TryGetValue(node, out var progress) && progress.IdleMs <= nodes.Timings.U2.ClaimTtlMs;
 
     /// <summary>Whether the rest of the model fits into a node's published free space.</summary>
     public bool CanFinish(int node) => nodes.FreeBytes[node] >= _modelBytes - Progress.GetValueOrDefault(node).Bytes;
@@ -56,12 +56,12 @@ internal sealed class PlacementOrder(PlannerNodeTable nodes, CatalogueEntry mode
     {
         var score = RendezvousHashing.ComputeScore(Digest, nodes.Digests[node], nodes.Weights[node]);
         var freeBytes = nodes.FreeBytes[node];
-        if (!Progress.TryGetValue(node, out var share)) return GetNewcomerKey(score, freeBytes);
+        if (!Progress.TryGetValue(node, out var progress)) return GetNewcomerKey(score, freeBytes);
         var tier = isWorking ? NodePreferenceTier.Working : CanFinish(node)
             ? NodePreferenceTier.CanFinish : NodePreferenceTier.HoldsSome;
-        if (tier != NodePreferenceTier.Working && share.Slices == 0) return GetNewcomerKey(score, freeBytes);
+        if (tier != NodePreferenceTier.Working && progress.Slices == 0) return GetNewcomerKey(score, freeBytes);
         // A score has 63 bits at most.
-        return (ulong)tier << TierShift | (ulong)(MaxSlices - Math.Min(MaxSlices, share.Slices)) << SlicesShift
+        return (ulong)tier << TierShift | (ulong)(MaxSlices - Math.Min(MaxSlices, progress.Slices)) << SlicesShift
             | score >> (63 - SlicesShift);
     }
 

@@ -9,7 +9,7 @@ namespace WeightSwarm.Core.Replication.Planning.Selection;
 /// node has freed space. They get free space before any repair. Valid for one planner pass.
 /// </summary>
 internal sealed class PriorityFetchScheduler(
-    LocalPlannerInput own, ConcurrentFetchLimiter budget, TimingProfile timings)
+    LocalPlannerInput own, ConcurrentFetchLimiter limiter, TimingProfile timings)
 {
     private readonly List<(ReplicationPlanStep Step, FetchStall Stall)> _missing = [];
     private long _freeBytes = own.FreeBytes;
@@ -62,8 +62,8 @@ internal sealed class PriorityFetchScheduler(
                 Action = ReplicationPlanAction.Blocked,
                 Reason = $"no space: the part needs {ByteSize.Format(take.Bytes)}, {ByteSize.Format(_freeBytes)} free",
             };
-        var wait = own.HoldReason ?? (budget.TryOpen(take.Bytes, take.Urgency, stall) ? null
-            : $"this node must first fetch {Plural.Format(budget.Open, "other part", "other parts")}");
+        var wait = own.HoldReason ?? (limiter.TryOpen(take.Bytes, take.Urgency, stall) ? null
+            : $"this node must first fetch {Plural.Format(limiter.Open, "other part", "other parts")}");
         return wait is null ? take
             : take with { Action = ReplicationPlanAction.Wait, DueInMs = timings.PlanMs, Reason = wait };
     }

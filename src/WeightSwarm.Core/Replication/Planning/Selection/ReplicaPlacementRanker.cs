@@ -105,9 +105,9 @@ internal sealed class ReplicaPlacementRanker
     /// </summary>
     public FetchCandidateRank Count(long bytes)
     {
-        var count = Peek(bytes);
+        var rank = Peek(bytes);
         _requestedOfEligible += bytes;
-        return count;
+        return rank;
     }
 
     private void AddUpRequested()
@@ -146,66 +146,67 @@ internal sealed class ReplicaPlacementRanker
             if (PlacementOrder.IsFitting(_keys[i])) fitting++;
             _eligible[i] = true;
         }
-        var count = new FetchCandidateRank(0, others, full) { Fitting = fitting };
-        return _byLocation?.RankSelf(count)
-            ?? count with { Rank = RendezvousHashing.GetRank(_ownKey, _nodes.Self, _keys, _candidates, _eligible) };
+        var rank = new FetchCandidateRank(0, others, full) { Fitting = fitting };
+        return _byLocation?.RankSelf(rank)
+            ?? rank with { Rank = RendezvousHashing.GetRank(_ownKey, _nodes.Self, _keys, _candidates, _eligible) };
     }
 
     /// <summary>
     /// Finds the nodes that outrank this one for the current slice and are already fetching its model. Untrusted nodes
     /// are included only up to the <see cref="UntrustedNodeReplicaLimit"/>.
     /// </summary>
-    public HigherRankedFetchers FindWorkersAhead(ModelReplicaCounter tally, SliceReplicaTally count, long bytes)
+    public HigherRankedFetchers FindWorkersAhead(ModelReplicaCounter counter, SliceReplicaTally rank, long bytes)
     {
         if (!_scored) ScoreAll();
         var own = (GetCrowding(_nodes.Self), _ownKey, _nodes.Self);
         var (workers, percent, onProbation, sharesDomain) = (0, 0, 0, false);
         for (var i = 0; i < Order.Progress.Count; i++)
         {
-            var (node, share) = (Order.Progress.Keys[i], Order.Progress.Values[i]);
-            if (node == _nodes.Self || !WillContinue(node, share, count.Urgency, bytes)) continue;
+            var (node, progress) = (Order.Progress.Keys[i], Order.Progress.Values[i]);
+            if (node == _nodes.Self || !WillContinue(node, progress, rank.Urgency, bytes)) continue;
             if ((GetCrowding(node), Order.GetKey(node), node).CompareTo(own) > 0) continue;
-            if (_nodes.OnProbation[node] && ++onProbation > tally.ProbationLeft) continue;
+            if (_nodes.OnProbation[node] && ++onProbation > counter.ProbationLeft) continue;
             workers++;
-            percent += 100 * share.Slices + share.ClaimedPercent;
+            percent += 100 * progress.Slices + progress.ClaimedPercent;
             sharesDomain |= _nodes.Self >= 0 && _nodes.Domains[node].AsSpan().ContainsAny(_nodes.Domains[_nodes.Self]);
         }
         // Two nodes in one failure domain would split one copy between them, however many copies are needed.
         return new HigherRankedFetchers(
-            sharesDomain ? Math.Max(workers, count.Need) : workers, percent / 100, GetMinForLastCopy(tally));
+            sharesDomain ? Math.Max(workers, rank.Need) : workers, percent / 100, GetMinForLastCopy(counter));
     }
 
     // A new model among friends leaves through one home's uplink, so a second worker would only split the copy.
-    private int GetMinForLastCopy(ModelReplicaCounter tally) =>
-        _nodes.View.IsSmall && _nodes.Now.UnixMs - tally.Model.AddedMs < _nodes.Timings.RecentMs ? 1 : 2;
+    private int GetMinForLastCopy(ModelReplicaCounter counter) =>
+        _nodes.View.IsSmall && _nodes.Now.UnixMs - counter.Model.AddedMs < _nodes.Timings.RecentMs ? 1 : 2;
 
     /// <summary>
     /// Whether this node should abandon a model that it has just started fetching, because enough higher-ranked nodes
     /// are making complete copies. If it abandoned only contested slices, the copy would be split across nodes.
     /// </summary>
-    public bool HasLostRace(ModelReplicaCounter tally, SliceReplicaTally count, long bytes)
+    public bool HasLostRace(ModelReplicaCounter counter, SliceReplicaTally rank, long bytes)
     {
-        var share = Order.Progress.GetValueOrDefault(_nodes.Self);
-        if (_entry!.Slices == 1 || share is not { Slices: 0, StartedMs: { } since }
+        var progress = Order.Progress.GetValueOrDefault(_nodes.Self);
+        if (_entry!.Slices == 1 || progress is not { Slices: 0, StartedMs: { } since }
             || _nodes.Now.MonotonicMs - since > FetchCandidateRank.PassesToBeSeen * _nodes.Timings.PlanMs)
             return false;
         var own = (GetCrowding(_nodes.Self), Order.GetKey(_nodes.Self), _nodes.Self);
         var rivals = Order.Progress.Where(rival => rival.Key != _nodes.Self && IsCandidate(rival.Key)
             && Order.CanFinish(rival.Key)
             && (GetCrowding(rival.Key), Order.GetKey(rival.Key), rival.Key).CompareTo(own) < 0
-            && (tally.ValidClaims.Any(claim => claim.Node == rival.Key)
-                || WillContinue(rival.Key, rival.Value, count.UrgencyBeforeClaims, bytes))).ToList();
+            && (counter.ValidClaims.Any(claim => claim.Node == rival.Key)
+                || WillContinue(rival.Key, rival.Value, rank.UrgencyBeforeClaims, bytes))).ToList();
         var wanted = Math.Max(
-            count.NeedBeforeClaims, count.UrgencyBeforeClaims == RepairUrgency.U0 ? GetMinForLastCopy(tally) : 1);
+            rank.NeedBeforeClaims, rank.UrgencyBeforeClaims == RepairUrgency.U0 ? GetMinForLastCopy(counter) : 1);
         return rivals.Count >= wanted && rivals.Exists(rival => rival.Value.StartedMs >= since);
     }
 
-    private bool WillContinue(int node, ModelFetchProgress share, RepairUrgency urgency, long bytes)
+    private bool WillContinue(int node, ModelFetchProgress progress, RepairUrgency urgency, long bytes)
     {
         // A large model takes a home computer several days, so a repair that is not urgent waits out its nights.
         var presence = urgency >= RepairUrgency.U2 && !_nodes.View.IsSmall
             ? NodeOnlineStatus.Recent : NodeOnlineStatus.Present;
-        return share.IdleMs <= _nodes.Timings.GetFetchDelays(urgency).ClaimTtlMs && _nodes.Presences[node] <= presence
+        return progress.IdleMs <= _nodes.Timings.GetFetchDelays(urgency).ClaimTtlMs
+            && _nodes.Presences[node] <= presence
             && _nodes.Nodes[node] is { Draining: false, AcceptsNothingNew: false } member && member.FreeBytes >= bytes
             && MayTake(node);
     }

@@ -15,7 +15,7 @@ namespace WeightSwarm.Core.Replication.Planning.Selection;
 /// get the same result.
 /// </para>
 /// </summary>
-internal sealed class ScarceSpaceAllocator(PlannerNodeTable nodes, ReplicaPlacementRanker candidates)
+internal sealed class ScarceSpaceAllocator(PlannerNodeTable nodes, ReplicaPlacementRanker ranker)
 {
     private readonly List<UnderReplicatedSlice> _needs = [];
 
@@ -24,14 +24,14 @@ internal sealed class ScarceSpaceAllocator(PlannerNodeTable nodes, ReplicaPlacem
 
     /// <summary>
     /// Adds a slice to be allocated, if it needs more replicas and can be downloaded. Call it even for slices that this
-    /// node stores or is fetching, because they take space on other nodes. <paramref name="count"/> includes this
+    /// node stores or is fetching, because they take space on other nodes. <paramref name="tally"/> includes this
     /// node's fetch. A recently catalogued model gets space last.
     /// </summary>
-    public void Add(ModelReplicaCounter tally, int slice, SliceReplicaTally count)
+    public void Add(ModelReplicaCounter counter, int slice, SliceReplicaTally tally)
     {
-        var isHere = count.Sources > 0 || nodes.Self >= 0 && nodes.IsHolding(nodes.Self);
-        if (count.Need > 0 && isHere)
-            _needs.Add(new(tally, slice, (nodes.IsAddition(tally.Model), GetUrgency(count), count.Copies)));
+        var isHere = tally.Sources > 0 || nodes.Self >= 0 && nodes.IsHolding(nodes.Self);
+        if (tally.Need > 0 && isHere)
+            _needs.Add(new(counter, slice, (nodes.IsAddition(counter.Model), GetUrgency(tally), tally.Copies)));
     }
 
     /// <summary>
@@ -41,7 +41,7 @@ internal sealed class ScarceSpaceAllocator(PlannerNodeTable nodes, ReplicaPlacem
     /// </summary>
     public void Apply(List<ReplicaDeficit> deficits)
     {
-        if (nodes.Self < 0 || !candidates.IsCandidate(nodes.Self)) return;
+        if (nodes.Self < 0 || !ranker.IsCandidate(nodes.Self)) return;
         var own = ComputeOwnShare();
         for (var i = 0; i < deficits.Count; i++)
         {
@@ -67,13 +67,13 @@ internal sealed class ScarceSpaceAllocator(PlannerNodeTable nodes, ReplicaPlacem
         var own = new SortedSet<(Hash256, int)>();
         var freeBytes = (long[])nodes.FreeBytes.Clone();
         // OrderBy is stable, so models and slices stay in the same order on every node.
-        foreach (var (tally, slice, _) in _needs.OrderBy(need => need.Level))
+        foreach (var (counter, slice, _) in _needs.OrderBy(need => need.Level))
         {
-            var model = tally.Model.Entry;
+            var model = counter.Model.Entry;
             var bytes = model.GetSliceBytes(slice);
-            tally.Count(slice, withOwnClaim: true);
-            candidates.SelectGroup(model, slice);
-            var first = candidates.FindFirst(bytes, freeBytes);
+            counter.Count(slice, withOwnClaim: true);
+            ranker.SelectGroup(model, slice);
+            var first = ranker.FindFirst(bytes, freeBytes);
             if (first < 0) continue;
             freeBytes[first] -= bytes;
             if (first == nodes.Self) own.Add((model.ModelId, slice));
@@ -85,7 +85,7 @@ internal sealed class ScarceSpaceAllocator(PlannerNodeTable nodes, ReplicaPlacem
     /// Returns how urgently a model slice needs another replica. Fetches in progress count as replicas, so that the
     /// result does not change when they finish.
     /// </summary>
-    private static RepairUrgency GetUrgency(SliceReplicaTally count) => count.Urgency == RepairUrgency.U3
+    private static RepairUrgency GetUrgency(SliceReplicaTally tally) => tally.Urgency == RepairUrgency.U3
         ? RepairUrgency.U3
-        : ReplicaDeficitCalculator.GetClass(count.Counts.Target, count.Counts.Reliable + count.Counts.Claims);
+        : ReplicaDeficitCalculator.GetClass(tally.Counts.Target, tally.Counts.Reliable + tally.Counts.Claims);
 }

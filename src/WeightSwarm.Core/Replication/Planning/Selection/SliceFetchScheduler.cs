@@ -27,9 +27,9 @@ namespace WeightSwarm.Core.Replication.Planning.Selection;
 /// once.</para>
 /// </summary>
 internal sealed class SliceFetchScheduler(
-    PlannerNodeTable nodes, LocalPlannerInput own, ConcurrentFetchLimiter budget,
+    PlannerNodeTable nodes, LocalPlannerInput own, ConcurrentFetchLimiter limiter,
     SortedDictionary<(Hash256 Model, int Slice), SliceFetchWaitState> memory, Int128 othersUsableBytes,
-    ScarceSpaceAllocator? allocation)
+    ScarceSpaceAllocator? allocator)
 {
     public const string ModelTakesNoSlices =
         "this node cannot store more of this model: it is unreadable, no longer shared, or in your own folder";
@@ -40,7 +40,7 @@ internal sealed class SliceFetchScheduler(
     private readonly TimingProfile _timings = nodes.Timings;
     private long _freeBytes = own.FreeBytes;
     private Int128 _reserved, _reservedInLevel;
-    private readonly FetchSpaceReservations _started = new();
+    private readonly FetchSpaceReservations _reservations = new();
     private bool _spaceIsScarce;
     private bool? _isNewcomer;
 
@@ -52,15 +52,15 @@ internal sealed class SliceFetchScheduler(
     /// replicas; 0 if space is scarce.
     /// </summary>
     public long SpareBytes => _spaceIsScarce ? 0
-        : (long)Int128.Max(0, _freeBytes - Int128.Max(_reserved + _reservedInLevel, _started.ReservedBytes));
+        : (long)Int128.Max(0, _freeBytes - Int128.Max(_reserved + _reservedInLevel, _reservations.ReservedBytes));
 
     /// <summary>Returns one plan step per under-replicated model slice, in order of repair priority.</summary>
     public List<ReplicationPlanStep> Decide(List<ReplicaDeficit> deficits)
     {
         _spaceIsScarce = IsSpaceScarce(deficits);
         if (_spaceIsScarce && deficits.Exists(d => d.Obstacle is null && GetFreeBytes(d) >= d.Bytes))
-            allocation?.Apply(deficits);
-        if (!_spaceIsScarce) _started.Collect(deficits);
+            allocator?.Apply(deficits);
+        if (!_spaceIsScarce) _reservations.Collect(deficits);
         deficits.Sort(ReplicaDeficit.Compare);
         var steps = new List<ReplicationPlanStep>(deficits.Count);
         ReplicaDeficit? previous = null;
@@ -122,9 +122,9 @@ internal sealed class SliceFetchScheduler(
     {
         var key = (deficit.Model.ModelId, deficit.Slice);
         var now = nodes.Now.MonotonicMs;
-        var waits = GetDelays(deficit);
+        var delays = GetDelays(deficit);
         var turns = _spaceIsScarce ? 1 : deficit.Tally.Need;
-        var candidates = _started.CanFinish(deficit, _freeBytes) ? deficit.Candidates
+        var candidates = _reservations.CanFinish(deficit, _freeBytes) ? deficit.Candidates
             : deficit.Candidates with { Rank = Math.Max(deficit.Candidates.Rank, deficit.Candidates.Fitting) };
         // Below a target of three, older members would not count this node's copy, and would make their own as well.
         if (deficit.Tally.Counts.Target < 3 && candidates.Others > 0 && IsNewcomer)
@@ -134,15 +134,15 @@ internal sealed class SliceFetchScheduler(
                 PassesToYield = candidates.PassesToYield + FetchCandidateRank.PassesToBeSeen,
             };
         var slot = Math.Max(0, candidates.Rank - turns + 1);
-        var turn = slot + GetStepsToYield(candidates, waits);
+        var turn = slot + GetStepsToYield(candidates, delays);
         var timeoutFactor = deficit.Workers.GetTimeoutFactor(deficit.Tally);
         var seen = memory.GetValueOrDefault(key, SliceFetchWaitState.None)
             .WithObservation(deficit.Urgency, turn, _spaceIsScarce ? deficit.Copies : 0, now)
             .WithFetcherProgress(timeoutFactor > 0 ? deficit.Workers.Slices : null, now);
         StillWaiting[key] = seen;
-        var confirmed = seen.GetSinceMs(deficit.Urgency) + waits.ConfirmMs;
-        var leftUntil = seen.GetDeferredUntilMs(deficit.Urgency, waits, timeoutFactor);
-        var due = Math.Max(leftUntil, seen.GetTurnsStartMs(deficit.Urgency, waits.ConfirmMs)) + turn * waits.StepMs
+        var confirmed = seen.GetSinceMs(deficit.Urgency) + delays.ConfirmMs;
+        var leftUntil = seen.GetDeferredUntilMs(deficit.Urgency, delays, timeoutFactor);
+        var due = Math.Max(leftUntil, seen.GetTurnsStartMs(deficit.Urgency, delays.ConfirmMs)) + turn * delays.StepMs
             + deficit.JitterMs;
         // If space is scarce, the workers may well fill up before they reach the slice.
         if (slot <= LastReservingSlot && (_spaceIsScarce || now >= leftUntil)) _reservedInLevel += deficit.Bytes;
@@ -151,7 +151,7 @@ internal sealed class SliceFetchScheduler(
                 "other nodes are copying this model: this node takes over if they stop or are too slow");
         if (now < confirmed)
             return CreateStep(ReplicationPlanAction.Wait, deficit, due - now,
-                $"waiting {DurationFormatter.FormatCompact(waits.ConfirmMs)} to confirm that a copy is needed");
+                $"waiting {DurationFormatter.FormatCompact(delays.ConfirmMs)} to confirm that a copy is needed");
         if (now < due)
             return CreateStep(ReplicationPlanAction.Wait, deficit, due - now, DescribeTurn(candidates));
         return TakeIfAllowed(deficit, slot, key);
@@ -159,17 +159,17 @@ internal sealed class SliceFetchScheduler(
 
     private ReplicaFetchDelays GetDelays(ReplicaDeficit deficit)
     {
-        var waits = _timings.GetFetchDelays(deficit.Urgency);
-        if (waits.ConfirmMs > 0 && IsFirstCopying(deficit)) waits = waits with { ConfirmMs = 0 };
+        var delays = _timings.GetFetchDelays(deficit.Urgency);
+        if (delays.ConfirmMs > 0 && IsFirstCopying(deficit)) delays = delays with { ConfirmMs = 0 };
         // When a member that others connect through returns, the holders behind it need time to redial. In a
         // small network that may be all of them, which looks like a correlated failure and so makes the repair U0.
         if (deficit.Tally.Counts is { IsExposed: true } c && c.Durable >= c.Target
             && (deficit.Urgency == RepairUrgency.U1 || nodes.View.IsSmall))
-            waits = waits with { ConfirmMs = _timings.StartupQuietMs };
+            delays = delays with { ConfirmMs = _timings.StartupQuietMs };
         // A home's uplink needs longer for one slice than U0 allows, and more workers do not make it faster.
         if (deficit.Urgency == RepairUrgency.U0 && nodes.View.IsSmall && IsFirstCopying(deficit))
-            waits = waits with { ClaimTtlMs = _timings.U1.ClaimTtlMs };
-        return waits;
+            delays = delays with { ClaimTtlMs = _timings.U1.ClaimTtlMs };
+        return delays;
     }
 
     /// <summary>
@@ -191,8 +191,8 @@ internal sealed class SliceFetchScheduler(
     /// Expresses the extra wait of <see cref="FetchCandidateRank.PassesToYield"/> as places in the queue. When that
     /// wait no longer applies, this node then moves up, which restarts its <see cref="SliceFetchWaitState"/>.
     /// </summary>
-    private int GetStepsToYield(FetchCandidateRank candidates, ReplicaFetchDelays waits) =>
-        (int)((candidates.PassesToYield * _timings.PlanMs + waits.StepMs - 1) / waits.StepMs);
+    private int GetStepsToYield(FetchCandidateRank candidates, ReplicaFetchDelays delays) =>
+        (int)((candidates.PassesToYield * _timings.PlanMs + delays.StepMs - 1) / delays.StepMs);
 
     private static string DescribeTurn(FetchCandidateRank candidates)
     {
@@ -209,14 +209,14 @@ internal sealed class SliceFetchScheduler(
             return CreateStep(
                 ReplicationPlanAction.Wait, deficit, _timings.PlanMs,
                 "free space is reserved for parts with fewer copies");
-        if (_freeBytes - _started.GetReservedBytes(deficit) < deficit.Bytes)
+        if (_freeBytes - _reservations.GetReservedBytes(deficit) < deficit.Bytes)
             return CreateStep(
                 ReplicationPlanAction.Wait, deficit, _timings.PlanMs, "space is reserved for partly fetched models");
-        if (!budget.TryOpen(deficit.Bytes, deficit.Urgency, deficit.Stall))
+        if (!limiter.TryOpen(deficit.Bytes, deficit.Urgency, deficit.Stall))
             return CreateStep(ReplicationPlanAction.Wait, deficit, _timings.PlanMs,
-                $"this node must first fetch {Plural.Format(budget.Open, "other part", "other parts")}");
+                $"this node must first fetch {Plural.Format(limiter.Open, "other part", "other parts")}");
         _freeBytes -= deficit.Bytes;
-        _started.OnTaken(deficit);
+        _reservations.OnTaken(deficit);
         if (slot <= LastReservingSlot) _reservedInLevel -= deficit.Bytes;
         StillWaiting.Remove(key);
         return CreateStep(ReplicationPlanAction.Take, deficit, 0, DescribeNeed(deficit.Tally));

@@ -54,9 +54,10 @@ internal readonly record struct SliceFetchWaitState(long? U0, long? U1, long? U2
     /// <c>ClaimTtlMs</c> after they last completed a slice, but at most <c>MaxFetchMs</c> after the slice began to lack
     /// replicas. Both timeouts are multiplied by <paramref name="timeoutFactor"/>.
     /// </summary>
-    public long GetDeferredUntilMs(RepairUrgency urgency, ReplicaFetchDelays waits, int timeoutFactor) =>
+    public long GetDeferredUntilMs(RepairUrgency urgency, ReplicaFetchDelays delays, int timeoutFactor) =>
         Delivered is not { } delivered ? long.MinValue : Math.Min(
-            delivered.AtMs + timeoutFactor * waits.ClaimTtlMs, GetSinceMs(urgency) + timeoutFactor * waits.MaxFetchMs);
+            delivered.AtMs + timeoutFactor * delays.ClaimTtlMs,
+            GetSinceMs(urgency) + timeoutFactor * delays.MaxFetchMs);
 
     /// <summary>
     /// Records the slice's urgency and this node's place in line to fetch it. Pass the replica count, including
