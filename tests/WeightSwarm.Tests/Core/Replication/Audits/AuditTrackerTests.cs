@@ -125,7 +125,7 @@ public sealed class AuditTrackerTests
     {
         RecordOutcome(StorageChallengeOutcome.Failed, At(7));
         var later = new AuditTracker();
-        later.Restore(_copy, _tracker.Get(_copy));
+        later.Put(_copy, _tracker.Get(_copy));
         Assert.Equal(_tracker.Failed, later.Failed);
         later.Forget(_copy);
         Assert.Empty(later.Failed);

@@ -32,9 +32,7 @@ public sealed class LinuxOpenFlagsTests : IDisposable
 
     private int GetOpenError(string name, int flags)
     {
-        var descriptor = Libc.Open(_folder.At(name), flags, 0);
-        if (descriptor < 0) return Marshal.GetLastPInvokeError();
-        _ = Libc.Close(descriptor);
-        return 0;
+        using var file = LinuxFileSyscalls.Open(_folder.At(name), flags, out var error);
+        return error;
     }
 }
