@@ -1,16 +1,10 @@
-using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Records;
-using WeightSwarm.Core.Replication.Planning.Counting;
 
 namespace WeightSwarm.Core.Swarm.Migration;
 
-/// <summary>Prepares this node to leave: finds the replicas that only it has, and retracts its announcements.</summary>
+/// <summary>Prepares this node to leave by retracting its announcements.</summary>
 public static class LeaveNetworkPlanner
 {
-    /// <summary>Returns the models for which this node stores a model slice no other online node can serve.</summary>
-    public static IReadOnlyList<CatalogueEntry> FindLastCopies(SwarmCore core) =>
-        [.. core.View?.FindLastCopies(core.Held) ?? []];
-
     /// <summary>
     /// Creates unsigned records that retract what this node has announced: its stored slices, its running fetches, its
     /// requests to add models and its addresses.
