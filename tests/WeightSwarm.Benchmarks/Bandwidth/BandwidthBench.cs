@@ -48,7 +48,7 @@ internal static class BandwidthBench
     {
         var hashed = await new ModelHasher()
             .HashAsync(ModelFolderScanner.Run(files.Folder), Path.GetFileName(files.Folder));
-        var metainfo = (hashed.Model ?? throw new InvalidOperationException(hashed.Reason)).MetainfoBytes;
+        var metainfo = hashed.MetainfoBytes;
         var target = Directory.CreateTempSubdirectory("weightswarm-bandwidth-").FullName;
         try
         {

@@ -85,8 +85,7 @@ internal static class IngestBench
     private static HashedModel Hash(BenchFiles files, long piece)
     {
         var scan = ModelFolderScanner.Run(files.Folder);
-        var result = new ModelHasher().HashAsync(scan, "model", null, piece).GetAwaiter().GetResult();
-        return result.Model ?? throw new InvalidOperationException(result.Reason);
+        return new ModelHasher().HashAsync(scan, "model", null, piece).GetAwaiter().GetResult();
     }
 
     private static Cost MeasureLibtorrent(BenchFiles files, long piece) =>

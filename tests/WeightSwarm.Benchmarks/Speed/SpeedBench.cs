@@ -58,9 +58,8 @@ internal static class SpeedBench
     /// </summary>
     internal static async Task<Payload> PrepareAsync(BenchFiles files, string work)
     {
-        var hashed = await new ModelHasher()
+        var model = await new ModelHasher()
             .HashAsync(ModelFolderScanner.Run(files.Folder), Path.GetFileName(files.Folder));
-        var model = hashed.Model ?? throw new InvalidOperationException(hashed.Reason);
         if (model.Metainfo.Files.Any(file => file.Bytes % model.Metainfo.PieceLength != 0))
             throw new ArgumentException(
                 $"a quarter of --bytes must be a multiple of the piece length, {model.Metainfo.PieceLength}");

@@ -78,10 +78,10 @@ public sealed class LibtorrentAgreementTests : IDisposable
             }
             var result = await new ModelHasher(workers)
                 .HashAsync(ModelFolderScanner.Run(folder), "org--model", null, 2 * K);
-            torrents.Add(result.Model!.MetainfoBytes.ToArray());
+            torrents.Add(result.MetainfoBytes.ToArray());
         }
         var first = await new ModelHasher().HashAsync(ModelFolderScanner.Run(Folder), "org--model", null, 2 * K);
-        Assert.All(torrents, torrent => Assert.Equal(first.Model!.MetainfoBytes.ToArray(), torrent));
+        Assert.All(torrents, torrent => Assert.Equal(first.MetainfoBytes.ToArray(), torrent));
     }
 
     [Fact]
@@ -112,8 +112,7 @@ public sealed class LibtorrentAgreementTests : IDisposable
             Write(path, content);
         }
         var result = await new ModelHasher().HashAsync(ModelFolderScanner.Run(Folder), "org--model", null, pieceLength);
-        Assert.True(result.Model is not null, result.Reason);
-        var ours = result.Model.Metainfo;
+        var ours = result.Metainfo;
         var hashes = $"{Convert.ToHexStringLower(ours.InfoHashV1.AsSpan())} {ours.InfoHashV2}";
 
         var theirs = Path.Combine(_root, $"{Guid.NewGuid():N}.torrent");
@@ -121,9 +120,9 @@ public sealed class LibtorrentAgreementTests : IDisposable
         Assert.True(hashes == libtorrentHashes.Trim(), $"{what}: ours {hashes}, libtorrent's {libtorrentHashes}");
         var parsed = Metainfo.Parse(File.ReadAllBytes(theirs));
         Assert.True(parsed.Metainfo is not null, $"{what}: {parsed.Reason}");
-        Assert.Equal(result.Model.MetainfoBytes.ToArray(), parsed.Metainfo.ToEngineBytes());
+        Assert.Equal(result.MetainfoBytes.ToArray(), parsed.Metainfo.ToEngineBytes());
 
-        File.WriteAllBytes(theirs, result.Model.MetainfoBytes.ToArray());
+        File.WriteAllBytes(theirs, result.MetainfoBytes.ToArray());
         var read = (await RunPythonAsync("--read", theirs)).Split('\n', StringSplitOptions.RemoveEmptyEntries);
         Assert.Equal(hashes, read[0]);
         Assert.Equal(ours.Files.Select(f => $"org--model/{f.Path}"), read[1..]);

@@ -11,6 +11,7 @@ using WeightSwarm.Node.Import.Add;
 using WeightSwarm.Node.Import.Add.Formats;
 using WeightSwarm.Node.Import.Add.Scanning;
 using WeightSwarm.Node.Import.Adopt;
+using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Simulation.Fuzz;
 using WeightSwarm.Tests.Core.Content.Formats;
 using WeightSwarm.Tests.Protocol;
@@ -80,8 +81,16 @@ internal static class FileTargets
     private static bool Inspect(string path, byte[] bytes)
     {
         ToolStores.Write(path, bytes);
-        return ModelFolderScanner.Run(path) is { Outcome: FolderScanOutcome.Complete } scan
-            && ModelInspector.Inspect(scan).Errors.IsEmpty;
+        FolderScanResult scan;
+        try
+        {
+            scan = ModelFolderScanner.Run(path);
+        }
+        catch (CommandException)
+        {
+            return false;
+        }
+        return ModelInspector.Inspect(scan).Errors.IsEmpty;
     }
 
     private static bool ReadCard(byte[] bytes) => ModelCard.Read(bytes) is { Licences.IsEmpty: false } card

@@ -5,7 +5,7 @@ using WeightSwarm.Node.Networking.Origins;
 namespace WeightSwarm.Node.Export.Endpoint;
 
 /// <summary>Serves a model's files over HTTP, with ranges and the headers that Hugging Face clients rely on.</summary>
-internal sealed class ModelFileRequestHandler(VerifiedFileStreamer pieces)
+internal sealed class ModelFileRequestHandler(VerifiedFileStreamer streamer)
 {
     /// <summary>Handles file downloads on Hugging Face's <c>resolve</c> and <c>raw</c> routes.</summary>
     internal async Task HandleAsync(HttpContext context, ServedModelRevision revision, HuggingFaceRequestPath target)
@@ -34,7 +34,7 @@ internal sealed class ModelFileRequestHandler(VerifiedFileStreamer pieces)
         }
         response.ContentType = "application/octet-stream";
         if (SelectRange(context, bytes, tag) is not { } range || HttpMethods.IsHead(context.Request.Method)) return;
-        if (pointer is null) await pieces.SendAsync(file, range, context);
+        if (pointer is null) await streamer.SendAsync(file, range, context);
         else await response.Body.WriteAsync(
             pointer.AsMemory((int)range.First, (int)range.Length), context.RequestAborted);
     }
@@ -45,7 +45,7 @@ internal sealed class ModelFileRequestHandler(VerifiedFileStreamer pieces)
         var tag = $"\"{file.Tag}\"";
         context.Response.ContentType = "application/octet-stream";
         (context.Response.Headers.ETag, context.Response.Headers.AcceptRanges) = (tag, "bytes");
-        if (SelectRange(context, file.File.Bytes, tag) is { } range) await pieces.SendAsync(file, range, context);
+        if (SelectRange(context, file.File.Bytes, tag) is { } range) await streamer.SendAsync(file, range, context);
     }
 
     /// <summary>Sends generated content, or the requested range of it. <paramref name="tag"/> is its ETag.</summary>

@@ -51,13 +51,7 @@ internal sealed class RestorePipeline(
     public static void Publish(RestoreFileSelection selection, RestoreStagingFolder staging, string folder)
     {
         var root = Path.Combine(staging.Files, selection.Content.Metainfo.Name);
-        var published = RestoredFileMover.Publish(root, folder, selection.Files);
-        if (published.Outcome != FileMoveStatus.Complete) throw published.Outcome switch
-        {
-            FileMoveStatus.Collision => new(CommandExitCode.Refused, "exists", published.Reason),
-            FileMoveStatus.NoSpace => new(CommandExitCode.NoSpace, "no-space", published.Reason),
-            _ => new CommandException(CommandExitCode.Failure, "publish", published.Reason),
-        };
+        RestoredFileMover.Publish(root, folder, selection.Files);
         staging.Delete();
     }
 
@@ -89,7 +83,8 @@ internal sealed class RestorePipeline(
             $"no files were restored, and the downloaded data is in {staging.Folder}");
     }
 
-    private async Task<FileVerificationResult?> FindFirstFaultAsync(
+    /// <summary>Verifies the staged files; returns null if all are intact.</summary>
+    public async Task<FileVerificationResult?> FindFirstFaultAsync(
         RestoreFileSelection selection, RestoreStagingFolder staging)
     {
         var root = Path.Combine(staging.Files, selection.Content.Metainfo.Name);

@@ -40,7 +40,7 @@ internal static class RestoreTargetFolderCheck
         var path = Path.Combine(folder, file.Path);
         if (LinuxFileSyscalls.Stat(path, followLinks: false, out var error) is { } stamp)
         {
-            if (HuggingFaceCacheLinkResolver.ResolveDestination(path) != path) return false;
+            if (RestoredFileMover.ResolveDestination(path) != path) return false;
             if (stamp.Kind == FileKind.Link)
                 stamp = FileChangeStamp.Read(path)
                     ?? throw CreateExistsError(path, "exists as a dangling symbolic link");

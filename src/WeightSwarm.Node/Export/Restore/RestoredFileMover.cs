@@ -1,29 +1,8 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Export.Restore;
-
-internal enum FileMoveStatus
-{
-    /// <summary>Every file is in the target folder under its final name, and flushed to disk.</summary>
-    Complete,
-    /// <summary>A destination already exists, or a file is where a folder is needed. Nothing was changed.</summary>
-    Collision,
-    /// <summary>A staged file is missing, has the wrong size or is not a regular file. Nothing was changed.</summary>
-    NotStaged,
-    /// <summary>The staging and target folders are on different volumes. Nothing was changed.</summary>
-    OtherVolume,
-    /// <summary>A disk operation failed; the moves were rolled back.</summary>
-    Failed,
-    /// <summary>The volume is full; the moves were rolled back.</summary>
-    NoSpace,
-}
-
-/// <summary>
-/// The result of moving restored files into the target folder. <c>Reason</c> gives the path, the problem and the
-/// remedy; it is empty on success.
-/// </summary>
-internal sealed record FileMoveResult(FileMoveStatus Outcome, string Reason);
 
 /// <summary>
 /// Moves verified files from a staging folder to the target folder, without ever replacing anything: all names are
@@ -41,32 +20,30 @@ internal sealed class RestoredFileMover(string staging, string target, Immutable
     /// <paramref name="targetFolder"/>. The target is created if missing, and must be on the same volume. Empty files
     /// need not be staged.
     /// </summary>
-    public static FileMoveResult Publish(
-        string stagingFolder, string targetFolder, ImmutableArray<ManifestFile> files) =>
+    /// <exception cref="CommandException">A name is taken, a file is not staged, or the disk is full or faulty. Any
+    /// moves were rolled back.</exception>
+    public static void Publish(string stagingFolder, string targetFolder, ImmutableArray<ManifestFile> files) =>
         new RestoredFileMover(Path.GetFullPath(stagingFolder), Path.GetFullPath(targetFolder), files).Run();
 
-    private FileMoveResult Run()
+    private void Run()
     {
-        if (FindStagingFault() is { } notStaged) return new FileMoveResult(FileMoveStatus.NotStaged, notStaged);
-        if (FindCollision() is { } collision) return new FileMoveResult(FileMoveStatus.Collision, collision);
+        if (FindStagingFault() is { } notStaged) throw Failed(notStaged);
+        if (FindCollision() is { } collision) throw Collision(collision);
         try
         {
             foreach (var file in files) PrepareFile(file);
             CreateFolder(target);
             foreach (var folder in _folders) CreateFolder(Path.Combine(target, folder));
-            foreach (var file in files)
-                if (Move(file) is { } fault)
-                    return RollBack(fault);
+            foreach (var file in files) Move(file);
             foreach (var folder in _moved.Select(move => Path.GetDirectoryName(move.To)!).Append(target).Distinct())
                 FileFlusher.FlushFolder(folder);
             foreach (var folder in _created) FileFlusher.FlushFolder(Path.GetDirectoryName(folder) ?? "/");
-            return new FileMoveResult(FileMoveStatus.Complete, "");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return RollBack(new FileMoveResult(
-                DiskErrorClassifier.IsNoSpace(e) ? FileMoveStatus.NoSpace : FileMoveStatus.Failed,
-                $"cannot write to '{target}': {e.Message}"));
+            var reason = $"cannot write to '{target}': {e.Message}";
+            throw RollBack(
+                DiskErrorClassifier.IsNoSpace(e) ? new(CommandExitCode.NoSpace, "no-space", reason) : Failed(reason));
         }
     }
 
@@ -108,8 +85,7 @@ internal sealed class RestoredFileMover(string staging, string target, Immutable
     private FileKind? GetKind(string path) =>
         LinuxFileSyscalls.Stat(Path.Combine(target, path), followLinks: false, out _)?.Kind;
 
-    private string ResolveDestination(ManifestFile file) =>
-        HuggingFaceCacheLinkResolver.ResolveDestination(Path.Combine(target, file.Path));
+    private string ResolveDestination(ManifestFile file) => ResolveDestination(Path.Combine(target, file.Path));
 
     // Flush the data before renaming, so that a name that survives a power failure has its contents.
     private void PrepareFile(ManifestFile file)
@@ -133,34 +109,27 @@ internal sealed class RestoredFileMover(string staging, string target, Immutable
         _created.Add(folder);
     }
 
-    private FileMoveResult? Move(ManifestFile file)
+    private void Move(ManifestFile file)
     {
         var (from, to) = (Path.Combine(staging, file.Path), ResolveDestination(file));
         var error = LinuxFileSyscalls.RenameNoReplace(from, to);
-        switch (error)
+        if (error != 0) throw RollBack(error switch
         {
-            case 0:
-                _moved.Add((from, to));
-                return null;
-            case LinuxFileSyscalls.Exists:
-                return new FileMoveResult(
-                    FileMoveStatus.Collision, $"'{to}' already exists and will not be replaced; move it away");
-            case LinuxFileSyscalls.OtherVolume:
-                return new FileMoveResult(
-                    FileMoveStatus.OtherVolume,
-                    $"'{staging}' and '{target}' are on different volumes; restore into another folder");
-            default:
-                return new FileMoveResult(
-                    FileMoveStatus.Failed, $"cannot create '{to}': {LinuxFileSyscalls.Describe(error)}");
-        }
+            LinuxFileSyscalls.Exists => Collision($"'{to}' already exists and will not be replaced; move it away"),
+            LinuxFileSyscalls.OtherVolume =>
+                Failed($"'{staging}' and '{target}' are on different volumes; restore into another folder"),
+            _ => Failed($"cannot create '{to}': {LinuxFileSyscalls.Describe(error)}"),
+        });
+        _moved.Add((from, to));
     }
 
-    private FileMoveResult RollBack(FileMoveResult result)
+    /// <summary>Undoes the moves, and returns the error to report.</summary>
+    private CommandException RollBack(CommandException cause)
     {
         foreach (var (from, to) in Enumerable.Reverse(_moved))
         {
             var error = LinuxFileSyscalls.RenameNoReplace(to, from);
-            if (error != 0) return CreateRollbackFailure(result, to, LinuxFileSyscalls.Describe(error));
+            if (error != 0) return CreateRollbackFailure(to, LinuxFileSyscalls.Describe(error));
         }
         foreach (var folder in Enumerable.Reverse(_created))
         {
@@ -170,12 +139,34 @@ internal sealed class RestoredFileMover(string staging, string target, Immutable
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
-                return CreateRollbackFailure(result, folder, e.Message);
+                return CreateRollbackFailure(folder, e.Message);
             }
         }
-        return result;
+        return cause;
+
+        CommandException CreateRollbackFailure(string path, string reason) =>
+            Failed($"{cause.Message}; '{path}' could not be rolled back: {reason}");
     }
 
-    private static FileMoveResult CreateRollbackFailure(FileMoveResult result, string path, string reason) =>
-        new(FileMoveStatus.Failed, $"{result.Reason}; '{path}' could not be rolled back: {reason}");
+    private static CommandException Collision(string reason) => new(CommandExitCode.Refused, "exists", reason);
+
+    private static CommandException Failed(string reason) => new(CommandExitCode.Failure, "publish", reason);
+
+    /// <summary>
+    /// Returns the path to write when restoring a file. If the given absolute path is a dangling link into a Hugging
+    /// Face cache's <c>blobs</c> folder, this is the link's target; otherwise it is the path itself. A restore must not
+    /// follow other dangling links.
+    /// </summary>
+    public static string ResolveDestination(string path)
+    {
+        if (LinuxFileSyscalls.Stat(path, followLinks: false, out _) is not { Kind: FileKind.Link }) return path;
+        if (FileChangeStamp.Read(path) is not null || new FileInfo(path).LinkTarget is not { } link) return path;
+        var folder = Path.GetDirectoryName(path)!;
+        var target = Path.GetFullPath(Path.Combine(folder, link));
+        var blobs = Path.GetDirectoryName(target);
+        var repository = Path.GetDirectoryName(blobs);
+        var isBlob = Path.GetFileName(blobs) == "blobs" && Directory.Exists(blobs)
+            && folder.StartsWith($"{repository}/snapshots/", StringComparison.Ordinal);
+        return isBlob ? target : path;
+    }
 }

@@ -67,7 +67,6 @@ internal sealed record AddModelPlan(
         var filter = released.ApplyTo(
             CreateFilter(request.Include, request.Options.Exclude) with { IsPublished = request.HubModel is not null });
         var scan = ModelFolderScanner.Run(source.Path, filter, cancellation);
-        if (scan.Outcome != FolderScanOutcome.Complete) throw CreateScanError(scan);
         var name = request.Options.ParseName()
             ?? (source.IsNameGuessed && request.IsNameUnconfirmed ? null : ModelName.Parse(source.Name, out _));
         List<string> notes =
@@ -190,12 +189,4 @@ internal sealed record AddModelPlan(
         $"'{path}' contains {sources.Count} models: " +
         $"{string.Join(", ", sources.Take(20).Select(source => source.Name))}; specify one model's folder, or omit " +
         $"--name to add them all");
-
-    private static CommandException CreateScanError(FolderScanResult scan) => scan.Outcome switch
-    {
-        FolderScanOutcome.Missing => new CommandException(CommandExitCode.NotFound, "no-such-path", scan.Reason),
-        FolderScanOutcome.Unreadable => new CommandException(CommandExitCode.Failure, "unreadable", scan.Reason),
-        FolderScanOutcome.Empty => new CommandException(CommandExitCode.Usage, "empty", scan.Reason),
-        _ => new CommandException(CommandExitCode.Usage, "unsuitable", scan.Reason),
-    };
 }

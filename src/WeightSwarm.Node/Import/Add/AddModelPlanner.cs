@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Content.Formats;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Node.Catalogue.Curation;
@@ -119,4 +120,17 @@ internal sealed class AddModelPlanner(
                 $"the origin '{request.Origin}' {fault}; give the base URL of the files, such as " +
                 "https://huggingface.co/ORG/MODEL/resolve/COMMIT/");
     }
+}
+
+/// <summary>The predicted result of adding one model.</summary>
+/// <param name="Path">The model's own path, which may be inside the requested one.</param>
+/// <param name="Plan">Name, licence and files; null if the model cannot be added.</param>
+/// <param name="Problem">Why the model cannot be added; null if it can.</param>
+internal sealed record AddModelPreview(string Path, AddModelPlan? Plan, CommandException? Problem)
+{
+    /// <summary>The models that the model card and configuration refer to; null if <c>Problem</c> is set.</summary>
+    public RelatedModels? Related { get; init; }
+
+    /// <summary>The result of inspecting the files; null if the model is held or cannot be added.</summary>
+    public ModelInspectionResult? Inspection { get; init; }
 }

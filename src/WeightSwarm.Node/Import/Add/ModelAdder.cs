@@ -127,18 +127,12 @@ internal sealed class ModelAdder(
         ],
         scan.Files.Select(file => file.Path));
 
-    private async Task<HashedModel> HashAsync(
+    private Task<HashedModel> HashAsync(
         FolderScanResult scan, string torrent, AddModelProgress progress, CancellationToken cancellation)
     {
         progress.Start("hashing");
-        var hashed = await new ModelHasher().HashAsync(
-            scan, torrent, progress, ingest: store.ImportHashes, cancellation: cancellation);
-        return hashed.Model ?? throw hashed.Outcome switch
-        {
-            ModelHashStatus.Changed => new(CommandExitCode.VerificationFailed, "changed", hashed.Reason),
-            ModelHashStatus.Unreadable => new(CommandExitCode.Failure, "unreadable", hashed.Reason),
-            _ => new CommandException(CommandExitCode.Usage, "unsuitable", hashed.Reason),
-        };
+        return new ModelHasher().HashAsync(
+            scan, torrent, progress, hashCache: store.ImportHashes, cancellation: cancellation);
     }
 
     private static List<string> BuildNotes(PendingModelAdd add, ModelInspectionResult inspection, HashedModel model)

@@ -30,9 +30,15 @@ internal sealed class WriteInProgressCheck(Clock clock)
         var recent = (clock.Now.UnixMs - (long)_pause.TotalMilliseconds) * 1_000_000;
         if (scan.Files.Any(file => file.Stamp.ModifiedNs > recent && HasWriter(file) is null))
             await Task.Delay(_pause, clock.Time, cancellation);
-        var now = await Task.Run(rescan, cancellation);
-        if (now.Outcome != FolderScanOutcome.Complete)
-            throw CreateChangedError($"'{scan.Root}' changed while it was being read: {now.Reason}");
+        FolderScanResult now;
+        try
+        {
+            now = await Task.Run(rescan, cancellation);
+        }
+        catch (CommandException e)
+        {
+            throw CreateChangedError($"'{scan.Root}' changed while it was being read: {e.Message}");
+        }
         var before = scan.Files.ToDictionary(file => file.Path, StringComparer.Ordinal);
         foreach (var file in now.Files.ExceptBy(scan.Spare.Select(file => file.Path), file => file.Path))
         {

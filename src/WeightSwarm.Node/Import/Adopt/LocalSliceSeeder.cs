@@ -15,7 +15,7 @@ namespace WeightSwarm.Node.Import.Adopt;
 /// have only one of the model's quantisations, or lack its model card.
 /// </summary>
 internal sealed class LocalSliceSeeder(
-    ReplicaWorkQueue replica, NodeStore store, LinkFolderSharer links, FilePublishPermissionCheck permissions)
+    ReplicaWorkQueue replicas, NodeStore store, LinkFolderSharer links, FilePublishPermissionCheck permissions)
 {
     /// <summary>
     /// Hashes the local files and shares the model slices that they contain. The result is on disk on return; if
@@ -49,7 +49,7 @@ internal sealed class LocalSliceSeeder(
                     CommandExitCode.VerificationFailed, "differs",
                     $"'{coverage.Files.Values.First().FullPath}' does not match the catalogued file of " +
                     $"{entry.Model}: download it again");
-            await replica.AdoptAsync(coverage.Content, folder, [.. verified.Select(file => file.Fingerprint)], slices);
+            await replicas.AdoptAsync(coverage.Content, folder, [.. verified.Select(file => file.Fingerprint)], slices);
             return new AddModelResult(entry, true, [FormatNote(coverage, slices)], verified.Select(file => file.Path));
         });
     }
@@ -62,15 +62,21 @@ internal sealed class LocalSliceSeeder(
             .Select(path => (Path: path, Stamp: FileChangeStamp.Read(path))).Where(file => file.Stamp is not null)
             .Select(file => new ScannedFile(Path.GetRelativePath(folder, file.Path), file.Path, file.Stamp!.Value));
         var scan = new FolderScanResult(
-            FolderScanOutcome.Complete, "", folder, [.. coverage.Content.Metainfo.Files.Join(
+            folder, [.. coverage.Content.Metainfo.Files.Join(
                 files, file => file.Path, file => file.Path, (_, file) => file)], []);
         permissions.Check(scan, caller);
         WriteInProgressCheck.CheckWriters(scan);
         var torrent = coverage.Content.Metainfo.Name;
-        var hashed = await new ModelHasher().HashAsync(
-            scan, torrent, progress, ingest: store.ImportHashes, cancellation: cancellation);
-        if (hashed.Model is not { } model)
-            throw new CommandException(CommandExitCode.VerificationFailed, "changed", hashed.Reason);
+        HashedModel model;
+        try
+        {
+            model = await new ModelHasher().HashAsync(
+                scan, torrent, progress, hashCache: store.ImportHashes, cancellation: cancellation);
+        }
+        catch (CommandException e)
+        {
+            throw new CommandException(CommandExitCode.VerificationFailed, "changed", e.Message);
+        }
         store.ImportHashes.Delete(torrent);
         var wanted = coverage.Content.Manifest.Files.ToDictionary(file => file.Path, file => file.Sha256);
         var verified = model.Manifest.Files.Where(file => file.Sha256 == wanted[file.Path])

@@ -15,6 +15,9 @@ internal static class ModelFolderReader
     // Hugging Face keeps files of up to 10 MB in git, and a cache knows no SHA-256 for those.
     private const int MaxHashedBytes = 16 << 20;
 
+    private static readonly string[] _trainingFiles =
+        ["trainer_state.json", "training_args.bin", "optimizer.pt", "optimizer.bin", "scheduler.pt"];
+
     /// <summary>Reads the model in a folder or file. If it is incomplete or unreadable, the result says why.</summary>
     public static DiscoveredModel Read(ToolCacheFolder store, string path, CancellationToken cancellation)
     {
@@ -42,7 +45,7 @@ internal static class ModelFolderReader
             {
                 Revision = plan.Revision,
                 IsCompleteCommit = plan.Extent == ModelFileSetCompleteness.Commit,
-                PrivateReason = PrivateModelDetector.Explain(plan),
+                PrivateReason = ExplainPrivate(plan),
                 Licence = plan.Licence,
                 Files = [.. plan.Scan.Files.Select(Describe)],
                 Missing =
@@ -74,4 +77,26 @@ internal static class ModelFolderReader
             .Where(file => new FileInfo(file).LinkTarget is not null && FileChangeStamp.Read(file) is null)
             .Select(file => Path.GetRelativePath(path, file)).Order(StringComparer.Ordinal),
     ];
+
+    /// <summary>
+    /// Returns why a model may be the user's unpublished work, as a phrase to follow its name, or an empty string.
+    /// <c>adopt</c> shares such a model only when it is named.
+    /// </summary>
+    private static string ExplainPrivate(AddModelPlan plan)
+    {
+        var (root, files) = (plan.Scan.Root, plan.Scan.Files);
+        if (GitCloneReader.ReadRemote(root) is { } remote
+            && !GitCloneReader.IsPublicHost(GitCloneReader.GetHost(remote)))
+            return "was cloned from a server that may be private";
+        if (plan.Revision.Length > 0)
+        {
+            // A cache snapshot consists of links to blobs; a program that saves into it leaves regular files.
+            var links = files.Count(file => new FileInfo(file.FullPath).LinkTarget is not null);
+            return links > 0 && links < files.Length ? "has files that were added or changed after the download" : "";
+        }
+        if (GitCloneReader.FindObjectsFolder(root) is not null || HuggingFaceDownloadMetadata.ExistsIn(root))
+            return "differs from what was downloaded";
+        if (files.Any(file => _trainingFiles.Contains(Path.GetFileName(file.Path)))) return "was trained here";
+        return root.Contains("/imported-models/", StringComparison.Ordinal) ? "was imported into LM Studio" : "";
+    }
 }

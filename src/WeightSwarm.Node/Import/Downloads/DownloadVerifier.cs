@@ -11,13 +11,13 @@ namespace WeightSwarm.Node.Import.Downloads;
 /// Verifies a downloaded file against the hashes listed by Hugging Face. Also computes its torrent hashes while it is
 /// still in the page cache.
 /// </summary>
-internal sealed class DownloadVerifier(ImportHashCache ingest, ImportHashCacheKey key) : IDisposable
+internal sealed class DownloadVerifier(ImportHashCache hashCache, ImportHashCacheKey key) : IDisposable
 {
     // Hugging Face lists a SHA-256 for large files; small ones have only a git hash.
     private const long MaxBytesWithoutSha256 = 256 << 20;
 
     private readonly ModelHasher _hasher = new();
-    private readonly FileHashJournal _journal = new(ingest, key);
+    private readonly FileHashJournal _journal = new(hashCache, key);
 
     /// <summary>Returns null if the file matches its Hugging Face hash, otherwise describes the mismatch.</summary>
     public async Task<string?> VerifyAsync(HuggingFaceFile file, string path, CancellationToken cancellation)

@@ -20,7 +20,7 @@ namespace WeightSwarm.Node.Lifecycle.Networks;
 /// </summary>
 internal sealed class NetworkMembershipManager(
     NetworkMembershipService network, SwarmHandle swarm, NodeStore store, StateFolder state,
-    ReplicaWorkQueue replica, DownloadJobManager jobs, ReplicaTable table, HostNameResolver names, Clock clock)
+    ReplicaWorkQueue replicas, DownloadJobManager jobs, ReplicaTable table, HostNameResolver names, Clock clock)
 {
     /// <summary>Creates a network with a new key.</summary>
     /// <param name="name">The network's name.</param>
@@ -98,7 +98,7 @@ internal sealed class NetworkMembershipManager(
         await jobs.StopForNetworkChangeAsync();
         try
         {
-            await replica.ReplaceNetworkAsync(() => network.ReplaceAsync(change));
+            await replicas.ReplaceNetworkAsync(() => network.ReplaceAsync(change));
         }
         finally
         {

@@ -1,5 +1,6 @@
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Node.Lifecycle.Recovery;
@@ -102,6 +103,5 @@ internal sealed class DonatedDiskModelFinder
             "or specify the folder that contains models/");
 
     private string DescribeUnreadable() =>
-        $"{_unreadable[0]}{(_unreadable.Count > 1 ? $" and {_unreadable.Count - 1} more" : "")} cannot be read; " +
-        "try with sudo";
+        $"{SentenceFormatter.JoinFirst(_unreadable, 1)} cannot be read; try with sudo";
 }

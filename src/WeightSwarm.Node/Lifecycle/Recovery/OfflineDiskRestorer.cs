@@ -1,7 +1,6 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Export.Restore;
-using WeightSwarm.Node.Import.Add.Hashing;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
@@ -15,7 +14,6 @@ namespace WeightSwarm.Node.Lifecycle.Recovery;
 /// </summary>
 internal sealed class OfflineDiskRestorer(
     RecoverableModel model, ValidatedModelMetadata content, Action<RestoreProgress> report, Action<string> warn)
-    : IProgress<FileHashProgress>
 {
     public CatalogueEntry Entry => content.Entry;
 
@@ -52,7 +50,11 @@ internal sealed class OfflineDiskRestorer(
             staging.ForgetVerified();
             var missing = Assemble(needed, staging, cancellation);
             if (missing.Count > 0) return (null, MissingFileRange.FromPieces(content, missing));
-            await VerifyStagedAsync(needed, staging, cancellation);
+            if (await CreatePipeline(target, cancellation).FindFirstFaultAsync(needed, staging) is { } bad)
+                throw new CommandException(
+                    CommandExitCode.VerificationFailed, "verification-failed",
+                    $"{Entry.Model}: {bad.Detail}, although every piece matched the .torrent; no file was restored, " +
+                    $"and the data is kept in {staging.Folder}");
             RestorePipeline.Publish(needed, staging, target);
         }
         return (new RestoreOutcome(
@@ -66,14 +68,14 @@ internal sealed class OfflineDiskRestorer(
     public async Task<(ImmutableArray<FileVerificationResult> Files, CommitProofResult? Proof)> VerifyAsync(
         string target, ImmutableArray<FileGlob> globs, CancellationToken cancellation)
     {
-        var files = RestoreFileSelection.Create(content, globs).Files;
-        var verdicts = await ManifestFileVerifier.VerifyAsync(target, files, this, cancellation);
+        var verdicts = await CreatePipeline(target, cancellation)
+            .VerifyAsync(RestoreFileSelection.Create(content, globs));
         var intact = verdicts.Where(v => v.Outcome == FileVerificationStatus.Intact).Select(v => v.File).ToList();
         return (verdicts, intact.Count == 0 ? null : CheckProof(intact, target, cancellation));
     }
 
-    void IProgress<FileHashProgress>.Report(FileHashProgress value) =>
-        report(new RestoreProgress("verifying", value.Bytes, value.TotalBytes, 0, 0, value.File));
+    private RestorePipeline CreatePipeline(string target, CancellationToken cancellation) =>
+        new(target, new LinuxVolumeInspector(), report, cancellation);
 
     private static RecoverableModel Choose(
         string name, IReadOnlyList<RecoverableModel> models, IReadOnlyList<string> disks)
@@ -164,18 +166,6 @@ internal sealed class OfflineDiskRestorer(
     private static ReadOnlySpan<byte> ReadFromDisks(MultiDiskPieceReader reader, int piece)
     {
         using (UnixUserImpersonation.ReadAsRoot()) return reader.Read(piece);
-    }
-
-    private async Task VerifyStagedAsync(
-        RestoreFileSelection needed, RestoreStagingFolder staging, CancellationToken cancellation)
-    {
-        var root = Path.Combine(staging.Files, content.Metainfo.Name);
-        var verdicts = await ManifestFileVerifier.VerifyAsync(root, needed.Files, this, cancellation);
-        if (verdicts.FirstOrDefault(verdict => verdict.Outcome != FileVerificationStatus.Intact) is { } bad)
-            throw new CommandException(
-                CommandExitCode.VerificationFailed, "verification-failed",
-                $"{Entry.Model}: {bad.Detail}, although every piece matched the .torrent; no file was restored, and " +
-                $"the data is kept in {staging.Folder}");
     }
 
     private CommitProofResult? CheckProof(

@@ -16,7 +16,7 @@ namespace WeightSwarm.Node.Lifecycle.Upgrades;
 /// <c>network offer</c>.
 /// </summary>
 internal sealed partial class CatalogueEntryRebuilder(
-    NodeStore store, DownloadJobStore jobStore, SwarmHandle swarm, ReplicaWorkQueue replica,
+    NodeStore store, DownloadJobStore jobStore, SwarmHandle swarm, ReplicaWorkQueue replicas,
     ILogger<CatalogueEntryRebuilder> log) : IHostedService
 {
     public async Task StartAsync(CancellationToken cancellationToken)
@@ -40,7 +40,7 @@ internal sealed partial class CatalogueEntryRebuilder(
             store.Entries.Save(entry);
             LogRebuilt(entry.Model);
         }
-        await replica.ReconcileAsync().WaitAsync(cancellationToken);
+        await replicas.ReconcileAsync().WaitAsync(cancellationToken);
     }
 
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;

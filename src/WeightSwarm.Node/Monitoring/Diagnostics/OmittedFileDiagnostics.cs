@@ -87,11 +87,19 @@ internal sealed class OmittedFileDiagnostics(SwarmHandle swarm, NodeStore store,
         // A single file may have been added from a folder of unrelated ones.
         if (folder is null || !SmallFileReader.ListTree(folder).Except(paths).All(ModelFileFilter.WasSkippedByName))
             return null;
-        var scan = ModelFolderScanner.Run(folder, ReleasedFiles.Read(folder).ApplyTo(ModelFileFilter.Default));
-        return Create(
-            scan.Files.Select(file => file.Path).Except(paths),
-            $"{ShellQuoting.Quote(folder)} --name {ShellQuoting.Quote(entry.Model)} " +
-            $"--revision {ShellQuoting.Quote(entry.Revision)}");
+        try
+        {
+            var scan = ModelFolderScanner.Run(folder, ReleasedFiles.Read(folder).ApplyTo(ModelFileFilter.Default));
+            return Create(
+                scan.Files.Select(file => file.Path).Except(paths),
+                $"{ShellQuoting.Quote(folder)} --name {ShellQuoting.Quote(entry.Model)} " +
+                $"--revision {ShellQuoting.Quote(entry.Revision)}");
+        }
+        catch (CommandException)
+        {
+            // The folder cannot be added again as it is.
+            return null;
+        }
     }
 
     private static Omission? Create(IEnumerable<string> paths, string arguments) =>

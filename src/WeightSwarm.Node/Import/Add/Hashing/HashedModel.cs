@@ -62,22 +62,6 @@ internal sealed record HashedModel(
     }
 }
 
-internal enum ModelHashStatus
-{
-    Complete,
-    /// <summary>A file was modified after the scan or while it was being read.</summary>
-    Changed,
-    Unreadable,
-    /// <summary>The files cannot form a single torrent.</summary>
-    Unsuitable,
-}
-
-/// <summary>
-/// The result of hashing a model. On failure the model is null, and the reason names the file, the failure and the
-/// remedy; on success the reason is empty.
-/// </summary>
-internal sealed record ModelHashResult(ModelHashStatus Outcome, string Reason, HashedModel? Model);
-
 /// <summary>Progress of hashing or verification, with the relative path of the last file processed.</summary>
 internal sealed record FileHashProgress(long Bytes, long TotalBytes, string File);
 

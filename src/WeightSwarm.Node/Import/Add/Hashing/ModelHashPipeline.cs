@@ -3,6 +3,7 @@ using WeightSwarm.Core.Content.Formats;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Import.Add.Scanning;
 using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Import.Add.Hashing;
@@ -41,7 +42,6 @@ internal sealed class ModelHashPipeline
     private int _buffers;
     private bool _stopped;
     private long _doneBytes;
-    private ModelHashResult? _fault;
 
     public ModelHashPipeline(
         ImmutableArray<ScannedFile> files, long pieceLength, bool padded, int workers, FileHashJournal? journal,
@@ -81,8 +81,8 @@ internal sealed class ModelHashPipeline
 
     public IEnumerable<CachedFileHashes> GetJournalEntries() => _files.Select(file => file.ToJournalEntry());
 
-    /// <summary>Hashes all files. Returns null on success, otherwise the failure.</summary>
-    public async Task<ModelHashResult?> RunAsync(CancellationToken cancellation)
+    /// <exception cref="CommandException">A file has changed or is unreadable.</exception>
+    public async Task RunAsync(CancellationToken cancellation)
     {
         await using var stop = cancellation.Register(Stop).ConfigureAwait(false);
         try
@@ -96,7 +96,6 @@ internal sealed class ModelHashPipeline
             _journal?.Flush();
         }
         cancellation.ThrowIfCancellationRequested();
-        return _fault;
     }
 
     private bool TryRestore(FileHashState file)
@@ -129,7 +128,7 @@ internal sealed class ModelHashPipeline
         while (WaitForWork(out var file, out var piece))
         {
             if (file is null) HashPiece(piece!, hasher);
-            else if (!ReadNextPiece(file, piece, hasher, block)) return;
+            else ReadNextPiece(file, piece, hasher, block);
         }
     }
 
@@ -181,43 +180,39 @@ internal sealed class ModelHashPipeline
         return new PieceBuffer(ArrayPool<byte>.Shared.Rent((int)_pieceLength));
     }
 
-    /// <summary>Reads the next piece of a file; false if the file changed or is unreadable.</summary>
-    private bool ReadNextPiece(FileHashState file, PieceBuffer? piece, PieceHasher hasher, byte[] block)
+    private void ReadNextPiece(FileHashState file, PieceBuffer? piece, PieceHasher hasher, byte[] block)
     {
         int length;
         try
         {
-            if (file.Handle is null && !Open(file)) return false;
+            if (file.Handle is null) Open(file);
             length = (int)Math.Min(_pieceLength, file.File.Bytes - file.NextPiece * _pieceLength);
-            if (length > 0 && !ReadPiece(file, piece, length, hasher, block)) return false;
+            if (length > 0) ReadPiece(file, piece, length, hasher, block);
             var atEnd = length == 0 || ++file.NextPiece * _pieceLength >= file.File.Bytes;
-            if (atEnd && !Close(file)) return false;
+            if (atEnd) Close(file);
         }
         catch (FileNotFoundException)
         {
-            return FailAsChanged(file, "changed after the folder was scanned (it no longer exists)");
+            throw CreateChangedError(file, "changed after the folder was scanned (it no longer exists)");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return Fail(ModelHashStatus.Unreadable, $"'{file.File.FullPath}' cannot be read: {e.Message}");
+            throw CommandException.NotReadable($"'{file.File.FullPath}' cannot be read: {e.Message}");
         }
         OnPieceRead(file, piece, length);
-        return true;
     }
 
-    private bool Open(FileHashState file)
+    private void Open(FileHashState file)
     {
         var handle = FileHasher.Open(file.File.FullPath);
         file.Start(handle);
         if (FileChangeStamp.Read(handle) != file.File.Stamp)
-            return FailAsChanged(file, "changed after the folder was scanned");
+            throw CreateChangedError(file, "changed after the folder was scanned");
         if (_diskReadsAhead) LinuxFileSyscalls.AdviseSequential(handle);
         else LinuxFileSyscalls.ReadAhead(handle, 0, Math.Max(ReadAheadBytes, _pieceLength));
-        return true;
     }
 
-    private bool ReadPiece(
-        FileHashState file, PieceBuffer? piece, int length, PieceHasher hasher, byte[] block)
+    private void ReadPiece(FileHashState file, PieceBuffer? piece, int length, PieceHasher hasher, byte[] block)
     {
         var offset = file.NextPiece * _pieceLength;
         piece?.Reset(file, file.NextPiece, length);
@@ -231,7 +226,7 @@ internal sealed class ModelHashPipeline
             for (var filled = 0; filled < wanted;)
             {
                 var read = RandomAccess.Read(file.Handle!, target[filled..], offset + done + filled);
-                if (read == 0) return FailAsChanged(file, "changed while it was being read (it became shorter)");
+                if (read == 0) throw CreateChangedError(file, "changed while it was being read (it became shorter)");
                 filled += read;
             }
             file.AppendToFileHash(target);
@@ -239,16 +234,14 @@ internal sealed class ModelHashPipeline
             done += wanted;
         }
         if (piece is null && file.FinishPiece(file.NextPiece, hasher)) _journal?.Record(file.ToJournalEntry());
-        return true;
     }
 
-    private bool Close(FileHashState file)
+    private void Close(FileHashState file)
     {
         var stamp = file.File.Stamp;
         if (FileChangeStamp.Read(file.Handle!) != stamp || FileChangeStamp.Read(file.File.FullPath) != stamp)
-            return FailAsChanged(file, "changed while it was being read");
+            throw CreateChangedError(file, "changed while it was being read");
         if (file.FinishFileHash()) _journal?.Record(file.ToJournalEntry());
-        return true;
     }
 
     private void OnPieceRead(FileHashState file, PieceBuffer? piece, int length)
@@ -274,16 +267,9 @@ internal sealed class ModelHashPipeline
         lock (_lock) _free.Push(piece);
     }
 
-    private bool FailAsChanged(FileHashState file, string change) => Fail(
-        ModelHashStatus.Changed,
+    private static CommandException CreateChangedError(FileHashState file, string change) => new(
+        CommandExitCode.VerificationFailed, "changed",
         $"'{file.File.FullPath}' {change}; wait until it stops changing, then add it again");
-
-    private bool Fail(ModelHashStatus outcome, string reason)
-    {
-        lock (_lock) _fault ??= new ModelHashResult(outcome, reason, null);
-        Stop();
-        return false;
-    }
 
     private void Stop()
     {

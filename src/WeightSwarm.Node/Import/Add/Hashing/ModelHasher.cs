@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Import.Add.Scanning;
+using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Import.Add.Hashing;
@@ -22,31 +23,31 @@ internal sealed class ModelHasher
     }
 
     /// <summary>
-    /// Hashes the files of a complete scan, using at most 64 MiB of buffers per thread. Cancellation is checked after
+    /// Hashes the files of a scan, using at most 64 MiB of buffers per thread. Cancellation is checked after
     /// each piece. Progress is reported by one thread at a time and never decreases. The piece length is in bytes; null
-    /// uses <see cref="PieceLength.Choose"/>. Unless <paramref name="ingest"/> is null, the hashes of finished files
+    /// uses <see cref="PieceLength.Choose"/>. Unless <paramref name="hashCache"/> is null, the hashes of finished files
     /// are saved there for resuming, even on cancellation.
     /// </summary>
-    public async Task<ModelHashResult> HashAsync(
+    /// <exception cref="CommandException">A file has changed or is unreadable, or the model is too large.</exception>
+    public async Task<HashedModel> HashAsync(
         FolderScanResult scan, string torrentName, IProgress<FileHashProgress>? progress = null,
-        long? pieceLength = null, ImportHashCache? ingest = null, CancellationToken cancellation = default)
+        long? pieceLength = null, ImportHashCache? hashCache = null, CancellationToken cancellation = default)
     {
-        if (scan.Outcome != FolderScanOutcome.Complete) throw new ArgumentException(scan.Reason, nameof(scan));
         var length = pieceLength ?? PieceLength.Choose(scan.Bytes);
         var pieces = scan.Files.Sum(file => PieceLength.CountPieces(file.Bytes, length));
         if (pieces > Metainfo.MaxPieces)
-            return Reject(
+            throw Unsuitable(
                 $"'{scan.Root}' has {pieces} pieces of {length} bytes; the limit is {Metainfo.MaxPieces}; " +
                 "split the model");
         if (EstimateMetainfoBytes(scan, length) is > Metainfo.MaxBytes and var bytes)
-            return Reject(
+            throw Unsuitable(
                 $"'{scan.Root}' has {scan.Files.Length} files, so its .torrent would be about {bytes} bytes; the " +
                 $"limit is {Metainfo.MaxBytes}; pack some of the files into an archive");
-        var journal = ingest is null
+        var journal = hashCache is null
             ? null
-            : new FileHashJournal(ingest, new ImportHashCacheKey(torrentName, length, scan.Files.Length > 1));
+            : new FileHashJournal(hashCache, new ImportHashCacheKey(torrentName, length, scan.Files.Length > 1));
         var pipeline = new ModelHashPipeline(scan.Files, length, scan.Files.Length > 1, _workers, journal, progress);
-        if (await pipeline.RunAsync(cancellation).ConfigureAwait(false) is { } fault) return fault;
+        await pipeline.RunAsync(cancellation).ConfigureAwait(false);
         return Assemble(scan.Files, torrentName, length, pipeline);
     }
 
@@ -62,27 +63,33 @@ internal sealed class ModelHasher
         if (journal.Find(file) is { } known) return known.Sha256;
         var pipeline = new ModelHashPipeline(
             [file], key.PieceLength, key.Padded, _workers, journal: null, progress: null);
-        if (await pipeline.RunAsync(cancellation).ConfigureAwait(false) is { } fault)
-            throw new IOException(fault.Reason);
+        try
+        {
+            await pipeline.RunAsync(cancellation).ConfigureAwait(false);
+        }
+        catch (CommandException e)
+        {
+            throw new IOException(e.Message, e);
+        }
         var entry = pipeline.GetJournalEntries().Single();
         journal.Record(entry);
         return entry.Sha256;
     }
 
-    private static ModelHashResult Assemble(
+    private static HashedModel Assemble(
         ImmutableArray<ScannedFile> files, string torrentName, long pieceLength, ModelHashPipeline pipeline)
     {
         var hashed = pipeline.GetHashedFiles();
         var built = MetainfoBuilder.Build(torrentName, pieceLength, hashed, pipeline.PiecesV1.Span, out var bytes);
-        if (built.Metainfo is null) return Reject(built.Reason);
+        if (built.Metainfo is null) throw Unsuitable(built.Reason);
         var manifest = Manifest.Create(built.Metainfo, pipeline.GetSha256Hashes());
-        return new ModelHashResult(ModelHashStatus.Complete, "", new HashedModel(bytes, built.Metainfo, manifest, files)
+        return new HashedModel(bytes, built.Metainfo, manifest, files)
         {
             ReusedBytes = pipeline.ReusedBytes,
             Mismatches = [.. pipeline.GetMismatches()],
             HashedFiles = hashed,
             PiecesV1 = pipeline.PiecesV1,
-        });
+        };
     }
 
     /// <summary>
@@ -96,5 +103,5 @@ internal sealed class ModelHasher
             + (pieces > 1 ? 45 + pieces * Hash256.Size : 0);
     });
 
-    private static ModelHashResult Reject(string reason) => new(ModelHashStatus.Unsuitable, reason, null);
+    private static CommandException Unsuitable(string reason) => CommandException.Usage("unsuitable", reason);
 }

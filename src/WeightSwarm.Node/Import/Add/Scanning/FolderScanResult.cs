@@ -38,28 +38,12 @@ internal sealed record ScannedFile(string Path, string FullPath, FileChangeStamp
 /// </summary>
 internal sealed record SkippedPath(string Path, FileSkipReason Kind, string Content = "");
 
-internal enum FolderScanOutcome
-{
-    /// <summary>The scan succeeded and listed every file.</summary>
-    Complete,
-    Missing,
-    /// <summary>The folder, or something in it, cannot be read.</summary>
-    Unreadable,
-    /// <summary>There are no files, or all are empty.</summary>
-    Empty,
-    /// <summary>The folder contains something unusable: a device, an invalid name or a broken link.</summary>
-    Unsuitable,
-}
-
 /// <summary>The result of a folder scan.</summary>
-/// <param name="Outcome">Success or the kind of failure.</param>
-/// <param name="Reason">Names the path, the problem and the remedy; empty for a complete scan.</param>
 /// <param name="Root">Absolute base folder of the relative paths.</param>
-/// <param name="Files">The model's files in torrent order; empty unless complete.</param>
+/// <param name="Files">The model's files in torrent order; never empty.</param>
 /// <param name="SkippedPaths">Entries that are not part of the model, in torrent order.</param>
 internal sealed record FolderScanResult(
-    FolderScanOutcome Outcome, string Reason, string Root, ImmutableArray<ScannedFile> Files,
-    ImmutableArray<SkippedPath> SkippedPaths)
+    string Root, ImmutableArray<ScannedFile> Files, ImmutableArray<SkippedPath> SkippedPaths)
 {
     public long Bytes => Files.Sum(file => file.Bytes);
 

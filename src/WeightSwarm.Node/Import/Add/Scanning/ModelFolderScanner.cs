@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Content.Metadata;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Import.Add.Scanning;
 
@@ -16,7 +17,6 @@ internal sealed class ModelFolderScanner(string root, ModelFileFilter filter)
     private readonly List<SkippedPath> _leftOut = [];
     // Real paths of the trees being listed: the root and the targets of links.
     private readonly List<string> _treeRoots = [];
-    private (FolderScanOutcome Outcome, string Reason)? _fault;
 
     /// <summary>
     /// A folder waiting to be listed. Its path is relative, and empty for the root. If the folder is excluded, only
@@ -28,13 +28,15 @@ internal sealed class ModelFolderScanner(string root, ModelFileFilter filter)
     /// Scans a folder, or a single file with its folder as the root. The path may be relative to the working directory.
     /// A null filter means <see cref="ModelFileFilter.Default"/>. Cancellation is checked before each folder.
     /// </summary>
+    /// <exception cref="CommandException">The path is missing, unreadable or empty, or contains a device, an invalid
+    /// name or a broken link.</exception>
     public static FolderScanResult Run(
         string path, ModelFileFilter? filter = null, CancellationToken cancellation = default)
     {
         filter ??= ModelFileFilter.Default;
         var full = Path.TrimEndingDirectorySeparator(Path.GetFullPath(path));
         if (LinuxFileSyscalls.Stat(full, followLinks: true, out var error) is not { } stamp)
-            return CreateFailure(full, DescribeStatError(error, full));
+            throw CreateStatError(error, full);
         if (stamp.Kind == FileKind.Folder) return new ModelFolderScanner(full, filter).ScanFolder(cancellation);
         var name = Path.GetFileName(full);
         var scan = new ModelFolderScanner(Path.GetDirectoryName(full) ?? "/", filter);
@@ -55,7 +57,7 @@ internal sealed class ModelFolderScanner(string root, ModelFileFilter filter)
     private FolderScanResult ScanFolder(CancellationToken cancellation)
     {
         var waiting = new Stack<PendingFolder>([new PendingFolder("", false)]);
-        while (_fault is null && waiting.TryPop(out var folder))
+        while (waiting.TryPop(out var folder))
         {
             cancellation.ThrowIfCancellationRequested();
             foreach (var name in ListNames(folder))
@@ -64,7 +66,6 @@ internal sealed class ModelFolderScanner(string root, ModelFileFilter filter)
                 var full = Path.Combine(root, path);
                 if ((folder.IsLeftOut ? VisitLeftOut(full, path) : VisitEntry(full, path)) is { } subfolder)
                     waiting.Push(subfolder);
-                if (_fault is not null) break;
             }
         }
         return BuildResult(cancellation);
@@ -84,9 +85,8 @@ internal sealed class ModelFolderScanner(string root, ModelFileFilter filter)
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            if (!folder.IsLeftOut)
-                _fault = (FolderScanOutcome.Unreadable, $"the folder '{full}' cannot be read: {e.Message}");
-            return [];
+            if (folder.IsLeftOut) return [];
+            throw CommandException.NotReadable($"the folder '{full}' cannot be read: {e.Message}");
         }
     }
 
@@ -102,16 +102,16 @@ internal sealed class ModelFolderScanner(string root, ModelFileFilter filter)
             return kind == FileSkipReason.Excluded ? null : VisitLeftOut(full, path);
         }
         if (ModelPath.Validate(path) is { } fault)
-            return FailAsUnsuitable($"the name '{ToPrintable(path)}' {fault}; rename it");
+            throw Unsuitable($"the name '{ToPrintable(path)}' {fault}; rename it");
         if (LinuxFileSyscalls.Stat(full, followLinks: false, out var error) is not { } linkStamp)
-            return Fail(DescribeStatError(error, full));
+            throw CreateStatError(error, full);
         if (LinuxFileSyscalls.Stat(full, followLinks: true, out error) is not { } stamp)
-            return linkStamp.Kind == FileKind.Link
-                ? FailAsUnsuitable($"'{full}' is a broken symbolic link; restore its target or delete it")
-                : Fail(DescribeStatError(error, full));
+            throw linkStamp.Kind == FileKind.Link
+                ? Unsuitable($"'{full}' is a broken symbolic link; restore its target or delete it")
+                : CreateStatError(error, full);
         if (stamp.Kind == FileKind.File) return AddFile(full, path, stamp);
         if (stamp.Kind is FileKind.Socket or FileKind.Other)
-            return FailAsUnsuitable($"'{full}' is a device, socket or pipe, not a file; move it out of the folder");
+            throw Unsuitable($"'{full}' is a device, socket or pipe, not a file; move it out of the folder");
         return linkStamp.Kind == FileKind.Link ? VisitFolderLink(full, path) : new PendingFolder(path, false);
     }
 
@@ -122,7 +122,7 @@ internal sealed class ModelFolderScanner(string root, ModelFileFilter filter)
         var target = ModelLocation.Resolve(full);
         if (_treeRoots.Exists(
             treeRoot => IsWithin(treeRoot, target) && (treeRoot != target || treeRoot == _treeRoots[0])))
-            return FailAsUnsuitable($"'{full}' is a symbolic link to a folder that contains it; delete the link");
+            throw Unsuitable($"'{full}' is a symbolic link to a folder that contains it; delete the link");
         if (_treeRoots.Exists(treeRoot => IsWithin(target, treeRoot)))
         {
             _leftOut.Add(new SkippedPath(path, FileSkipReason.Junk, "a symbolic link to another folder of the model"));
@@ -155,7 +155,7 @@ internal sealed class ModelFolderScanner(string root, ModelFileFilter filter)
     private PendingFolder? AddFile(string full, string path, FileChangeStamp stamp)
     {
         if (_files.Count == Metainfo.MaxFiles)
-            return FailAsUnsuitable(
+            throw Unsuitable(
                 $"'{root}' has more than {Metainfo.MaxFiles} files; pack some of them into an archive");
         _files.Add(new ScannedFile(path, full, stamp) { IsReleased = filter.IsReleased(path) });
         return null;
@@ -165,7 +165,7 @@ internal sealed class ModelFolderScanner(string root, ModelFileFilter filter)
     private void RemoveSecrets(CancellationToken cancellation)
     {
         var kept = 0;
-        for (var i = 0; i < _files.Count && _fault is null; i++)
+        for (var i = 0; i < _files.Count; i++)
         {
             cancellation.ThrowIfCancellationRequested();
             var file = _files[i];
@@ -186,7 +186,7 @@ internal sealed class ModelFolderScanner(string root, ModelFileFilter filter)
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
-                Fail((FolderScanOutcome.Unreadable, $"the file '{file.FullPath}' cannot be read: {e.Message}"));
+                throw CommandException.NotReadable($"the file '{file.FullPath}' cannot be read: {e.Message}");
             }
         }
         _files.RemoveRange(kept, _files.Count - kept);
@@ -210,36 +210,26 @@ internal sealed class ModelFolderScanner(string root, ModelFileFilter filter)
         _files.Sort((a, b) => ModelPath.Compare(a.Path, b.Path));
         _spare.Sort((a, b) => ModelPath.Compare(a.Path, b.Path));
         _leftOut.Sort((a, b) => ModelPath.Compare(a.Path, b.Path));
-        if (_fault is null && _files.Count == 0) _fault = (FolderScanOutcome.Empty, DescribeEmpty());
-        if (_fault is null && _files.All(file => file.Bytes == 0))
-            _fault = (FolderScanOutcome.Empty, $"every file in '{root}' is empty");
+        if (_files.Count == 0) throw CommandException.Usage("empty", DescribeEmpty());
+        if (_files.All(file => file.Bytes == 0))
+            throw CommandException.Usage("empty", $"every file in '{root}' is empty");
         var paths = new PathCollisionDetector();
         foreach (var file in _files)
-            if (_fault is null && paths.Add(file.Path) is { } collision)
-                FailAsUnsuitable($"'{root}' has conflicting paths: {collision}; rename one of them");
-        if (_fault is { } fault) return CreateFailure(root, fault);
-        return new(FolderScanOutcome.Complete, "", root, [.. _files], [.. _leftOut]) { Spare = [.. _spare] };
+            if (paths.Add(file.Path) is { } collision)
+                throw Unsuitable($"'{root}' has conflicting paths: {collision}; rename one of them");
+        return new(root, [.. _files], [.. _leftOut]) { Spare = [.. _spare] };
     }
 
     private string DescribeEmpty() => _leftOut.Count == 0
         ? $"there are no files in '{root}'"
         : $"there are no model files in '{root}': {string.Join("; ", ExcludedFileMessages.Format(_leftOut))}";
 
-    private PendingFolder? FailAsUnsuitable(string reason) => Fail((FolderScanOutcome.Unsuitable, reason));
+    private static CommandException Unsuitable(string reason) => CommandException.Usage("unsuitable", reason);
 
-    private PendingFolder? Fail((FolderScanOutcome, string) fault)
-    {
-        _fault ??= fault;
-        return null;
-    }
-
-    private static (FolderScanOutcome, string) DescribeStatError(int error, string full) =>
+    private static CommandException CreateStatError(int error, string full) =>
         error == LinuxFileSyscalls.NotFound
-            ? (FolderScanOutcome.Missing, $"'{full}' does not exist; check the path")
-            : (FolderScanOutcome.Unreadable, $"'{full}' cannot be read: {LinuxFileSyscalls.Describe(error)}");
-
-    private static FolderScanResult CreateFailure(string root, (FolderScanOutcome Outcome, string Reason) fault) =>
-        new(fault.Outcome, fault.Reason, root, [], []);
+            ? new(CommandExitCode.NotFound, "no-such-path", $"'{full}' does not exist; check the path")
+            : CommandException.NotReadable($"'{full}' cannot be read: {LinuxFileSyscalls.Describe(error)}");
 
     private static string ToPrintable(string path) =>
         new([.. path.Select(c => char.IsControl(c) ? '?' : c)]);

@@ -32,7 +32,7 @@ public sealed class InfoHashStabilityTests : IDisposable
     public async Task Hash_FolderWithoutJunk_MatchesTheFirstRelease(string path, string name, string hash)
     {
         var hashed = await new ModelHasher().HashAsync(ModelFolderScanner.Run(_folder.Path(path)), name);
-        Assert.Equal(hash, hashed.Model!.Metainfo.InfoHashV2.ToString());
+        Assert.Equal(hash, hashed.Metainfo.InfoHashV2.ToString());
     }
 
     [Fact]
@@ -44,7 +44,7 @@ public sealed class InfoHashStabilityTests : IDisposable
         var hashed = await new ModelHasher().HashAsync(ModelFolderScanner.Run(_folder.Root), "org--tiny");
         Assert.Equal(
             "5be852231e8313d11cd1798054f88469fa9cd4bd8c65acdb3ee4b1da438309b5",
-            hashed.Model!.Metainfo.InfoHashV2.ToString());
+            hashed.Metainfo.InfoHashV2.ToString());
     }
 
     private static byte[] CreateWeights(int count, int step)

@@ -119,12 +119,8 @@ public sealed class ModelHasherResumeTests : IDisposable
     private CachedFileHashes GetSavedFile(string path) =>
         _store.ImportHashes.Load(new ImportHashCacheKey("n", 2 * K, true)).Single(file => file.Path == path);
 
-    private async Task<HashedModel> Hash(string name, bool useStore = true)
-    {
-        var result = await new ModelHasher(2).HashAsync(
-            ModelFolderScanner.Run(_folder.Root), name, null, 2 * K, useStore ? _store.ImportHashes : null);
-        return result.Model ?? throw new InvalidOperationException(result.Reason);
-    }
+    private Task<HashedModel> Hash(string name, bool useStore = true) => new ModelHasher(2).HashAsync(
+        ModelFolderScanner.Run(_folder.Root), name, null, 2 * K, useStore ? _store.ImportHashes : null);
 
     private static void Replace(string path)
     {

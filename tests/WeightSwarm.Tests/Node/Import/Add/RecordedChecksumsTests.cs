@@ -67,7 +67,7 @@ public sealed class RecordedChecksumsTests : IDisposable
     private static async Task<string> VerifyAsync(string path, string name = "")
     {
         var plan = AddModelPlan.Create(new AddModelRequest(path, new() { Name = name }), default);
-        var model = (await new ModelHasher().HashAsync(plan.Scan, "m")).Model!;
+        var model = await new ModelHasher().HashAsync(plan.Scan, "m");
         return string.Concat(
             model.Mismatches.Select(m => $"{m.Path} {(m.Checksum.IsAdvisory ? "edited" : "damaged")}"));
     }

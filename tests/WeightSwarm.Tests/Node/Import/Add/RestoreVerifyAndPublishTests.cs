@@ -3,6 +3,7 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Export.Restore;
 using WeightSwarm.Node.Import.Add.Hashing;
 using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Tests.Core.Content.Models;
 using WeightSwarm.Tests.Core.Content.Torrents;
 
@@ -82,7 +83,7 @@ public sealed class RestoreVerifyAndPublishTests : IDisposable
     public async Task Publish_StagedFiles_AreMovedToTheTarget()
     {
         File.Delete(_folder.Path("stage/d/empty"));
-        AssertComplete(RestoredFileMover.Publish(Staging, Target, _manifest.Files));
+        RestoredFileMover.Publish(Staging, Target, _manifest.Files);
         var verdicts = await ManifestFileVerifier.VerifyAsync(Target, _manifest.Files);
         Assert.All(verdicts, v => Assert.Equal(FileVerificationStatus.Intact, v.Outcome));
         Assert.Empty(Directory.EnumerateFiles(Staging, "*", SearchOption.AllDirectories));
@@ -92,7 +93,7 @@ public sealed class RestoreVerifyAndPublishTests : IDisposable
     public void Publish_IntoAFolderWithOtherFiles_LeavesThemAlone()
     {
         var other = _folder.Write("out/model/d/mine", [9]);
-        AssertComplete(RestoredFileMover.Publish(Staging, Target, _manifest.Files));
+        RestoredFileMover.Publish(Staging, Target, _manifest.Files);
         Assert.Equal([9], File.ReadAllBytes(other));
     }
 
@@ -103,7 +104,7 @@ public sealed class RestoreVerifyAndPublishTests : IDisposable
     public void Publish_WhereANameIsTaken_ChangesNothing(string taken)
     {
         var path = _folder.Write($"out/model/{taken}", [9]);
-        AssertRejected(FileMoveStatus.Collision, path);
+        AssertCollision(path);
         Assert.Equal([9], File.ReadAllBytes(path));
         Assert.Equal([path], Directory.EnumerateFiles(Target, "*", SearchOption.AllDirectories));
     }
@@ -113,7 +114,7 @@ public sealed class RestoreVerifyAndPublishTests : IDisposable
     {
         Directory.CreateDirectory(Target);
         File.CreateSymbolicLink(Path.Combine(Target, "a.bin"), "/nowhere/at/all");
-        AssertRejected(FileMoveStatus.Collision, "a.bin");
+        AssertCollision("a.bin");
     }
 
     [Fact]
@@ -123,7 +124,7 @@ public sealed class RestoreVerifyAndPublishTests : IDisposable
         Directory.CreateDirectory(snapshot);
         Directory.CreateDirectory(_folder.Path("models--o--m/blobs"));
         File.CreateSymbolicLink(Path.Combine(snapshot, "a.bin"), "../../blobs/1234");
-        AssertComplete(RestoredFileMover.Publish(Staging, snapshot, _manifest.Files));
+        RestoredFileMover.Publish(Staging, snapshot, _manifest.Files);
         Assert.Equal("../../blobs/1234", new FileInfo(Path.Combine(snapshot, "a.bin")).LinkTarget);
         var content = _files.Single(f => f.Path == "a.bin").Content;
         Assert.Equal(content, File.ReadAllBytes(_folder.Path("models--o--m/blobs/1234")));
@@ -136,8 +137,8 @@ public sealed class RestoreVerifyAndPublishTests : IDisposable
     public void Publish_FileInPlaceOfAFolder_ChangesNothing(string file)
     {
         _folder.Write(file, [9]);
-        var result = RestoredFileMover.Publish(Staging, Target, _manifest.Files);
-        Assert.True(result.Outcome is FileMoveStatus.Collision or FileMoveStatus.Failed, result.Reason);
+        var error = FailToPublish(Target);
+        Assert.True(error.Code is "exists" or "publish", error.Message);
         Assert.Equal([9], File.ReadAllBytes(_folder.Path(file)));
         AssertStagingIntact();
     }
@@ -148,7 +149,7 @@ public sealed class RestoreVerifyAndPublishTests : IDisposable
         Directory.CreateDirectory(Target);
         Directory.CreateDirectory(_folder.Path("elsewhere"));
         Directory.CreateSymbolicLink(Path.Combine(Target, "d"), _folder.Path("elsewhere"));
-        AssertRejected(FileMoveStatus.Collision, "/d'");
+        AssertCollision("/d'");
         Assert.Empty(Directory.EnumerateFileSystemEntries(_folder.Path("elsewhere")));
     }
 
@@ -156,12 +157,12 @@ public sealed class RestoreVerifyAndPublishTests : IDisposable
     public void Publish_UnstagedFile_ChangesNothing()
     {
         File.WriteAllBytes(_folder.Path("stage/a.bin"), [1]);
-        var result = RestoredFileMover.Publish(Staging, Target, _manifest.Files);
-        Assert.Equal(FileMoveStatus.NotStaged, result.Outcome);
-        Assert.Contains("a.bin' has 1 bytes, not 49153", result.Reason, StringComparison.Ordinal);
+        var error = FailToPublish(Target);
+        Assert.Equal("publish", error.Code);
+        Assert.Contains("a.bin' has 1 bytes, not 49153", error.Message, StringComparison.Ordinal);
         File.Delete(_folder.Path("stage/a.bin"));
         File.CreateSymbolicLink(_folder.Path("stage/a.bin"), "/etc/hostname");
-        Assert.Equal(FileMoveStatus.NotStaged, RestoredFileMover.Publish(Staging, Target, _manifest.Files).Outcome);
+        Assert.Contains("is not a regular file", FailToPublish(Target).Message, StringComparison.Ordinal);
         Assert.False(Directory.Exists(_folder.Path("out")));
     }
 
@@ -171,8 +172,8 @@ public sealed class RestoreVerifyAndPublishTests : IDisposable
         // /dev/shm is a separate volume on every Linux system that has it.
         Assert.True(Directory.Exists("/dev/shm"), "this test needs /dev/shm");
         var elsewhere = $"/dev/shm/weightswarm-test-{Guid.NewGuid():N}";
-        var result = RestoredFileMover.Publish(Staging, elsewhere, _manifest.Files);
-        Assert.Equal(FileMoveStatus.OtherVolume, result.Outcome);
+        var error = FailToPublish(elsewhere);
+        Assert.Contains("are on different volumes", error.Message, StringComparison.Ordinal);
         Assert.False(Directory.Exists(elsewhere));
         AssertStagingIntact();
     }
@@ -186,19 +187,19 @@ public sealed class RestoreVerifyAndPublishTests : IDisposable
         FileFlusher.FlushFile(_folder.Path("stage/a.bin"));
     }
 
-    private void AssertRejected(FileMoveStatus outcome, string expected)
+    private CommandException FailToPublish(string target) =>
+        Assert.Throws<CommandException>(() => RestoredFileMover.Publish(Staging, target, _manifest.Files));
+
+    private void AssertCollision(string expected)
     {
-        var result = RestoredFileMover.Publish(Staging, Target, _manifest.Files);
-        Assert.Equal(outcome, result.Outcome);
-        Assert.Contains(expected, result.Reason, StringComparison.Ordinal);
+        var error = FailToPublish(Target);
+        Assert.Equal((CommandExitCode.Refused, "exists"), (error.Exit, error.Code));
+        Assert.Contains(expected, error.Message, StringComparison.Ordinal);
         AssertStagingIntact();
     }
 
     private void AssertStagingIntact() =>
         Assert.All(_files, f => Assert.Equal(f.Content, File.ReadAllBytes(_folder.Path($"stage/{f.Path}"))));
-
-    private static void AssertComplete(FileMoveResult result) =>
-        Assert.Equal(("", FileMoveStatus.Complete), (result.Reason, result.Outcome));
 
     private sealed class Sink(Action<FileHashProgress> report) : IProgress<FileHashProgress>
     {

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Node.Import.Add.Hashing;
 using WeightSwarm.Node.Import.Add.Scanning;
+using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Tests.Core.Content.Models;
 using Xunit.Abstractions;
 
@@ -137,40 +138,30 @@ public sealed class ModelHasherTests(ITestOutputHelper output) : IDisposable
             new ModelHasher(2).HashAsync(ModelFolderScanner.Run(_folder.Root), "n", sink, K));
     }
 
-    [Fact]
-    public async Task Hash_FailedScan_Throws() => await Assert.ThrowsAsync<ArgumentException>(() =>
-        new ModelHasher().HashAsync(ModelFolderScanner.Run(_folder.Path("none")), "n"));
-
     private async Task AssertMatchesReferenceAsync((string Path, byte[] Content)[] files, int pieceLength, int workers)
     {
         var root = _folder.Path(Guid.NewGuid().ToString("N"));
         foreach (var (path, content) in files) _folder.Write(Path.Combine(root, path), content);
         var (expected, bytes) = NaiveTorrent.Build("name", pieceLength, files);
         var result = await new ModelHasher(workers).HashAsync(ModelFolderScanner.Run(root), "name", null, pieceLength);
-        Assert.Equal(("", ModelHashStatus.Complete), (result.Reason, result.Outcome));
-        Assert.Equal(expected.Metainfo!.InfoHashV2, result.Model!.Metainfo.InfoHashV2);
-        Assert.Equal(bytes, result.Model.MetainfoBytes.ToArray());
+        Assert.Equal(expected.Metainfo!.InfoHashV2, result.Metainfo.InfoHashV2);
+        Assert.Equal(bytes, result.MetainfoBytes.ToArray());
         var contents = files.ToDictionary(f => f.Path, f => f.Content);
-        Assert.All(result.Model.Manifest.Files, f =>
+        Assert.All(result.Manifest.Files, f =>
             Assert.Equal(new Hash256(SHA256.HashData(contents[f.Path])), f.Sha256));
-        Assert.Null(result.Model.Manifest.FindMismatch(result.Model.Metainfo));
-        Assert.Equal(files.Sum(f => (long)f.Content.Length), result.Model.Bytes);
+        Assert.Null(result.Manifest.FindMismatch(result.Metainfo));
+        Assert.Equal(files.Sum(f => (long)f.Content.Length), result.Bytes);
     }
 
-    private async Task<HashedModel> Hash()
-    {
-        var result = await new ModelHasher().HashAsync(ModelFolderScanner.Run(_folder.Root), "n");
-        Assert.True(result.Model is not null, result.Reason);
-        return result.Model;
-    }
+    private Task<HashedModel> Hash() => new ModelHasher().HashAsync(ModelFolderScanner.Run(_folder.Root), "n");
 
     private static async Task AssertChangeDetectedAsync(
         FolderScanResult scan, string path, IProgress<FileHashProgress>? progress)
     {
-        var result = await new ModelHasher(1).HashAsync(scan, "n", progress, K);
-        Assert.Equal(ModelHashStatus.Changed, result.Outcome);
-        Assert.Contains($"'{path}' changed", result.Reason, StringComparison.Ordinal);
-        Assert.Null(result.Model);
+        var error = await Assert.ThrowsAsync<CommandException>(
+            () => new ModelHasher(1).HashAsync(scan, "n", progress, K));
+        Assert.Equal((CommandExitCode.VerificationFailed, "changed"), (error.Exit, error.Code));
+        Assert.Contains($"'{path}' changed", error.Message, StringComparison.Ordinal);
     }
 
     private static void Change(string path, string how)

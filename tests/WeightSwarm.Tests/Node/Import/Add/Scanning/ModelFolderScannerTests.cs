@@ -4,6 +4,7 @@ using WeightSwarm.Core.Content.Metadata;
 using WeightSwarm.Node.Import.Add;
 using WeightSwarm.Node.Import.Add.Scanning;
 using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Tests.Node.Import.Add.Scanning;
 
@@ -22,7 +23,6 @@ public sealed class ModelFolderScannerTests : IDisposable
         _folder.Write("m/.gitattributes", [1]);
         Directory.CreateDirectory(_folder.Path("m/empty/folder"));
         var scan = ModelFolderScanner.Run(_folder.Path("m/"));
-        Assert.Equal(("", FolderScanOutcome.Complete), (scan.Reason, scan.Outcome));
         Assert.Equal([".gitattributes", "dir/z", "dir-y/q", "dir.x"], scan.Files.Select(f => f.Path));
         Assert.Equal([1, 1, 2, 0], scan.Files.Select(f => f.Bytes));
         Assert.Equal(_folder.Path("m"), scan.Root);
@@ -47,7 +47,7 @@ public sealed class ModelFolderScannerTests : IDisposable
         Directory.CreateDirectory(_folder.Path("snapshots/c"));
         File.CreateSymbolicLink(_folder.Path("snapshots/c/w.bin"), "../../blobs/abc");
         var scan = ModelFolderScanner.Run(_folder.Path("snapshots/c"));
-        Assert.Equal((FolderScanOutcome.Complete, 3), (scan.Outcome, scan.Bytes));
+        Assert.Equal(3, scan.Bytes);
     }
 
     [Fact]
@@ -88,7 +88,7 @@ public sealed class ModelFolderScannerTests : IDisposable
         _folder.Write("w", [1]);
         File.CreateSymbolicLink(_folder.Path(".lock"), "nowhere");
         _folder.Write(".cache/a\b", [1]);
-        Assert.Equal(FolderScanOutcome.Complete, ModelFolderScanner.Run(_folder.Root).Outcome);
+        Assert.Equal("w", Assert.Single(ModelFolderScanner.Run(_folder.Root).Files).Path);
     }
 
     [Fact]
@@ -103,23 +103,23 @@ public sealed class ModelFolderScannerTests : IDisposable
 
     [Fact]
     public void Run_SingleSecretFile_IsRejectedByName() =>
-        AssertFails(FolderScanOutcome.Empty, _folder.Write("id_rsa", [1]), "'id_rsa'");
+        AssertFails("empty", _folder.Write("id_rsa", [1]), "'id_rsa'");
 
     [Fact]
-    public void Run_NonexistentPath_IsMissing() => AssertFails(FolderScanOutcome.Missing, "none", "check the path");
+    public void Run_NonexistentPath_IsMissing() => AssertFails("no-such-path", "none", "check the path");
 
     [Fact]
     public void Run_FolderWithoutFiles_IsEmpty()
     {
         Directory.CreateDirectory(_folder.Path("sub"));
-        AssertFails(FolderScanOutcome.Empty, "", "there are no files");
+        AssertFails("empty", "", "there are no files");
     }
 
     [Fact]
     public void Run_OnlyEmptyFiles_IsEmpty()
     {
         _folder.Write("a", []);
-        AssertFails(FolderScanOutcome.Empty, "", "every file in");
+        AssertFails("empty", "", "every file in");
     }
 
     [Fact]
@@ -127,7 +127,7 @@ public sealed class ModelFolderScannerTests : IDisposable
     {
         _folder.Write("a", [1]);
         File.CreateSymbolicLink(_folder.Path("b"), "nowhere");
-        AssertFails(FolderScanOutcome.Unsuitable, "", "broken symbolic link");
+        AssertFails("unsuitable", "", "broken symbolic link");
     }
 
     [Fact]
@@ -149,10 +149,10 @@ public sealed class ModelFolderScannerTests : IDisposable
     {
         _folder.Write("a", [1]);
         File.CreateSymbolicLink(_folder.Path("b"), ".");
-        AssertFails(FolderScanOutcome.Unsuitable, "", "symbolic link to a folder");
+        AssertFails("unsuitable", "", "symbolic link to a folder");
         File.Delete(_folder.Path("b"));
         File.CreateSymbolicLink(_folder.Path("b"), "b");
-        AssertFails(FolderScanOutcome.Unsuitable, "", "/b'");
+        AssertFails("unsuitable", "", "/b'");
     }
 
     [Fact]
@@ -161,8 +161,8 @@ public sealed class ModelFolderScannerTests : IDisposable
         _folder.Write("a", [1]);
         using var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         socket.Bind(new UnixDomainSocketEndPoint(_folder.Path("s")));
-        AssertFails(FolderScanOutcome.Unsuitable, "", "device, socket or pipe");
-        AssertFails(FolderScanOutcome.Unsuitable, "s", "device, socket or pipe");
+        AssertFails("unsuitable", "", "device, socket or pipe");
+        AssertFails("unsuitable", "s", "device, socket or pipe");
     }
 
     [Fact]
@@ -171,7 +171,7 @@ public sealed class ModelFolderScannerTests : IDisposable
         using var process = Process.Start("mkfifo", _folder.Path("p"));
         process.WaitForExit();
         Assert.Equal(0, process.ExitCode);
-        AssertFails(FolderScanOutcome.Unsuitable, "", "device, socket or pipe");
+        AssertFails("unsuitable", "", "device, socket or pipe");
     }
 
     [Theory]
@@ -180,7 +180,7 @@ public sealed class ModelFolderScannerTests : IDisposable
     public void Run_NameThatTorrentEnginesAlter_IsRejected(string name, string reason)
     {
         _folder.Write(name, [1]);
-        AssertFails(FolderScanOutcome.Unsuitable, "", reason);
+        AssertFails("unsuitable", "", reason);
     }
 
     [Fact]
@@ -189,7 +189,7 @@ public sealed class ModelFolderScannerTests : IDisposable
         using var process = Process.Start("sh", ["-c", "printf x > \"$1/$(printf 'a\\377b')\"", "sh", _folder.Root]);
         process.WaitForExit();
         Assert.Equal(0, process.ExitCode);
-        AssertFails(FolderScanOutcome.Unsuitable, "", "not plain UTF-8");
+        AssertFails("unsuitable", "", "not plain UTF-8");
         File.Delete(_folder.Path("nothing"));
         using var removed = Process.Start("sh", ["-c", "rm \"$1\"/*", "sh", _folder.Root]);
         removed.WaitForExit();
@@ -200,7 +200,7 @@ public sealed class ModelFolderScannerTests : IDisposable
     {
         _folder.Write("Config.json", [1]);
         _folder.Write("config.json", [1]);
-        AssertFails(FolderScanOutcome.Unsuitable, "", "'config.json' and 'Config.json' differ only");
+        AssertFails("unsuitable", "", "'config.json' and 'Config.json' differ only");
     }
 
     [Fact]
@@ -213,14 +213,13 @@ public sealed class ModelFolderScannerTests : IDisposable
             File.SetUnixFileMode(_folder.Write("secret", [1]), UnixFileMode.None);
         else
             File.CreateSymbolicLink(_folder.Path("secret"), WriteOnly);
-        AssertFails(FolderScanOutcome.Unreadable, "", "secret' cannot be read");
+        AssertFails("unreadable", "", "secret' cannot be read");
     }
 
-    private void AssertFails(FolderScanOutcome outcome, string path, string reason)
+    private void AssertFails(string code, string path, string reason)
     {
-        var scan = ModelFolderScanner.Run(_folder.Path(path));
-        Assert.Equal(outcome, scan.Outcome);
-        Assert.Contains(reason, scan.Reason, StringComparison.Ordinal);
-        Assert.Empty(scan.Files);
+        var error = Assert.Throws<CommandException>(() => ModelFolderScanner.Run(_folder.Path(path)));
+        Assert.Equal(code, error.Code);
+        Assert.Contains(reason, error.Message, StringComparison.Ordinal);
     }
 }
