@@ -185,8 +185,23 @@ internal sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swar
     public async Task<bool> IsAuthorAsync(CatalogueEntry entry, CancellationToken cancellation)
     {
         using var key = keys.FindForModel(entry.Model);
-        return key is not null
-            && (await swarm.GetEntriesByAuthorAsync(entry.ModelId, cancellation)).ContainsKey(key.Author.Id);
+        return key is not null && await IsAuthorAsync(key, entry, cancellation);
+    }
+
+    public async Task<bool> IsAuthorAsync(
+        CatalogueSigningKey key, CatalogueEntry entry, CancellationToken cancellation) =>
+        (await swarm.GetEntriesByAuthorAsync(entry.ModelId, cancellation)).ContainsKey(key.Author.Id);
+
+    /// <summary>
+    /// Replaces this node's own entry for a model. Returns false if it has none, so a slow caller cannot list a model
+    /// again after its withdrawal, or in another network.
+    /// </summary>
+    public async Task<bool> TryAmendAsync(CatalogueEntry entry, CancellationToken cancellation)
+    {
+        using var key = keys.FindForModel(entry.Model);
+        if (key is null || !await IsAuthorAsync(key, entry, cancellation)) return false;
+        await WriteAsync(key, entry, cancellation);
+        return true;
     }
 
     /// <summary>

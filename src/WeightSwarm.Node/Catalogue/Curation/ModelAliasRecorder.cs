@@ -22,7 +22,7 @@ internal sealed class ModelAliasRecorder(SigningKeySelector keys, CatalogueServi
         if (!isNew) return (entry, "");
         if (!isRequested) unknown = null;
         using var key = keys.FindForModel(entry.Model);
-        var isAuthor = await catalogue.IsAuthorAsync(entry, cancellation);
+        var isAuthor = key is not null && await catalogue.IsAuthorAsync(key, entry, cancellation);
         if (key is null || !isAuthor && (key.Curator is not null || unknown is null))
             return (entry, unknown is null ? "" : FormatNote(unknown));
         if (key.Curator is { } curator && seen.Commits.Except(seen.LimitToScope(curator.Scope).Commits).Any())

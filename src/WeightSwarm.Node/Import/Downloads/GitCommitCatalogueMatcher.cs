@@ -105,9 +105,7 @@ internal sealed class GitCommitCatalogueMatcher(
     {
         var updated = entry with { Completeness = extent };
         if (extent == ModelFileSetCompleteness.Commit) updated = updated with { KeepsHiddenFiles = true };
-        if (updated == entry || !await catalogue.IsAuthorAsync(entry, cancellation)) return entry;
-        await catalogue.WriteIfAllowedAsync(updated, cancellation);
-        return updated;
+        return updated != entry && await catalogue.TryAmendAsync(updated, cancellation) ? updated : entry;
     }
 
     private static bool HasSameSize(CatalogueEntry entry, HuggingFaceModel model) =>

@@ -31,7 +31,7 @@ internal sealed class GitCommitProofBackfiller(
             entry.Revision, content.Manifest,
             (commit, paths, ended) => commits.FetchAsync(access, entry.Model, commit, paths, folder, _ => { }, ended),
             LocalModelFileLocator.CreatePathResolver(storedModels, entry.ModelId), isHashed: false, cancellation);
-        if (hash is not null) await catalogue.WriteIfAllowedAsync(entry with { ProofHash = hash }, cancellation);
+        if (hash is not null) await catalogue.TryAmendAsync(entry with { ProofHash = hash }, cancellation);
         return note;
     }
 }
