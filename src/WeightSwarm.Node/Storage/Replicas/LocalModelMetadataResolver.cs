@@ -2,15 +2,14 @@ using System.Collections.Concurrent;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Store;
-using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 
 namespace WeightSwarm.Node.Storage.Replicas;
 
 /// <summary>Chooses the catalogue entry, manifest and .torrent to use for a locally stored model.</summary>
 internal sealed partial class LocalModelMetadataResolver(
-    NodeStore store, ReplicaTable table, SwarmHandle swarm, ReplicaWorkQueue queue,
-    ModelMetadataProvider contents, ILogger<LocalModelMetadataResolver> log)
+    NodeStore store, ReplicaTable table, ReplicaWorkQueue queue, ModelMetadataProvider contents,
+    ILogger<LocalModelMetadataResolver> log)
 {
     private readonly ConcurrentDictionary<Hash256, bool> _fetching = [];
 
@@ -57,8 +56,7 @@ internal sealed partial class LocalModelMetadataResolver(
     {
         try
         {
-            var holders = await swarm.GetHoldersAsync(entry.ModelId, stopping);
-            await contents.GetAsync(entry, holders, stopping);
+            await contents.GetAsync(entry, stopping);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or OperationCanceledException)
         {

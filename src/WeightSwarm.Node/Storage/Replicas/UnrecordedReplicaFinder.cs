@@ -16,9 +16,9 @@ namespace WeightSwarm.Node.Storage.Replicas;
 /// known catalogue entry are queued for verification; the rest are left alone.
 /// </summary>
 internal sealed partial class UnrecordedReplicaFinder(
-    NodeStore store, DonationLedger ledger, StateFolder state, SwarmHandle swarm, ModelMetadataProvider contents,
-    ReplicaWorkQueue queue, ReplicaTable table, ReplicaReconciler reconciler, Clock clock,
-    ILogger<UnrecordedReplicaFinder> log) : PeriodicLoop(clock)
+    NodeStore store, DonationLedger ledger, StateFolder state, SwarmHandle swarm, ModelCatalogueStatusLookup listings,
+    ModelMetadataProvider contents, ReplicaWorkQueue queue, ReplicaTable table, ReplicaReconciler reconciler,
+    Clock clock, ILogger<UnrecordedReplicaFinder> log) : PeriodicLoop(clock)
 {
     private DiskSearchInputs? _inputs;
     private long _dueMs;
@@ -96,10 +96,8 @@ internal sealed partial class UnrecordedReplicaFinder(
             return content;
         // A deleted model's folder remains if someone put other files in it.
         if (stored is null && store.Unshared.List().Contains(model)) return null;
-        var (listing, holders) = await swarm.QueryAsync(
-            core => (ModelCatalogueStatus.Find(core, model), ModelSourceFinder.GetHolders(core?.Snapshot, model)),
-            cancellation);
-        return listing.Entry is { } entry ? (await contents.GetAsync(entry, holders, cancellation)).Content : null;
+        var listing = await listings.FindAsync(model, cancellation);
+        return listing.Entry is { } entry ? (await contents.GetAsync(entry, cancellation)).Content : null;
     }
 
     [LoggerMessage(2040, LogLevel.Warning,

@@ -18,7 +18,7 @@ internal sealed partial class EmptyReplicaCreator(
         try
         {
             var (content, problem) = (await swarm.GetViewAsync(stopping))?.Find(model)?.Entry is { } entry
-                ? await contents.GetAsync(entry, await swarm.GetHoldersAsync(model, stopping), stopping)
+                ? await contents.GetAsync(entry, stopping)
                 : (null, "the model is no longer in the catalogue");
             if (content is null) LogNotPrepared(model, problem);
             return content;

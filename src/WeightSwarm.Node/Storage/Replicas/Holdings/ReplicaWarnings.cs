@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.Storage.Donations;
