@@ -16,9 +16,10 @@ public sealed class TimedHashTests
         var folder = ModelFolder.Create(swarm.At("model"), seed: 1, shards: 3, 32 * ModelFolder.MiB);
         await swarm.AddAsync(0, folder, Model);
         await swarm.WaitForCopiesAsync(swarm[0], Model, 2);
+        // A busy node may miss a challenge, and the next one for that replica comes a minute later.
         await swarm.UntilAsync(
             async () => await CountResponsesAsync(swarm[0]) > 0 && await CountResponsesAsync(swarm[1]) > 0,
-            "matching hashes", Model);
+            "matching hashes", Model, TimeSpan.FromMinutes(4));
         foreach (var node in swarm.Nodes)
         {
             Assert.Equal(0, (await GetAuditsAsync(node)).GetProperty("copies_failed").GetInt32());

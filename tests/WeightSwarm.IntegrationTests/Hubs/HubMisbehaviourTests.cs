@@ -1,4 +1,6 @@
+using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.IntegrationTests.Daemon.Support;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Hubs;
 
@@ -23,6 +25,21 @@ public sealed class HubMisbehaviourTests(LoneDonor donor) : IClassFixture<LoneDo
         await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1, start: DaemonStart.ShortTimeouts);
         await swarm.DonateAsync(0, "100MB");
         await AssertDownloadsAsync(swarm, how, seed);
+    }
+
+    [Fact]
+    public async Task SlowResponse_WithLongTimeouts_IsNotRetried()
+    {
+        var folder = ModelFolder.Create(donor.Swarm.At("hub", "slow"), seed: 9, shards: 1, ModelFolder.MiB);
+        await using var hub = await HubUnderTest.StartAsync(new HubRepository("org/slow", folder));
+        hub.Misbehave = async request =>
+        {
+            var delay = TimeSpan.FromMilliseconds(2 * TimingProfile.Drill.OriginStallMs);
+            if (request.Area == "info") await Eventually.Every(delay, default).FirstAsync();
+            return false;
+        };
+        await donor.Swarm[0].AskAsync("add", "org/slow", "--hub", hub.Url);
+        Assert.Equal(1, hub.CountRequests("info"));
     }
 
     private static async Task AssertDownloadsAsync(Swarm swarm, string how, int seed)

@@ -251,7 +251,7 @@ public sealed partial class HeadlessNodeTests(BrowserFixture fixture) : IClassFi
     private static async Task<Swarm> StartAsync(HubUnderTest hub)
     {
         var start = new DaemonStart { Wrapper = ["env", $"WEIGHTSWARM_DASHBOARD_HUB={hub.Url}"] };
-        var swarm = await Swarm.StartAsync(nodes: 1, copies: 1, start: start, timings: "real");
+        var swarm = await Swarm.StartAsync(nodes: 1, copies: 1, start: start);
         await swarm.DonateAsync(0, "100MB");
         return swarm;
     }
