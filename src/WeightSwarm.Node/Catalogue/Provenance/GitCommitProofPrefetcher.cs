@@ -1,5 +1,4 @@
 using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
@@ -21,8 +20,9 @@ internal sealed class GitCommitProofPrefetcher(
 
     protected override async Task RunOnceAsync(CancellationToken stopping)
     {
-        foreach (var entry in await swarm.ListEntriesAsync(stopping))
-            if (entry.ProofHash is { } proof && swarm.Current?.Held.ContainsKey(entry.ModelId) == true
+        if (await swarm.GetSnapshotAsync(stopping) is not { View: { } view } snapshot) return;
+        foreach (var entry in view.Models.Select(model => model.Entry))
+            if (entry.ProofHash is { } proof && snapshot.Held.ContainsKey(entry.ModelId)
                 && store.GetSize(proof) is null && proofs.FindRejection(entry) is null)
                 await FetchAsync(entry, stopping);
     }
