@@ -15,6 +15,8 @@ namespace WeightSwarm.Node.Hosting;
 internal static class ApiServices
 {
     public static IServiceCollection AddApi(this IServiceCollection services) => services
+        .Add<AddHandler>()
+        .Add<AddReplyWriter>()
         .Add<AdoptLocalModelsHandler>()
         .Add<BandwidthLimitHandler>()
         .Add<CatalogueSubmissionHandler>()
@@ -28,7 +30,6 @@ internal static class ApiServices
         .Add<DrainHandler>()
         .Add<FindModelHandler>()
         .Add<HealthCauseFinder>()
-        .Add<ImportRpcs>()
         .Add<JoinNetworkHandler>()
         .Add<LeaveNetworkHandler>()
         .Add<LocateModelFilesHandler>()

@@ -8,8 +8,16 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>add</c>. A model that must be downloaded goes to <see cref="ModelDownloadHandler"/>.</summary>
 internal sealed class AddHandler(
-    ModelAdder adder, AddModelPlanner planner, ModelDownloadHandler downloads, AddReplyWriter replies)
+    ModelAdder adder, AddModelPlanner planner, ModelDownloadHandler downloads, AddReplyWriter replies) : IControlHandler
 {
+    public IEnumerable<Rpc> Rpcs =>
+    [
+        new("Add", (AddRequest request, IServerStreamWriter<AddEvent> events, ServerCallContext call) =>
+            AddAsync(request, call.GetCaller(), events, call.CancellationToken)),
+        new("Preview", (AddRequest request, ServerCallContext call) =>
+            PreviewAsync(request, call.GetCaller(), call.CancellationToken)),
+    ];
+
     public Task AddAsync(
         AddRequest request, UnixUser caller, IServerStreamWriter<AddEvent> client, CancellationToken cancellation) =>
         request is { FromHub: null, FromTorrent: null }

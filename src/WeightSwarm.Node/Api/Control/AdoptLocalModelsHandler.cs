@@ -14,8 +14,15 @@ namespace WeightSwarm.Node.Api.Control;
 /// </summary>
 internal sealed class AdoptLocalModelsHandler(
     LocalModelCatalogueMatcher matcher, DiscoveredModelSharer sharer, ModelVisibilityChecker visibility,
-    SwarmHandle swarm, StateFolder state, AddReplyWriter replies)
+    SwarmHandle swarm, StateFolder state, AddReplyWriter replies) : IControlHandler
 {
+    public IEnumerable<Rpc> Rpcs =>
+    [
+        new("Survey", SurveyAsync),
+        new("Adopt", (AdoptRequest request, IServerStreamWriter<AddEvent> events, ServerCallContext call) =>
+            AdoptAsync(request, call.GetCaller(), events, call.CancellationToken)),
+    ];
+
     public async Task<SurveyReply> SurveyAsync(SurveyRequest request, CancellationToken cancellation)
     {
         var catalogue = ModelLookup.RequireModels(await swarm.GetSnapshotAsync(cancellation));

@@ -12,6 +12,9 @@ internal static class CallingUnixUserResolver
     private const int SocketLevel = 1, PeerCredentials = 17, PeerGroups = 59; // SOL_SOCKET, SO_PEERCRED, SO_PEERGROUPS
     private const int MaxGroups = 65536;
 
+    /// <summary>Returns the user whose rights limit which files a call may read; nobody if unknown.</summary>
+    public static UnixUser GetCaller(this ServerCallContext context) => FromContext(context) ?? UnixUser.Nobody;
+
     /// <summary>Returns the calling process's user and groups; null if the kernel does not report them.</summary>
     public static UnixUser? FromContext(ServerCallContext context)
     {

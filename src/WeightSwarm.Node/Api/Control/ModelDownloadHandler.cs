@@ -10,7 +10,10 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>Handles <c>jobs</c>, and <c>add</c> for models downloaded from Hugging Face or a torrent.</summary>
 internal sealed class ModelDownloadHandler(
     DownloadJobManager jobs, HuggingFaceAdder huggingFace, TorrentAddPlanner torrents, AddReplyWriter replies)
+    : IControlHandler
 {
+    public IEnumerable<Rpc> Rpcs => [new("Jobs", List), new("CancelJob", CancelAsync)];
+
     public async Task<PreviewReply> PreviewAsync(AddRequest request, CancellationToken cancellation)
     {
         var reply = await replies.MapAsync([await PlanAsync()], cancellation);
