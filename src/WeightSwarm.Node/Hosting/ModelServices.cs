@@ -1,5 +1,4 @@
 using Microsoft.Extensions.DependencyInjection;
-using WeightSwarm.Node.Api.Control;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Export.Endpoint;
@@ -34,8 +33,6 @@ internal static class ModelServices
         .AddSingleton<ModelPublisher>()
         .AddSingleton<ModelAdder>()
         .AddSingleton<LinkFolderSharer>()
-        .AddSingleton<AddHandler>()
-        .AddSingleton<AddReplyWriter>()
         .AddSingleton<ModelVisibilityChecker>()
         .AddSingleton<LocalModelCatalogueMatcher>()
         .AddSingleton<LocalSliceSeeder>()

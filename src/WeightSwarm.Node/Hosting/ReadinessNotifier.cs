@@ -12,8 +12,7 @@ namespace WeightSwarm.Node.Hosting;
 /// </summary>
 internal sealed class ReadinessNotifier(
     DaemonOptions options, StateFolder state, NodeKey key, GossipServer gossip, TorrentEngineHost engine,
-    HttpServerPorts web, SwarmHandle swarm, Clock clock,
-    SystemdNotifier systemd) : BackgroundLoop
+    HttpServerPorts web, SwarmHandle swarm, Clock clock, SystemdNotifier systemd) : BackgroundLoop
 {
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {
@@ -26,7 +25,8 @@ internal sealed class ReadinessNotifier(
         while (await timer.WaitForNextTickAsync(stopping))
         {
             // Ping the watchdog only if the core's loop still responds.
-            var held = (await swarm.QueryAsync(core => core?.Held, stopping))?.Values.Sum(s => s.Count) ?? 0;
+            await swarm.FlushAsync(stopping);
+            var held = swarm.Current?.Held.Values.Sum(s => s.Count) ?? 0;
             systemd.PingWatchdog();
             systemd.NotifyStatus($"storing {held} model parts");
         }

@@ -1,8 +1,7 @@
-using WeightSwarm.Node.State.Diagnostics;
 using System.Collections.Concurrent;
-using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Settings;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
@@ -38,7 +37,7 @@ internal sealed partial class DonatedFolderConfigApplier(
         var commanded = GetCommandedSize(path);
         if (GetEnvironmentSize(path) is not { } bytes) return commanded;
         // A new value of the variable replaces earlier commands, but not later ones.
-        var seen = store.ConfiguredDonations.GetVariable(path);
+        var seen = store.Values.EnvironmentQuota(path).Get();
         return seen?.Bytes != bytes || seen.Superseded == commanded ? null : commanded;
     }
 
@@ -46,12 +45,12 @@ internal sealed partial class DonatedFolderConfigApplier(
     public static string GetPath(IEnumerable<SettingValue> section) =>
         section.FirstOrDefault(value => value.Setting == SettingTable.DonationPath)?.Values[0] as string ?? "";
 
-    public Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation) =>
-        Task.FromResult(_problems.Where(problem => IsPending(problem.Key)).Select(problem => new Diagnostic(
+    public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot) =>
+        _problems.Where(problem => IsPending(problem.Key)).Select(problem => new Diagnostic(
             DiagnosticKinds.DonationNotMade, problem.Key,
             $"Cannot donate {(problem.Key.Length == 0 ? "the default folder" : problem.Key)} as configured: " +
             problem.Value,
-            "The daemon retries every five minutes and on `weightswarm config reload`")));
+            "The daemon retries every five minutes and on `weightswarm config reload`"));
 
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {
@@ -80,7 +79,7 @@ internal sealed partial class DonatedFolderConfigApplier(
 
     private long? GetCommandedSize(string path)
     {
-        var (known, applied) = (ledger.Find(path), store.ConfiguredDonations.Get(path));
+        var (known, applied) = (ledger.Find(path), store.Values.ConfiguredQuota(path).Get());
         if (known is null) return applied is null ? null : 0;
         if (known.Returning) return 0;
         return applied?.Id == known.Id && applied.Bytes == known.QuotaBytes ? null : known.QuotaBytes;
@@ -109,9 +108,9 @@ internal sealed partial class DonatedFolderConfigApplier(
         var isFromEnvironment = GetSize(section).Place.Source == SettingSource.Environment;
         try
         {
-            if (isFromEnvironment && store.ConfiguredDonations.GetVariable(path)?.Bytes != bytes)
-                store.ConfiguredDonations.SaveVariable(
-                    path, new QuotaFromEnvironment(bytes, GetCommandedSize(path)));
+            if (isFromEnvironment && store.Values.EnvironmentQuota(path).Get()?.Bytes != bytes)
+                store.Values.EnvironmentQuota(path).Save(
+                    new QuotaFromEnvironment(bytes, GetCommandedSize(path)));
             if (GetCommandOverride(path) is { } commanded && commanded != bytes)
             {
                 // Without a record, taking the folder back later would look as if it had never been donated.
@@ -144,8 +143,8 @@ internal sealed partial class DonatedFolderConfigApplier(
     private void SaveAppliedSize(string path, long bytes, bool isFromEnvironment)
     {
         if (ledger.Find(path) is { } applied)
-            store.ConfiguredDonations.Save(path, new ConfiguredFolderQuota(applied.Id, bytes));
-        if (isFromEnvironment) store.ConfiguredDonations.SaveVariable(path, new QuotaFromEnvironment(bytes, null));
+            store.Values.ConfiguredQuota(path).Save(new ConfiguredFolderQuota(applied.Id, bytes));
+        if (isFromEnvironment) store.Values.EnvironmentQuota(path).Save(new QuotaFromEnvironment(bytes, null));
     }
 
     [LoggerMessage(2211, LogLevel.Error, "Cannot donate '{Path}' as configured: {Problem}")]

@@ -40,7 +40,7 @@ internal sealed class DonationReporter(
 
     public async Task<DrainReply> GetDrainAsync(CancellationToken cancellation)
     {
-        var (drain, donations) = (store.Drain.Get(), await GetDonationsAsync(cancellation));
+        var (drain, donations) = (store.Values.Drain.Get(), await GetDonationsAsync(cancellation));
         var isFounder = network.IsFounder;
         return new DrainReply
         {

@@ -17,7 +17,7 @@ internal sealed class DrainHandler(
     public async Task<DrainReply> DrainAsync(DrainRequest request, CancellationToken cancellation)
     {
         if (network.Network is null) throw SwarmHandle.NoNetwork();
-        var known = store.Drain.Get();
+        var known = store.Values.Drain.Get();
         if (request.Action == DrainAction.Start)
             network.SetDrain(new NodeDrainRequest(
                 known?.SinceMs ?? clock.Now.UnixMs, DonatedSpaceHandler.ComputeDeadline(store, request.DeadlineS)));

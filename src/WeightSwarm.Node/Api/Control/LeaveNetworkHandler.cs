@@ -69,7 +69,7 @@ internal sealed class LeaveNetworkHandler(
         if (jobs.Fetching.ToList() is { Count: > 0 } fetching)
             yield return $"This node will stop downloading {SentenceFormatter.JoinFirst(fetching)}; repeating the " +
                 "'add' command resumes the download.";
-        if (store.Drain.Get() is not null)
+        if (store.Values.Drain.Get() is not null)
             yield return "This node will stop moving its copies to other nodes, and keep the remaining data.";
     }
 }

@@ -17,7 +17,7 @@ internal sealed class NodeLabelHandler(SwarmHandle swarm, NodeStore store, Netwo
 
     public async Task<LabelsReply> SetLabelsAsync(SetLabelsRequest request, CancellationToken cancellation)
     {
-        var current = store.Labels.Get();
+        var current = store.Values.Labels.Get();
         network.SetLabels(new FailureDomainLabels(
             request.HasOperator ? ReadLabel(request.Operator, "operator") : current.Operator,
             request.HasSite ? ReadLabel(request.Site, "site") : current.Site,
@@ -28,7 +28,7 @@ internal sealed class NodeLabelHandler(SwarmHandle swarm, NodeStore store, Netwo
 
     public async Task<LabelsReply> ShowLabelsAsync(CancellationToken cancellation)
     {
-        var labels = store.Labels.Get();
+        var labels = store.Values.Labels.Get();
         var snapshot = await swarm.GetSnapshotAsync(cancellation);
         var reply = new LabelsReply
         {

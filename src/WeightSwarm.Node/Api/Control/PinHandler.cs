@@ -72,7 +72,7 @@ internal sealed class PinHandler(
     {
         var model = ModelLookup.Find(core.Snapshot, name);
         var entry = model.Entry;
-        if (store.Drain.Get() is not null)
+        if (store.Values.Drain.Get() is not null)
             throw CreateError(
                 "draining", entry, "this node is moving its copies away; to cancel, run `weightswarm drain cancel`");
         if (core.Declines.FindMatchingRule(entry) is not null || store.Unshared.List().Contains(entry.ModelId))

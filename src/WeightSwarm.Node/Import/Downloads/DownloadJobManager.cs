@@ -32,8 +32,8 @@ internal sealed partial class DownloadJobManager(
     /// <summary>Lists all jobs, oldest first.</summary>
     internal IReadOnlyCollection<DownloadJob> List() => [.. _jobs.Values];
 
-    public Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation) =>
-        Task.FromResult(_jobs.Values.Select(job => job.Diagnose()).OfType<Diagnostic>());
+    public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot) =>
+        _jobs.Values.Select(job => job.Diagnose()).OfType<Diagnostic>();
 
     /// <summary>Cancels a job, given its number or model, and deletes its download. Forgets a finished job.</summary>
     /// <exception cref="CommandException">There is no such job.</exception>

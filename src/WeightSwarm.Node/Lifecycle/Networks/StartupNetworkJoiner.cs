@@ -1,8 +1,7 @@
-using WeightSwarm.Node.State.Diagnostics;
 using Microsoft.Extensions.Hosting;
 using WeightSwarm.Core.Protocol.Messages;
-using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Settings;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
@@ -45,9 +44,8 @@ internal sealed partial class StartupNetworkJoiner(
 
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    public Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation) =>
-        Task.FromResult<IEnumerable<Diagnostic>>(
-            _unused is { } unused && (unused.Network is null || unused.Network != Current) ? [unused.Problem] : []);
+    public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot) =>
+        _unused is { } unused && (unused.Network is null || unused.Network != Current) ? [unused.Problem] : [];
 
     private async Task JoinAsync(string source, NetworkInvite invite, CancellationToken cancellation)
     {

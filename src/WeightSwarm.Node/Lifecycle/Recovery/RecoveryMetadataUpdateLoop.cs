@@ -52,11 +52,11 @@ internal sealed class RecoveryMetadataUpdateLoop(
     public Task OnDeletingAsync(Guid donation, CancellationToken stopping) =>
         RunLockedAsync(donation, () => 0, stopping);
 
-    public Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation) => Task.FromResult(
+    public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot) =>
         _attempts.Where(
             pair => pair.Value.Outcome.Error is not null && table.IsCurrent(pair.Key.Replica, pair.Key.Folder))
             .DistinctBy(pair => pair.Key.Folder.Donation)
-            .Select(pair => Describe(pair.Key.Replica, pair.Key.Folder.SaveFolder, pair.Value.Outcome.Error!)));
+            .Select(pair => Describe(pair.Key.Replica, pair.Key.Folder.SaveFolder, pair.Value.Outcome.Error!));
 
     private static Diagnostic Describe(LocalReplica replica, string folder, string error) => new(
         DiagnosticKinds.FilesRefused, DonatedFolderStructure.GetMetadataFolder(folder, ""),

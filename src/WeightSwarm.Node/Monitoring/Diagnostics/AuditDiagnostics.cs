@@ -1,17 +1,15 @@
-using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Protocol.Proofs;
-using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.State.Diagnostics;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
 /// <summary>Reports copies on other nodes that failed an audit.</summary>
-internal sealed class AuditDiagnostics(SwarmHandle swarm) : IDiagnosticSource
+internal sealed class AuditDiagnostics : IDiagnosticSource
 {
-    public async Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation)
+    public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot)
     {
-        var (view, copies) = await swarm.QueryAsync(core => (core?.View, core?.Audits.Failed), cancellation);
-        var failed = view is null ? 0 : GetFailedCopies(copies!.Keys, view).Count;
+        var failed = snapshot?.Reach is { } reach ? GetFailedCopies(snapshot.FailedAudits, reach.View).Count : 0;
         return failed == 0 ? [] : [new Diagnostic(
             DiagnosticKinds.AuditsFailed, "",
             $"Copies on other nodes that failed an audit and do not count towards the target: {failed}",

@@ -8,9 +8,8 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 /// <summary>Reports a state folder or donated folders that would be deleted with the container.</summary>
 internal sealed class ContainerVolumeDiagnostics(StateFolder state, DonationLedger ledger) : IDiagnosticSource
 {
-    public Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation) =>
-        Task.FromResult<IEnumerable<Diagnostic>>(ContainerEnvironment.IsCurrent
-            ? [.. CheckState(), .. CheckDonations()] : []);
+    public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot) =>
+        ContainerEnvironment.IsCurrent ? [.. CheckState(), .. CheckDonations()] : [];
 
     private IEnumerable<Diagnostic> CheckState()
     {

@@ -1,9 +1,8 @@
-using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Core.Replication.Planning.Alerts;
 using WeightSwarm.Core.Replication.Planning.Counting;
-using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Donations;
@@ -44,13 +43,14 @@ internal sealed record AcceptedCopies(int? Nodes, int SingleCopyModels = 0, stri
 /// Records that the owner accepts the few copies that a small network can hold, or the single copy of a node that is
 /// alone. This only turns the warnings about it into a note; replication and risk levels are unaffected. Thread-safe.
 /// </summary>
-internal sealed class CopyCountAcknowledgement(
-    NodeStore store, NetworkMembershipService network, SwarmHandle swarm, DonationLedger ledger, Clock clock)
+internal sealed class CopyCountAcknowledgement(NodeStore store, SwarmHandle swarm, DonationLedger ledger, Clock clock)
 {
     public const string FewCopiesCommand = "weightswarm acknowledge few-copies";
 
     // Keeps a check from writing back an acknowledgement that the owner has just replaced or withdrawn.
     private readonly Lock _lock = new();
+    private readonly StoredValue<string?> _singleCopy = store.Values.SingleCopyNetwork;
+    private readonly StoredValue<FewCopiesAcknowledgement?> _fewCopies = store.Values.FewCopies;
 
     /// <exception cref="CommandException">The node has no network, or is not alone in it.</exception>
     public async Task AcknowledgeSingleCopyAsync(CancellationToken cancellation)
@@ -61,8 +61,8 @@ internal sealed class CopyCountAcknowledgement(
                 "not-alone",
                 "this network has other nodes, which could hold more copies: `weightswarm doctor` shows why they do " +
                 $"not, and `{FewCopiesCommand}` accepts the copies that they can hold");
-        if (store.SingleCopy.IsSetFor(id)) return;
-        store.SingleCopy.Save(id);
+        if (_singleCopy.Get() == id.ToString()) return;
+        _singleCopy.Save(id.ToString());
         ForgetNotifications();
     }
 
@@ -83,16 +83,16 @@ internal sealed class CopyCountAcknowledgement(
         lock (_lock)
         {
             if (Find(reach) is not { IsLapsed: false }) ForgetNotifications();
-            store.SingleCopy.SaveFewCopies(
-                id, (NetworkDiagnostics.CountStoring(reach.View, reach.Now), CountSingleCopyModels(reach)));
+            _fewCopies.Save(new(
+                id.ToString(), NetworkDiagnostics.CountStoring(reach.View, reach.Now), CountSingleCopyModels(reach)));
         }
     }
 
-    public void WithdrawSingleCopy() => store.SingleCopy.Save(null);
+    public void WithdrawSingleCopy() => _singleCopy.Save(null);
 
     public void WithdrawFewCopies()
     {
-        lock (_lock) store.SingleCopy.SaveFewCopies(default, null);
+        lock (_lock) _fewCopies.Save(null);
     }
 
     /// <summary>
@@ -101,18 +101,19 @@ internal sealed class CopyCountAcknowledgement(
     /// </summary>
     public AcceptedCopies? Find(PeerReachability reach)
     {
-        if (network.Network is not { } id) return null;
-        if (store.SingleCopy.IsSetFor(id))
+        if (swarm.Network is not { } id) return null;
+        if (_singleCopy.Get() == id.ToString())
         {
             if (!reach.Others.Any()) return new AcceptedCopies(Nodes: null);
             TryWrite(WithdrawSingleCopy);
         }
         lock (_lock)
         {
-            if (store.SingleCopy.FindFewCopies(id) is not { } saved) return null;
+            if (_fewCopies.Get() is not { } saved || saved.Network != id.ToString()) return null;
             var accepted = Review(new AcceptedCopies(saved.Nodes, saved.SingleCopyModels), reach);
-            (int, int)? current = accepted is null ? null : (accepted.Nodes ?? 0, accepted.SingleCopyModels);
-            if (current != saved) TryWrite(() => store.SingleCopy.SaveFewCopies(id, current));
+            var current = accepted is null ? null
+                : saved with { Nodes = accepted.Nodes ?? 0, SingleCopyModels = accepted.SingleCopyModels };
+            if (current != saved) TryWrite(() => _fewCopies.Save(current));
             return accepted;
         }
     }
@@ -155,9 +156,9 @@ internal sealed class CopyCountAcknowledgement(
 
     private async Task<(NetworkId, PeerReachability?)> ReadAsync(CancellationToken cancellation)
     {
-        var (id, reach) =
-            await swarm.QueryNetworkAsync(core => (core.Network, core.GetReachability(clock.Now)), cancellation);
-        return (id, reach?.WithView(NetworkDiagnostics.WithCurrentDonations(reach.View, ledger)));
+        var snapshot = await swarm.RequireSnapshotAsync(cancellation);
+        var reach = snapshot.GetReachability(clock.Now);
+        return (snapshot.Network, reach?.WithView(NetworkDiagnostics.WithCurrentDonations(reach.View, ledger)));
     }
 
     // Otherwise recipients would be told that these are resolved, and a loss soon after would count as reported.

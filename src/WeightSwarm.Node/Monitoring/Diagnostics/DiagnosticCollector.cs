@@ -1,5 +1,6 @@
-using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Diagnostics;
+using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
@@ -7,7 +8,7 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 /// Collects this node's current problems. A problem exists only while its source reports it; only its start time is
 /// remembered. Thread-safe.
 /// </summary>
-internal sealed class DiagnosticCollector(IEnumerable<IDiagnosticSource> sources, Clock clock)
+internal sealed class DiagnosticCollector(IEnumerable<IDiagnosticSource> sources, SwarmHandle swarm, Clock clock)
 {
     private readonly Lock _lock = new();
     private Dictionary<(string Kind, string About), long> _since = [];
@@ -15,8 +16,14 @@ internal sealed class DiagnosticCollector(IEnumerable<IDiagnosticSource> sources
     /// <summary>Runs all checks. Results are ordered most severe first, and then oldest first.</summary>
     public async Task<IReadOnlyList<Diagnostic>> CheckAsync(CancellationToken cancellation)
     {
-        var found = new List<Diagnostic>();
-        foreach (var source in sources) found.AddRange(await source.CheckAsync(cancellation));
+        var snapshot =
+            await swarm.QueryAsync(core => core is null ? null : new DiagnosticSnapshot(core, clock.Now), cancellation);
+        return Check(snapshot);
+    }
+
+    internal IReadOnlyList<Diagnostic> Check(DiagnosticSnapshot? snapshot)
+    {
+        var found = sources.SelectMany(source => source.Check(snapshot)).ToList();
         return [.. AddStartTimes(found).OrderByDescending(t => t.Kind.Severity).ThenBy(t => t.SinceMs)
             .ThenBy(t => t.Kind.Name, StringComparer.Ordinal).ThenBy(t => t.About, StringComparer.Ordinal)];
     }

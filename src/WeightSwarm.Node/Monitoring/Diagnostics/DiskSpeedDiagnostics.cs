@@ -10,11 +10,11 @@ internal sealed class DiskSpeedDiagnostics(DiskReadSpeedTracker speed) : IDiagno
     // The slowest disks in common use are twenty times faster.
     private const long SlowBytesPerSecond = 4_000_000;
 
-    public Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation) =>
-        Task.FromResult<IEnumerable<Diagnostic>>([.. speed.All.Where(s => s.BytesPerSecond < SlowBytesPerSecond)
+    public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot) =>
+        speed.All.Where(s => s.BytesPerSecond < SlowBytesPerSecond)
             .Select(s => new Diagnostic(
                 DiagnosticKinds.DiskSlow, s.Folder,
                 $"The disk of {s.Folder} is slow: it reads {ByteSize.Format(s.BytesPerSecond)} per second",
                 $"Check its health (`sudo smartctl -a DEVICE`{ContainerEnvironment.OnHost}), cable and port; " +
-                "`weightswarm verify` measures the speed again"))]);
+                "`weightswarm verify` measures the speed again"));
 }

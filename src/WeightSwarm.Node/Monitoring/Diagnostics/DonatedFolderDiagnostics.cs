@@ -11,13 +11,12 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 /// </summary>
 internal sealed class DonatedFolderDiagnostics(DonationLedger ledger, NodeStore store) : IDiagnosticSource
 {
-    public Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation) =>
-        Task.FromResult<IEnumerable<Diagnostic>>(
-            [.. ledger.GetRecentStatus().Select(CheckDonation).OfType<Diagnostic>(), .. CheckDrain()]);
+    public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot) =>
+        [.. ledger.GetRecentStatus().Select(CheckDonation).OfType<Diagnostic>(), .. CheckDrain()];
 
     private IEnumerable<Diagnostic> CheckDrain()
     {
-        if (store.Drain.Get() is { } order)
+        if (store.Values.Drain.Get() is { } order)
             yield return new Diagnostic(
                 DiagnosticKinds.Draining, "", "This node is handing its copies over to others and takes no new ones",
                 "`weightswarm drain show` shows the progress, and `weightswarm drain cancel` stops it")

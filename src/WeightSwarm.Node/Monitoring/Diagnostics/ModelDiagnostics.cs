@@ -1,13 +1,11 @@
-using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.Planning.Alerts;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Platform.Linux;
-using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
-using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
@@ -16,13 +14,12 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 /// Reports models that are down to one copy or none, are missing files, or have changed at their download origin.
 /// </summary>
 internal sealed class ModelDiagnostics(
-    SwarmHandle swarm, DonationLedger ledger, NetworkMembershipService network, PortForwardingAdvice ports,
-    CopyCountAcknowledgement acknowledgement, NodeStore store, Clock clock) : IDiagnosticSource
+    DonationLedger ledger, NetworkMembershipService network, PortForwardingAdvice ports,
+    CopyCountAcknowledgement acknowledgement, NodeStore store) : IDiagnosticSource
 {
-    public async Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation)
+    public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot)
     {
-        // Counting a large catalogue is slow, so do it off the core's thread.
-        if (await swarm.QueryAsync(core => core?.GetReachability(clock.Now), cancellation) is not { } reach) return [];
+        if (snapshot?.Reach is not { } reach) return [];
         reach = reach.WithView(NetworkDiagnostics.WithCurrentDonations(reach.View, ledger));
         return CheckModels(
             reach, network.IsFounder, ports.Text, acknowledgement.Find(reach),

@@ -1,28 +1,24 @@
-using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Replication.Planning.Alerts;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Node.Networking.Gossip;
-using WeightSwarm.Node.Platform.Runtime;
-using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
 /// <summary>Reports when this node has no network, cannot reach other nodes, or has too few of them.</summary>
 internal sealed class NetworkDiagnostics(
-    SwarmHandle swarm, DonationLedger ledger, NetworkMembershipService network, PortForwardingAdvice ports,
-    CopyCountAcknowledgement acknowledgement, Clock clock) : IDiagnosticSource
+    DonationLedger ledger, NetworkMembershipService network, PortForwardingAdvice ports,
+    CopyCountAcknowledgement acknowledgement) : IDiagnosticSource
 {
     private const string InviteRemedy = "Invite someone at another location: `weightswarm invite`";
 
-    public async Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation)
+    public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot)
     {
-        var (isMember, reach) = await swarm.QueryAsync(
-            core => (core is not null, core?.GetReachability(clock.Now)), cancellation);
-        if (!isMember) return [NoNetwork];
-        if (reach is null) return [CreateNotJoined(ports.Text)];
+        if (snapshot is null) return [NoNetwork];
+        if (snapshot.Reach is not { } reach) return [CreateNotJoined(ports.Text)];
         reach = reach.WithView(WithCurrentDonations(reach.View, ledger));
         return Check(reach, acknowledgement.Find(reach), network.IsFounder, ports.Text);
     }

@@ -1,7 +1,5 @@
-using WeightSwarm.Node.State.Diagnostics;
-using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Platform.Linux;
-using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.State.Diagnostics;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
@@ -9,14 +7,12 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 /// Reports conditions that make this node's view of the network unreliable: a wrong clock, another node with the same
 /// node key, overload or a mass outage.
 /// </summary>
-internal sealed class NodeSelfCheckDiagnostics(SwarmHandle swarm) : IDiagnosticSource
+internal sealed class NodeSelfCheckDiagnostics : IDiagnosticSource
 {
-    public Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation) =>
-        swarm.QueryAsync<IEnumerable<Diagnostic>>(core => core is null ? [] : [.. CheckCore(core)], cancellation);
-
-    internal static IEnumerable<Diagnostic> CheckCore(SwarmCore core)
+    public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot)
     {
-        if (core.PeersAheadMs is not 0 and var ahead)
+        if (snapshot is null) yield break;
+        if (snapshot.PeersAheadMs is not 0 and var ahead)
             yield return new Diagnostic(
                 DiagnosticKinds.ClockWrong, "",
                 $"The clock of this machine is {DurationFormatter.Format(Math.Abs(ahead))} " +
@@ -25,7 +21,7 @@ internal sealed class NodeSelfCheckDiagnostics(SwarmHandle swarm) : IDiagnosticS
                 $"Turn on time synchronisation{ContainerEnvironment.OnHost}: `sudo timedatectl set-ntp true`. " +
                 "The node then recovers automatically. If this machine's clock is correct, the owners of those " +
                 "peers must fix theirs");
-        else if (core.ClockBehindStoreMs is not 0 and var behind)
+        else if (snapshot.ClockBehindStoreMs is not 0 and var behind)
             yield return new Diagnostic(
                 DiagnosticKinds.ClockWrong, "",
                 $"The clock of this machine is {DurationFormatter.Format(behind)} behind the newest data that this " +
@@ -33,16 +29,16 @@ internal sealed class NodeSelfCheckDiagnostics(SwarmHandle swarm) : IDiagnosticS
                 $"Turn on time synchronisation{ContainerEnvironment.OnHost}: `sudo timedatectl set-ntp true`. " +
                 "If the clock is already correct, the data was stored while it was fast; the node recovers " +
                 "automatically once it connects to a peer");
-        if (core.CloneReason is not null)
+        if (snapshot.CloneReason is not null)
             yield return new Diagnostic(
                 DiagnosticKinds.KeyShared, "",
                 "Another node is running with this node's key; neither takes new copies until one of them stops",
                 "Stop one of the two nodes that share this key, and give it its own state folder");
-        if (core.DegradedReason is not null)
+        if (snapshot.DegradedReason is not null)
             yield return new Diagnostic(
                 DiagnosticKinds.MachineBusy, "", "This machine is busy, or its network is slow: copying is paused",
                 "Copying resumes automatically when the machine and its network respond normally again");
-        if (core.CircuitBreakerOpen)
+        if (snapshot.CircuitBreakerOpen)
             yield return new Diagnostic(
                 DiagnosticKinds.ManyNodesGone, "",
                 "Many nodes went offline together: for now, only parts close to being lost are copied",

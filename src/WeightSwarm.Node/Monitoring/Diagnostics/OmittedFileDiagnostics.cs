@@ -1,4 +1,3 @@
-using WeightSwarm.Node.State.Diagnostics;
 using System.Collections.Concurrent;
 using WeightSwarm.Core.Content.Metadata;
 using WeightSwarm.Core.Content.Models;
@@ -8,8 +7,8 @@ using WeightSwarm.Node.Import.Add;
 using WeightSwarm.Node.Import.Add.Scanning;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
-using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
@@ -18,7 +17,7 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 /// folder that the model is served from, or else its commit proof. Each entry is examined once after a start, in the
 /// background, so that sleeping disks stay asleep and a hung one delays no other check.
 /// </summary>
-internal sealed class OmittedFileDiagnostics(SwarmHandle swarm, NodeStore store, Clock clock) : IDiagnosticSource
+internal sealed class OmittedFileDiagnostics(NodeStore store) : IDiagnosticSource
 {
     private const int MaxReported = 20;
 
@@ -29,16 +28,17 @@ internal sealed class OmittedFileDiagnostics(SwarmHandle swarm, NodeStore store,
     /// <summary>The omitted paths, and the arguments of the <c>add</c> that completes the model.</summary>
     private sealed record Omission(IReadOnlyList<string> Paths, string Arguments, bool IsOnlyJunk);
 
-    public async Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation)
+    public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot)
     {
-        var all = ((await swarm.GetSnapshotAsync(cancellation))?.View?.Models.Select(model => model.Entry) ?? [])
+        var all = (snapshot?.Reach?.View.Models.Select(model => model.Entry) ?? [])
             .Where(entry => entry.Active).ToLookup(entry => entry.Model);
         var older = all.SelectMany(same => same.Where(
             entry => !entry.KeepsHiddenFiles && !same.Any(other => Completes(other, entry)))).ToList();
         if (older.FindAll(entry => _examined.TryAdd(entry.ModelId, null)) is [_, ..] pending)
-            await await Task.WhenAny(
-                Task.Run(() => ExamineAll(pending), CancellationToken.None),
-                Task.Delay(_maxWait, clock.Time, cancellation));
+        {
+            var examination = Task.Run(() => ExamineAll(pending));
+            if (Task.WaitAny([examination], _maxWait) == 0) examination.GetAwaiter().GetResult();
+        }
         return older.Where(entry => _examined[entry.ModelId] is not null)
             .OrderBy(entry => _examined[entry.ModelId]!.IsOnlyJunk).Take(MaxReported)
             .Select(entry => Describe(entry, _examined[entry.ModelId]!));

@@ -6,7 +6,7 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 /// <summary>Reports why the node is paused.</summary>
 internal sealed class PauseDiagnostics(WorkPauseGate gate) : IDiagnosticSource
 {
-    public Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation) =>
-        Task.FromResult<IEnumerable<Diagnostic>>([.. gate.Reasons.Select(reason => new Diagnostic(
-            DiagnosticKinds.Paused, reason.Name, $"Paused {reason.Description}", reason.Remedy))]);
+    public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot) =>
+        gate.Reasons.Select(reason => new Diagnostic(
+            DiagnosticKinds.Paused, reason.Name, $"Paused {reason.Description}", reason.Remedy));
 }

@@ -1,20 +1,16 @@
-using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Platform.Linux;
-using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.State.Diagnostics;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
 /// <summary>Reports when other nodes cannot connect to this one.</summary>
-internal sealed class PortDiagnostics(SwarmHandle swarm, AdvertisedEndpoints endpoints) : IDiagnosticSource
+internal sealed class PortDiagnostics(AdvertisedEndpoints endpoints) : IDiagnosticSource
 {
-    public async Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation)
+    public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot)
     {
-        var (isBehindNat, isRelayed) = await swarm.QueryAsync(
-            core => core?.IsBehindNat == true
-                ? (true, core.GetReachability(core.Now)?.IsRelayAvailable == true) : (false, false),
-            cancellation);
-        if (!isBehindNat) return [];
+        if (snapshot is not { IsBehindNat: true }) return [];
+        var isRelayed = snapshot.Reach?.IsRelayAvailable == true;
         var (outside, local) = (endpoints.OutsidePorts, endpoints.LocalPorts);
         var found = isRelayed ? CreateRelayed(outside.Gossip, outside.Torrent)
             : CreatePortsClosed(outside.Gossip, outside.Torrent, local);

@@ -21,7 +21,7 @@ internal sealed class ScrubDiagnostics(
     /// <summary>The oldest scrub time (Unix ms) among <c>Slices</c> slices, as found at time <c>At</c>.</summary>
     private sealed record CachedScrubSummary(long OldestMs, int Slices, Instant At);
 
-    public async Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation)
+    public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot)
     {
         var timings = swarm.Timings;
         var (stored, now) = (held.List(), clock.Now);

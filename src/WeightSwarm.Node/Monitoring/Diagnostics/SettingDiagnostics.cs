@@ -19,7 +19,7 @@ public sealed class SettingDiagnostics(LiveSettings settings) : IDiagnosticSourc
             "List all errors with `weightswarm config check`, and correct them");
     }
 
-    Task<IEnumerable<Diagnostic>> IDiagnosticSource.CheckAsync(CancellationToken cancellation) =>
-        Task.FromResult(FromFaults(settings.ReloadErrors, "the daemon is still using the previous settings")
-            .Select(found => found with { Remedy = $"{found.Remedy}. Then run `weightswarm config reload`" }));
+    IEnumerable<Diagnostic> IDiagnosticSource.Check(DiagnosticSnapshot? snapshot) =>
+        FromFaults(settings.ReloadErrors, "the daemon is still using the previous settings")
+            .Select(found => found with { Remedy = $"{found.Remedy}. Then run `weightswarm config reload`" });
 }

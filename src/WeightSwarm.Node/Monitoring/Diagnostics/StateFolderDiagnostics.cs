@@ -7,8 +7,8 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 /// <summary>Reports problems with the state folder, which holds the node's key and database.</summary>
 internal sealed class StateFolderDiagnostics(StateFolder state, NodeStore store) : IDiagnosticSource
 {
-    public Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation) => Task.FromResult(
-        StateFolderCheck.FindProblems(state.FolderPath).Concat(CheckRescue()));
+    public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot) =>
+        StateFolderCheck.FindProblems(state.FolderPath).Concat(CheckRescue());
 
     private IEnumerable<Diagnostic> CheckRescue()
     {

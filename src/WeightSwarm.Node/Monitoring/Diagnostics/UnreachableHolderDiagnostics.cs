@@ -1,9 +1,7 @@
-using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Core.Replication.Planning.Alerts;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Replication.Planning.Selection;
-using WeightSwarm.Node.Platform.Runtime;
-using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.State.Diagnostics;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
@@ -11,12 +9,10 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 /// Reports models that cannot be restored or copied because nodes cannot connect to each other. An unreachable node is
 /// not reported if its models can still be restored and copied.
 /// </summary>
-internal sealed class UnreachableHolderDiagnostics(SwarmHandle swarm, PortForwardingAdvice ports, Clock clock)
-    : IDiagnosticSource
+internal sealed class UnreachableHolderDiagnostics(PortForwardingAdvice ports) : IDiagnosticSource
 {
-    public async Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation) =>
-        await swarm.QueryAsync(core => core?.GetReachability(clock.Now), cancellation) is { } reach
-        && Check(reach, ports.Text) is { } diagnostic ? [diagnostic] : [];
+    public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot) =>
+        snapshot?.Reach is { } reach && Check(reach, ports.Text) is { } diagnostic ? [diagnostic] : [];
 
     /// <summary>
     /// Reports models that cannot be restored or copied because the nodes that store them are unreachable. Returns null

@@ -1,23 +1,20 @@
-using WeightSwarm.Node.State.Diagnostics;
-using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
-using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.State.Diagnostics;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
 /// <summary>Reports version differences between the nodes of a network.</summary>
-internal sealed class VersionDiagnostics(SwarmHandle swarm) : IDiagnosticSource
+internal sealed class VersionDiagnostics : IDiagnosticSource
 {
-    public Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation) =>
-        swarm.QueryAsync<IEnumerable<Diagnostic>>(core => core is null ? [] : [.. CheckVersions(core)], cancellation);
-
-    private static IEnumerable<Diagnostic> CheckVersions(SwarmCore core)
+    public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot)
     {
-        var others = core.Nodes.Where(node => node.Key != core.Self).ToList();
+        if (snapshot is null) yield break;
+        var others = snapshot.Nodes.Where(node => node.Key != snapshot.Self).ToList();
         if (CheckOldVersion(DaemonVersion.Text, others.ConvertAll(node => node.Value.Version)) is { } old)
             yield return old;
-        if (core.Charter is { Policy.IsPrivate: true } && CheckPrivateLeaks(others) is { } leaks) yield return leaks;
+        if (snapshot.Charter is { Policy.IsPrivate: true } && CheckPrivateLeaks(others) is { } leaks)
+            yield return leaks;
     }
 
     /// <summary>

@@ -1,6 +1,5 @@
-using WeightSwarm.Node.State.Diagnostics;
 using System.Collections.Concurrent;
-using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Monitoring.Notifications;
@@ -44,13 +43,13 @@ internal sealed class NotificationFailureTracker : IDiagnosticSource
             nowMs - before.SinceMs >= times.TimeoutMs);
     }
 
-    public Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation) =>
-        Task.FromResult<IEnumerable<Diagnostic>>([.. _failing.Values.Where(failing => failing.IsDiagnostic)
+    public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot) =>
+        _failing.Values.Where(failing => failing.IsDiagnostic)
             .Select(failing => new Diagnostic(
                 DiagnosticKinds.NotificationFailed, failing.Name,
                 $"Cannot deliver notifications to {failing.Name}: {failing.Problem}",
                 "Once that is fixed, `weightswarm notify test` retries immediately")
             {
                 SinceMs = failing.SinceMs,
-            })]);
+            });
 }

@@ -81,14 +81,14 @@ internal sealed class NetworkMembershipService(
     /// </summary>
     public void SetDrain(NodeDrainRequest? order)
     {
-        store.Drain.Save(order);
+        store.Values.Drain.Save(order);
         RefreshDescription();
     }
 
     /// <summary>Durably sets this node's failure domain labels, and announces them immediately.</summary>
     public void SetLabels(FailureDomainLabels labels)
     {
-        store.Labels.Save(labels);
+        store.Values.Labels.Save(labels);
         RefreshDescription();
     }
 
@@ -139,9 +139,9 @@ internal sealed class NetworkMembershipService(
 
     private AdvertisedNodeInfo BuildDescription()
     {
-        var labels = store.Labels.Get();
+        var labels = store.Values.Labels.Get();
         return new AdvertisedNodeInfo(
-            endpoints.Current, labels.Operator, labels.Site, store.Drain.Get() is not null, DaemonVersion.Text,
+            endpoints.Current, labels.Operator, labels.Site, store.Values.Drain.Get() is not null, DaemonVersion.Text,
             _startedMs)
         {
             Declines = [.. store.Declines.Load().Select(kept => kept.Rule)],

@@ -125,7 +125,7 @@ internal sealed class WebSeedRegistry : IDiagnosticSource, IDisposable
     /// <summary>Returns the model that a web seed token was issued for; null for an unknown token.</summary>
     internal ModelWebSeedState? FindByToken(string token) => _modelsByToken.GetValueOrDefault(token);
 
-    public Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation) => Task.FromResult(Warnings);
+    public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot) => Warnings;
 
     public void Dispose()
     {

@@ -7,7 +7,7 @@ namespace WeightSwarm.Node.Networking.Pausing;
 internal sealed class ManualPauseCondition(NodeStore store, Clock clock) : IPauseCondition
 {
     private readonly Lock _lock = new();
-    private NodePauseRequest? _request = store.Pause.Get();
+    private NodePauseRequest? _request = store.Values.Pause.Get();
 
     // Monotonic time at which the pause was requested or loaded.
     private long _sinceMs = clock.Now.MonotonicMs;
@@ -19,7 +19,7 @@ internal sealed class ManualPauseCondition(NodeStore store, Clock clock) : IPaus
         if (request is not null) request = request with { DurationMs = request.UntilMs - now.UnixMs };
         lock (_lock)
         {
-            store.Pause.Save(request);
+            store.Values.Pause.Save(request);
             (_request, _sinceMs) = (request, now.MonotonicMs);
         }
     }

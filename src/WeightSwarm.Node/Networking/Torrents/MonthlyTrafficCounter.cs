@@ -35,7 +35,7 @@ internal sealed class MonthlyTrafficCounter
     private const long DayMs = 86_400_000;
 
     private readonly Lock _lock = new(), _saveLock = new();
-    private readonly MonthlyTrafficStore _store;
+    private readonly StoredValues _values;
     private readonly LiveSettings _settings;
     private readonly RelayStatistics _relay;
     private readonly Clock _clock;
@@ -45,9 +45,9 @@ internal sealed class MonthlyTrafficCounter
 
     public MonthlyTrafficCounter(NodeStore store, LiveSettings settings, RelayStatistics relay, Clock clock)
     {
-        (_store, _settings, _relay, _clock) = (store.MonthlyTraffic, settings, relay, clock);
-        _commandedCap = _store.GetCap();
-        _state = _saved = _store.Get()
+        (_values, _settings, _relay, _clock) = (store.Values, settings, relay, clock);
+        _commandedCap = _values.TrafficCap.Get();
+        _state = _saved = _values.MonthlyTraffic.Get()
             ?? new MonthlyTrafficState(new MonthTraffic(GetMonth(clock.Time.GetLocalNow()), 0, 0), null, 0);
     }
 
@@ -82,7 +82,7 @@ internal sealed class MonthlyTrafficCounter
     {
         lock (_saveLock)
         {
-            _store.SaveCap(bytes);
+            _values.TrafficCap.Save(bytes);
             lock (_lock) _commandedCap = bytes;
         }
     }
@@ -129,7 +129,7 @@ internal sealed class MonthlyTrafficCounter
             try
             {
                 _savedMs = _clock.Now.MonotonicMs;
-                _store.Save(state);
+                _values.MonthlyTraffic.Save(state);
                 _saved = state;
             }
             catch (NodeStoreException e) when (e is not DatabaseCorruptException)

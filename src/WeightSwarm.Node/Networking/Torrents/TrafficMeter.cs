@@ -44,7 +44,7 @@ internal sealed class TrafficMeter(TorrentEngineHost host, NodeStore store, Rela
     public async Task<UploadTotal> GetTotalUploadAsync(CancellationToken cancellation)
     {
         var sent = (await ReadAsync(cancellation)).Up;
-        var saved = store.UploadTotal.Get() ?? new UploadTotal(0, clock.Now.UnixMs);
+        var saved = store.Values.UploadTotal.Get() ?? new UploadTotal(0, clock.Now.UnixMs);
         return saved with { Bytes = saved.Bytes + sent - Interlocked.Read(ref _savedBytes) };
     }
 
@@ -52,10 +52,10 @@ internal sealed class TrafficMeter(TorrentEngineHost host, NodeStore store, Rela
     public async Task SaveAsync(CancellationToken cancellation)
     {
         var sent = (await ReadAsync(cancellation)).Up;
-        var saved = store.UploadTotal.Get();
+        var saved = store.Values.UploadTotal.Get();
         if (saved is not null && sent == _savedBytes) return;
         saved ??= new UploadTotal(0, clock.Now.UnixMs);
-        store.UploadTotal.Save(saved with { Bytes = saved.Bytes + sent - _savedBytes });
+        store.Values.UploadTotal.Save(saved with { Bytes = saved.Bytes + sent - _savedBytes });
         Interlocked.Exchange(ref _savedBytes, sent);
     }
 

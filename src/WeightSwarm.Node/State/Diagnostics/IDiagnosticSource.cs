@@ -4,5 +4,6 @@ namespace WeightSwarm.Node.State.Diagnostics;
 internal interface IDiagnosticSource
 {
     /// <summary>Returns all current problems. May block on a slow disk.</summary>
-    Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation);
+    /// <param name="snapshot">Null while the node has no network.</param>
+    IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot);
 }

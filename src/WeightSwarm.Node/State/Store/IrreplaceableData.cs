@@ -15,9 +15,8 @@ internal static class IrreplaceableData
     /// <summary>The prefixes of the <c>meta</c> keys that hold the owner's settings.</summary>
     internal static readonly ImmutableArray<string> SettingPrefixes =
     [
-        PinnedModelStore.Prefix, UnsharedModelStore.Prefix, MonthlyTrafficStore.CapKey, NodePauseRequestStore.Key,
-        NodePauseRequestStore.DurationKey, SingleCopyAcknowledgementStore.Key,
-        SingleCopyAcknowledgementStore.FewCopiesKey,
+        PinnedModelStore.Prefix, UnsharedModelStore.Prefix, StoredValues.CapKey, StoredValues.PauseKey,
+        StoredValues.PauseDurationKey, StoredValues.SingleCopyKey, StoredValues.FewCopiesKey,
     ];
 
     // The additional tables are not salvaged, because a damaged row could delete, advertise or publish the wrong data.

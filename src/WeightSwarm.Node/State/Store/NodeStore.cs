@@ -31,26 +31,19 @@ internal sealed class NodeStore : IDisposable
         Peers = new KnownPeerStore(database);
         Reputation = new PeerReputationStore(database);
         Limits = new RateLimitRuleStore(database);
-        Labels = new FailureDomainLabelStore(database);
+        Values = new StoredValues(database);
         TestRestores = new TestRestoreHistoryStore(database);
         CopyHistory = new ReplicaCountHistoryStore(database);
         Scrubs = new ScrubStateStore(database, time);
         Deadlines = new JumpResistantClock(database, time);
         Trash = new SliceTrashStore(database, time, Deadlines);
-        Drain = new NodeDrainRequestStore(database);
-        Pause = new NodePauseRequestStore(database);
         Absences = new AbsenceHistoryStore(database);
-        UploadTotal = new UploadTotalStore(database);
-        MonthlyTraffic = new MonthlyTrafficStore(database);
-        Shortages = new SpaceShortageStore(database);
         Declines = new ModelDeclineRuleStore(database);
         Lifetimes = new PeerChurnStatisticsStore(database);
         Audits = new AuditResultStore(database);
         Pins = new PinnedModelStore(database);
         Unshared = new UnsharedModelStore(database);
-        ConfiguredDonations = new ConfiguredFolderQuotaStore(database);
         Notifications = new NotificationStore(database);
-        SingleCopy = new SingleCopyAcknowledgementStore(database);
         Content = new ContentAddressedStore(folder);
         ClosedCleanly = database.GetMeta(CleanKey) != 0;
         LastRecovery = CorruptDatabaseRecovery.Read(database);
@@ -111,26 +104,17 @@ internal sealed class NodeStore : IDisposable
     public ImportHashCache ImportHashes { get; }
     public KnownPeerStore Peers { get; }
     public PeerReputationStore Reputation { get; }
-    public ConfiguredFolderQuotaStore ConfiguredDonations { get; }
     public NotificationStore Notifications { get; }
-    public SingleCopyAcknowledgementStore SingleCopy { get; }
     public RateLimitRuleStore Limits { get; }
-    public FailureDomainLabelStore Labels { get; }
+    public StoredValues Values { get; }
     public TestRestoreHistoryStore TestRestores { get; }
     public ReplicaCountHistoryStore CopyHistory { get; }
     public ScrubStateStore Scrubs { get; }
     public SliceTrashStore Trash { get; }
     internal JumpResistantClock Deadlines { get; }
 
-    public NodeDrainRequestStore Drain { get; }
-    public NodePauseRequestStore Pause { get; }
-
-    public UploadTotalStore UploadTotal { get; }
     public AbsenceHistoryStore Absences { get; }
 
-    public MonthlyTrafficStore MonthlyTraffic { get; }
-
-    public SpaceShortageStore Shortages { get; }
     public ModelDeclineRuleStore Declines { get; }
     public PeerChurnStatisticsStore Lifetimes { get; }
     public AuditResultStore Audits { get; }

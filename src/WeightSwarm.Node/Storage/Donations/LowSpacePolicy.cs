@@ -12,7 +12,7 @@ namespace WeightSwarm.Node.Storage.Donations;
 /// because peers cannot make copies while it is stopped. There is no deadline while earlier deletions have freed
 /// nothing.
 /// </summary>
-internal sealed class LowSpacePolicy(SpaceShortageStore store, Clock clock)
+internal sealed class LowSpacePolicy(StoredValues values, Clock clock)
 {
     private const long SaveIntervalMs = 600_000;
 
@@ -44,14 +44,14 @@ internal sealed class LowSpacePolicy(SpaceShortageStore store, Clock clock)
         if (demand is not { Reason: SliceDeletionReason.LowSpace })
         {
             // A shortage from an earlier run is recorded only in the store.
-            if (_shortages.Remove(donation) || _known.Add(donation)) store.Save(donation, 0);
+            if (_shortages.Remove(donation) || _known.Add(donation)) values.Shortage(donation).Save(null);
             return demand;
         }
         var before = _shortages.GetValueOrDefault(donation)
-            ?? new LowSpacePeriod(store.Get(donation), now.MonotonicMs, now.MonotonicMs);
+            ?? new LowSpacePeriod(values.Shortage(donation).Get() ?? 0, now.MonotonicMs, now.MonotonicMs);
         var durationMs = before.DurationMs + now.MonotonicMs - before.AtMs;
         var shouldSave = now.MonotonicMs - before.SavedMs >= SaveIntervalMs;
-        if (shouldSave) store.Save(donation, durationMs);
+        if (shouldSave) values.Shortage(donation).Save(durationMs);
         _shortages[donation] =
             new LowSpacePeriod(durationMs, now.MonotonicMs, shouldSave ? now.MonotonicMs : before.SavedMs);
         var left = GetGracePeriodMs(timings) + GetDeadlineMs(timings) - durationMs;

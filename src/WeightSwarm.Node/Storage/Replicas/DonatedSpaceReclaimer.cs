@@ -21,7 +21,7 @@ internal sealed class DonatedSpaceReclaimer(
     CapacityReporter capacity, FileDeduplicator deduplicator, UncataloguedModelEvictor evictor, SliceMover mover,
     SliceTrashBin trash)
 {
-    private readonly LowSpacePolicy _lowSpace = new(store.Shortages, clock);
+    private readonly LowSpacePolicy _lowSpace = new(store.Values, clock);
     private readonly SharedDataFilter _shared = new(table, ledger.Unfreed);
     // Folders whose usage is final: filled holes are punched and identical files are merged.
     private readonly HashSet<Guid> _measured = [];
@@ -55,7 +55,7 @@ internal sealed class DonatedSpaceReclaimer(
         ImmutableArray<DonatedFolderStatus> donations, TimingProfile timings)
     {
         // Without a network there are no peers to drain to.
-        var drain = store.Drain.Get() is { } order && store.Membership.Get() is not null ? order : null;
+        var drain = store.Values.Drain.Get() is { } order && store.Membership.Get() is not null ? order : null;
         var planner = new SliceMovePlanner(table, donations, clock.Now.MonotonicMs, ledger.UsesSliceFiles);
         List<FreeUpSpaceRequest?> all = [], catalogued = [];
         var surveyMs = LowSpacePolicy.GetGracePeriodMs(timings);

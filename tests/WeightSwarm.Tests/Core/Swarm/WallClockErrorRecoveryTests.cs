@@ -1,8 +1,9 @@
-using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Simulation.World;
 using WeightSwarm.Tests.Core.Gossip;
 using static WeightSwarm.Tests.Core.Protocol.Records.TestRecords;
@@ -55,7 +56,7 @@ public sealed class WallClockErrorRecoveryTests
     {
         var node = Start(0, OwnRecord(Start(365 * Day)));
         Assert.Equal(AddRecordResult.Accepted, new GossipRecordSet(Network, Bob).Offer(OwnRecord(node), node.Now));
-        Assert.Empty(NodeSelfCheckDiagnostics.CheckCore(node.Core));
+        Assert.Empty(CheckSelf(node.Core));
     }
 
     [Fact]
@@ -63,12 +64,12 @@ public sealed class WallClockErrorRecoveryTests
     {
         var node = Start(-14 * Day, Entry(Founder, "org/model"));
         Assert.Single(node.Core.View!.Models);
-        Assert.Equal(DiagnosticKinds.ClockWrong, Assert.Single(NodeSelfCheckDiagnostics.CheckCore(node.Core)).Kind);
+        Assert.Equal(DiagnosticKinds.ClockWrong, Assert.Single(CheckSelf(node.Core)).Kind);
 
         node.SetClock(Now.UnixMs + Minute);
         // A peer returns a record from the node's previous run, dated after the start of this run.
         node.Frame(node.OpenLink(2), CoreRig.Push(NodeRecord(Alice, (ulong)Now.UnixMs, Now.UnixMs)));
-        Assert.Empty(NodeSelfCheckDiagnostics.CheckCore(node.Core));
+        Assert.Empty(CheckSelf(node.Core));
     }
 
     [Fact]
@@ -102,4 +103,7 @@ public sealed class WallClockErrorRecoveryTests
 
     private static Record OwnRecord(CoreRig node) =>
         Assert.Single(node.Core.ListRecords(Alice.Id), r => r.Kind == RecordKind.Node);
+
+    private static IEnumerable<Diagnostic> CheckSelf(SwarmCore core) =>
+        new NodeSelfCheckDiagnostics().Check(new DiagnosticSnapshot(core, core.Now));
 }

@@ -16,8 +16,7 @@ internal sealed class ReplicaWarnings(TimeProvider time) : IDiagnosticSource
 
     internal IReadOnlyCollection<Diagnostic> All => [.. _warnings.Values.Select(warning => warning.Diagnostic)];
 
-    public Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation) =>
-        Task.FromResult<IEnumerable<Diagnostic>>(All);
+    public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot) => All;
 
     internal static DiagnosticKind GetFileErrorKind(bool inPlace) =>
         inPlace ? DiagnosticKinds.FolderChanged : DiagnosticKinds.FilesRefused;

@@ -1,6 +1,7 @@
-using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Diagnostics;
+using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Tests.Node.Storage.Scrub;
 
 namespace WeightSwarm.Tests.Node.Monitoring.Diagnostics;
@@ -11,34 +12,35 @@ public sealed class DiagnosticCollectorTests
     private readonly FakeSource _source = new();
     private readonly DiagnosticCollector _list;
 
-    public DiagnosticCollectorTests() => _list = new DiagnosticCollector([_source], new Clock(_time));
+    public DiagnosticCollectorTests() =>
+        _list = new DiagnosticCollector([_source], new SwarmHandle(), new Clock(_time));
 
     [Fact]
-    public async Task Check_KeepsStartTime_UntilResolved()
+    public void Check_KeepsStartTime_UntilResolved()
     {
         var startedMs = _time.UnixMs;
         _source.Current = [CreateDiagnostic("/a")];
-        Assert.Equal(startedMs, Assert.Single(await CheckAsync()).SinceMs);
+        Assert.Equal(startedMs, Assert.Single(_list.Check(null)).SinceMs);
         _time.Advance(3_600_000);
         _source.Current = [CreateDiagnostic("/a") with { Text = "In other words" }, CreateDiagnostic("/b")];
         var later = _time.UnixMs;
-        Assert.Equal([("/a", startedMs), ("/b", later)], (await CheckAsync()).Select(t => (t.About, t.SinceMs)));
+        Assert.Equal([("/a", startedMs), ("/b", later)], _list.Check(null).Select(t => (t.About, t.SinceMs)));
 
         _source.Current = [];
-        Assert.Empty(await CheckAsync());
+        Assert.Empty(_list.Check(null));
         _source.Current = [CreateDiagnostic("/a")];
-        Assert.Equal(later, Assert.Single(await CheckAsync()).SinceMs);
+        Assert.Equal(later, Assert.Single(_list.Check(null)).SinceMs);
     }
 
     [Fact]
-    public async Task Check_SortsBySeverity_AndRemovesDuplicates()
+    public void Check_SortsBySeverity_AndRemovesDuplicates()
     {
         _source.Current =
         [
             new Diagnostic(DiagnosticKinds.Draining, "", "Note", ""), CreateDiagnostic("/a"), CreateDiagnostic("/a"),
             new Diagnostic(DiagnosticKinds.KeyShared, "", "Danger", ""),
         ];
-        Assert.Equal(["Danger", "Away", "Note"], (await CheckAsync()).Select(t => t.Text));
+        Assert.Equal(["Danger", "Away", "Note"], _list.Check(null).Select(t => t.Text));
     }
 
     [Fact]
@@ -52,13 +54,10 @@ public sealed class DiagnosticCollectorTests
     private static Diagnostic CreateDiagnostic(string folder) =>
         new(DiagnosticKinds.DonationUnavailable, folder, "Away", "Look at `sudo dmesg`, and at `df`");
 
-    private Task<IReadOnlyList<Diagnostic>> CheckAsync() => _list.CheckAsync(CancellationToken.None);
-
     private sealed class FakeSource : IDiagnosticSource
     {
         public Diagnostic[] Current { get; set; } = [];
 
-        public Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation) =>
-            Task.FromResult<IEnumerable<Diagnostic>>(Current);
+        public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot) => Current;
     }
 }

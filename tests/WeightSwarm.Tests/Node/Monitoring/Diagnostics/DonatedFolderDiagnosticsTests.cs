@@ -35,28 +35,28 @@ public sealed class DonatedFolderDiagnosticsTests : IDisposable
     }
 
     [Fact]
-    public async Task MissingFolder_IsReported_UntilItReturns()
+    public void MissingFolder_IsReported_UntilItReturns()
     {
-        await AssertDiagnosticsAsync();
+        AssertDiagnostics();
         Directory.Move(_disk.At("a"), _disk.At("elsewhere"));
-        await AssertDiagnosticsAsync("donation-away");
+        AssertDiagnostics("donation-away");
         Directory.Move(_disk.At("elsewhere"), _disk.At("a"));
-        await AssertDiagnosticsAsync();
+        AssertDiagnostics();
     }
 
     [Fact]
-    public async Task ReadOnlyForbiddenAndFullVolumes_HaveDistinctDiagnostics()
+    public void ReadOnlyForbiddenAndFullVolumes_HaveDistinctDiagnostics()
     {
         _volumes.Change(1, v => v with { NotWritableReason = "Read-only file system", IsReadOnly = true });
-        await AssertDiagnosticsAsync("disk-read-only");
+        AssertDiagnostics("disk-read-only");
         _volumes.Change(1, v => v with { NotWritableReason = "Permission denied", IsReadOnly = false });
-        await AssertDiagnosticsAsync("wrong-owner");
+        AssertDiagnostics("wrong-owner");
         _volumes.Change(1, v => v with { NotWritableReason = null, FreeBytes = Giga });
-        await AssertDiagnosticsAsync("disk-full");
+        AssertDiagnostics("disk-full");
         _volumes.Change(1, v => v with { FreeBytes = 50 * Giga });
-        await AssertDiagnosticsAsync();
+        AssertDiagnostics();
     }
 
-    private async Task AssertDiagnosticsAsync(params string[] names) =>
-        Assert.Equal(names, (await _diagnostics.CheckAsync(CancellationToken.None)).Select(t => t.Kind.Name));
+    private void AssertDiagnostics(params string[] names) =>
+        Assert.Equal(names, _diagnostics.Check(null).Select(t => t.Kind.Name));
 }

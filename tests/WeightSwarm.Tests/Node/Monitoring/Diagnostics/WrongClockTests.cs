@@ -1,8 +1,9 @@
-using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Simulation.World;
 using WeightSwarm.Tests.Core.Gossip;
 using WeightSwarm.Tests.Core.Protocol.Records;
@@ -31,13 +32,13 @@ public sealed class WrongClockTests
         Assert.Equal(skewMs > 0, _bench.Core.Nodes.ContainsKey(new SimKey(7, Newcomer).Id));
         Assert.Equal(-skewMs, _bench.Core.PeersAheadMs);
         var diagnostic =
-            Assert.Single(NodeSelfCheckDiagnostics.CheckCore(_bench.Core), t => t.Kind == DiagnosticKinds.ClockWrong);
+            Assert.Single(CheckSelf(_bench.Core), t => t.Kind == DiagnosticKinds.ClockWrong);
         Assert.Contains($"3 days {(skewMs > 0 ? "ahead of" : "behind")}", diagnostic.Text, StringComparison.Ordinal);
 
         SetClock(0);
         ReceivePings(liars: 0);
         Assert.DoesNotContain(
-            NodeSelfCheckDiagnostics.CheckCore(_bench.Core), t => t.Kind == DiagnosticKinds.ClockWrong);
+            CheckSelf(_bench.Core), t => t.Kind == DiagnosticKinds.ClockWrong);
     }
 
     [Fact]
@@ -84,4 +85,7 @@ public sealed class WrongClockTests
     /// <summary>Delivers the record of an unknown node through a peer.</summary>
     private void PushNewcomerRecord() => _bench.Frame(_peers[0], CoreRig.Push(RecordEnvelopeCodec.Write(
         new SimKey(7, Newcomer), TestRecords.Network, RecordKind.Node, [], new V1.Node(), 1, TrueMs, 30_000)));
+
+    private static IEnumerable<Diagnostic> CheckSelf(SwarmCore core) =>
+        new NodeSelfCheckDiagnostics().Check(new DiagnosticSnapshot(core, core.Now));
 }

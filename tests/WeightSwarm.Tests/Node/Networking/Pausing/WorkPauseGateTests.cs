@@ -43,7 +43,7 @@ public sealed class WorkPauseGateTests : IDisposable
         Assert.Null(pause.Check()!.UntilMs);
         pause.Set(null);
         Assert.Null(pause.Check());
-        Assert.Null(store.Pause.Get());
+        Assert.Null(store.Values.Pause.Get());
     }
 
     [Fact]
@@ -64,7 +64,7 @@ public sealed class WorkPauseGateTests : IDisposable
     public void ExpiredManualPause_StaysExpired_WhenBootClockIsInThePast()
     {
         using var store = NodeStore.Open(_folder.Root, _time);
-        store.Pause.Save(new NodePauseRequest(Noon - Hour));
+        store.Values.Pause.Save(new NodePauseRequest(Noon - Hour));
         Assert.Null(new ManualPauseCondition(store, new Clock(_time)).Check());
         _time.UnixMs = 30_000;
         Assert.Null(new ManualPauseCondition(store, new Clock(_time)).Check());

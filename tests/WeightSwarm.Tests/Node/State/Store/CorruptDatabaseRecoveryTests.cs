@@ -252,9 +252,9 @@ public sealed class CorruptDatabaseRecoveryTests : IDisposable
         store.Limits.Save([]);
         Assert.True(await HasChangedAsync(store));
         store.Donations.Save(_donation);
-        store.Drain.Save(new NodeDrainRequest(Now, null));
+        store.Values.Drain.Save(new NodeDrainRequest(Now, null));
         Assert.True(await HasChangedAsync(store));
-        store.Drain.Save(null);
+        store.Values.Drain.Save(null);
         Assert.True(await HasChangedAsync(store));
         Assert.False(await HasChangedAsync(store));
     }
@@ -270,18 +270,18 @@ public sealed class CorruptDatabaseRecoveryTests : IDisposable
             () => store.Pins.Set(_donated.Model, isPinned: false),
             () => store.Unshared.AddWithLocalRule(_donated.Model),
             () => store.Declines.Remove(UnsharedModelStore.FirstLocalRule),
-            () => store.MonthlyTraffic.SaveCap(1_000),
-            () => store.MonthlyTraffic.SaveCap(2_000),
-            () => store.Pause.Save(new NodePauseRequest(UntilMs: null)),
-            () => store.SingleCopy.Save(_network),
+            () => store.Values.TrafficCap.Save(1_000),
+            () => store.Values.TrafficCap.Save(2_000),
+            () => store.Values.Pause.Save(new NodePauseRequest(UntilMs: null)),
+            () => store.Values.SingleCopyNetwork.Save(_network.ToString()),
         ];
         foreach (var (index, change) in changes.Index())
         {
             change();
             Assert.True(await HasChangedAsync(store), $"change {index} must trigger a backup");
         }
-        store.Shortages.Save(_donation.Id, 5);
-        store.UploadTotal.Save(new UploadTotal(1, Now));
+        store.Values.Shortage(_donation.Id).Save(5);
+        store.Values.UploadTotal.Save(new UploadTotal(1, Now));
         Assert.False(await HasChangedAsync(store));
     }
 
@@ -293,10 +293,10 @@ public sealed class CorruptDatabaseRecoveryTests : IDisposable
         {
             before.Pins.Set(_donated.Model, isPinned: true);
             before.Unshared.AddWithLocalRule(_inPlace.Model);
-            before.MonthlyTraffic.SaveCap(1_000);
+            before.Values.TrafficCap.Save(1_000);
             before.Notifications.Add(recipient);
             before.Offers.Restrict(_donated.Model, CatalogueSubmissionRestriction.Private);
-            before.Drain.Save(new NodeDrainRequest(Now, Now + 1));
+            before.Values.Drain.Save(new NodeDrainRequest(Now, Now + 1));
         }
         Fill(withBackup: false);
         DamageTail(isTruncated: true, 10 * Page);
@@ -306,10 +306,10 @@ public sealed class CorruptDatabaseRecoveryTests : IDisposable
         Assert.True(store.WasRebuilt);
         Assert.Equal([_donated.Model], store.Pins.List());
         Assert.Equal([_inPlace.Model], store.Unshared.List());
-        Assert.Equal(1_000, store.MonthlyTraffic.GetCap());
+        Assert.Equal(1_000, store.Values.TrafficCap.Get());
         Assert.Equal([recipient], store.Notifications.ListRecipients());
         Assert.Equal(CatalogueSubmissionRestriction.Private, store.Offers.GetRestrictions()[_donated.Model]);
-        Assert.Null(store.Drain.Get());
+        Assert.Null(store.Values.Drain.Get());
     }
 
     private static Task<bool> HasChangedAsync(NodeStore store) =>
@@ -321,7 +321,7 @@ public sealed class CorruptDatabaseRecoveryTests : IDisposable
         store.Membership.Join(
             _network, new byte[] { 1, 2, 3 }, [new InviteBootstrapPeer(IPEndPoint.Parse("127.0.0.1:7"), null)]);
         store.Donations.Save(_donation);
-        store.Labels.Save(new FailureDomainLabels("me", "home", 0, ""));
+        store.Values.Labels.Save(new FailureDomainLabels("me", "home", 0, ""));
         store.Records.Upsert(CreateRecords(records));
         store.Models.Add(_donated, _donation.Id, []);
         store.Models.Add(_inPlace, donation: null, []);
@@ -350,7 +350,7 @@ public sealed class CorruptDatabaseRecoveryTests : IDisposable
     {
         Assert.Equal(_network, store.Membership.Get()?.Network);
         Assert.Equal(_donation, Assert.Single(store.Donations.List()));
-        Assert.Equal("home", store.Labels.Get().Site);
+        Assert.Equal("home", store.Values.Labels.Get().Site);
     }
 
     private IEnumerable<string> ListDamagedFiles() => Directory.EnumerateFiles(_folder.Root, "*.damaged-*");

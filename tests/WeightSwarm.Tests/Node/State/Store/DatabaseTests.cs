@@ -43,7 +43,7 @@ public sealed partial class DatabaseTests : IDisposable
             "INSERT INTO label VALUES (1, 'acme', 'attic')",
         ]);
         using var store = StoreFiles.Open(_folder);
-        Assert.Equal(new FailureDomainLabels("acme", "attic", 0, ""), store.Labels.Get());
+        Assert.Equal(new FailureDomainLabels("acme", "attic", 0, ""), store.Values.Labels.Get());
     }
 
     [Fact]
@@ -55,7 +55,7 @@ public sealed partial class DatabaseTests : IDisposable
             "INSERT INTO label VALUES (1, 'acme', 'attic', 3320, 'DE')",
         ]);
         using var store = StoreFiles.Open(_folder);
-        Assert.Equal(new FailureDomainLabels("acme", "attic", 3320, "DE"), store.Labels.Get());
+        Assert.Equal(new FailureDomainLabels("acme", "attic", 3320, "DE"), store.Values.Labels.Get());
         Assert.Empty(store.Notifications.ListRecipients());
         Assert.Equal(0, store.Notifications.GetHistory("a@example.org").SentMs);
     }

@@ -16,7 +16,7 @@ public sealed class JumpResistantClockTests : IDisposable
 
     public static TheoryData<long> ClockErrors => [Year, 30 * Year, -2 * Week, -Start];
 
-    private long? RemainingMs => _store.Deadlines.ToUnixMs(_store.Drain.Get()!.DeadlineMs) - _time.UnixMs;
+    private long? RemainingMs => _store.Deadlines.ToUnixMs(_store.Values.Drain.Get()!.DeadlineMs) - _time.UnixMs;
 
     public void Dispose()
     {
@@ -102,16 +102,16 @@ public sealed class JumpResistantClockTests : IDisposable
     [Fact]
     public void Deadline_StoredByAnEarlierVersion_KeepsItsDate()
     {
-        _store.Drain.Save(new NodeDrainRequest(Start, Start + Week));
+        _store.Values.Drain.Save(new NodeDrainRequest(Start, Start + Week));
         _time.Advance(Day);
         using var upgraded = NodeStore.Open(_folder.Root, _time);
-        Assert.Equal(Start + Week, upgraded.Deadlines.ToUnixMs(upgraded.Drain.Get()!.DeadlineMs));
+        Assert.Equal(Start + Week, upgraded.Deadlines.ToUnixMs(upgraded.Values.Drain.Get()!.DeadlineMs));
     }
 
     private void Confirm() => _store.Deadlines.Update(_time.UnixMs);
 
     private void DrainWithinAWeek() =>
-        _store.Drain.Save(new NodeDrainRequest(_time.UnixMs, _store.Deadlines.StartTimer() + Week));
+        _store.Values.Drain.Save(new NodeDrainRequest(_time.UnixMs, _store.Deadlines.StartTimer() + Week));
 
     private void Restart(long clockChangeMs)
     {

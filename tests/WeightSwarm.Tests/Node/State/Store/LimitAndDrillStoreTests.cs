@@ -32,12 +32,12 @@ public sealed class LimitAndDrillStoreTests : IDisposable
     {
         using (var store = StoreFiles.Open(_folder))
         {
-            Assert.Equal(FailureDomainLabels.None, store.Labels.Get());
-            store.Labels.Save(new FailureDomainLabels("one", "two", 1, "FR"));
-            store.Labels.Save(new FailureDomainLabels("acme", "", uint.MaxValue, "DE"));
+            Assert.Equal(FailureDomainLabels.None, store.Values.Labels.Get());
+            store.Values.Labels.Save(new FailureDomainLabels("one", "two", 1, "FR"));
+            store.Values.Labels.Save(new FailureDomainLabels("acme", "", uint.MaxValue, "DE"));
         }
         using var reopened = StoreFiles.Open(_folder);
-        Assert.Equal(new FailureDomainLabels("acme", "", uint.MaxValue, "DE"), reopened.Labels.Get());
+        Assert.Equal(new FailureDomainLabels("acme", "", uint.MaxValue, "DE"), reopened.Values.Labels.Get());
     }
 
     [Fact]

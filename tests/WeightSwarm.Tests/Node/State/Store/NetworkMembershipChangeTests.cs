@@ -36,14 +36,14 @@ public sealed class NetworkMembershipChangeTests : IDisposable
         using var store = StoreFiles.Open(_folder);
         store.Membership.Replace(_creation);
         store.Peers.Upsert([new KnownPeer(TestRecords.Bob.Id, new IPEndPoint(IPAddress.Loopback, 1), 1)]);
-        store.Drain.Save(new NodeDrainRequest(1, 2));
+        store.Values.Drain.Save(new NodeDrainRequest(1, 2));
 
         store.Membership.Replace(new NetworkMembershipChange(_other));
         Assert.True(store.Membership.Get()!.Charter.IsEmpty);
         Assert.Empty(store.Records.LoadAll());
         Assert.Empty(store.Peers.Load(10));
         Assert.Empty(store.Offers.List());
-        Assert.Null(store.Drain.Get());
+        Assert.Null(store.Values.Drain.Get());
 
         store.Membership.Replace(new NetworkMembershipChange(TestRecords.Network));
         Assert.Equal(_creation.Records[0].Bytes.ToArray(), store.Membership.Get()!.Charter.ToArray());

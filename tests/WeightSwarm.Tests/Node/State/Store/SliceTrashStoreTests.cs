@@ -79,15 +79,15 @@ public sealed class SliceTrashStoreTests : IDisposable
     [Fact]
     public void DrainState_SurvivesRestarts()
     {
-        using (var store = Open()) store.Drain.Save(new NodeDrainRequest(5, 9));
+        using (var store = Open()) store.Values.Drain.Save(new NodeDrainRequest(5, 9));
         using (var store = Open())
         {
-            Assert.Equal(new NodeDrainRequest(5, 9), store.Drain.Get());
-            store.Drain.Save(new NodeDrainRequest(5, null));
-            Assert.Equal(new NodeDrainRequest(5, null), store.Drain.Get());
-            store.Drain.Save(null);
+            Assert.Equal(new NodeDrainRequest(5, 9), store.Values.Drain.Get());
+            store.Values.Drain.Save(new NodeDrainRequest(5, null));
+            Assert.Equal(new NodeDrainRequest(5, null), store.Values.Drain.Get());
+            store.Values.Drain.Save(null);
         }
         using var last = Open();
-        Assert.Null(last.Drain.Get());
+        Assert.Null(last.Values.Drain.Get());
     }
 }

@@ -24,7 +24,7 @@ public sealed class LowSpacePolicyTests : IDisposable
     public LowSpacePolicyTests()
     {
         _store = NodeStore.Open(_folder.Root, _time);
-        _policy = new LowSpacePolicy(_store.Shortages, new Clock(_time));
+        _policy = new LowSpacePolicy(_store.Values, new Clock(_time));
     }
 
     [Fact]
@@ -52,7 +52,7 @@ public sealed class LowSpacePolicyTests : IDisposable
         AdvanceAndApply(0);
         AdvanceAndApply(2 * Day);
         _time.Advance(TimeSpan.FromMilliseconds(30 * Day));
-        _policy = new LowSpacePolicy(_store.Shortages, new Clock(_time));
+        _policy = new LowSpacePolicy(_store.Values, new Clock(_time));
         Assert.Equal(Start + 37 * Day + Hour, AdvanceAndApply(0)!.DeadlineUnixMs);
     }
 

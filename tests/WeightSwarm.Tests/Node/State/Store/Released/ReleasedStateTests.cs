@@ -64,7 +64,7 @@ public sealed class ReleasedStateTests : IDisposable
         Assert.Equal(
             [("mon-fri 08:00-18:00", 2_000_000, null), ("", null, 5_000_000)],
             store.Limits.Load().Select(rule => (rule.When, rule.Up, rule.Down)));
-        Assert.Equal(new FailureDomainLabels("acme", "attic", 3320, "DE"), store.Labels.Get());
+        Assert.Equal(new FailureDomainLabels("acme", "attic", 3320, "DE"), store.Values.Labels.Get());
         var declined = Assert.Single(store.Declines.Load());
         Assert.Equal(
             (1, "CC-BY-NC-*", 200_000_000_000L, "no room"),

@@ -1,0 +1,103 @@
+namespace WeightSwarm.Node.State.Store;
+
+/// <summary>One value in the database. Thread-safe.</summary>
+internal sealed class StoredValue<T>(Database database, Func<SqlSession, T> read, Action<SqlSession, T> write)
+{
+    public T Get() => database.Read(read);
+
+    /// <summary>Durably replaces the value in one transaction. Null removes it.</summary>
+    public void Save(T value) => database.Write(session => write(session, value));
+}
+
+/// <summary>The node's single values. Their keys and encodings are part of the stored format.</summary>
+internal sealed class StoredValues(Database database)
+{
+    internal const string CapKey = "traffic_cap", PauseKey = "paused_until_ms", PauseDurationKey = "paused_for_ms",
+        SingleCopyKey = "single_copy_network", FewCopiesKey = "few_copies";
+
+    /// <summary>The owner's pause request, even if it has expired.</summary>
+    public StoredValue<NodePauseRequest?> Pause => Numbers<NodePauseRequest>(
+        [PauseKey, PauseDurationKey],
+        n => n[0] is { } until ? new(until == long.MaxValue ? null : until, n[1]) : null,
+        pause => [pause.UntilMs ?? long.MaxValue, pause.DurationMs]);
+
+    public StoredValue<UploadTotal?> UploadTotal => Numbers<UploadTotal>(
+        ["given_bytes", "given_since_ms"],
+        n => n is [{ } bytes, { } since] ? new(bytes, since) : null, total => [total.Bytes, total.SinceMs]);
+
+    public StoredValue<MonthlyTrafficState?> MonthlyTraffic => Numbers<MonthlyTrafficState>(
+        [.. GetMonthKeys("traffic"), .. GetMonthKeys("traffic_previous"), "traffic_changed_ms"],
+        n => ReadMonth(n) is { } current ? new(current, ReadMonth(n[3..]), n[6] ?? 0) : null,
+        state => [.. WriteMonth(state.Current), .. WriteMonth(state.Previous), state.ChangedMs]);
+
+    /// <summary>The monthly traffic cap in bytes: 0 for unlimited, or null if no command has set one.</summary>
+    public StoredValue<long?> TrafficCap => Number(CapKey);
+
+    /// <summary>The id, in hex, of the one network in which the owner accepts having no redundancy.</summary>
+    public StoredValue<string?> SingleCopyNetwork => Text<string>(SingleCopyKey, text => text, id => $"{id}");
+
+    public StoredValue<FewCopiesAcknowledgement?> FewCopies => Text<FewCopiesAcknowledgement>(
+        FewCopiesKey,
+        text => text.Split(' ') is [var id, var first, var second]
+            && int.TryParse(first, CultureInfo.InvariantCulture, out var nodes)
+            && int.TryParse(second, CultureInfo.InvariantCulture, out var models) ? new(id, nodes, models) : null,
+        few => $"{few.Network} {few.Nodes} {few.SingleCopyModels}");
+
+    public StoredValue<NodeDrainRequest?> Drain => new(
+        database,
+        session => session.QueryOne(
+            "SELECT since_ms, deadline_ms FROM drain",
+            row => new NodeDrainRequest(row.GetInt64(0), row.IsDBNull(1) ? null : row.GetInt64(1))),
+        (session, drain) => session.Execute(
+            drain is null ? "DELETE FROM drain WHERE true"
+                : "INSERT OR REPLACE INTO drain (id, since_ms, deadline_ms) VALUES (1, $since, $deadline)",
+            ("$since", drain?.SinceMs), ("$deadline", drain?.DeadlineMs)));
+
+    public StoredValue<FailureDomainLabels> Labels => new(
+        database,
+        session => session.QueryOne(
+            "SELECT operator, site, asn, country FROM label",
+            row => new FailureDomainLabels(row.GetString(0), row.GetString(1), (uint)row.GetInt64(2), row.GetString(3)))
+            ?? FailureDomainLabels.None,
+        (session, labels) => session.Execute(
+            "INSERT OR REPLACE INTO label (id, operator, site, asn, country) VALUES (1, $name, $site, $asn, $country)",
+            ("$name", labels.Operator), ("$site", labels.Site), ("$asn", (long)labels.Asn),
+            ("$country", labels.Country)));
+
+    /// <summary>How long a donation's volume has lacked its reserved free space, in milliseconds of uptime.</summary>
+    public StoredValue<long?> Shortage(Guid donation) => Number($"short_for_ms:{donation}");
+
+    /// <summary>The quota that the configuration file last applied to the folder at this path.</summary>
+    public StoredValue<ConfiguredFolderQuota?> ConfiguredQuota(string path) => Text<ConfiguredFolderQuota>(
+        $"configured-donation:{path}",
+        text => text.Split(' ') is [var id, var bytes]
+            ? new(Guid.Parse(id), long.Parse(bytes, CultureInfo.InvariantCulture)) : null,
+        quota => $"{quota.Id} {quota.Bytes}");
+
+    public StoredValue<QuotaFromEnvironment?> EnvironmentQuota(string path) => Numbers<QuotaFromEnvironment>(
+        [$"donation-variable:size:{path}", $"donation-variable:superseded:{path}"],
+        n => n[0] is { } bytes ? new(bytes, n[1]) : null, quota => [quota.Bytes, quota.Superseded]);
+
+    private StoredValue<long?> Number(string key) =>
+        new(database, session => session.GetMeta(key), (session, value) => session.SetMeta(key, value));
+
+    /// <summary>Stores a value as one number for each key. A missing key reads as null.</summary>
+    private StoredValue<T?> Numbers<T>(string[] keys, Func<long?[], T?> decode, Func<T, long?[]> encode)
+        where T : class => new(database, session => decode([.. keys.Select(session.GetMeta)]), (session, value) =>
+        {
+            var numbers = value is null ? null : encode(value);
+            for (var i = 0; i < keys.Length; i++) session.SetMeta(keys[i], numbers?[i]);
+        });
+
+    private StoredValue<T?> Text<T>(string key, Func<string, T?> parse, Func<T, FormattableString> format)
+        where T : class => new(
+        database, session => session.GetMetaText(key) is { } text ? parse(text) : null,
+        (session, value) => session.SetMeta(key, value is null ? null : FormattableString.Invariant(format(value))));
+
+    private static string[] GetMonthKeys(string prefix) => [$"{prefix}_month", $"{prefix}_bytes", $"{prefix}_relayed"];
+
+    private static MonthTraffic? ReadMonth(long?[] n) =>
+        n[0] is { } month ? new MonthTraffic((int)month, n[1] ?? 0, n[2] ?? 0) : null;
+
+    private static long?[] WriteMonth(MonthTraffic? month) => [month?.Month, month?.Bytes, month?.RelayedBytes];
+}
