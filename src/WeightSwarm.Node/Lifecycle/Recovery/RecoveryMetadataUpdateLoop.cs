@@ -54,7 +54,7 @@ internal sealed class RecoveryMetadataUpdateLoop(
 
     public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot) =>
         _attempts.Where(
-            pair => pair.Value.Outcome.Error is not null && table.IsCurrent(pair.Key.Replica, pair.Key.Folder))
+            pair => pair.Value.Outcome.Error is not null && pair.Key.Replica.IsLoadedFrom(pair.Key.Folder))
             .DistinctBy(pair => pair.Key.Folder.Donation)
             .Select(pair => Describe(pair.Key.Replica, pair.Key.Folder.SaveFolder, pair.Value.Outcome.Error!));
 
@@ -105,7 +105,7 @@ internal sealed class RecoveryMetadataUpdateLoop(
             return last.Outcome;
         var outcome = await RunLockedAsync(
             donation,
-            () => table.IsCurrent(replica, folder) ? writer.Write(content, donation, folder.SaveFolder, signed) : 0,
+            () => replica.IsLoadedFrom(folder) ? writer.Write(content, donation, folder.SaveFolder, signed) : 0,
             cancellation);
         _attempts[(replica, folder)] = new MetadataWriteAttempt(inputs, outcome, nowMs);
         return outcome;

@@ -51,8 +51,7 @@ internal sealed class DonatedSpaceReclaimer(
     /// Plans how to free the space that each donated folder must give up. Returns the moves to this node's other
     /// donated folders. Slices that do not fit there are passed to the replication planner, to be moved to peers.
     /// </summary>
-    private IReadOnlyList<SliceMove> PublishDemands(
-        ImmutableArray<DonatedFolderStatus> donations, TimingProfile timings)
+    private IEnumerable<SliceMove> PublishDemands(ImmutableArray<DonatedFolderStatus> donations, TimingProfile timings)
     {
         // Without a network there are no peers to drain to.
         var drain = store.Values.Drain.Get() is { } order && store.Membership.Get() is not null ? order : null;

@@ -4,7 +4,6 @@ using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Dedup;
 using WeightSwarm.Node.Storage.Replicas.Donated;
-using WeightSwarm.Node.Storage.Replicas.Fetch;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Replicas.Inventory;
 using WeightSwarm.Node.Storage.Replicas.Repair;
@@ -18,10 +17,10 @@ namespace WeightSwarm.Node.Storage.Replicas;
 /// </summary>
 internal sealed class ReplicaStatePoller(
     SwarmHandle swarm, DonationLedger ledger, ReplicaWorkQueue queue, ReplicaTable table, ReplicaWarnings warnings,
-    CapacityReporter capacity, ReplicaSynchroniser synchroniser, TorrentSynchroniser torrents,
-    DonatedVolumeMonitor volumes, LostDiskReporter lostDisks, WebSeedFallbackManager origins,
-    DonatedSpaceReclaimer reclaimer, DonatedFolderRetirer retirer, DonatedFolderCleaner cleaner,
-    FileDeduplicator deduplicator, ReplicaReconciler reconciler, UnrecordedSliceScanner scanner, Clock clock)
+    CapacityReporter capacity, ReplicaSynchroniser synchroniser, DonatedVolumeMonitor volumes,
+    LostDiskReporter lostDisks, DonatedSpaceReclaimer reclaimer, DonatedFolderRetirer retirer,
+    DonatedFolderCleaner cleaner, FileDeduplicator deduplicator, ReplicaReconciler reconciler,
+    UnrecordedSliceScanner scanner, Clock clock)
 {
     // Disk usage is measured again after this many planning intervals: hourly in production. With many models it is
     // daily, because their inodes are not all cached, and reading them would wake the disk.
@@ -40,15 +39,7 @@ internal sealed class ReplicaStatePoller(
         await ReconcileAsync(stopping);
         await cleaner.UpdateAsync(stopping);
         await capacity.SettleReservationsAsync(stopping);
-        await origins.PublishUsableAsync(stopping);
-        foreach (var replica in table.Models.Values)
-        {
-            if (clock.Now.MonotonicMs >= replica.RestartAtMs) replica.NeedsRestart = true;
-            if (replica.IsSettled || !replica.IsShared) continue;
-            _throttle.OnActivity();
-            await torrents.PollAsync(replica, stopping);
-            await origins.UpdateAsync(replica, stopping);
-        }
+        if (await synchroniser.PollAsync(clock.Now.MonotonicMs, stopping)) _throttle.OnActivity();
         // Freeing space may take long.
         await synchroniser.SyncAsync(stopping);
         deduplicator.Update(stopping);

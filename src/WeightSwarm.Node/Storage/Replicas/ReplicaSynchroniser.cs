@@ -1,3 +1,4 @@
+using WeightSwarm.Node.Storage.Replicas.Fetch;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 
 namespace WeightSwarm.Node.Storage.Replicas;
@@ -7,7 +8,8 @@ namespace WeightSwarm.Node.Storage.Replicas;
 /// have changed. It depends only on their current state, so handlers need not know what a change entails.
 /// </summary>
 internal sealed class ReplicaSynchroniser(
-    ReplicaTable table, TorrentSynchroniser torrents, ReplicaReporter reporter, CapacityReporter capacity)
+    ReplicaTable table, TorrentSynchroniser torrents, ReplicaReporter reporter, CapacityReporter capacity,
+    WebSeedFallbackManager origins)
 {
     public async Task SyncAsync(CancellationToken stopping)
     {
@@ -22,5 +24,21 @@ internal sealed class ReplicaSynchroniser(
         // The planner must know the free space before it retries a failed fetch.
         capacity.Report();
         foreach (var model in dirty) reporter.ReportFetches(model);
+    }
+
+    /// <summary>Does the periodic work of the torrents and web seeds. Returns whether any model had some.</summary>
+    public async Task<bool> PollAsync(long nowMs, CancellationToken stopping)
+    {
+        await origins.PublishUsableAsync(stopping);
+        var isActive = false;
+        foreach (var replica in table.Models.Values)
+        {
+            if (nowMs >= replica.RestartAtMs) replica.NeedsRestart = true;
+            if (replica.IsSettled || !replica.IsShared) continue;
+            isActive = true;
+            await torrents.PollAsync(replica, stopping);
+            await origins.UpdateAsync(replica, stopping);
+        }
+        return isActive;
     }
 }

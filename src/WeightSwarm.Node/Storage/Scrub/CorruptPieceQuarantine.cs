@@ -1,4 +1,3 @@
-using Microsoft.Win32.SafeHandles;
 using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Node.Storage.Scrub;
@@ -47,15 +46,15 @@ internal sealed partial class CorruptPieceQuarantine(
         }
         // Holes and missing or unreadable pieces have no bytes to keep.
         if (bad.Fault is not (PieceFault.HashMismatch or PieceFault.Truncated)) return;
-        using var source = File.OpenHandle(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
         var offset = model.Folder.Locate(bad.Piece).Offset;
-        var bytes = Math.Min(model.Content.Metainfo.GetPieceBytes(bad.Piece), RandomAccess.GetLength(source) - offset);
+        var bytes = Math.Min(model.Content.Metainfo.GetPieceBytes(bad.Piece), new FileInfo(path).Length - offset);
+        var blocks = ReadBlocks(model, bad.Piece, bytes);
         // The engine pads a truncated file with zeros when it opens it.
-        if (bytes <= 0 || IsAllZeros(source, offset, bytes)) return;
+        if (bytes <= 0 || !blocks.Any(block => block.Span.ContainsAnyExcept((byte)0))) return;
         if (!FreeSpace(folder, bytes, status)) throw new IOException("not enough space in the donated folder");
-        using (var target = File.OpenHandle(kept, FileMode.Create, FileAccess.Write))
-            foreach (var (at, block) in ReadBlocks(source, offset, bytes))
-                RandomAccess.Write(target, block.Span, at - offset);
+        using (var target = File.Create(kept))
+            foreach (var block in blocks)
+                target.Write(block.Span);
         ledger.AddUsed(status.Donation.Id, bytes);
     }
 
@@ -78,20 +77,15 @@ internal sealed partial class CorruptPieceQuarantine(
             && now.VolumeFreeBytes - now.Donation.ReserveBytes >= bytes;
     }
 
-    private static bool IsAllZeros(SafeFileHandle source, long offset, long bytes) =>
-        !ReadBlocks(source, offset, bytes).Any(each => each.Block.Span.ContainsAnyExcept((byte)0));
-
     // All blocks share one buffer.
-    private static IEnumerable<(long Offset, ReadOnlyMemory<byte> Block)> ReadBlocks(
-        SafeFileHandle source, long offset, long bytes)
+    private static IEnumerable<Memory<byte>> ReadBlocks(StoredModelSnapshot model, int piece, long bytes)
     {
-        var block = new byte[Math.Min(bytes, 1 << 20)];
-        for (var end = offset + bytes; offset < end;)
+        var buffer = new byte[Math.Min(bytes, 1 << 20)];
+        for (var offset = 0L; offset < bytes; offset += buffer.Length)
         {
-            var read = RandomAccess.Read(source, block.AsSpan(0, (int)Math.Min(end - offset, block.Length)), offset);
-            if (read == 0) yield break;
-            yield return (offset, block.AsMemory(0, read));
-            offset += read;
+            var block = buffer.AsMemory(0, (int)Math.Min(bytes - offset, buffer.Length));
+            model.Folder.Read(piece, offset, block.Span);
+            yield return block;
         }
     }
 

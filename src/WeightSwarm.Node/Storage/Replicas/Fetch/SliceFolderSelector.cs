@@ -3,6 +3,7 @@ using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Dedup;
 using WeightSwarm.Node.Storage.Replicas.Donated;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Node.Storage.Replicas.Inventory;
 
 namespace WeightSwarm.Node.Storage.Replicas.Fetch;
 
@@ -31,6 +32,27 @@ internal sealed class SliceFolderSelector(
         if (slice.Reservation is null) return false;
         if (identical.Link(replica, slice.Index)) slice.IsUnscanned = slice.IsPartlyCounted = true;
         return true;
+    }
+
+    /// <summary>
+    /// Prepares a folder to receive slices from another: hard-links the files that it already has, and empties trash
+    /// to make space, which may unload the model. Returns the bytes that remain to be written for each slice.
+    /// </summary>
+    public async Task<Dictionary<int, long>> PrepareMoveAsync(
+        LocalReplica replica, ReplicaFolder target, List<int> slices, CancellationToken stopping)
+    {
+        // The copier verifies what it finds in a linked file, and so writes nothing there.
+        identical.Link(DeduplicationCandidateFile.List(replica, target).Where(file =>
+            file.Slices.Any(slices.Contains) && file.Slices.All(slice => replica.IsUnwritten(target, slice))
+            && file.Stat() is null));
+        var snapshot = replica.GetSnapshot(target);
+        // Nothing is written for slices that the target already serves.
+        var needed = await HungFolderGuard.RunAsync(target.Disk, () => slices.ToDictionary(
+            slice => slice,
+            slice => snapshot.Held.Contains(slice) ? 0
+                : replica.Entry.GetSliceBytes(slice) - ModelFolderInspector.CountDataBytes(snapshot, slice)));
+        await trash.FreeSpaceAsync(target.Donation!.Value, needed.Values.Sum(), stopping);
+        return needed;
     }
 
     /// <summary>Returns a model's subfolder in a donated folder, creating it if necessary; null on failure.</summary>

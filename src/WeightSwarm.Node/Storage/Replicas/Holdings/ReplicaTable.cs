@@ -47,8 +47,6 @@ internal sealed class ReplicaTable
         replica.Table = null;
     }
 
-    internal bool IsCurrent(LocalReplica replica, ReplicaFolder folder) => Find(folder.Key) == (replica, folder);
-
     internal (LocalReplica Replica, ReplicaFolder Folder)? Find(LocalModelKey key) =>
         Models.GetValueOrDefault(key.Model) is { } replica
             && replica.Folders.FirstOrDefault(folder => folder.Key == key) is { } found ? (replica, found) : null;

@@ -51,6 +51,19 @@ internal sealed partial class StoredSliceTracker(
         (held.Reservation, held.IsPartlyCounted) = (null, false);
     }
 
+    /// <summary>Records that slices are now held in a folder where their copies are flushed and verified.</summary>
+    public void Move(LocalReplica replica, ReplicaFolder source, ReplicaFolder target, SliceSet slices)
+    {
+        store.Models.MoveSlices(source.Key, target.Key, slices);
+        ledger.Rollbacks.MarkChanged(target.Donation!.Value);
+        ledger.OnWriteSucceeded(target.Donation.Value);
+        warnings.Clear(DiagnosticKinds.FilesRefused, target.SaveFolder);
+        foreach (var slice in slices.Slices) replica.SetFolder(slice, target);
+        source.Duplicates = source.Duplicates.Union(slices);
+        source.Scan.Changes++;
+        replica.IsDeduplicated = false;
+    }
+
     /// <summary>Stops advertising a slice and marks it missing. Does nothing if it is not held.</summary>
     public void Withdraw(LocalReplica replica, int slice, string reason) =>
         Withdraw(replica, slice, reason, SliceState.Missing);

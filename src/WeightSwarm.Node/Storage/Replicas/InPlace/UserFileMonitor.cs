@@ -13,10 +13,9 @@ namespace WeightSwarm.Node.Storage.Replicas.InPlace;
 /// </summary>
 internal sealed partial class UserFileMonitor(
     NodeStore store, ReplicaWorkQueue queue, UserFileChangeTracker handled, Clock clock,
-    ILogger<UserFileMonitor> log) : BackgroundLoop
+    ILogger<UserFileMonitor> log) : PeriodicLoop(clock)
 {
-    private static readonly TimeSpan _maxPollInterval = TimeSpan.FromSeconds(60);
-    private static readonly TimeSpan _minPollInterval = TimeSpan.FromSeconds(1);
+    private const long MinIntervalMs = 1_000, MaxIntervalMs = 60_000;
     private static readonly TimeSpan _minGap = TimeSpan.FromMilliseconds(200);
 
     private const int NoMoreWatches = 28, NoMoreInstances = 24; // ENOSPC and EMFILE from inotify(7)
@@ -26,20 +25,23 @@ internal sealed partial class UserFileMonitor(
     // Folders that could not be watched. They are not retried in this run, because other programs need watches too.
     private readonly ConcurrentDictionary<WatchedFolder, bool> _unwatchable = [];
     private int _moved, _hasLogged;
+    private long _intervalMs = MinIntervalMs;
 
-    protected override async Task ExecuteAsync(CancellationToken stopping)
+    protected override long IntervalMs => _intervalMs;
+
+    /// <summary>Queues a check of each folder that differs from its last known state.</summary>
+    protected override Task RunOnceAsync(CancellationToken stopping)
     {
-        var wait = _minPollInterval;
-        var wasSignalled = true;
-        while (true)
+        var locals = store.Models.List().Where(model => model.InPlace).ToList();
+        UpdateWatchers(locals);
+        foreach (var local in locals)
         {
-            var isChanged = CheckFolders();
-            // Watchers can silently stop working after a folder is renamed.
-            if (isChanged && !wasSignalled) Interlocked.Exchange(ref _moved, 1);
-            wait = wasSignalled ? _minPollInterval : Backoff.Next(wait, _maxPollInterval);
-            await Task.Delay(_minGap, clock.Time, stopping);
-            wasSignalled = await WaitForSignalAsync(wait, stopping);
+            if (handled.Matches(local.Key, InPlaceModelFiles.FindChanges(local.Key.Folder, local.Files))) continue;
+            queue.Post(new ReplicaWorkQueue.CheckUserFilesRequest(local.Key));
+            // No watcher signalled this change. They can silently stop working after a folder is renamed.
+            if (_intervalMs > MinIntervalMs) Interlocked.Exchange(ref _moved, 1);
         }
+        return Task.CompletedTask;
     }
 
     protected override void Dispose(bool disposing)
@@ -50,34 +52,20 @@ internal sealed partial class UserFileMonitor(
         base.Dispose(disposing);
     }
 
-    private async Task<bool> WaitForSignalAsync(TimeSpan wait, CancellationToken stopping)
+    protected override async Task WaitAsync(CancellationToken stopping)
     {
-        using var timeout = new CancellationTokenSource(wait, clock.Time);
+        await Task.Delay(_minGap, Clock.Time, stopping);
+        using var timeout = new CancellationTokenSource(TimeSpan.FromMilliseconds(IntervalMs), Clock.Time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, stopping);
         try
         {
             await queue.InPlaceSignals.ReadAsync(linked.Token);
-            return true;
+            _intervalMs = MinIntervalMs;
         }
         catch (OperationCanceledException) when (!stopping.IsCancellationRequested)
         {
-            return false;
+            _intervalMs = Math.Min(2 * _intervalMs, MaxIntervalMs);
         }
-    }
-
-    /// <summary>Queues a check of each folder that differs from its last known state; false if none does.</summary>
-    private bool CheckFolders()
-    {
-        var isChanged = false;
-        var locals = store.Models.List().Where(model => model.InPlace).ToList();
-        UpdateWatchers(locals);
-        foreach (var local in locals)
-        {
-            if (handled.Matches(local.Key, InPlaceModelFiles.FindChanges(local.Key.Folder, local.Files))) continue;
-            queue.Post(new ReplicaWorkQueue.CheckUserFilesRequest(local.Key));
-            isChanged = true;
-        }
-        return isChanged;
     }
 
     private void UpdateWatchers(List<LocalModelFolder> locals)

@@ -26,7 +26,7 @@ internal sealed class SliceMovePlanner(
         .ToDictionary(d => d.Donation.Id, d => d.AvailableBytes + table.GetReclaimableBytes(d.Donation.Id));
 
     /// <summary>The planned moves, in the order in which to carry them out.</summary>
-    public IReadOnlyList<SliceMove> Moves => _moves;
+    public IEnumerable<SliceMove> Moves => _moves.Concat(FindSplitSlices());
 
     /// <summary>The bytes that the planned moves will write to each donated folder, by its id.</summary>
     public Dictionary<Guid, long> PlannedBytes { get; } = [];
@@ -62,6 +62,21 @@ internal sealed class SliceMovePlanner(
             From = left.Where(model => wanted > 0 && !model.Value.IsEmpty).ToImmutableSortedDictionary(),
         };
     }
+
+    /// <summary>
+    /// Finds slices whose pieces are spread over several folders, as happens after a change of slice size, and lists
+    /// the moves that bring each into one folder. The next disk scan can then find them complete. Each move is tried
+    /// once.
+    /// </summary>
+    private IEnumerable<SliceMove> FindSplitSlices() =>
+        from replica in table.Models.Values
+        where replica.Folders.Length > 1
+        from source in replica.Folders
+        where nowMs >= source.RetryAtMs
+        from slice in source.Partial.Slices.Except(source.CopiedPartials)
+        let target = replica.GetFolder(slice)
+        where replica[slice] == SliceState.Missing && target != source && target.IsWritable
+        select new SliceMove(replica, source, target.Donation!.Value, [slice]);
 
     private long PlanModel(
         LocalReplica replica, ReplicaFolder folder, List<DonatedFolderStatus> targets,

@@ -1,13 +1,10 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Platform.Runtime;
-using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
-using WeightSwarm.Node.Storage.Replicas.Dedup;
 using WeightSwarm.Node.Storage.Replicas.Donated;
 using WeightSwarm.Node.Storage.Replicas.Fetch;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
-using WeightSwarm.Node.Storage.Replicas.Inventory;
 using WeightSwarm.Node.Storage.Replicas.Seeding;
 using WeightSwarm.Node.Storage.Scrub;
 
@@ -22,10 +19,9 @@ namespace WeightSwarm.Node.Storage.Replicas.Moves;
 /// </para>
 /// </summary>
 internal sealed partial class SliceMover(
-    NodeStore store, DonationLedger ledger, ReplicaWorkQueue queue, ReplicaTable table, ReplicaWarnings warnings,
-    StoredSliceTracker tracker, ReplicaReporter reporter, ModelTorrentManager torrents, SliceFolderSelector selector,
-    SliceTrashBin trash, DonatedFolderCleaner cleaner, IdenticalFileFinder identical, Func<IScrubReader> readers,
-    Clock clock, ILogger<SliceMover> log)
+    DonationLedger ledger, ReplicaWorkQueue queue, ReplicaWarnings warnings, StoredSliceTracker tracker,
+    ReplicaReporter reporter, ModelTorrentManager torrents, SliceFolderSelector selector, DonatedFolderCleaner cleaner,
+    Func<IScrubReader> readers, Clock clock, ILogger<SliceMover> log)
 {
     // Each batch ends with a reload of the model in the torrent engine, which disconnects its peers.
     private const long BatchBytes = 4L << 30;
@@ -48,7 +44,7 @@ internal sealed partial class SliceMover(
         // A batch on a hanging disk may never end, but its model is unloaded then.
         if (_running is not null && _running.Replica.IsLoaded) return;
         _running = null;
-        foreach (var move in moves.Concat(FindSplitSlices()).Where(move => move.Replica.IsLoadedFrom(move.Source)))
+        foreach (var move in moves.Where(move => move.Replica.IsLoadedFrom(move.Source)))
         {
             if (move.Replica.Folders.Any(folder => folder.Scan.IsPending)) continue;
             if (await PrepareAsync(move, stopping) is not { } batch) continue;
@@ -91,21 +87,6 @@ internal sealed partial class SliceMover(
         if (!verified.IsEmpty) queue.Post(new ReplicaWorkQueue.PollReplicasRequest());
     }
 
-    /// <summary>
-    /// Finds slices whose pieces are spread over several folders, as happens after a change of slice size, and lists
-    /// the moves that bring each into one folder. The next disk scan can then find them complete. Each move is tried
-    /// once.
-    /// </summary>
-    private IEnumerable<SliceMove> FindSplitSlices() =>
-        from replica in table.Models.Values
-        where replica.Folders.Length > 1
-        from source in replica.Folders
-        where clock.Now.MonotonicMs >= source.RetryAtMs
-        from slice in source.Partial.Slices.Except(source.CopiedPartials)
-        let target = replica.GetFolder(slice)
-        where replica[slice] == SliceState.Missing && target != source && target.IsWritable
-        select new SliceMove(replica, source, target.Donation!.Value, [slice]);
-
     private async Task<MoveBatch?> PrepareAsync(SliceMove move, CancellationToken stopping)
     {
         var (replica, entry, total) = (move.Replica, move.Replica.Entry, 0L);
@@ -115,17 +96,7 @@ internal sealed partial class SliceMover(
         try
         {
             if (await selector.OpenFolderAsync(replica, move.Target, stopping) is not { } target) return Postpone(move);
-            // The copier verifies what it finds in a linked file, and so writes nothing there.
-            identical.Link(DeduplicationCandidateFile.List(replica, target).Where(file =>
-                file.Slices.Any(slices.Contains) && file.Slices.All(slice => replica.IsUnwritten(target, slice))
-                && file.Stat() is null));
-            var snapshot = replica.GetSnapshot(target);
-            // Nothing is written for slices that the target already serves.
-            var needed = await HungFolderGuard.RunAsync(target.Disk, () => slices.ToDictionary(
-                slice => slice,
-                slice => snapshot.Held.Contains(slice) ? 0
-                    : entry.GetSliceBytes(slice) - ModelFolderInspector.CountDataBytes(snapshot, slice)));
-            await trash.FreeSpaceAsync(move.Target, needed.Values.Sum(), stopping);
+            var needed = await selector.PrepareMoveAsync(replica, target, slices, stopping);
             if (!replica.IsLoadedFrom(move.Source) || !replica.IsLoadedFrom(target)) return null;
             var freeBytes = ledger.GetStatus(move.Target)?.AvailableBytes ?? 0;
             slices = [.. slices.TakeWhile(slice => (freeBytes -= needed[slice]) >= 0)];
@@ -182,14 +153,7 @@ internal sealed partial class SliceMover(
         LocalReplica replica, ReplicaFolder source, ReplicaFolder target, SliceSet slices, CancellationToken stopping)
     {
         if (slices.IsEmpty) return;
-        store.Models.MoveSlices(source.Key, target.Key, slices);
-        ledger.Rollbacks.MarkChanged(target.Donation!.Value);
-        ledger.OnWriteSucceeded(target.Donation.Value);
-        warnings.Clear(DiagnosticKinds.FilesRefused, target.SaveFolder);
-        foreach (var slice in slices.Slices) replica.SetFolder(slice, target);
-        source.Duplicates = source.Duplicates.Union(slices);
-        source.Scan.Changes++;
-        replica.IsDeduplicated = false;
+        tracker.Move(replica, source, target, slices);
         await torrents.ReloadAsync(replica, stopping);
         // A deletion that was decided for the old folder must not be applied to the new one.
         await reporter.DiscardRequestsAsync(replica.Entry.ModelId, stopping);
