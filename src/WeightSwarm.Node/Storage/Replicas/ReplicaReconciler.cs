@@ -84,6 +84,8 @@ internal sealed partial class ReplicaReconciler(
         foreach (var model in store.Models.ListIds())
             if (table.Models.GetValueOrDefault(model) is not { IsShared: false })
                 await donated.UnloadAsync(model, stopping);
+        // The new network's planner must not be told of the old one's fetches.
+        foreach (var model in table.Dirty) reporter.ReportFetches(model);
         await replaceCore().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await reporter.DiscardRequestsAsync(model: null, stopping);
         _applied.Clear();

@@ -54,6 +54,8 @@ internal sealed partial class LeftoverPieceScanner(
             // A slice cancelled during the scan may since have been deleted, even if it is wanted again.
             if (replica.Slices[finding.Slice].Job != job) continue;
             replica.SetState(finding.Slice, SliceState.Fetching);
+            // After a failed flush, the engine may count pieces as present that never reached the disk.
+            replica.NeedsReload |= finding.Bad.Any(bad => replica.Pieces.Has(bad.Piece));
             replica.Pieces.ApplySliceCheck(finding.Slice, finding.Bad.Select(bad => bad.Piece));
             var present = replica.Entry.GetPieceRange(finding.Slice).Count - finding.Bad.Length;
             if (present > 0) LogFound(replica.Entry.Model, finding.Slice, present);

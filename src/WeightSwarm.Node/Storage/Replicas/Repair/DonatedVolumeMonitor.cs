@@ -14,7 +14,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Repair;
 /// </summary>
 internal sealed partial class DonatedVolumeMonitor(
     NodeStore store, DonationLedger ledger, ReplicaTable table, ReplicaWarnings warnings, DonatedReplicaLoader loader,
-    ILogger<DonatedVolumeMonitor> log)
+    ReplicaReporter reporter, ILogger<DonatedVolumeMonitor> log)
 {
     private readonly HashSet<Guid> _away = [];
 
@@ -82,6 +82,9 @@ internal sealed partial class DonatedVolumeMonitor(
             ? $"the database is older than the data in {donation.Path}, perhaps restored from a backup"
             : $"the data in {donation.Path} is older than the database, perhaps rolled back to a snapshot";
 
+        // The network still counts what the last run advertised, and loading every model can take minutes.
+        foreach (var local in recorded.Where(local => !table.Models.ContainsKey(local.Key.Model)))
+            reporter.Withdraw(local.Key.Model, local.Verified);
         await loader.ReloadAsync(
             recorded.Select(local => local.Key.Model),
             whileUnloaded: () =>

@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Donated;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
@@ -107,6 +108,55 @@ public sealed class ReplicaSynchroniserTests : IAsyncLifetime, IAsyncDisposable
 
         Assert.DoesNotContain("core: verified 1", await SettleAsync());
         Assert.Equal([0], _rig.Store.Models.Find(_rig.Key)!.Verified.Slices);
+    }
+
+    /// <summary>The engine still counts the pieces as present, and would never request them again.</summary>
+    [Fact]
+    public async Task Fetch_WhoseDataIsAllLostInAFailedFlush_IsForgottenByTheEngine()
+    {
+        await _rig.HoldAsync(0);
+        await _rig.SeedAsync();
+        _rig.OnEngineCall = call =>
+        {
+            if (call != "Flush") return;
+            SliceEraser.Erase(
+                _rig.Content, _rig.Loaded.Folders[0].Files, _rig.Key.Folder, SliceSet.Create([1]), _rig.Loaded.Held);
+        };
+        _rig.Queue.Start(Model, 1);
+        await _rig.WaitForStepAsync("core: failed 1");
+        _rig.OnEngineCall = _ => { };
+        _rig.Get<DonationLedger>().OnWriteSucceeded(_rig.Donation.Id);
+
+        _rig.Queue.Start(Model, 1);
+        await _rig.WaitUntilAsync(() => _rig.Loaded[1] == SliceState.Fetching, "the end of the scan");
+        await SettleAsync();
+
+        var pieces = await _rig.Get<ModelTorrentManager>().GetPiecesAsync(_rig.Loaded, CancellationToken.None);
+        Assert.False(pieces![^1]);
+    }
+
+    [Fact]
+    public async Task Fetch_ThatANetworkSwitchEnds_FailsInTheOldNetwork()
+    {
+        await _rig.HoldAsync(0);
+        _rig.Queue.Start(Model, 1);
+
+        await _rig.Queue.ReplaceNetworkAsync(async () => Assert.Contains("core: failed 1", await _rig.GetStepsAsync()));
+
+        Assert.Single(await SettleAsync(), "core: failed 1");
+    }
+
+    [Fact]
+    public async Task Rollback_FoundAtStartup_WithdrawsSlicesBeforeAnyModelIsLoaded()
+    {
+        await _rig.RecordAsync(0, 1);
+        var marker = DonatedFolderMarkerFile.Read(_rig.Donation.Path)!;
+        (marker with { Generation = marker.Generation + 9 }).Write(_rig.Donation.Path);
+
+        await _rig.ResumeAsync();
+        await SettleAsync();
+
+        _rig.AssertOrder("core: lost 0", "core: lost 1", "engine: Add");
     }
 
     [Fact]
