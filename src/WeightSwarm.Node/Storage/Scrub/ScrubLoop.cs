@@ -36,9 +36,17 @@ internal sealed partial class ScrubLoop(
     {
         while (true)
         {
+            using var thread = new DiskReaderThread("scrub", idle: true);
+            using var urgent = new DiskReaderThread("scrub-urgent", idle: false);
             try
             {
-                await ScrubAsync(stopping);
+                while (true)
+                {
+                    if (await getTimings(stopping) is { } timings)
+                        await RunIterationAsync(thread, urgent, timings, stopping);
+                    else await WaitAsync(TimingProfile.Drill.PlanMs, stopping);
+                    progress.Save(force: false);
+                }
             }
             catch (VolumeNotRespondingException)
             {
@@ -46,26 +54,10 @@ internal sealed partial class ScrubLoop(
                 (_reader, _surveyedMs, _sample) = (readers(), null, null);
                 _lanes.Clear();
             }
-        }
-    }
-
-    private async Task ScrubAsync(CancellationToken stopping)
-    {
-        using var thread = new DiskReaderThread("scrub", idle: true);
-        using var urgent = new DiskReaderThread("scrub-urgent", idle: false);
-        try
-        {
-            while (true)
+            finally
             {
-                var timings = await getTimings(stopping);
-                await (timings is null ? WaitAsync(TimingProfile.Drill.PlanMs, stopping)
-                    : RunIterationAsync(thread, urgent, timings, stopping));
-                progress.Save(force: false);
+                progress.Save(force: true);
             }
-        }
-        finally
-        {
-            progress.Save(force: true);
         }
     }
 
