@@ -112,7 +112,7 @@ public sealed class ReplicaSynchroniserTests : IAsyncLifetime, IAsyncDisposable
 
     /// <summary>The engine still counts the pieces as present, and would never request them again.</summary>
     [Fact]
-    public async Task Fetch_WhoseDataIsAllLostInAFailedFlush_IsForgottenByTheEngine()
+    public async Task Fetch_WhoseDataIsAllLostInAFailedFlush_IsDownloadedAgain()
     {
         await _rig.HoldAsync(0);
         await _rig.SeedAsync();
@@ -128,11 +128,9 @@ public sealed class ReplicaSynchroniserTests : IAsyncLifetime, IAsyncDisposable
         _rig.Get<DonationLedger>().OnWriteSucceeded(_rig.Donation.Id);
 
         _rig.Queue.Start(Model, 1);
-        await _rig.WaitUntilAsync(() => _rig.Loaded[1] == SliceState.Fetching, "the end of the scan");
-        await SettleAsync();
 
-        var pieces = await _rig.Get<ModelTorrentManager>().GetPiecesAsync(_rig.Loaded, CancellationToken.None);
-        Assert.False(pieces![^1]);
+        await _rig.WaitForStepAsync("core: verified 1");
+        _rig.AssertIntact();
     }
 
     [Fact]
