@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Values;
@@ -26,6 +25,8 @@ public sealed class SwarmSnapshot(SwarmCore core) : SwarmStatus(core)
     /// <inheritdoc cref="SwarmCore.View"/>
     public SwarmView? View { get; init; } = core.View;
 
+    /// <inheritdoc cref="SwarmCore.Curation"/>
+    public CuratorStorageBudgetChecker Curation { get; } = core.Curation;
     /// <inheritdoc cref="SwarmCore.Fetching"/>
     public ImmutableSortedDictionary<Hash256, SliceSet> Fetching { get; } = core.Fetching;
 

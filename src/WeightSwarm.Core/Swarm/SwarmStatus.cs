@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using System.Net;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Policies;

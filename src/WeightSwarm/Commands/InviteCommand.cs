@@ -1,5 +1,3 @@
-using WeightSwarm.V1;
-
 namespace WeightSwarm.Cli.Commands;
 
 /// <summary><c>invite</c>: prints an invite on a line of its own.</summary>

@@ -1,6 +1,5 @@
 using Grpc.Core;
 using WeightSwarm.Cli.Connection;
-using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 

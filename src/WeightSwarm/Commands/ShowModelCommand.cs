@@ -1,3 +1,4 @@
+using Google.Protobuf.Collections;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Node.Api.Control;
@@ -144,7 +145,7 @@ internal static class ShowModelCommand
     /// Writes a table of the model's files in the given order. If the table must be truncated, shows the largest files
     /// instead.
     /// </summary>
-    private static void WriteFiles(TextOutput text, IReadOnlyList<V1.FileInfo> files)
+    private static void WriteFiles(TextOutput text, RepeatedField<V1.FileInfo> files)
     {
         var shown = text.GetShownCount(files.Count, MaxRows);
         if (shown < files.Count) files = [.. files.OrderByDescending(file => file.Bytes)];
@@ -165,7 +166,7 @@ internal static class ShowModelCommand
     /// Writes a table of the nodes that store the model. On a terminal, nodes whose copies do not count towards the
     /// replica target come first, then offline nodes.
     /// </summary>
-    private static void WriteHolders(TextOutput text, IReadOnlyList<HolderInfo> holders)
+    private static void WriteHolders(TextOutput text, RepeatedField<HolderInfo> holders)
     {
         var shown = text.GetShownCount(holders.Count, MaxRows);
         if (text.IsTerminal)

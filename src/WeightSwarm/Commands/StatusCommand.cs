@@ -1,5 +1,4 @@
 using WeightSwarm.Cli.Output;
-using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 

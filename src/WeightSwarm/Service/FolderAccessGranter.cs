@@ -4,7 +4,6 @@ using WeightSwarm.Core.Content.Metadata;
 using WeightSwarm.Node.Import.Add;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Store;
-using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Service;
 

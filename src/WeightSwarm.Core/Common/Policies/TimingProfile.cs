@@ -253,7 +253,7 @@ public sealed record TimingProfile
         U3 = new ReplicaFetchDelays(Day, Hour, Day),
     };
 
-    /// <summary>The profile for demos and tests on one machine: the same rules, thousands of times faster.</summary>
+    /// <summary>The profile for demos and tests on one machine: the same rules with much shorter intervals.</summary>
     public static TimingProfile Drill { get; } = new()
     {
         Name = "drill",

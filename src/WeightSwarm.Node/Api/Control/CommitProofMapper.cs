@@ -1,6 +1,5 @@
 using System.IO.Compression;
 using Google.Protobuf;
-using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Networking.Manifests;

@@ -46,20 +46,20 @@ internal sealed class CuratorCommandHandler(
         return await BuildCuratorsReplyAsync(removal, cancellation);
     }
 
-    private Task<CuratorsReply> BuildCuratorsReplyAsync(
+    private async Task<CuratorsReply> BuildCuratorsReplyAsync(
         CuratorRemovalResult removal, CancellationToken cancellation) =>
-        swarm.QueryNetworkAsync(core => new CuratorsReply
+        new()
         {
             TakenOver = (uint)removal.TakenOver,
             Dropped = (uint)removal.Dropped,
-            Curators = { ListCurators(core, network.IsFounder, clock.Now) },
-        }, cancellation);
+            Curators = { ListCurators(await swarm.RequireSnapshotAsync(cancellation), network.IsFounder, clock.Now) },
+        };
 
     /// <summary>Lists the founder, then the other curators in the order of the network rules.</summary>
-    private static IEnumerable<CuratorInfo> ListCurators(SwarmCore core, bool isFounder, Instant now)
+    private static IEnumerable<CuratorInfo> ListCurators(SwarmSnapshot snapshot, bool isFounder, Instant now)
     {
-        var founder = new NodeId(core.Network.Hash);
-        var own = core.Curation.Accounts.GetValueOrDefault(founder, _emptyAccount);
+        var founder = new NodeId(snapshot.Network.Hash);
+        var own = snapshot.Curation.Accounts.GetValueOrDefault(founder, _emptyAccount);
         yield return new CuratorInfo
         {
             NodeId = founder.ToString(),
@@ -68,13 +68,13 @@ internal sealed class CuratorCommandHandler(
             Entries = (uint)own.Entries,
             Bytes = (ulong)own.Bytes,
         };
-        foreach (var curator in core.Charter?.Curators ?? [])
+        foreach (var curator in snapshot.Charter?.Curators ?? [])
         {
-            var account = core.Curation.Accounts.GetValueOrDefault(curator.Key, _emptyAccount);
+            var account = snapshot.Curation.Accounts.GetValueOrDefault(curator.Key, _emptyAccount);
             yield return new CuratorInfo
             {
                 NodeId = curator.Key.ToString(),
-                Self = curator.Key == core.Self,
+                Self = curator.Key == snapshot.Self,
                 Scope = curator.Scope,
                 BudgetBytes = (ulong)curator.BudgetBytes,
                 ExpiresMs = (ulong)curator.ExpiresMs,

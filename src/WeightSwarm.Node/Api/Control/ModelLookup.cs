@@ -43,7 +43,7 @@ internal sealed class ModelLookup(SwarmHandle swarm, NodeStore store, ReplicaTab
 
     /// <summary>Describes models as the network knows them: one outside the catalogue has no slices.</summary>
     public Task<List<V1.ModelInfo>> MapAsync(List<CatalogueEntry> entries, CancellationToken cancellation) =>
-        swarm.QueryAsync(core => entries.ConvertAll(entry => ModelReplyMapper.Map(core, entry)), cancellation);
+        swarm.QueryAsync(core => ModelReplyMapper.Map(core, entries), cancellation);
 
     /// <summary>Finds the one catalogued model that matches a name; see <see cref="ModelReferenceResolver"/>.</summary>
     public static ModelReplicationSnapshot Find(SwarmSnapshot? snapshot, string name)

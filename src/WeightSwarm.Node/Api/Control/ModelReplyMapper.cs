@@ -31,13 +31,17 @@ internal static class ModelReplyMapper
             ? "selection" : "",
     };
 
-    /// <summary>Describes a model, catalogued or not. Must run on the event loop of <see cref="SwarmCore"/>.</summary>
-    public static ModelInfo Map(SwarmCore? core, CatalogueEntry entry)
+    /// <summary>Describes models, catalogued or not. Must run on the event loop of <see cref="SwarmCore"/>.</summary>
+    public static List<ModelInfo> Map(SwarmCore? core, List<CatalogueEntry> entries)
     {
-        var info = Map(core?.Snapshot, entry, ModelCatalogueStatus.Find(core, entry.ModelId));
-        if (core is not null && core.View?.Find(entry.ModelId) is null)
-            info.AddedMs = (ulong)(core.GetEntries(entry.ModelId).Min(e => (long?)e.Dates.AddedMs) ?? 0);
-        return info;
+        var snapshot = core?.Snapshot;
+        return entries.ConvertAll(entry =>
+        {
+            var info = Map(snapshot, entry, ModelCatalogueStatus.Find(core, entry.ModelId));
+            if (core is not null && core.View?.Find(entry.ModelId) is null)
+                info.AddedMs = (ulong)(core.GetEntries(entry.ModelId).Min(e => (long?)e.Dates.AddedMs) ?? 0);
+            return info;
+        });
     }
 
     public static ModelInfo MapCatalogued(SwarmSnapshot snapshot, CatalogueEntry entry) => Map(

@@ -23,7 +23,7 @@ public static class RestoreFromDisksHandler
             throw CommandException.Usage("bad-path", $"the folder '{request.Folder}' is not an absolute path");
         var globs = request.Files.Select(RestoreHandler.ParseGlob).ToImmutableArray();
         var restorer = OfflineDiskRestorer.Open(request.Model, disks, report, warn, cancellation);
-        var model = ModelReplyMapper.Map(null, restorer.Entry);
+        var model = ModelReplyMapper.Map(null, [restorer.Entry])[0];
         using var rights = UnixUserImpersonation.Become(user);
         if (request.Verify)
         {

@@ -1,5 +1,4 @@
 using WeightSwarm.Node.Networking.Torrents;
-using WeightSwarm.Node.Networking.Tunnels;
 using WeightSwarm.Node.State.Settings;
 using WeightSwarm.V1;
 

@@ -1,3 +1,4 @@
+using Google.Protobuf.Collections;
 using Microsoft.AspNetCore.Builder;
 using WeightSwarm.Node.Api.Control;
 using WeightSwarm.Node.Api.Dashboard.Adding;
@@ -78,7 +79,7 @@ internal sealed class OverviewPage(
 
     /// <summary><paramref name="held"/> must list the models most at risk first.</summary>
     private static Html RenderHeld(
-        IReadOnlyList<ModelRow> held, DashboardActionControls controls, DateTimeOffset now) =>
+        List<ModelRow> held, DashboardActionControls controls, DateTimeOffset now) =>
         held.Count == 0 ? Html.None : Html.Of($"""
             <section class="models" aria-labelledby="models">
             <h2 id="models">Models you keep alive</h2>
@@ -91,7 +92,7 @@ internal sealed class OverviewPage(
             """);
 
     private static Html RenderUnlisted(
-        IReadOnlyList<ModelInfo> models, DashboardActionControls controls, DateTimeOffset now) =>
+        RepeatedField<ModelInfo> models, DashboardActionControls controls, DateTimeOffset now) =>
         models.Count == 0 ? Html.None : Html.Of($"""
         <section class="models" aria-labelledby="unlisted">
         <h2 id="unlisted">On this node, but not in the catalogue</h2>

@@ -171,7 +171,7 @@ internal sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swar
     public async Task CheckBudgetAsync(CatalogueSigningKey key, CatalogueEntry entry, CancellationToken cancellation)
     {
         if (key.Curator is not { BudgetBytes: > 0 } curator) return;
-        var (_, budgets) = await swarm.GetAuthoredAsync(curator.Key, cancellation);
+        var budgets = (await swarm.RequireSnapshotAsync(cancellation)).Curation;
         var used = budgets.Accounts.GetValueOrDefault(curator.Key)?.Bytes ?? 0;
         if (entry.Bytes <= curator.BudgetBytes - used) return;
         throw new CommandException(

@@ -102,12 +102,14 @@ internal sealed record AddModelPlan(
     /// <summary>
     /// Reads the headers of the files. A copy of a catalogued model may have the defects that it was preserved with.
     /// </summary>
-    /// <exception cref="CommandException">A new model is unfinished or broken, and is not forced.</exception>
-    public ModelInspectionResult Inspect(bool force, CancellationToken cancellation)
+    /// <exception cref="CommandException">A new model is broken, and is not forced.</exception>
+    public ModelInspectionResult Inspect(bool force, CancellationToken cancellation) =>
+        WeightFileValidator.Run(Scan, force || Match is not null, cancellation);
+
+    /// <exception cref="CommandException">A new model is still being downloaded, and is not forced.</exception>
+    public void CheckFinished(bool force)
     {
-        force |= Match is not null;
-        if (!force) HuggingFaceCache.CheckComplete(Path);
-        return WeightFileValidator.Run(Scan, force, cancellation);
+        if (!force && Match is null) HuggingFaceCache.CheckComplete(Path);
     }
 
     public RelatedModels ReadRelated() => RelatedModelsScanner.Read(Scan, Name?.ToString() ?? Match?.Model ?? "");

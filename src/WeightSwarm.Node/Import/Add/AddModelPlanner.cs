@@ -19,13 +19,15 @@ internal sealed class AddModelPlanner(
 {
     /// <summary>Plans the <c>add</c> of one model.</summary>
     /// <exception cref="CommandException">The request or the folder is invalid, or the node has no network.</exception>
-    public async Task<PendingModelAdd> StartAsync(AddModelRequest request, CancellationToken cancellation)
+    public async Task<PendingModelAdd> StartAsync(
+        AddModelRequest request, AddModelProgress progress, CancellationToken cancellation)
     {
         var network = swarm.Network;
         var policy = Validate(request).Policy;
         // The replica manager also sets this, but only in its next round.
         origins.Timings = swarm.Timings;
         request = request with { Origin = ParseOrigin(request) };
+        progress.Start("scanning");
         return new PendingModelAdd(request, await PlanAsync(request, cancellation), policy, network);
     }
 
@@ -42,6 +44,7 @@ internal sealed class AddModelPlanner(
             try
             {
                 var plan = await PlanAsync(one, cancellation);
+                plan.CheckFinished(request.Options.Force);
                 previews.Add(new AddModelPreview(one.Path, plan, null)
                 {
                     Inspection = plan.Served is not null

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using WeightSwarm.Core.Content.Formats;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Catalogue.Curation;
@@ -25,8 +24,7 @@ internal sealed class ModelAdder(
     public async Task<AddModelResult> AddAsync(
         AddModelRequest request, AddModelProgress progress, CancellationToken cancellation)
     {
-        progress.Start("scanning");
-        var add = await planner.StartAsync(request, cancellation);
+        var add = await planner.StartAsync(request, progress, cancellation);
         var plan = add.Plan;
         if (plan.Served is { } served)
         {
@@ -46,6 +44,7 @@ internal sealed class ModelAdder(
         if (plan.Match is null)
         {
             if (!mayAdd) throw await matcher.CreateMismatchErrorAsync(add, named, hashed: null, cancellation);
+            plan.CheckFinished(add.Options.Force);
             await publisher.CheckNewAsync(add, cancellation);
         }
 

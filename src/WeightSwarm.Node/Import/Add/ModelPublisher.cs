@@ -8,7 +8,6 @@ using WeightSwarm.Node.Import.Add.Scanning;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
-using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Import.Add;
 

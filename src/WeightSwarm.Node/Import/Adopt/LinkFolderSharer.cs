@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using WeightSwarm.Node.Import.Add;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Replicas.InPlace;

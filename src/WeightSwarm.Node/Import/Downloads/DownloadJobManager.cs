@@ -3,7 +3,6 @@ using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Diagnostics;
-using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Import.Downloads;
 

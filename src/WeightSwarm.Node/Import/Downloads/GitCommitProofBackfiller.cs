@@ -26,11 +26,14 @@ internal sealed class GitCommitProofBackfiller(
             || !await catalogue.IsAuthorAsync(entry, cancellation)) return "";
         var (content, problem) = await contents.GetAsync(entry, cancellation);
         if (content is null) return GitCommitProofBuilder.None(problem).Note;
+        // The resolver checks that the disk responds, so it is created after the fetch, just before the first read.
+        Func<ManifestFile, string?>? resolve = null;
         var folder = Directory.CreateTempSubdirectory("weightswarm-git-").FullName;
         var (hash, note) = await proofs.BuildAsync(
             entry.Revision, content.Manifest,
             (commit, paths, ended) => commits.FetchAsync(access, entry.Model, commit, paths, folder, _ => { }, ended),
-            LocalModelFileLocator.CreatePathResolver(storedModels, entry.ModelId), isHashed: false, cancellation);
+            file => (resolve ??= LocalModelFileLocator.CreatePathResolver(storedModels, entry.ModelId))(file),
+            isHashed: false, cancellation);
         if (hash is not null) await catalogue.TryAmendAsync(entry with { ProofHash = hash }, cancellation);
         return note;
     }

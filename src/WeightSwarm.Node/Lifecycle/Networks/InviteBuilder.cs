@@ -54,7 +54,7 @@ internal sealed class InviteBuilder(
         var interfaces = endpoints.GetInterfaceGossipAddresses().ToList();
         // A member's private address is of no use elsewhere if it also has a public one, which its record lists first.
         var members = snapshot.Nodes.Keys.Where(node => node != snapshot.Self)
-            .OrderBy(node => snapshot.View?.Nodes.GetValueOrDefault(node)?.AbsentSinceMs is not null)
+            .OrderBy(node => snapshot.View?.Nodes.GetValueOrDefault(node) is not { AbsentSinceMs: null })
             .SelectMany(node => PeerAddressReader.GetGossipAddresses(snapshot, node).Take(1)).ToList();
         // Leave out an address at which peers have failed to connect, unless there is no other.
         var working = interfaces.Where(a => !snapshot.IsBehindNat || !a.Address.Equals(snapshot.PublicIPv4));

@@ -1,4 +1,3 @@
-using WeightSwarm.Core.Replication.Planning.Alerts;
 using static WeightSwarm.Node.State.Diagnostics.Severity;
 
 namespace WeightSwarm.Node.State.Diagnostics;
