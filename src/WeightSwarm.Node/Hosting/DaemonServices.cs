@@ -79,6 +79,7 @@ internal static class DaemonServices
 
     public static IServiceCollection AddHosting(this IServiceCollection services) => services
         .AddSingleton(SystemdNotifier.FromEnvironment())
+        .AddSingleton<CoreOutputExecutor>()
         .AddSingleton<GossipFrameRouter>();
 
     public static IServiceCollection AddPauseSources(this IServiceCollection services, DaemonOptions options)

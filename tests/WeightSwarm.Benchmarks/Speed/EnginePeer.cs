@@ -25,8 +25,12 @@ internal static class EnginePeer
     private static async Task RunAsync(string torrent, string folder, IPAddress address, string role, string[] settings)
     {
         var metainfo = Metainfo.Parse(await File.ReadAllBytesAsync(torrent)).Metainfo!;
-        await using var engine = new LibtorrentEngineFactory().Create(
-            TorrentEngineHost.CreateOptions(new IPEndPoint(address, 0)) with { Settings = settings });
+        await using var engine = new LibtorrentEngineFactory().Create(new TorrentEngineOptions
+        {
+            Listen = new IPEndPoint(address, 0),
+            UsesInternet = !IPAddress.IsLoopback(address),
+            Settings = settings,
+        });
         Print($"port {engine.ListenPort}");
         var key = await engine.AddAsync(new TorrentSpec
         {

@@ -13,16 +13,15 @@ namespace WeightSwarm.Node.Hosting.Driver;
 internal sealed class EventLoopTimer : IAsyncDisposable
 {
     private readonly Clock _clock;
-    private readonly SwarmHandle _swarm;
-    private readonly CoreInput _due;
     private readonly ITimer _timer;
     private long _setMs = long.MaxValue;
     private int _isQueued;
 
     public EventLoopTimer(Clock clock, SwarmHandle swarm, CoreInput due)
     {
-        (_clock, _swarm, _due) = (clock, swarm, due);
-        _timer = clock.Time.CreateTimer(_ => OnFired(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _clock = clock;
+        _timer = clock.Time.CreateTimer(
+            _ => OnFired(swarm, due), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>Sets the monotonic time at which the timer fires, or <see cref="long.MaxValue"/> for never.</summary>
@@ -42,8 +41,8 @@ internal sealed class EventLoopTimer : IAsyncDisposable
     private static TimeSpan GetDelay(long dueMs, long nowMs) =>
         TimeSpan.FromMilliseconds(Math.Clamp(dueMs, nowMs + 1, nowMs + int.MaxValue) - nowMs);
 
-    private void OnFired()
+    private void OnFired(SwarmHandle swarm, CoreInput due)
     {
-        if (Interlocked.Exchange(ref _isQueued, 1) == 0) _swarm.Post(_due, () => Volatile.Write(ref _isQueued, 0));
+        if (Interlocked.Exchange(ref _isQueued, 1) == 0) swarm.Post(due, () => Volatile.Write(ref _isQueued, 0));
     }
 }

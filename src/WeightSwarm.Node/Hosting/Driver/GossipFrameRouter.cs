@@ -1,8 +1,6 @@
-using WeightSwarm.Core.Cluster.Membership;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Networking.Tunnels;
-using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Audits;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.V1;
@@ -15,7 +13,7 @@ namespace WeightSwarm.Node.Hosting.Driver;
 /// </summary>
 internal sealed class GossipFrameRouter(
     GossipStreamTable sessions, PeerMetadataServer content, AuditMessageExchange exchange,
-    AuditResponder audits, TunnelAcceptor tunnels, SwarmHandle swarm, ReplicaWorkQueue fetches)
+    AuditResponder audits, TunnelAcceptor tunnels, ReplicaWorkQueue fetches)
 {
     /// <summary>Passes a frame to its handler. An unrequested response counts as a protocol violation.</summary>
     public void Route(SessionId session, Frame frame)
@@ -37,22 +35,16 @@ internal sealed class GossipFrameRouter(
         switch (frame.KindCase)
         {
             case Frame.KindOneofCase.ContentGet: content.Serve(frame.ContentGet, stream.Send); break;
-            case Frame.KindOneofCase.Call: _ = OnCallAsync(stream, frame.Call); break;
+            case Frame.KindOneofCase.Call: OnCall(stream, frame.Call); break;
             case Frame.KindOneofCase.TunnelOffer: tunnels.OnOffer(stream.Peer, frame.TunnelOffer); break;
             case Frame.KindOneofCase.Challenge: audits.Serve(frame.Challenge, stream.Peer, stream.Send); break;
         }
     }
 
-    private async Task OnCallAsync(GossipStream stream, Call call)
+    private void OnCall(GossipStream stream, Call call)
     {
         if (call.Port is 0 or > IPEndPoint.MaxPort || !Hash256.TryRead(call.Model.Span, out var model)) return;
-        // A relayed stream has no address. The caller's record is unverified, so it must not point into this LAN.
-        List<IPAddress> addresses = !stream.IsRelayed ? [stream.Remote.Address] : await swarm.QueryAsync(
-            core =>
-                PeerAddressReader.GetTorrentAddresses(core?.Status, stream.Peer).Select(endpoint => endpoint.Address)
-                .Where(IpAddressPrefix.IsPublic).ToList(),
-            CancellationToken.None);
-        foreach (var address in addresses)
+        foreach (var address in sessions.GetAddresses(stream))
             fetches.Post(new ReplicaWorkQueue.DialBackRequested(model, new IPEndPoint(address, (int)call.Port)));
     }
 }

@@ -2,12 +2,9 @@ using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Core.Swarm;
-using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
-using WeightSwarm.Node.Storage.Audits;
-using WeightSwarm.Node.Storage.Replicas.Holdings;
 
 namespace WeightSwarm.Node.Hosting.Driver;
 
@@ -16,12 +13,11 @@ namespace WeightSwarm.Node.Hosting.Driver;
 /// it in order, persists the records that it accepted, and only then executes its outputs. Nothing else accesses the
 /// state machine.
 /// </summary>
-internal sealed class SwarmEventLoop(
-    Clock clock, SwarmHandle swarm, NodeStore store, GossipStreamTable sessions, GossipFrameRouter router,
-    ReplicaWorkQueue fetches, AuditSender audits, GossipAdmissionControl gate) : BackgroundLoop
+internal sealed class SwarmEventLoop(Clock clock, SwarmHandle swarm, NodeStore store, CoreOutputExecutor executor)
+    : BackgroundLoop
 {
     private const int MaxInputsPerBatch = 256;
-    private const long ScoreSaveIntervalMs = 60_000;
+    private const long ScoreSaveIntervalMs = 60_000, LagCheckIntervalMs = 1_000;
 
     // Maximum age of the core's state, in ticks, before a query forces a new tick.
     private const int MaxAgeTicks = 10;
@@ -34,8 +30,29 @@ internal sealed class SwarmEventLoop(
     {
         await using var tick = new EventLoopTimer(clock, swarm, new CoreInput.Tick());
         await using var broadcast = new EventLoopTimer(clock, swarm, new CoreInput.BroadcastDue());
-        var lagMonitor = new EventLoopLagMonitor(clock, swarm).RunAsync(stopping);
-        await await Task.WhenAny(lagMonitor, RunLoopAsync(tick, broadcast, stopping));
+        await await Task.WhenAny(MonitorLagAsync(stopping), RunLoopAsync(tick, broadcast, stopping));
+    }
+
+    /// <summary>
+    /// Tells the core when timers or its input queue run late, so that peers are not penalised for responses that this
+    /// node was slow to read.
+    /// </summary>
+    private async Task MonitorLagAsync(CancellationToken stopping)
+    {
+        var beforeMs = clock.Now.MonotonicMs;
+        while (true)
+        {
+            await clock.WaitForPollAsync(TimeSpan.FromMilliseconds(LagCheckIntervalMs), stopping);
+            var atMs = clock.Now.MonotonicMs;
+            ReportLag(atMs - beforeMs - LagCheckIntervalMs);
+            beforeMs = atMs;
+            swarm.PostMarker(() => ReportLag(clock.Now.MonotonicMs - atMs));
+        }
+    }
+
+    private void ReportLag(long lateMs)
+    {
+        if (lateMs >= TimingProfile.Real.LagMs) swarm.Post(new CoreInput.EventLoopLagged(lateMs));
     }
 
     private async Task RunLoopAsync(EventLoopTimer tick, EventLoopTimer broadcast, CancellationToken stopping)
@@ -70,7 +87,7 @@ internal sealed class SwarmEventLoop(
         // Before any output or query completes, so that whoever it wakes sees the new state.
         swarm.Current = core?.Status;
         if (outputs.Any(ChangesCatalogue)) swarm.CatalogueVersion++;
-        foreach (var output in outputs) Execute(output);
+        foreach (var output in outputs) executor.Execute(output);
         foreach (var done in after) done();
         SaveScores(core);
         return core;
@@ -82,7 +99,7 @@ internal sealed class SwarmEventLoop(
         switch (work)
         {
             case SwarmHandle.InputItem { Value: CoreInput.SessionOpened opened } when core is null:
-                sessions.Close(opened.Session, "this node belongs to no network");
+                executor.Execute(new CoreOutput.CloseSessionRequest(opened.Session, "this node belongs to no network"));
                 break;
             case SwarmHandle.InputItem input:
                 if (core is not null && IsChanged(input.Value)) outputs.AddRange(core.Handle(input.Value, clock.Now));
@@ -177,9 +194,9 @@ internal sealed class SwarmEventLoop(
             .Where(r => r.Kind != RecordKind.Claim).ToList();
         var forgotten = outputs.OfType<CoreOutput.DeleteRecordRequest>().Select(f => f.Record)
             .Where(r => r.Kind != RecordKind.Claim).ToList();
-        if (forgotten.Count > 0) store.Records.Delete(forgotten.Select(GetRegister));
+        if (forgotten.Count > 0) store.Records.Delete(forgotten.Select(GetKey));
         if (accepted.Count > 0) store.Records.Upsert(accepted.Select(r => new StoredRecord(
-            GetRegister(r), r.Seq, r.IssuedMs + r.TtlMs, r.Bytes)));
+            GetKey(r), r.Seq, r.IssuedMs + r.TtlMs, r.Bytes)));
         if (accepted.FindLast(r => r.Kind == RecordKind.Charter) is { } charter)
             store.Membership.SaveCharter(charter.Bytes);
         var peers = accepted.Where(r => r.Kind == RecordKind.Node).SelectMany(ToKnownPeers).ToList();
@@ -207,27 +224,6 @@ internal sealed class SwarmEventLoop(
             .Concat(NodeRecordAddresses.GetIPv6Gossip(RecordBodyCodec.ReadNode(node))).Take(1)
             .Select(address => new KnownPeer(node.Author, address, clock.Now.UnixMs));
 
-    private static StoredRecordKey GetRegister(Record record) =>
+    private static StoredRecordKey GetKey(Record record) =>
         new(record.Author, (uint)record.Kind, record.Subject.ToArray());
-
-    private void Execute(CoreOutput output)
-    {
-        switch (output)
-        {
-            case CoreOutput.SendFrameRequest send: sessions.Send(send.Session, send.Frame); break;
-            case CoreOutput.DialPeerRequest dial: sessions.Dial(dial.Address, dial.Peer); break;
-            case CoreOutput.DialBackRequest dialBack: sessions.DialBack(dialBack); break;
-            case CoreOutput.CloseSessionRequest close: sessions.Close(close.Session, close.Reason); break;
-            case CoreOutput.BanPeerRequest ban: gate.AddBan(ban.Details); break;
-            case CoreOutput.ContentFrameReceived content: router.Route(content.Session, content.Frame); break;
-            case CoreOutput.StartFetchRequest start: fetches.Start(start.Model, start.Slice); break;
-            case CoreOutput.StopFetchRequest stop: fetches.Stop(stop.Model, stop.Slice); break;
-            case CoreOutput.PossessionChallengeRequest request: audits.Enqueue(request); break;
-            case CoreOutput.AuditChallengeRequest request: audits.Enqueue(request); break;
-            case CoreOutput.TimedAuditRequest request: audits.Enqueue(request); break;
-            case CoreOutput.DownloadProofChallengeRequest request: audits.Enqueue(request); break;
-            case CoreOutput.TrashSliceRequest release: fetches.MoveToTrash(release); break;
-            case CoreOutput.EvictSliceRequest evict: fetches.Evict(evict.Model, evict.Slice); break;
-        }
-    }
 }

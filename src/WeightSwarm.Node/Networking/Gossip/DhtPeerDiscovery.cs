@@ -84,7 +84,7 @@ internal sealed partial class DhtPeerDiscovery(
             using var timeout = new CancellationTokenSource(_saveTimeout, Clock.Time);
             // Do not overwrite the state of an earlier run with an empty routing table.
             if (await CountDhtNodesAsync(timeout.Token) == 0) return;
-            DhtStateFile.Save(options.StateFolder, await engine.Engine.SaveStateAsync(timeout.Token));
+            await engine.SaveDhtStateAsync(timeout.Token);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or OperationCanceledException
             or TorrentEngineException or ObjectDisposedException)

@@ -144,7 +144,7 @@ internal sealed class GossipAdmissionControl(Clock clock) : IDisposable
 
     private void RemoveIdleHosts(long now)
     {
-        foreach (var (address, host) in _hosts.ToList())
+        foreach (var (address, host) in _hosts)
             if (host.Open == 0 && host.Bucket.IsFull(_perHost, now))
                 _hosts.Remove(address);
     }

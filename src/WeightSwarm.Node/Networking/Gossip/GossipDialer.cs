@@ -7,22 +7,16 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Networking.Gossip;
 
 /// <summary>An outbound gossip stream whose peer has been authenticated by its key.</summary>
-internal sealed class OutboundGossipCall(
-    NodeId peer, GrpcChannel channel, AsyncDuplexStreamingCall<Frame, Frame> call) : IAsyncDisposable
+internal sealed record OutboundGossipCall(
+    NodeId Peer, bool AcceptsProof, GrpcChannel Channel, AsyncDuplexStreamingCall<Frame, Frame> Session) : IDisposable
 {
     /// <summary>Response header by which a listening node declares that it supports proofs of membership.</summary>
     public const string ProofHeader = "weightswarm-membership";
 
-    public required bool AcceptsProof { get; init; }
-    public NodeId Peer => peer;
-    public IAsyncStreamReader<Frame> Incoming => call.ResponseStream;
-    public IAsyncStreamWriter<Frame> Outgoing => call.RequestStream;
-
-    public ValueTask DisposeAsync()
+    public void Dispose()
     {
-        call.Dispose();
-        channel.Dispose();
-        return ValueTask.CompletedTask;
+        Session.Dispose();
+        Channel.Dispose();
     }
 }
 
@@ -58,11 +52,8 @@ internal sealed partial class GossipDialer(
         {
             var call = new V1.Gossip.GossipClient(channel).Session(cancellationToken: cancellation);
             var headers = await call.ResponseHeadersAsync.WaitAsync(_connectTimeout, cancellation);
-            if (proved is { } peer)
-                return new OutboundGossipCall(peer, channel, call)
-                {
-                    AcceptsProof = headers.Get(OutboundGossipCall.ProofHeader) is not null,
-                };
+            var acceptsProof = headers.Get(OutboundGossipCall.ProofHeader) is not null;
+            if (proved is { } peer) return new OutboundGossipCall(peer, acceptsProof, channel, call);
         }
         catch (Exception e) when (e is RpcException or HttpRequestException or TimeoutException or IOException)
         {

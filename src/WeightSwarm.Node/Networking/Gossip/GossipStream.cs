@@ -1,6 +1,7 @@
 using System.Threading.Channels;
 using Grpc.Core;
 using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Node.Platform.Threading;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Networking.Gossip;
@@ -29,11 +30,11 @@ internal sealed class GossipStream(
     private const int MaxQueuedFrames = 4096, WindowBytes = 128 * 1024;
 
     private readonly CancellationTokenSource _closed = new();
-    private readonly ReceiveWindow _window = new(WindowBytes);
+    private readonly WakeSignal _frameHandled = new();
     private readonly Channel<(Frame Frame, int Bytes)> _outgoing = Channel.CreateBounded<(Frame, int)>(
         new BoundedChannelOptions(MaxQueuedFrames) { SingleReader = true, FullMode = BoundedChannelFullMode.Wait });
 
-    private long _queued;
+    private long _queued, _unhandledBytes;
     private volatile bool _closing, _slow, _helloSent, _helloReceived;
 
     /// <summary>Write timeout, after which the peer is dropped.</summary>
@@ -84,11 +85,7 @@ internal sealed class GossipStream(
         if (_slow) sink.Violation(ProtocolViolation.SlowReader, "the peer reads gossip frames too slowly");
     }
 
-    public void Dispose()
-    {
-        _closed.Dispose();
-        _window.Dispose();
-    }
+    public void Dispose() => _closed.Dispose();
 
     private void End(TimeSpan after)
     {
@@ -131,7 +128,9 @@ internal sealed class GossipStream(
             {
                 var bytes = reader.Current.CalculateSize();
                 if (reader.Current.Hello is not null) _helloReceived = true;
-                await _window.EnterAsync(bytes, end);
+                // TCP then applies backpressure, so a flood fills the sender's memory, not this node's.
+                while (Interlocked.Read(ref _unhandledBytes) >= WindowBytes) await _frameHandled.WaitAsync(end);
+                Interlocked.Add(ref _unhandledBytes, bytes);
                 sink.Frame(reader.Current, () => OnFrameHandled(bytes));
             }
         }
@@ -145,39 +144,7 @@ internal sealed class GossipStream(
 
     private void OnFrameHandled(int bytes)
     {
-        try
-        {
-            _window.Leave(bytes);
-        }
-        catch (ObjectDisposedException)
-        {
-            // The stream ended while its last frames were still queued for the core.
-        }
+        Interlocked.Add(ref _unhandledBytes, -bytes);
+        _frameHandled.Set();
     }
-}
-
-/// <summary>
-/// Limits how many bytes from one peer may be queued for processing. Above the limit the stream is not read and TCP
-/// applies backpressure, so a flood fills the sender's memory, not this node's. Safe for one thread that adds frames
-/// and one that removes them.
-/// </summary>
-internal sealed class ReceiveWindow(int bytes) : IDisposable
-{
-    private readonly SemaphoreSlim _left = new(0, 1);
-    private int _waiting;
-
-    /// <summary>Waits until the window has space, then adds a frame.</summary>
-    public async ValueTask EnterAsync(int frameBytes, CancellationToken cancellation)
-    {
-        while (Volatile.Read(ref _waiting) >= bytes) await _left.WaitAsync(cancellation);
-        Interlocked.Add(ref _waiting, frameBytes);
-    }
-
-    public void Leave(int frameBytes)
-    {
-        Interlocked.Add(ref _waiting, -frameBytes);
-        if (_left.CurrentCount == 0) _left.Release();
-    }
-
-    public void Dispose() => _left.Dispose();
 }

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Grpc.Core;
 using Microsoft.Extensions.Hosting;
+using WeightSwarm.Core.Cluster.Membership;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.V1;
@@ -59,10 +60,7 @@ internal sealed partial class GossipStreamTable(
     }
 
     /// <summary>Sends a frame, or drops it if the stream has ended.</summary>
-    public void Send(SessionId session, Frame frame)
-    {
-        if (_streams.TryGetValue(session, out var stream)) stream.Send(frame);
-    }
+    public void Send(SessionId session, Frame frame) => Find(session)?.Send(frame);
 
     public void Close(SessionId session, string reason)
     {
@@ -94,6 +92,14 @@ internal sealed partial class GossipStreamTable(
     /// <summary>Returns the stream with this id; null once it has ended.</summary>
     internal GossipStream? Find(SessionId session) => _streams.GetValueOrDefault(session);
 
+    /// <summary>
+    /// Returns the IP addresses of a stream's peer. For a relayed stream they come from the peer's record, which is
+    /// unverified and so must not point into this LAN.
+    /// </summary>
+    internal IEnumerable<IPAddress> GetAddresses(GossipStream stream) => !stream.IsRelayed ? [stream.Remote.Address]
+        : PeerAddressReader.GetTorrentAddresses(swarm.Current, stream.Peer).Select(endpoint => endpoint.Address)
+            .Where(IpAddressPrefix.IsPublic);
+
     internal void ReportViolation(GossipStream stream, ProtocolViolation violation, string detail) =>
         swarm.Post(
             new CoreInput.ProtocolViolationDetected(stream.Id, stream.Peer, stream.Remote.Address, violation, detail));
@@ -123,7 +129,7 @@ internal sealed partial class GossipStreamTable(
     {
         try
         {
-            await using var call = await dialer.DialAsync(dialBack.Address, dialBack.Peer, _stopping.Token);
+            using var call = await dialer.DialAsync(dialBack.Address, dialBack.Peer, _stopping.Token);
             swarm.Post(new CoreInput.DialBackEnded(dialBack.Session, call is not null));
         }
         catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
@@ -137,7 +143,7 @@ internal sealed partial class GossipStreamTable(
         try
         {
             var generation = Generation;
-            await using var call = await dialer.DialAsync(address, expected, _stopping.Token);
+            using var call = await dialer.DialAsync(address, expected, _stopping.Token);
             // The handshake would give the new network's id to a member of the old one.
             if (generation != Generation) return;
             if (call is null) swarm.Post(new CoreInput.DialFailed(address));
@@ -146,7 +152,7 @@ internal sealed partial class GossipStreamTable(
                 {
                     PeerAcceptsProof = call.AcceptsProof,
                 },
-                call.Incoming, call.Outgoing);
+                call.Session.ResponseStream, call.Session.RequestStream);
         }
         catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
         {

@@ -19,7 +19,6 @@ internal sealed partial class LocalAddressMonitor(
     : PeriodicLoop(clock)
 {
     private HashSet<IPAddress> _addresses = [];
-    private bool _hasRun;
 
     // Read when the service is created, which is before the node first describes itself.
     private BoundNetworkInterface? _bound = BoundInterfaceFinder.Find(options);
@@ -29,6 +28,14 @@ internal sealed partial class LocalAddressMonitor(
     protected override bool WaitsFirst => !options.IsBound;
 
     protected override long IntervalMs => options.IsBound ? 2_000 : 10_000;
+
+    protected override void OnStarting()
+    {
+        if (!options.IsBound) return;
+        using var probe = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        if (!LocalNetworkInterface.TryRestrict(probe, "lo")) LogCannotRestrict(options.ListenText);
+        if (_bound is null) LogDown(options.ListenText);
+    }
 
     protected override async Task RunOnceAsync(CancellationToken stopping)
     {
@@ -49,13 +56,6 @@ internal sealed partial class LocalAddressMonitor(
     /// <summary>Returns whether the interface of <c>--listen</c> has changed.</summary>
     private bool UpdateInterface()
     {
-        if (!_hasRun)
-        {
-            using var probe = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-            if (!LocalNetworkInterface.TryRestrict(probe, "lo")) LogCannotRestrict(options.ListenText);
-            if (_bound is null) LogDown(options.ListenText);
-            _hasRun = true;
-        }
         var now = BoundInterfaceFinder.Find(options);
         if (now == _bound) return false;
         _bound = now;

@@ -48,20 +48,15 @@ internal sealed class PeerMetadataFetcher(
     {
         if (store.Read(hash).Bytes is { } local) return isValid?.Invoke(local) != false ? local : null;
         var connected = sessions.Peers;
-        foreach (var peer in connected.OrderByDescending(holders.Contains))
-            if (await FetchFromPeerAsync(peer, hash, maxBytes, cancellation) is { } bytes)
-                return isValid?.Invoke(bytes) != false ? Save(hash, bytes) : null;
-        foreach (var holder in holders.Except(connected))
-            if (await connector.ConnectAsync(holder, _sessionTimeout, cancellation) &&
-                await FetchFromPeerAsync(holder, hash, maxBytes, cancellation) is { } bytes)
-                return isValid?.Invoke(bytes) != false ? Save(hash, bytes) : null;
+        foreach (var peer in connected.OrderByDescending(holders.Contains).Union(holders))
+        {
+            if (!connected.Contains(peer) && !await connector.ConnectAsync(peer, _sessionTimeout, cancellation)
+                || await FetchFromPeerAsync(peer, hash, maxBytes, cancellation) is not { } bytes) continue;
+            if (isValid?.Invoke(bytes) == false) return null;
+            store.Put(bytes);
+            return bytes;
+        }
         return null;
-    }
-
-    private byte[] Save(Hash256 hash, byte[] bytes)
-    {
-        store.Put(bytes);
-        return store.Read(hash).Bytes ?? bytes;
     }
 
     private async Task<byte[]?> FetchFromPeerAsync(

@@ -1,3 +1,4 @@
+using System.Collections;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.State.Store;
 
@@ -14,7 +15,7 @@ internal sealed class ManifestFileIndex(ContentAddressedStore store, int maxByte
     private const int BytesPerKey = 2, BitsSetPerKey = 6, MinFilterBytes = 32;
 
     private readonly Lock _lock = new();
-    private Dictionary<Hash256, byte[]> _filters = [];
+    private Dictionary<Hash256, BitArray> _filters = [];
 
     /// <summary>The memory that the index uses for its filters, in bytes.</summary>
     public int Bytes { get; private set; }
@@ -45,11 +46,11 @@ internal sealed class ManifestFileIndex(ContentAddressedStore store, int maxByte
 
     private void DropUnlisted(IReadOnlyCollection<CatalogueEntry> catalogue)
     {
-        var kept = new Dictionary<Hash256, byte[]>(_filters.Count);
+        var kept = new Dictionary<Hash256, BitArray>(_filters.Count);
         foreach (var entry in catalogue)
             if (_filters.TryGetValue(entry.ManifestHash, out var filter))
                 kept[entry.ManifestHash] = filter;
-        (_filters, Bytes) = (kept, kept.Values.Sum(filter => filter.Length));
+        (_filters, Bytes) = (kept, kept.Values.Sum(filter => filter.Length / 8));
     }
 
     /// <summary>Reads and indexes a manifest. Returns null if it is not stored, and no files if invalid.</summary>
@@ -60,27 +61,21 @@ internal sealed class ManifestFileIndex(ContentAddressedStore store, int maxByte
         var files = Manifest.Parse(bytes).Manifest?.Files ?? [];
         var size = Math.Max(MinFilterBytes, files.Length * ManifestFileQuery.KeysPerFile * BytesPerKey);
         if (_filters.ContainsKey(manifest) || size > maxBytes - Bytes) return files;
-        var filter = _filters[manifest] = new byte[size];
+        var filter = _filters[manifest] = new BitArray(8 * size);
         Bytes += size;
         foreach (var key in files.SelectMany(ManifestFileQuery.GetKeys))
             for (var round = 0; round < BitsSetPerKey; round++)
-            {
-                var bit = GetBit(filter, key, round);
-                filter[bit >> 3] |= (byte)(1 << (bit & 7));
-            }
+                filter[GetBit(filter, key, round)] = true;
         return files;
     }
 
-    private static bool MayContain(byte[] filter, int key)
+    private static bool MayContain(BitArray filter, int key)
     {
         for (var round = 0; round < BitsSetPerKey; round++)
-        {
-            var bit = GetBit(filter, key, round);
-            if ((filter[bit >> 3] & 1 << (bit & 7)) == 0) return false;
-        }
+            if (!filter[GetBit(filter, key, round)]) return false;
         return true;
     }
 
-    private static int GetBit(byte[] filter, int key, int round) =>
-        (int)((uint)HashCode.Combine(key, round) % (uint)(8 * filter.Length));
+    private static int GetBit(BitArray filter, int key, int round) =>
+        (int)((uint)HashCode.Combine(key, round) % (uint)filter.Length);
 }

@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Node.Platform.Threading;
 using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Networking.Manifests;
@@ -16,7 +17,7 @@ internal sealed class ModelSubscriptionTracker(SwarmHandle swarm)
     public IDisposable Subscribe(Hash256 model)
     {
         AdjustCount(model, 1);
-        return new Subscription(this, model);
+        return new DisposeAction(() => AdjustCount(model, -1));
     }
 
     private void AdjustCount(Hash256 model, int delta)
@@ -26,18 +27,6 @@ internal sealed class ModelSubscriptionTracker(SwarmHandle swarm)
             var count = _wanted.GetValueOrDefault(model) + delta;
             _wanted = count > 0 ? _wanted.SetItem(model, count) : _wanted.Remove(model);
             swarm.Post(new CoreInput.WantedModelsChanged([.. _wanted.Keys]));
-        }
-    }
-
-    private sealed class Subscription(ModelSubscriptionTracker tracker, Hash256 model) : IDisposable
-    {
-        private bool _isDisposed;
-
-        public void Dispose()
-        {
-            if (_isDisposed) return;
-            _isDisposed = true;
-            tracker.AdjustCount(model, -1);
         }
     }
 }

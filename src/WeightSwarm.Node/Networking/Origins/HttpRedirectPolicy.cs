@@ -59,11 +59,8 @@ internal static class HttpRedirectPolicy
     public static long GetLifetimeMs(Uri target, long nowUnixMs)
     {
         var query = HttpUtility.ParseQueryString(target.Query);
-        long? signed = null;
-        foreach (var name in new[] { "X-Amz-Expires", "X-Goog-Expires" })
-            if (ParseNumber(query[name]) is { } seconds)
-                signed = seconds * 1000;
-        if (signed is null && ParseNumber(query["Expires"]) is { } at) signed = at * 1000 - nowUnixMs;
+        var signed = (ParseNumber(query["X-Goog-Expires"]) ?? ParseNumber(query["X-Amz-Expires"])) * 1000
+            ?? ParseNumber(query["Expires"]) * 1000 - nowUnixMs;
         if (signed is null && DateTimeOffset.TryParse(
             query["se"], CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var end))
             signed = end.ToUnixTimeMilliseconds() - nowUnixMs;

@@ -25,7 +25,7 @@ internal sealed class StreamingPieceVerifier(Metainfo metainfo, MetainfoFileEntr
         while (!bytes.IsEmpty)
         {
             var inPiece = Offset % metainfo.PieceLength;
-            if (inPiece == 0) StartPiece();
+            if (inPiece == 0) _sawStart = true;
             var end = Math.Min(file.Bytes, Offset - inPiece + metainfo.PieceLength);
             var chunk = bytes[..(int)Math.Min(bytes.Length, end - Offset)];
             if (_sawStart) _hash.AppendData(chunk);
@@ -36,13 +36,6 @@ internal sealed class StreamingPieceVerifier(Metainfo metainfo, MetainfoFileEntr
     }
 
     public void Dispose() => _hash.Dispose();
-
-    private void StartPiece()
-    {
-        // Discard the hash state of any unfinished piece.
-        _hash.GetHashAndReset();
-        _sawStart = true;
-    }
 
     private void FinishPiece()
     {

@@ -14,16 +14,9 @@ internal sealed class WebSeedCircuitBreaker
     private readonly Lock _lock = new();
     private int _faults;
     private long _untilMs;
-    private WebSeedError? _lastError;
 
     /// <summary>The latest request error; null if there was none or a request has since succeeded.</summary>
-    public WebSeedError? LastError
-    {
-        get
-        {
-            lock (_lock) return _lastError;
-        }
-    }
+    public WebSeedError? LastError { get => Volatile.Read(ref field); private set; }
 
     public long GetRemainingBackoffMs(long nowMs)
     {
@@ -35,7 +28,7 @@ internal sealed class WebSeedCircuitBreaker
     {
         lock (_lock)
             if (nowMs >= _untilMs)
-                (_faults, _untilMs, _lastError) = (0, 0, null);
+                (_faults, _untilMs, LastError) = (0, 0, null);
     }
 
     /// <summary>
@@ -51,7 +44,7 @@ internal sealed class WebSeedCircuitBreaker
             _faults++;
             // Requests run concurrently; a duplicate or lesser fault must not shorten the backoff.
             if (nowMs + wait < _untilMs) return;
-            (_untilMs, _lastError) = (nowMs + wait, error);
+            (_untilMs, LastError) = (nowMs + wait, error);
         }
     }
 

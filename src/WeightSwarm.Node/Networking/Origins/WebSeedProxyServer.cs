@@ -28,12 +28,11 @@ internal sealed class WebSeedProxyServer(WebSeedRegistry origins) : KestrelHoste
 
     private async Task HandleAsync(HttpContext context)
     {
-        if (!HttpMethods.IsGet(context.Request.Method) || FindFile(context) is not { } found)
+        if (!HttpMethods.IsGet(context.Request.Method) || FindFile(context) is not var (model, file))
         {
             context.Response.StatusCode = StatusCodes.Status404NotFound;
             return;
         }
-        var (model, file) = found;
         var bytes = model.GetFile(file).Bytes;
         var header = context.Request.Headers.Range.ToString();
         if (ByteRange.Parse(header, bytes) is not { } range)
@@ -47,11 +46,6 @@ internal sealed class WebSeedProxyServer(WebSeedRegistry origins) : KestrelHoste
         context.Response.ContentType = "application/octet-stream";
         context.Response.ContentLength = range.Length;
         if (!isWholeFile) context.Response.Headers.ContentRange = range.ToContentRange(bytes);
-        await RelayAsync(context, model, file, range);
-    }
-
-    private async Task RelayAsync(HttpContext context, ModelWebSeedState model, int file, ByteRange range)
-    {
         try
         {
             var done = await origins.Relay.RunAsync(

@@ -1,3 +1,4 @@
+using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Settings;
 
 namespace WeightSwarm.Node.Networking.Pausing;
@@ -40,16 +41,7 @@ internal sealed class BatteryPauseCondition(string folder, LiveSettings settings
         }
     }
 
-    private static string ReadAttribute(string supply, string name)
-    {
-        try
-        {
-            return File.ReadAllText(Path.Combine(supply, name)).Trim();
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            // Not every supply has every attribute, and one may have just been unplugged.
-            return "";
-        }
-    }
+    // Not every supply has every attribute, and one may have just been unplugged.
+    private static string ReadAttribute(string supply, string name) =>
+        BoundedFileReader.ReadKernelFile(Path.Combine(supply, name));
 }

@@ -1,5 +1,6 @@
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.Platform.Threading;
 
 namespace WeightSwarm.Node.Networking.Pausing;
 
@@ -9,53 +10,31 @@ internal sealed partial class PauseConditionMonitor(
     ILogger<PauseConditionMonitor> log)
     : PeriodicLoop(clock)
 {
-    private readonly SemaphoreSlim _applyLock = new(1, 1);
-    private volatile TaskCompletionSource _capReached = new();
+    private readonly AsyncLock _applyLock = new();
+    private readonly WakeSignal _capReached = new();
     private bool _isPaused;
 
     /// <summary>Checks the pause conditions now; BitTorrent has been paused or resumed on return.</summary>
     public async Task ApplyAsync(CancellationToken cancellation)
     {
-        await _applyLock.WaitAsync(cancellation);
-        try
-        {
-            gate.Refresh();
-            if (gate.IsPaused == _isPaused) return;
-            var reasons = gate.Reasons;
-            await engine.Engine.SetPausedAsync(reasons.Count > 0, cancellation);
-            _isPaused = reasons.Count > 0;
-            if (_isPaused) LogPaused(string.Join("; ", reasons.Select(reason => reason.Description)));
-            else LogResumed();
-        }
-        finally
-        {
-            _applyLock.Release();
-        }
+        using var locked = await _applyLock.EnterAsync(cancellation);
+        gate.Refresh();
+        if (gate.IsPaused == _isPaused) return;
+        var reasons = gate.Reasons;
+        await engine.Engine.SetPausedAsync(reasons.Count > 0, cancellation);
+        _isPaused = reasons.Count > 0;
+        if (_isPaused) LogPaused(string.Join("; ", reasons.Select(reason => reason.Description)));
+        else LogResumed();
     }
 
     protected override long IntervalMs => 2_000;
 
-    protected override Task RunOnceAsync(CancellationToken stopping)
-    {
-        // On a fast line, waiting for the next poll would overshoot the monthly cap by hundreds of megabytes.
-        _capReached = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        traffic.CapReached += Wake;
-        return ApplyAsync(stopping);
-    }
+    // On a fast line, waiting for the next poll would overshoot the monthly cap by hundreds of megabytes.
+    protected override void OnStarting() => traffic.CapReached += _capReached.Set;
 
-    protected override async Task WaitAsync(CancellationToken stopping)
-    {
-        await Task.WhenAny(_capReached.Task, base.WaitAsync(stopping));
-        traffic.CapReached -= Wake;
-    }
+    protected override Task RunOnceAsync(CancellationToken stopping) => ApplyAsync(stopping);
 
-    private void Wake() => _capReached.TrySetResult();
-
-    protected override void Dispose(bool disposing)
-    {
-        base.Dispose(disposing);
-        if (disposing) _applyLock.Dispose();
-    }
+    protected override Task WaitAsync(CancellationToken stopping) => _capReached.WaitAsync(base.WaitAsync(stopping));
 
     [LoggerMessage(2110, LogLevel.Information, "Paused: {Reasons}")]
     private partial void LogPaused(string reasons);

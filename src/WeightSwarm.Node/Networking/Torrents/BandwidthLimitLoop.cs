@@ -9,8 +9,8 @@ internal sealed partial class BandwidthLimitLoop(
 {
     private RateLimits _logged;
 
-    // Poll regularly, because there is no notification when the clock is set or the machine wakes.
-    protected override long IntervalMs => 30_000;
+    // Each run counts the traffic. There is also no notification when the clock is set or the machine wakes.
+    protected override long IntervalMs => 5_000;
 
     protected override Task WaitAsync(CancellationToken stopping) =>
         bandwidth.WaitAsync(TimeSpan.FromMilliseconds(IntervalMs), stopping);

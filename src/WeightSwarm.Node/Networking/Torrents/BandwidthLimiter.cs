@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.Platform.Threading;
 using WeightSwarm.Node.State.Settings;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Torrent;
@@ -10,12 +11,12 @@ namespace WeightSwarm.Node.Networking.Torrents;
 /// Divides the owner's rate limits among the torrent engines, the relay and other consumers of bandwidth, and adds
 /// their traffic to the monthly total. Times of day are in the machine's time zone. Thread-safe.
 /// </summary>
-internal sealed class BandwidthLimiter : IDisposable
+internal sealed class BandwidthLimiter
 {
-    private static readonly TimeSpan _countInterval = TimeSpan.FromSeconds(5), _leaveTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan _leaveTimeout = TimeSpan.FromSeconds(2);
 
-    private readonly SemaphoreSlim _applyLock = new(1, 1);
-    private readonly SemaphoreSlim _wakeSignal = new(0, 1);
+    private readonly AsyncLock _applyLock = new();
+    private readonly WakeSignal _changed = new();
     private readonly Lock _lock = new();
     private readonly NodeStore _store;
     private readonly LiveSettings _settings;
@@ -24,7 +25,7 @@ internal sealed class BandwidthLimiter : IDisposable
     private readonly List<RateLimitedConsumer> _members;
     // Kept after a consumer leaves, because a consumer may join again with the same counters.
     private readonly ConditionalWeakTable<IBandwidthConsumer, ConsumerByteCounter> _counted = [];
-    private RateLimitSchedule? _commanded;
+    private RateLimitSchedule? _cliRules;
 
     public BandwidthLimiter(
         TorrentEngineHost host, NodeStore store, LiveSettings settings, MonthlyTrafficCounter monthly, Clock clock)
@@ -32,7 +33,7 @@ internal sealed class BandwidthLimiter : IDisposable
         (_store, _settings, _monthly, _clock) = (store, settings, monthly, clock);
         _members =
             [new RateLimitedConsumer(new TorrentBandwidthConsumer(host.Engine), new ConsumerByteCounter(monthly))];
-        settings.Changed += Wake;
+        settings.Changed += _changed.Set;
     }
 
     /// <summary>The rate limit rules that were set through the CLI and stored by the daemon.</summary>
@@ -40,7 +41,7 @@ internal sealed class BandwidthLimiter : IDisposable
     {
         get
         {
-            lock (_lock) return _commanded ??= new RateLimitSchedule(_store.Limits.Load());
+            lock (_lock) return _cliRules ??= new RateLimitSchedule(_store.Limits.Load());
         }
     }
 
@@ -60,9 +61,9 @@ internal sealed class BandwidthLimiter : IDisposable
         lock (_lock)
         {
             _store.Limits.Save(schedule.Rules);
-            _commanded = schedule;
+            _cliRules = schedule;
         }
-        Wake();
+        _changed.Set();
         return ApplyAsync(cancellation);
     }
 
@@ -80,7 +81,7 @@ internal sealed class BandwidthLimiter : IDisposable
         var member =
             new RateLimitedConsumer(consumer, _counted.GetValue(consumer, _ => new ConsumerByteCounter(_monthly)));
         lock (_lock) _members.Add(member);
-        Wake();
+        _changed.Set();
         try
         {
             await ApplyAsync(cancellation);
@@ -90,7 +91,7 @@ internal sealed class BandwidthLimiter : IDisposable
             Leave(member);
             throw;
         }
-        return new ConsumerRegistration(this, member);
+        return new DisposeAction(() => Leave(member));
     }
 
     /// <summary>Brings the monthly total up to date and returns it.</summary>
@@ -104,61 +105,38 @@ internal sealed class BandwidthLimiter : IDisposable
     /// <summary>Applies the current rate limits, dividing them among the consumers.</summary>
     public async Task ApplyAsync(CancellationToken cancellation)
     {
-        await _applyLock.WaitAsync(cancellation);
-        try
-        {
-            var members = GetMembers();
-            foreach (var member in members) await member.MeasureAsync(_clock, cancellation);
-            _monthly.SaveIfDue();
-            var usage = _monthly.GetUsage();
-            // At the cap, the pause stops all transfers except the owner's restores, which must not crawl.
-            var limits = Restrict(GetCurrentDecision().Limits, usage.IsCapReached ? 0 : usage.MaxRate);
-            var ups = RateLimitAllocator.Compute(
-                limits.Up, [.. members.Select(m => m.UpRate)], [.. members.Select(m => m.Assigned.Up)]);
-            var downs = RateLimitAllocator.Compute(
-                limits.Down, [.. members.Select(m => m.DownRate)], [.. members.Select(m => m.Assigned.Down)]);
-            // Lower limits before raising others, so that the sum never exceeds the total.
-            // The daemon's own engine, which is first, stays slow at the cap in case the pause has not reached it yet.
-            var shares = members.Select((m, i) =>
-                (Member: m, Share: Restrict(new RateLimits(ups[i], downs[i]), i == 0 ? usage.MaxRate : 0)));
-            foreach (var (member, share) in shares.OrderByDescending(s => Shrinks(s.Member.Assigned, s.Share)))
-                await member.AssignAsync(share, cancellation);
-        }
-        finally
-        {
-            _applyLock.Release();
-        }
+        using var locked = await _applyLock.EnterAsync(cancellation);
+        var members = GetMembers();
+        foreach (var member in members) await member.MeasureAsync(_clock, cancellation);
+        _monthly.SaveIfDue();
+        var usage = _monthly.GetUsage();
+        // At the cap, the pause stops all transfers except the owner's restores, which must not crawl.
+        var limits = Restrict(GetCurrentDecision().Limits, usage.IsCapReached ? 0 : usage.MaxRate);
+        var ups = RateLimitAllocator.Compute(
+            limits.Up, [.. members.Select(m => m.UpRate)], [.. members.Select(m => m.Assigned.Up)]);
+        var downs = RateLimitAllocator.Compute(
+            limits.Down, [.. members.Select(m => m.DownRate)], [.. members.Select(m => m.Assigned.Down)]);
+        // Lower limits before raising others, so that the sum never exceeds the total.
+        // The daemon's own engine, which is first, stays slow at the cap in case the pause has not reached it yet.
+        var shares = members.Select((m, i) =>
+            (Member: m, Share: Restrict(new RateLimits(ups[i], downs[i]), i == 0 ? usage.MaxRate : 0)));
+        foreach (var (member, share) in shares.OrderByDescending(s => Shrinks(s.Member.Assigned, s.Share)))
+            await member.AssignAsync(share, cancellation);
     }
 
     /// <summary>
     /// Waits until it is time to reapply the rate limits and update the monthly traffic total. The wait is at most 1 s
     /// if several consumers share the bandwidth or the monthly cap is near.
     /// </summary>
-    internal async Task WaitAsync(TimeSpan maxWait, CancellationToken cancellation)
+    internal Task WaitAsync(TimeSpan maxWait, CancellationToken cancellation)
     {
-        var wait = maxWait < _countInterval ? maxWait : _countInterval;
+        var wait = maxWait;
         if (GetMembers().Length > 1 || _monthly.GetUsage() is { MaxRate: > 0, IsCapReached: false })
             wait = TimeSpan.FromSeconds(1);
         if (GetCurrentDecision().NextChange is { } change && change - _clock.Time.GetUtcNow() < wait)
             wait = change - _clock.Time.GetUtcNow();
         if (wait < TimeSpan.FromMilliseconds(10)) wait = TimeSpan.FromMilliseconds(10);
-        using var timer = new CancellationTokenSource(wait, _clock.Time);
-        using var linked = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, cancellation);
-        try
-        {
-            await _wakeSignal.WaitAsync(linked.Token);
-        }
-        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
-        {
-            // Timed out; re-evaluate.
-        }
-    }
-
-    public void Dispose()
-    {
-        _settings.Changed -= Wake;
-        _applyLock.Dispose();
-        _wakeSignal.Dispose();
+        return _changed.WaitAsync(Task.Delay(wait, _clock.Time, cancellation));
     }
 
     private static RateLimits Restrict(RateLimits limits, int maxRate) => new(
@@ -174,24 +152,12 @@ internal sealed class BandwidthLimiter : IDisposable
         lock (_lock) return [.. _members];
     }
 
-    private void Wake()
-    {
-        lock (_lock)
-            if (_wakeSignal.CurrentCount == 0)
-                _wakeSignal.Release();
-    }
-
     private void Leave(RateLimitedConsumer member)
     {
         lock (_lock) _members.Remove(member);
         // Blocks, because the caller closes the consumer next. An engine replies within milliseconds.
         Task.WaitAny([member.CountAsync(CancellationToken.None)], _leaveTimeout);
-        Wake();
-    }
-
-    private sealed class ConsumerRegistration(BandwidthLimiter bandwidth, RateLimitedConsumer member) : IDisposable
-    {
-        public void Dispose() => bandwidth.Leave(member);
+        _changed.Set();
     }
 
     /// <summary>

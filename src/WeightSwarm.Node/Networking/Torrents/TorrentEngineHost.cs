@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging.Abstractions;
+using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Torrent;
 
@@ -20,9 +21,12 @@ internal sealed class LibtorrentEngineFactory : ITorrentEngineFactory
 /// <summary>Owns the daemon's torrent engine, which stays open for the daemon's lifetime.</summary>
 internal sealed partial class TorrentEngineHost : IAsyncDisposable
 {
+    private const long MaxDhtStateBytes = 1 << 20;
+
     private static readonly TimeSpan _closeTimeout = TimeSpan.FromSeconds(8);
 
     private readonly ILogger _log;
+    private readonly string _dhtStatePath;
 
     /// <summary>Starts the daemon's torrent engine.</summary>
     /// <exception cref="DaemonSetupException">The port is unavailable.</exception>
@@ -31,6 +35,7 @@ internal sealed partial class TorrentEngineHost : IAsyncDisposable
         ILogger<TorrentEngineHost>? log = null)
     {
         _log = log ?? NullLogger<TorrentEngineHost>.Instance;
+        _dhtStatePath = Path.Combine(options.StateFolder, "dht-nodes");
         try
         {
             var share = FileDescriptorBudget.Current.MainEngine;
@@ -40,7 +45,8 @@ internal sealed partial class TorrentEngineHost : IAsyncDisposable
                 DialsTcp = true,
                 Memory = new TorrentMemoryLimits { Time = time },
                 ExternalPort = options.AnnouncedTorrentPort,
-                SavedState = options.IsLoopbackOnly ? default : DhtStateFile.Load(options.StateFolder),
+                SavedState = options.IsLoopbackOnly ? default
+                    : BoundedFileReader.TryRead(_dhtStatePath, MaxDhtStateBytes) ?? [],
             });
         }
         catch (TorrentEngineException e)
@@ -58,12 +64,11 @@ internal sealed partial class TorrentEngineHost : IAsyncDisposable
     public static TorrentEngineOptions CreateTemporaryOptions(DaemonOptions options) =>
         CreateOptions(options, port: 0, FileDescriptorBudget.Current.TemporaryEngine);
 
-    /// <summary>Creates engine options with the default DHT bootstrap nodes.</summary>
-    public static TorrentEngineOptions CreateOptions(IPEndPoint listen) => new()
-    {
-        Listen = listen,
-        UsesInternet = !IPAddress.IsLoopback(listen.Address),
-    };
+    /// <summary>Saves the DHT's routing table, a few hundred addresses, for the next start.</summary>
+    /// <exception cref="IOException">The disk is full or faulty.</exception>
+    public async Task SaveDhtStateAsync(CancellationToken cancellation) => AtomicFile.Write(
+        _dhtStatePath, await Engine.SaveStateAsync(cancellation), UnixFileMode.UserRead | UnixFileMode.UserWrite,
+        replace: true);
 
     /// <summary>Closes the engine. If its disk is unresponsive, cleanup is left to process exit.</summary>
     public async ValueTask DisposeAsync()
@@ -79,8 +84,9 @@ internal sealed partial class TorrentEngineHost : IAsyncDisposable
     }
 
     private static TorrentEngineOptions CreateOptions(DaemonOptions options, int port, TorrentEngineFileLimits share) =>
-        CreateOptions(new IPEndPoint(options.BindAddress, port)) with
+        new()
         {
+            Listen = new IPEndPoint(options.BindAddress, port),
             UsesInternet = !options.IsLoopbackOnly,
             FindInterface = options.IsBound ? () => BoundInterfaceFinder.Find(options) : null,
             DhtNodes = options.DhtNodes,

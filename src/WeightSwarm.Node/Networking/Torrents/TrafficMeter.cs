@@ -1,4 +1,5 @@
 using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.Platform.Threading;
 using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Networking.Torrents;
@@ -8,13 +9,12 @@ internal readonly record struct TrafficRates(long Up, long Down, long Relayed);
 
 /// <summary>Measures current transfer rates and this node's total upload. Thread-safe.</summary>
 internal sealed class TrafficMeter(TorrentEngineHost host, NodeStore store, RelayStatistics relay, Clock clock)
-    : IDisposable
 {
     private const string Sent = "net.sent_payload_bytes", Received = "net.recv_payload_bytes";
 
     private static readonly TimeSpan _firstWindow = TimeSpan.FromMilliseconds(400);
 
-    private readonly SemaphoreSlim _rateLock = new(1, 1);
+    private readonly AsyncLock _rateLock = new();
     private readonly TrafficRateWindow _window = new();
     private long _savedBytes, _hubBytes;
 
@@ -25,18 +25,11 @@ internal sealed class TrafficMeter(TorrentEngineHost host, NodeStore store, Rela
 
     public async Task<TrafficRates> GetRatesAsync(CancellationToken cancellation)
     {
-        await _rateLock.WaitAsync(cancellation);
-        try
+        using var locked = await _rateLock.EnterAsync(cancellation);
+        while (true)
         {
-            while (true)
-            {
-                if (_window.Add(await ReadAsync(cancellation)) is { } rates) return rates;
-                await Task.Delay(_firstWindow, clock.Time, cancellation);
-            }
-        }
-        finally
-        {
-            _rateLock.Release();
+            if (_window.Add(await ReadAsync(cancellation)) is { } rates) return rates;
+            await Task.Delay(_firstWindow, clock.Time, cancellation);
         }
     }
 
@@ -58,8 +51,6 @@ internal sealed class TrafficMeter(TorrentEngineHost host, NodeStore store, Rela
         store.Values.UploadTotal.Save(saved with { Bytes = saved.Bytes + sent - _savedBytes });
         Interlocked.Exchange(ref _savedBytes, sent);
     }
-
-    public void Dispose() => _rateLock.Dispose();
 
     private async Task<ByteCountSample> ReadAsync(CancellationToken cancellation)
     {

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Microsoft.Extensions.Hosting;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.Platform.Threading;
 using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Networking.Tunnels;
@@ -34,7 +35,7 @@ internal sealed class PeerConnector(
         using var timer = new PeriodicTimer(_pollInterval, clock.Time);
         for (var waited = TimeSpan.Zero; waited < timeout; waited += _pollInterval)
         {
-            if (hasRelay && waited >= directWait && _relayed.TryAdd(peer, true)) _ = RunRelayedAsync(peer);
+            if (hasRelay && waited >= directWait) _ = RunExclusiveAsync(_relayed, peer, () => RunRelayedAsync(peer));
             await timer.WaitForNextTickAsync(cancellation);
             if (await IsConnectedAsync(peer, cancellation)) return true;
         }
@@ -42,25 +43,16 @@ internal sealed class PeerConnector(
     }
 
     /// <summary>Starts connecting to a peer, unless that is already in progress.</summary>
-    public void ConnectInBackground(NodeId peer)
-    {
-        if (_background.TryAdd(peer, true)) _ = ConnectOnceAsync();
+    public void ConnectInBackground(NodeId peer) => _ = RunExclusiveAsync(
+        _background, peer, () => ConnectAsync(peer, TunnelTransport.SetupTimeout, lifetime.ApplicationStopping));
 
-        async Task ConnectOnceAsync()
-        {
-            try
-            {
-                await ConnectAsync(peer, TunnelTransport.SetupTimeout, lifetime.ApplicationStopping);
-            }
-            catch (OperationCanceledException)
-            {
-                // The daemon is stopping.
-            }
-            finally
-            {
-                _background.TryRemove(peer, out _);
-            }
-        }
+    /// <summary>Runs work for a peer unless it is already running. Cancelled when the daemon stops.</summary>
+    private static async Task RunExclusiveAsync(
+        ConcurrentDictionary<NodeId, bool> running, NodeId peer, Func<Task> work)
+    {
+        if (!running.TryAdd(peer, true)) return;
+        using var registration = new DisposeAction(() => running.TryRemove(peer, out _));
+        await work();
     }
 
     private async Task<bool> IsConnectedAsync(NodeId peer, CancellationToken cancellation)
@@ -73,25 +65,14 @@ internal sealed class PeerConnector(
 
     private async Task RunRelayedAsync(NodeId peer)
     {
-        try
-        {
-            var started = clock.Time.GetTimestamp();
-            await RunTunnelAsync(peer);
-            // Attempts count against the relay's connection rate limit, which this node's own stream needs too.
-            if (clock.Time.GetElapsedTime(started) > TunnelTransport.SetupTimeout) _retryDelays.TryRemove(peer, out _);
-            else
-                await Task.Delay(
-                    _retryDelays.AddOrUpdate(peer, _minRetryDelay, (_, last) => Backoff.Next(last, _maxRetryDelay)),
-                    clock.Time, lifetime.ApplicationStopping);
-        }
-        catch (OperationCanceledException)
-        {
-            // The daemon is stopping.
-        }
-        finally
-        {
-            _relayed.TryRemove(peer, out _);
-        }
+        var started = clock.Time.GetTimestamp();
+        await RunTunnelAsync(peer);
+        // Attempts count against the relay's connection rate limit, which this node's own stream needs too.
+        if (clock.Time.GetElapsedTime(started) > TunnelTransport.SetupTimeout) _retryDelays.TryRemove(peer, out _);
+        else
+            await Task.Delay(
+                _retryDelays.AddOrUpdate(peer, _minRetryDelay, (_, last) => Backoff.Next(last, _maxRetryDelay)),
+                clock.Time, lifetime.ApplicationStopping);
     }
 
     private async Task RunTunnelAsync(NodeId peer)

@@ -3,6 +3,7 @@ using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.Platform.Threading;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.V1;
 
@@ -14,7 +15,7 @@ namespace WeightSwarm.Node.Networking.Tunnels;
 /// </summary>
 internal sealed class Relay(
     TunnelTransport transport, TunnelRendezvous rendezvous, SwarmHandle swarm,
-    BandwidthLimiter bandwidth, RelayStatistics statistics, Clock clock) : IBandwidthConsumer, IDisposable
+    BandwidthLimiter bandwidth, RelayStatistics statistics, Clock clock) : IBandwidthConsumer
 {
     private const int MaxCircuitsPerMember = 32;
 
@@ -22,11 +23,10 @@ internal sealed class Relay(
     private readonly TunnelQuota _quota = new(FileDescriptorBudget.Current.GossipConnections / 4, MaxCircuitsPerMember);
     private readonly ConcurrentDictionary<Circuit, bool> _circuits = new();
     private readonly RelayRateLimiter _limiter = new(clock.Time);
-    private readonly SemaphoreSlim _joinLock = new(1, 1);
+    private readonly AsyncLock _joinLock = new();
     private readonly Lock _rateLock = new();
     private IDisposable? _bandwidthShare;
     private (int Own, RateLimits Share) _limits;
-    private long _forwarded;
 
     /// <summary>
     /// Forwards bytes between the caller and the target until either disconnects. <paramref name="model"/> is the model
@@ -36,7 +36,7 @@ internal sealed class Relay(
     public async Task<string?> RunAsync(
         TunnelConnection caller, NodeId target, Hash256? model, CancellationToken cancellation)
     {
-        if (target == caller.Peer || !transport.IsMember(target))
+        if (target == caller.Peer || !await transport.IsMemberAsync(target, cancellation))
             return "the target is not another member";
         if (!statistics.IsOffered) return "this node does not relay";
         using var slot = _quota.TryTake(caller.Peer);
@@ -70,9 +70,11 @@ internal sealed class Relay(
     {
         statistics.IsOffered = isOffered;
         ChangeLimits(limits => limits with { Own = rate });
+        if (_circuits.IsEmpty) return;
+        var snapshot = await swarm.GetSnapshotAsync(cancellation);
         foreach (var circuit in _circuits.Keys)
         {
-            circuit.Priority = circuit.GetPriority(await swarm.GetSnapshotAsync(cancellation));
+            circuit.Priority = circuit.GetPriority(snapshot);
             if (!isOffered || !transport.IsMember(circuit.Caller) || !transport.IsMember(circuit.Target))
                 circuit.Close();
         }
@@ -80,7 +82,7 @@ internal sealed class Relay(
 
     public Task<(long Up, long Down)> GetByteCountsAsync(CancellationToken cancellation)
     {
-        var bytes = Interlocked.Read(ref _forwarded);
+        var bytes = statistics.Bytes;
         return Task.FromResult((bytes, bytes));
     }
 
@@ -90,33 +92,23 @@ internal sealed class Relay(
         return Task.CompletedTask;
     }
 
-    public void Dispose() => _joinLock.Dispose();
-
     private async Task ForwardAsync(Circuit circuit, int bytes, CancellationToken cancellation)
     {
         await _limiter.WaitAsync(bytes, circuit.Priority, cancellation);
-        Interlocked.Add(ref _forwarded, bytes);
         statistics.AddBytes(bytes);
     }
 
     /// <summary>Keeps the relay registered with the bandwidth limiter only while it has open connections.</summary>
     private async Task OnCircuitsChangedAsync()
     {
-        await _joinLock.WaitAsync();
-        try
+        using var locked = await _joinLock.EnterAsync(CancellationToken.None);
+        statistics.Circuits = _circuits.Count;
+        if (!_circuits.IsEmpty) _bandwidthShare ??= await bandwidth.JoinAsync(this, CancellationToken.None);
+        else
         {
-            statistics.Circuits = _circuits.Count;
-            if (!_circuits.IsEmpty) _bandwidthShare ??= await bandwidth.JoinAsync(this, CancellationToken.None);
-            else
-            {
-                _bandwidthShare?.Dispose();
-                _bandwidthShare = null;
-                ChangeLimits(limits => limits with { Share = default });
-            }
-        }
-        finally
-        {
-            _joinLock.Release();
+            _bandwidthShare?.Dispose();
+            _bandwidthShare = null;
+            ChangeLimits(limits => limits with { Share = default });
         }
     }
 

@@ -72,6 +72,7 @@ internal sealed class TorrentTunnel : IDisposable
 
     private static async Task RunAsync(TcpListener listener, Opener open, IDisposable slot, CancellationToken closed)
     {
+        using var held = slot;
         try
         {
             await using var engine = new NetworkStream(await AcceptOneAsync(listener, closed), ownsSocket: true);
@@ -82,10 +83,6 @@ internal sealed class TorrentTunnel : IDisposable
         catch (Exception e) when (StreamSplice.IsDisconnect(e))
         {
             // If the download still needs this holder, it stalls and gets a new tunnel.
-        }
-        finally
-        {
-            slot.Dispose();
         }
     }
 }

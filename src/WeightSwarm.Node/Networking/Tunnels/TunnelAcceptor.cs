@@ -55,7 +55,7 @@ internal sealed partial class TunnelAcceptor(
         using var tunnel = await transport.SecureAsServerAsync(outer, timeout.Token);
         var request = await tunnel.Stream.ReadMessageAsync(TunnelRequest.Parser, timeout.Token);
         // The relay is not trusted to have checked this.
-        if (!transport.IsMember(tunnel.Peer))
+        if (!await transport.IsMemberAsync(tunnel.Peer, timeout.Token))
             throw new IOException($"{tunnel.Peer.ShortId} is not a member of this network");
         using var slot = transport.Quota.TryTake(tunnel.Peer) ?? throw new IOException("too many tunnels are open");
         setup.Dispose();

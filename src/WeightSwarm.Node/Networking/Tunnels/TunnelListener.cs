@@ -23,7 +23,7 @@ internal sealed partial class TunnelListener(
         {
             using var timeout = TunnelTransport.CreateSetupTimeout(stopping);
             var request = await tls.ReadMessageAsync(RelayRequest.Parser, timeout.Token);
-            if (!transport.IsMember(peer))
+            if (!await transport.IsMemberAsync(peer, timeout.Token))
             {
                 await RefuseAsync(tls, peer, "only members may open tunnels", stopping);
                 return;

@@ -1,3 +1,5 @@
+using WeightSwarm.Node.Platform.Threading;
+
 namespace WeightSwarm.Node.Networking.Tunnels;
 
 /// <summary>
@@ -24,7 +26,7 @@ internal sealed class TunnelQuota(int total, int perNode)
             var taken = _byNode.GetValueOrDefault(node);
             if (_open >= (taken < 2 ? total : total - total / 4) || taken >= perNode) return null;
             (_open, _byNode[node]) = (_open + 1, taken + 1);
-            return new Slot(this, node);
+            return new DisposeAction(() => Release(node));
         }
     }
 
@@ -34,16 +36,6 @@ internal sealed class TunnelQuota(int total, int perNode)
         {
             _open--;
             if (--_byNode[node] == 0) _byNode.Remove(node);
-        }
-    }
-
-    private sealed class Slot(TunnelQuota quota, NodeId node) : IDisposable
-    {
-        private int _isReleased;
-
-        public void Dispose()
-        {
-            if (Interlocked.Exchange(ref _isReleased, 1) == 0) quota.Release(node);
         }
     }
 }

@@ -45,6 +45,13 @@ internal sealed class TunnelTransport(
     /// <summary>Whether a node has a live record in this node's network and is not banned.</summary>
     public bool IsMember(NodeId node) => !gate.IsBanned(node) && swarm.Current?.Nodes.ContainsKey(node) == true;
 
+    /// <summary>Like <see cref="IsMember"/>, but also counts a record that is still queued for the core.</summary>
+    public async Task<bool> IsMemberAsync(NodeId node, CancellationToken cancellation)
+    {
+        if (!IsMember(node)) await swarm.FlushAsync(cancellation);
+        return IsMember(node);
+    }
+
     /// <summary>
     /// Connects to a member's gossip port: at the address from which it was last dialled successfully, or else at those
     /// in its node record.

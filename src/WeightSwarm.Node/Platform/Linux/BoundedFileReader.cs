@@ -20,6 +20,19 @@ internal static class BoundedFileReader
         }
     }
 
+    /// <summary>Reads and trims a file in /proc or /sys; empty if it is missing or unreadable.</summary>
+    public static string ReadKernelFile(string path)
+    {
+        try
+        {
+            return File.ReadAllText(path).Trim();
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return "";
+        }
+    }
+
     /// <summary>Whether a regular file has exactly these bytes.</summary>
     public static bool HasContent(string path, ReadOnlySpan<byte> bytes) =>
         TryRead(path, bytes.Length) is { } found && bytes.SequenceEqual(found);

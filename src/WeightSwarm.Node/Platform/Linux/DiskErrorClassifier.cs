@@ -11,7 +11,6 @@ internal static class DiskErrorClassifier
     private const int OverQuota = 122, WouldBlock = 11; // EDQUOT, EWOULDBLOCK of flock(2)
     private const int InputOutput = 5, Unclean = 117; // EIO, EUCLEAN
     private const int SystemFileTableFull = 23, TooManyOpenFiles = 24; // ENFILE, EMFILE
-    private const int NotPermitted = 1, NoAccess = 13; // EPERM, EACCES
 
     /// <summary>Whether an exception means that the volume is full or the user's quota is exhausted.</summary>
     public static bool IsNoSpace(Exception e) => e is IOException && e.HResult is NoSpace or OverQuota;
@@ -22,7 +21,8 @@ internal static class DiskErrorClassifier
     /// <summary>Whether an exception means that the file is already locked.</summary>
     public static bool IsLocked(IOException e) => e.HResult == WouldBlock;
 
-    public static bool IsAccessDenied(int errno) => errno is NotPermitted or NoAccess;
+    public static bool IsAccessDenied(int errno) =>
+        errno is LinuxFileSyscalls.NotPermitted or LinuxFileSyscalls.NoAccess;
 
     public static bool IsAccessDenied(Exception e) =>
         e is UnauthorizedAccessException || e is IOException && IsAccessDenied(e.HResult);

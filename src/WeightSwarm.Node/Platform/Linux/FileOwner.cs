@@ -56,5 +56,5 @@ public static class FileOwner
     }
 
     private static IOException CreateException(string path) => new(
-        $"cannot read or change the owner of '{path}': {LinuxFileSyscalls.Describe(Marshal.GetLastPInvokeError())}");
+        $"cannot read or change the owner of '{path}': {Marshal.GetLastPInvokeErrorMessage()}");
 }

@@ -20,8 +20,8 @@ public enum HardLinkResult
 /// <summary>Creates hard links. Linked files share their data, which remains until the last link is deleted.</summary>
 public static class HardLink
 {
-    private const int NotPermitted = 1, FollowLink = 0x400; // EPERM, AT_SYMLINK_FOLLOW
-    private const uint Clone = 0x40049409;                  // FICLONE
+    private const int FollowLink = 0x400;  // AT_SYMLINK_FOLLOW
+    private const uint Clone = 0x40049409; // FICLONE
 
     /// <summary>Creates a hard link. Never replaces an existing entry.</summary>
     /// <param name="file">Absolute path; must not be a symbolic link.</param>
@@ -50,7 +50,7 @@ public static class HardLink
             0 => HardLinkResult.Created,
             LinuxFileSyscalls.Exists => HardLinkResult.Exists,
             LinuxFileSyscalls.OtherVolume => HardLinkResult.OtherVolume,
-            NotPermitted or LinuxFileSyscalls.NoAccess => HardLinkResult.NotPermitted,
+            LinuxFileSyscalls.NotPermitted or LinuxFileSyscalls.NoAccess => HardLinkResult.NotPermitted,
             _ => HardLinkResult.Failed,
         };
     }

@@ -114,11 +114,10 @@ internal static class Libc
         int fromFolder, [MarshalAs(UnmanagedType.LPUTF8Str)] string from, int toFolder,
         [MarshalAs(UnmanagedType.LPUTF8Str)] string to, uint flags);
 
+    // The marshaller frees the returned string.
     [DllImport("libc", EntryPoint = "realpath", SetLastError = true)]
-    internal static extern IntPtr RealPath([MarshalAs(UnmanagedType.LPUTF8Str)] string path, IntPtr resolved);
-
-    [DllImport("libc", EntryPoint = "free")]
-    internal static extern void Free(IntPtr pointer);
+    [return: MarshalAs(UnmanagedType.LPUTF8Str)]
+    internal static extern string? RealPath([MarshalAs(UnmanagedType.LPUTF8Str)] string path, IntPtr resolved);
 
     [DllImport("libc", EntryPoint = "syscall")]
     internal static extern long Syscall(long number, long first, long second, long third);

@@ -101,5 +101,5 @@ internal static class LinuxFileSyscalls
 
     /// <summary>Creates an exception for the last failed system call, which was made on the given path.</summary>
     public static IOException CreateLastError(string path) =>
-        new($"'{path}': {Describe(Marshal.GetLastPInvokeError())}");
+        new($"'{path}': {Marshal.GetLastPInvokeErrorMessage()}");
 }

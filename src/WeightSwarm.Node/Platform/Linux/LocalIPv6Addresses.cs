@@ -3,24 +3,15 @@ namespace WeightSwarm.Node.Platform.Linux;
 /// <summary>Lists the IPv6 addresses that this machine can advertise.</summary>
 internal static class LocalIPv6Addresses
 {
+    // A kernel without IPv6 has no such file.
     private const string ListPath = "/proc/self/net/if_inet6";
 
     // Scopes and flags from linux/if_addr.h. IFA_F_TEMPORARY marks privacy addresses, which change daily.
     private const int GlobalScope = 0, Temporary = 0x01, DadFailed = 0x08, Deprecated = 0x20, Tentative = 0x40;
 
     /// <summary>Returns the usable global-scope addresses, including private ones; stable ones come first.</summary>
-    public static IReadOnlyList<IPAddress> Read()
-    {
-        try
-        {
-            return Parse(File.ReadAllLines(ListPath));
-        }
-        catch (IOException)
-        {
-            // A kernel without IPv6 has no such file.
-            return [];
-        }
-    }
+    public static IReadOnlyList<IPAddress> Read() =>
+        Parse(BoundedFileReader.ReadKernelFile(ListPath).Split('\n', StringSplitOptions.RemoveEmptyEntries));
 
     internal static IReadOnlyList<IPAddress> Parse(IEnumerable<string> lines) =>
     [

@@ -56,17 +56,9 @@ internal sealed record LocalNetworkInterface(string Name, int Index, IReadOnlyLi
     }
 
     /// <summary>Returns how often the link has gone up or down; 0 if the kernel does not report it.</summary>
-    public long ReadLinkChanges()
-    {
-        try
-        {
-            return long.Parse(File.ReadAllText($"/sys/class/net/{Name}/carrier_changes"), CultureInfo.InvariantCulture);
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            return 0;
-        }
-    }
+    public long ReadLinkChanges() => long.TryParse(
+        BoundedFileReader.ReadKernelFile($"/sys/class/net/{Name}/carrier_changes"), CultureInfo.InvariantCulture,
+        out var changes) ? changes : 0;
 
     private static LocalNetworkInterface Read(NetworkInterface source)
     {

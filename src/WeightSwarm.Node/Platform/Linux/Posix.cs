@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Runtime.InteropServices;
 
 namespace WeightSwarm.Node.Platform.Linux;
@@ -7,10 +6,8 @@ namespace WeightSwarm.Node.Platform.Linux;
 internal static class Posix
 {
     private const int CanWrite = 2;                  // W_OK
-    private const int NoEntry = 2, NotAFolder = 20;  // ENOENT, ENOTDIR
     private const int PunchKeepSize = 3;             // FALLOC_FL_KEEP_SIZE | FALLOC_FL_PUNCH_HOLE
     private const int ReadOnlyVolume = 30;           // EROFS
-    private const int NotSupported = 95;             // EOPNOTSUPP
 
     /// <summary>Reads the beginning of a file without taking .NET's advisory lock on it.</summary>
     internal static byte[] ReadUnlocked(string path, int maxBytes)
@@ -25,7 +22,8 @@ internal static class Posix
     {
         const uint Mask = Libc.BasicStats | StatxResult.WithMount;
         if (Libc.Statx(Libc.CurrentFolder, path, Libc.NoFollow, Mask, out var result) == 0) return result;
-        return Marshal.GetLastPInvokeError() is NoEntry or NotAFolder ? null : throw CreateException("statx", path);
+        return Marshal.GetLastPInvokeError() is LinuxFileSyscalls.NotFound or LinuxFileSyscalls.NotAFolder
+            ? null : throw CreateException("statx", path);
     }
 
     /// <summary>Returns the size of a path's volume and the space available to this process, in bytes.</summary>
@@ -52,7 +50,7 @@ internal static class Posix
 
     /// <summary>Returns the system's error message if the folder is not writable, otherwise null.</summary>
     internal static string? GetWriteError(string path) =>
-        Libc.Access(path, CanWrite) == 0 ? null : new Win32Exception(Marshal.GetLastPInvokeError()).Message;
+        Libc.Access(path, CanWrite) == 0 ? null : Marshal.GetLastPInvokeErrorMessage();
 
     /// <summary>Whether the folder is on a volume that is mounted read-only for this process.</summary>
     internal static bool IsReadOnly(string path) =>
@@ -67,27 +65,17 @@ internal static class Posix
     {
         using var file = File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
         if (Libc.Fallocate(file, PunchKeepSize, offset, bytes) == 0) return true;
-        return Marshal.GetLastPInvokeError() == NotSupported ? false : throw CreateException("fallocate", path);
+        return Marshal.GetLastPInvokeError() == LinuxFileSyscalls.NotSupported
+            ? false : throw CreateException("fallocate", path);
     }
 
     /// <summary>Resolves all symbolic links in a path, which must exist.</summary>
-    internal static string RealPath(string path)
-    {
-        var pointer = Libc.RealPath(path, IntPtr.Zero);
-        if (pointer == IntPtr.Zero) throw CreateException("realpath", path);
-        try
-        {
-            return Marshal.PtrToStringUTF8(pointer)!;
-        }
-        finally
-        {
-            Libc.Free(pointer);
-        }
-    }
+    internal static string RealPath(string path) =>
+        Libc.RealPath(path, IntPtr.Zero) ?? throw CreateException("realpath", path);
 
     private static IOException CreateException(string call, string path)
     {
         var error = Marshal.GetLastPInvokeError();
-        return new IOException($"{call} {path}: {new Win32Exception(error).Message}", error);
+        return new IOException($"{call} {path}: {LinuxFileSyscalls.Describe(error)}", error);
     }
 }

@@ -55,16 +55,9 @@ internal readonly record struct TcpSocket(int Descriptor, long Cookie, IPAddress
 
     private static int ReadDescriptorTableSize()
     {
-        try
-        {
-            var line = File.ReadLines("/proc/self/status")
-                .FirstOrDefault(line => line.StartsWith(TableSize, StringComparison.Ordinal));
-            return line is null ? 0 : int.Parse(line.AsSpan(TableSize.Length), CultureInfo.InvariantCulture);
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            return 0;
-        }
+        var line = BoundedFileReader.ReadKernelFile("/proc/self/status").Split('\n')
+            .FirstOrDefault(line => line.StartsWith(TableSize, StringComparison.Ordinal));
+        return line is null ? 0 : int.Parse(line.AsSpan(TableSize.Length), CultureInfo.InvariantCulture);
     }
 
     [DllImport("libc", EntryPoint = "getsockopt")]

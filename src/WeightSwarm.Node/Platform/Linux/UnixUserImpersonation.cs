@@ -67,9 +67,4 @@ public static class UnixUserImpersonation
         var before = Libc.SetFileSystemUser(0);
         return new DisposeAction(() => _ = Libc.SetFileSystemUser(before));
     }
-
-    private sealed class DisposeAction(Action undo) : IDisposable
-    {
-        public void Dispose() => undo();
-    }
 }

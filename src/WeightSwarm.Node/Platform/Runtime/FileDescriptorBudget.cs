@@ -33,7 +33,7 @@ internal sealed record FileDescriptorBudget(int Limit, int RuntimeDescriptors = 
 
     // Only the runtime's host sets this property; a native build has no assemblies.
     private static readonly Lazy<FileDescriptorBudget> _current = new(() => new FileDescriptorBudget(
-        OpenFileLimit.Raise(), AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES") is null ? 0 : AssemblyDescriptors));
+        RaiseLimit(), AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES") is null ? 0 : AssemblyDescriptors));
 
     /// <summary>This process's budget. Its first use raises the soft open-file limit to the hard limit.</summary>
     public static FileDescriptorBudget Current => _current.Value;
@@ -87,6 +87,19 @@ internal sealed record FileDescriptorBudget(int Limit, int RuntimeDescriptors = 
     private int Shared => Math.Max(Limit - Fixed, MinShared);
 
     private int GetShare(int percent) => (int)((long)Shared * percent / 100);
+
+    /// <summary>
+    /// Raises the soft limit to the hard limit, and returns the soft limit that is then in force. The .NET runtime does
+    /// this at startup, but a native build does not.
+    /// </summary>
+    private static int RaiseLimit()
+    {
+        const int OpenFiles = 7; // RLIMIT_NOFILE
+        const int UsualSoftLimit = 1024;
+        if (Libc.GetLimit(OpenFiles, out var limit) != 0) return UsualSoftLimit;
+        var isRaised = Libc.SetLimit(OpenFiles, limit with { Soft = limit.Hard }) == 0;
+        return (int)Math.Min(isRaised ? limit.Hard : limit.Soft, int.MaxValue);
+    }
 
     private static TorrentEngineFileLimits CreateEngineShare(int files, int connections) => new(
         Math.Min(files, TorrentEngineOptions.DefaultOpenFiles),

@@ -2,8 +2,6 @@ using System.Net.Sockets;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
-using Microsoft.AspNetCore.Hosting.Server;
-using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -78,7 +76,8 @@ internal abstract class KestrelHostedService(string name) : IHostedService, IAsy
         {
             throw new DaemonSetupException(explanation, e);
         }
-        Port = GetPort(_app);
+        Port = _app.Urls.Select(url => Uri.TryCreate(url, UriKind.Absolute, out var uri) ? uri.Port : 0)
+            .FirstOrDefault(port => port > 0);
         OnStarted();
     }
 
@@ -91,13 +90,5 @@ internal abstract class KestrelHostedService(string name) : IHostedService, IAsy
     {
         if (_app is not null) await _app.DisposeAsync();
         GC.SuppressFinalize(this);
-    }
-
-    private static int GetPort(WebApplication app)
-    {
-        var addresses = app.Services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()?.Addresses
-            ?? [];
-        var ports = addresses.Select(a => Uri.TryCreate(a, UriKind.Absolute, out var uri) ? uri.Port : 0);
-        return ports.FirstOrDefault(p => p > 0);
     }
 }

@@ -14,6 +14,11 @@ internal abstract class PeriodicLoop(Clock clock) : BackgroundLoop
     /// <summary>Whether the first run comes after an interval, instead of at startup.</summary>
     protected virtual bool WaitsFirst => false;
 
+    /// <summary>Runs when an enabled loop starts.</summary>
+    protected virtual void OnStarting()
+    {
+    }
+
     protected abstract Task RunOnceAsync(CancellationToken stopping);
 
     /// <summary>Waits until the next run. Override it to let an event end the wait early.</summary>
@@ -26,6 +31,7 @@ internal abstract class PeriodicLoop(Clock clock) : BackgroundLoop
     protected sealed override async Task ExecuteAsync(CancellationToken stopping)
     {
         if (!IsEnabled) await Task.Delay(Timeout.InfiniteTimeSpan, clock.Time, stopping);
+        OnStarting();
         try
         {
             if (WaitsFirst) await WaitAsync(stopping);

@@ -1,0 +1,21 @@
+namespace WeightSwarm.Node.Platform.Threading;
+
+/// <summary>
+/// Lets any thread end one loop's current or next wait. Signals coalesce, so the loop must check its condition after
+/// each wait.
+/// </summary>
+internal sealed class WakeSignal
+{
+    private TaskCompletionSource _source = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    public void Set() => Volatile.Read(ref _source).TrySetResult();
+
+    public Task WaitAsync(CancellationToken cancellation) => WaitAsync(_source.Task.WaitAsync(cancellation));
+
+    /// <summary>Waits for a signal or for <paramref name="timeout"/>, whose cancellation it passes on.</summary>
+    public async Task WaitAsync(Task timeout)
+    {
+        await await Task.WhenAny(timeout, _source.Task);
+        Interlocked.Exchange(ref _source, new(TaskCreationOptions.RunContinuationsAsynchronously));
+    }
+}
