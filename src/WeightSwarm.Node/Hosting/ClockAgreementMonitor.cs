@@ -10,7 +10,7 @@ namespace WeightSwarm.Node.Hosting;
 /// a wrong clock cannot cause early deletions. Also records when the machine was off or asleep.
 /// </summary>
 internal sealed partial class ClockAgreementMonitor(
-    NodeStore store, SwarmHandle swarm, NetworkMembershipService network, Clock clock,
+    NodeStore store, SwarmHandle swarm, NodeDescriptionPublisher description, Clock clock,
     ILogger<ClockAgreementMonitor> log)
     : PeriodicLoop(clock)
 {
@@ -29,7 +29,7 @@ internal sealed partial class ClockAgreementMonitor(
         {
             LogNotSaved(e.Message);
         }
-        if (store.Absences.UsualMs != usualMs) network.RefreshDescription();
+        if (store.Absences.UsualMs != usualMs) description.Refresh();
     }
 
     [LoggerMessage(2103, LogLevel.Warning, "Could not save the countdowns of scheduled deletions: {Problem}")]

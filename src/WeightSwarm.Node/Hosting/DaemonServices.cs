@@ -72,6 +72,7 @@ internal static class DaemonServices
         .AddSingleton<DiagnosticResultCache>()
         .AddSingleton<NotificationFailureTracker>()
         .AddSingleton<NotificationReceivers>()
+        .AddSingleton<RecipientNotifier>()
         .AddSingleton<NotificationSender>()
         .AddSingleton<OriginProbe>()
         .AddSingleton<HuggingFaceUpstreamProbe>()

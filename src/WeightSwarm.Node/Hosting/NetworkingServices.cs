@@ -25,6 +25,8 @@ internal static class NetworkingServices
             s => new ModelCatalogueStatusLookup(s.GetRequiredService<SwarmHandle>(), ModelCatalogueStatus.Find))
         .AddSingleton<ReachabilityTracker>()
         .AddSingleton<AdvertisedEndpoints>()
+        .AddSingleton<NodeDescriptionPublisher>()
+        .AddSingleton<NetworkMembershipService>()
         .AddSingleton<InviteBuilder>()
         .AddSingleton<JoinConnectivityProbe>()
         .AddSingleton<PeerMetadataServer>()

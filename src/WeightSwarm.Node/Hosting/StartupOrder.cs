@@ -45,7 +45,7 @@ internal static class StartupOrder
             .AddHosted<AuditSender>()
             .AddHosted<LegacyProposalImporter>()
             .AddHosted<SwarmEventLoop>()
-            .AddHosted<NetworkMembershipService>()
+            .AddHosted<SwarmCoreLauncher>()
             .AddHosted<HostNameResolver>()
             .AddHosted<DhtPeerDiscovery>()
             .AddHosted<PortMapper>()

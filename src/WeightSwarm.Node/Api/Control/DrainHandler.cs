@@ -9,19 +9,19 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>drain</c>, which moves all of this node's replicas to other nodes.</summary>
 internal sealed class DrainHandler(
-    NetworkMembershipService network, ReplicaWorkQueue replicas, DonationReporter reporter, NodeStore store,
+    NodeDescriptionPublisher description, ReplicaWorkQueue replicas, DonationReporter reporter, NodeStore store,
     Clock clock) : IControlHandler
 {
     public IEnumerable<Rpc> Rpcs => [new("Drain", DrainAsync)];
 
     public async Task<DrainReply> DrainAsync(DrainRequest request, CancellationToken cancellation)
     {
-        if (network.Network is null) throw SwarmHandle.NoNetwork();
+        if (store.Membership.Get() is null) throw SwarmHandle.NoNetwork();
         var known = store.Values.Drain.Get();
         if (request.Action == DrainAction.Start)
-            network.SetDrain(new NodeDrainRequest(
+            description.SetDrain(new NodeDrainRequest(
                 known?.SinceMs ?? clock.Now.UnixMs, DonatedSpaceHandler.ComputeDeadline(store, request.DeadlineS)));
-        else if (request.Action == DrainAction.Cancel && known is not null) network.SetDrain(null);
+        else if (request.Action == DrainAction.Cancel && known is not null) description.SetDrain(null);
         // A second cancel restores the slices that were still moving to the trash during the first.
         var restored = request.Action == DrainAction.Cancel
             ? await replicas.EndDrainAsync().WaitAsync(cancellation) : 0;

@@ -8,7 +8,7 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>labels</c> and <c>labels set</c>.</summary>
-internal sealed class NodeLabelHandler(SwarmHandle swarm, NodeStore store, NetworkMembershipService network)
+internal sealed class NodeLabelHandler(SwarmHandle swarm, NodeStore store, NodeDescriptionPublisher description)
     : IControlHandler
 {
     private const int MaxLabelLength = 64;
@@ -18,7 +18,7 @@ internal sealed class NodeLabelHandler(SwarmHandle swarm, NodeStore store, Netwo
     public async Task<LabelsReply> SetLabelsAsync(SetLabelsRequest request, CancellationToken cancellation)
     {
         var current = store.Values.Labels.Get();
-        network.SetLabels(new FailureDomainLabels(
+        description.SetLabels(new FailureDomainLabels(
             request.HasOperator ? ReadLabel(request.Operator, "operator") : current.Operator,
             request.HasSite ? ReadLabel(request.Site, "site") : current.Site,
             request.HasAsn ? request.Asn : current.Asn,

@@ -8,7 +8,7 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Catalogue.Curation;
 
 /// <summary>Manages the owner's rules for which models this node will not store, and publishes every change.</summary>
-internal sealed class ModelDeclineRuleService(NodeStore store, NetworkMembershipService network, Clock clock)
+internal sealed class ModelDeclineRuleService(NodeStore store, NodeDescriptionPublisher description, Clock clock)
 {
     private static readonly string[] _hazards =
     [
@@ -39,7 +39,7 @@ internal sealed class ModelDeclineRuleService(NodeStore store, NetworkMembership
             if (rules.FirstOrDefault(stored => stored.Rule == rule) is { } existing) return existing.Number;
             if (!DeclineRuleCodec.AreWithinLimits([.. rules.Select(stored => stored.Rule), rule])) return null;
             var number = store.Declines.Add(rule, clock.Now.UnixMs);
-            network.RefreshDescription();
+            description.Refresh();
             return number;
         }
     }
@@ -54,7 +54,7 @@ internal sealed class ModelDeclineRuleService(NodeStore store, NetworkMembership
                 throw new CommandException(
                     CommandExitCode.NotFound, "no-such-rule",
                     $"there is no rule {number}; `weightswarm declined` lists them");
-            network.RefreshDescription();
+            description.Refresh();
         }
     }
 

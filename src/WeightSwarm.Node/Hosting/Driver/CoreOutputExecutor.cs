@@ -7,27 +7,27 @@ namespace WeightSwarm.Node.Hosting.Driver;
 
 /// <summary>Passes each of the core's outputs to the service that carries it out. Never blocks.</summary>
 internal sealed class CoreOutputExecutor(
-    GossipStreamTable sessions, GossipFrameRouter router, ReplicaWorkQueue fetches, AuditSender audits,
-    GossipAdmissionControl gate)
+    GossipStreamTable streams, GossipFrameRouter router, ReplicaWorkQueue replicas, AuditSender audits,
+    GossipAdmissionControl admission)
 {
     public void Execute(CoreOutput output)
     {
         switch (output)
         {
-            case CoreOutput.SendFrameRequest send: sessions.Send(send.Session, send.Frame); break;
-            case CoreOutput.DialPeerRequest dial: sessions.Dial(dial.Address, dial.Peer); break;
-            case CoreOutput.DialBackRequest dialBack: sessions.DialBack(dialBack); break;
-            case CoreOutput.CloseSessionRequest close: sessions.Close(close.Session, close.Reason); break;
-            case CoreOutput.BanPeerRequest ban: gate.AddBan(ban.Details); break;
+            case CoreOutput.SendFrameRequest send: streams.Send(send.Session, send.Frame); break;
+            case CoreOutput.DialPeerRequest dial: streams.Dial(dial.Address, dial.Peer); break;
+            case CoreOutput.DialBackRequest dialBack: streams.DialBack(dialBack); break;
+            case CoreOutput.CloseSessionRequest close: streams.Close(close.Session, close.Reason); break;
+            case CoreOutput.BanPeerRequest ban: admission.AddBan(ban.Details); break;
             case CoreOutput.ContentFrameReceived content: router.Route(content.Session, content.Frame); break;
-            case CoreOutput.StartFetchRequest start: fetches.Start(start.Model, start.Slice); break;
-            case CoreOutput.StopFetchRequest stop: fetches.Stop(stop.Model, stop.Slice); break;
+            case CoreOutput.StartFetchRequest start: replicas.Start(start.Model, start.Slice); break;
+            case CoreOutput.StopFetchRequest stop: replicas.Stop(stop.Model, stop.Slice); break;
             case CoreOutput.PossessionChallengeRequest request: audits.Enqueue(request); break;
             case CoreOutput.AuditChallengeRequest request: audits.Enqueue(request); break;
             case CoreOutput.TimedAuditRequest request: audits.Enqueue(request); break;
             case CoreOutput.DownloadProofChallengeRequest request: audits.Enqueue(request); break;
-            case CoreOutput.TrashSliceRequest release: fetches.MoveToTrash(release); break;
-            case CoreOutput.EvictSliceRequest evict: fetches.Evict(evict.Model, evict.Slice); break;
+            case CoreOutput.TrashSliceRequest release: replicas.MoveToTrash(release); break;
+            case CoreOutput.EvictSliceRequest evict: replicas.Evict(evict.Model, evict.Slice); break;
         }
     }
 }

@@ -115,10 +115,10 @@ internal sealed class SwarmEventLoop(Clock clock, SwarmHandle swarm, NodeStore s
             case SwarmHandle.CallbackItem marker:
                 marker.Reached();
                 break;
-            case SwarmHandle.QueryItem question:
+            case SwarmHandle.QueryItem query:
                 if (core is not null) outputs.AddRange(CatchUp(core));
                 var seen = core;
-                after.Add(() => question.Run(seen));
+                after.Add(() => query.Run(seen));
                 break;
             case SwarmHandle.StartStateMachineItem begin:
                 _space = null;

@@ -10,15 +10,15 @@ internal static class MailSender
 
     /// <summary>Submits one message. The sender defaults to weightswarm@HOSTNAME.</summary>
     public static async Task<NotificationDeliveryResult> SendAsync(
-        string? sender, string to, Notification notice, int port, CancellationToken cancellation)
+        string? sender, string to, Notification notification, int port, CancellationToken cancellation)
     {
         var server = $"this machine's mail server ({Host}:{port})";
         var from = MailAddress.TryCreate(sender ?? $"weightswarm@{Environment.MachineName}", out var own)
             ? own : new MailAddress("weightswarm@localhost");
         using var message = new MailMessage(from, new MailAddress(to))
         {
-            Subject = notice.Title,
-            Body = notice.Body.ReplaceLineEndings("\r\n"),
+            Subject = notification.Title,
+            Body = notification.Body.ReplaceLineEndings("\r\n"),
             SubjectEncoding = Encoding.UTF8,
             BodyEncoding = Encoding.UTF8,
         };

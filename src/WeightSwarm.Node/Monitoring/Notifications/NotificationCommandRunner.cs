@@ -25,7 +25,7 @@ internal static class NotificationCommandRunner
     }
 
     public static async Task<NotificationDeliveryResult> RunAsync(
-        string program, Notification notice, CancellationToken cancellation)
+        string program, Notification notification, CancellationToken cancellation)
     {
         if (GetFault(program) is { } fault) return new NotificationDeliveryResult(false, fault);
         var start = new ProcessStartInfo(program)
@@ -36,15 +36,15 @@ internal static class NotificationCommandRunner
             WorkingDirectory = "/",
         };
         start.Environment.Remove(InviteEnvironmentVariables.Invite);
-        start.Environment["WEIGHTSWARM_TITLE"] = notice.Title;
-        start.Environment["WEIGHTSWARM_TEXT"] = notice.Text;
-        start.Environment["WEIGHTSWARM_GRAVITY"] = notice.Severity;
+        start.Environment["WEIGHTSWARM_TITLE"] = notification.Title;
+        start.Environment["WEIGHTSWARM_TEXT"] = notification.Text;
+        start.Environment["WEIGHTSWARM_GRAVITY"] = notification.Severity;
         start.Environment["WEIGHTSWARM_TROUBLES"] =
-            string.Join(' ', notice.Changes.Raised.Select(matter => matter.Diagnostic.Kind.Name).Distinct());
+            string.Join(' ', notification.Changes.Raised.Select(alert => alert.Diagnostic.Kind.Name).Distinct());
         try
         {
             using var process = Process.Start(start)!;
-            return await WaitForResultAsync(process, notice.Text, cancellation);
+            return await WaitForResultAsync(process, notification.Text, cancellation);
         }
         catch (Win32Exception e)
         {

@@ -27,20 +27,20 @@ internal sealed class NotificationFailureTracker : IDiagnosticSource
     /// Whether the next delivery to a receiver must still wait. A remaining wait longer than the maximum backoff is
     /// ignored, because it means that the clock was set back.
     /// </summary>
-    public bool IsBackingOff(string address, NotificationTimings times, long nowMs) =>
-        FindFailure(address) is { } failing && nowMs < failing.NextMs && failing.NextMs - nowMs <= times.TimeoutMs;
+    public bool IsBackingOff(string address, NotificationTimings timings, long nowMs) =>
+        FindFailure(address) is { } failing && nowMs < failing.NextMs && failing.NextMs - nowMs <= timings.TimeoutMs;
 
     /// <summary>Clears a receiver's failure state after a success or after its removal.</summary>
     public void Forget(string address) => _failing.TryRemove(address, out _);
 
     /// <summary>Records a failed attempt and doubles the backoff.</summary>
-    public void RecordFailure(NotificationRecipient receiver, string problem, NotificationTimings times, long nowMs)
+    public void RecordFailure(NotificationRecipient recipient, string problem, NotificationTimings timings, long nowMs)
     {
-        var before = FindFailure(receiver.Address) ?? new NotificationFailure(receiver.Name, nowMs, 0, 0, "", false);
-        var wait = Backoff.Compute(times.GapMs / 16, before.Tries, times.TimeoutMs);
-        _failing[receiver.Address] = new NotificationFailure(
+        var before = FindFailure(recipient.Address) ?? new NotificationFailure(recipient.Name, nowMs, 0, 0, "", false);
+        var wait = Backoff.Compute(timings.GapMs / 16, before.Tries, timings.TimeoutMs);
+        _failing[recipient.Address] = new NotificationFailure(
             before.Name, before.SinceMs, before.Tries + 1, nowMs + wait, problem,
-            nowMs - before.SinceMs >= times.TimeoutMs);
+            nowMs - before.SinceMs >= timings.TimeoutMs);
     }
 
     public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot) =>

@@ -21,25 +21,26 @@ internal static partial class NotificationJson
     /// Returns one JSON object in UTF-8, with the node's id and the time in Unix milliseconds. Each text is limited to
     /// 4,096 bytes. <paramref name="isSmall"/> applies that limit to the whole object, emptying its lists if needed.
     /// </summary>
-    public static byte[] Serialize(Notification notice, string node, long nowMs, bool isSmall = false)
+    public static byte[] Serialize(Notification notification, string node, long nowMs, bool isSmall = false)
     {
-        var json = Serialize(notice, notice.Changes, node, nowMs, MaxBytes);
+        var json = Serialize(notification, notification.Changes, node, nowMs, MaxBytes);
         for (var limit = MaxBytes; isSmall && json.Length > MaxBytes; limit = limit * 7 / 8)
-            json = Serialize(notice, new AlertChanges([], [], 0), node, nowMs, limit);
+            json = Serialize(notification, new AlertChanges([], [], 0), node, nowMs, limit);
         return json;
     }
 
-    private static byte[] Serialize(Notification notice, AlertChanges lists, string node, long nowMs, int maxTextBytes)
+    private static byte[] Serialize(
+        Notification notification, AlertChanges lists, string node, long nowMs, int maxTextBytes)
     {
         using var buffer = new MemoryStream();
         using (var json = new Utf8JsonWriter(buffer, _options))
         {
             json.WriteStartObject();
             json.WriteString("schema", "weightswarm.notice/1");
-            json.WriteString("text", Shorten(StripMentions(notice.Text), maxTextBytes));
-            json.WriteString("title", Shorten(notice.Title, maxTextBytes));
-            json.WriteString("message", Shorten(StripMentions(notice.Body), maxTextBytes));
-            json.WriteString("gravity", notice.Severity.Length == 0 ? null : notice.Severity);
+            json.WriteString("text", Shorten(StripMentions(notification.Text), maxTextBytes));
+            json.WriteString("title", Shorten(notification.Title, maxTextBytes));
+            json.WriteString("message", Shorten(StripMentions(notification.Body), maxTextBytes));
+            json.WriteString("gravity", notification.Severity.Length == 0 ? null : notification.Severity);
             json.WriteString("node_id", node);
             WriteTime(json, "at", nowMs);
             json.WriteStartArray("troubles");

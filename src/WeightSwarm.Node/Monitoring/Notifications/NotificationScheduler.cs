@@ -12,35 +12,35 @@ internal static class NotificationScheduler
 {
     /// <summary>
     /// Returns the new and resolved alerts that should be sent to a recipient now; null if there are none.
-    /// <paramref name="monotonicMs"/> is the current time on the clock that <paramref name="seen"/> uses;
+    /// <paramref name="monotonicMs"/> is the current time on the clock that <paramref name="tracker"/> uses;
     /// <paramref name="nowMs"/> is Unix time.
     /// </summary>
     public static AlertChanges? GetDueChanges(
-        NotificationHistory history, IReadOnlyList<Alert> present, AlertTracker seen, NotificationTimings times,
+        NotificationHistory history, IReadOnlyList<Alert> present, AlertTracker tracker, NotificationTimings timings,
         long monotonicMs, long nowMs)
     {
         var before = history.Diagnostics.ToDictionary(diagnostic => (diagnostic.Name, diagnostic.About));
         var due = present.Where(alert => !alert.IsDeferred).ToList();
-        var raised = due.Where(alert => seen.GetDurationMs(alert.Key, monotonicMs) >= times.SettleMs
-            && ShouldRaise(alert, before.GetValueOrDefault(alert.Key), times, nowMs)).ToList();
+        var raised = due.Where(alert => tracker.GetDurationMs(alert.Key, monotonicMs) >= timings.SettleMs
+            && ShouldRaise(alert, before.GetValueOrDefault(alert.Key), timings, nowMs)).ToList();
         var presentKeys = present.Select(alert => alert.Key).ToHashSet();
         var resolved = history.Diagnostics.Where(
             diagnostic => diagnostic.ResolvedMs == 0 && !presentKeys.Contains((diagnostic.Name, diagnostic.About))
-            && seen.GetAbsenceMs((diagnostic.Name, diagnostic.About), monotonicMs) >= GetQuietPeriodMs(
-                diagnostic.Occurrences, times)).ToList();
+            && tracker.GetAbsenceMs((diagnostic.Name, diagnostic.About), monotonicMs) >= GetQuietPeriodMs(
+                diagnostic.Occurrences, timings)).ToList();
         if (raised.Count + resolved.Count == 0) return null;
         var gap = raised.Exists(alert => alert.Diagnostic.Kind.Severity == Severity.Danger)
-            ? Math.Min(history.GapMs, times.TimeoutMs) : history.GapMs;
+            ? Math.Min(history.GapMs, timings.TimeoutMs) : history.GapMs;
         // A clock that was set back must not suppress notifications.
         if (nowMs >= history.SentMs && nowMs - history.SentMs < gap) return null;
         return new AlertChanges([.. raised], [.. resolved], due.Count - raised.Count);
     }
 
     public static NotificationHistory RecordDelivery(
-        NotificationHistory history, AlertChanges changes, NotificationTimings times, long nowMs)
+        NotificationHistory history, AlertChanges changes, NotificationTimings timings, long nowMs)
     {
         var diagnostics = history.Diagnostics.Where(
-            diagnostic => diagnostic.ResolvedMs == 0 || nowMs - diagnostic.ResolvedMs < times.WeekMs)
+            diagnostic => diagnostic.ResolvedMs == 0 || nowMs - diagnostic.ResolvedMs < timings.WeekMs)
             .ToDictionary(diagnostic => (diagnostic.Name, diagnostic.About));
         foreach (var alert in changes.Raised)
         {
@@ -53,14 +53,16 @@ internal static class NotificationScheduler
             diagnostics[(diagnostic.Name, diagnostic.About)] = diagnostic with { ResolvedMs = nowMs };
         var wasQuiet = nowMs - history.SentMs > 4 * history.GapMs;
         return new NotificationHistory(
-            nowMs, wasQuiet ? times.GapMs : Math.Min(2 * history.GapMs, times.MaxGapMs), [.. diagnostics.Values]);
+            nowMs, wasQuiet ? timings.GapMs : Math.Min(2 * history.GapMs, timings.MaxGapMs), [.. diagnostics.Values]);
     }
 
-    private static bool ShouldRaise(Alert alert, ProblemNotification? before, NotificationTimings times, long nowMs) =>
+    private static bool ShouldRaise(
+        Alert alert, ProblemNotification? before, NotificationTimings timings, long nowMs) =>
         before is null || before.ResolvedMs > 0
-            || alert.Diagnostic.Kind.Severity == Severity.Danger && Math.Abs(nowMs - before.NotifiedMs) >= times.WeekMs;
+            || alert.Diagnostic.Kind.Severity == Severity.Danger
+                && Math.Abs(nowMs - before.NotifiedMs) >= timings.WeekMs;
 
     /// <summary>Returns how long an alert must be absent to count as resolved; longer each time it recurs.</summary>
-    private static long GetQuietPeriodMs(int timesSent, NotificationTimings times) =>
-        Backoff.Compute(times.GapMs, 2 * (timesSent - 1), times.DayMs);
+    private static long GetQuietPeriodMs(int timesSent, NotificationTimings timings) =>
+        Backoff.Compute(timings.GapMs, 2 * (timesSent - 1), timings.DayMs);
 }

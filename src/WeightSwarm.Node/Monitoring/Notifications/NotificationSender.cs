@@ -19,32 +19,32 @@ internal sealed class NotificationSender(DaemonOptions options, LiveSettings set
     private readonly WebhookCaller _webhooks = new(options);
 
     /// <summary>Returns why this daemon cannot run the command or call the webhook; null if it can.</summary>
-    public string? GetFault(NotificationRecipient receiver) => receiver.Kind switch
+    public string? GetFault(NotificationRecipient recipient) => recipient.Kind switch
     {
-        NotificationChannel.Command => NotificationCommandRunner.GetFault(receiver.Address),
-        NotificationChannel.Webhook => _webhooks.GetFault(receiver.Address),
+        NotificationChannel.Command => NotificationCommandRunner.GetFault(recipient.Address),
+        NotificationChannel.Webhook => _webhooks.GetFault(recipient.Address),
         _ => null,
     };
 
     /// <summary>Sends a notification and waits up to 30 seconds for the response.</summary>
     public async Task<NotificationDeliveryResult> SendAsync(
-        NotificationRecipient receiver, Notification notice, CancellationToken stopping)
+        NotificationRecipient recipient, Notification notification, CancellationToken stopping)
     {
         using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(stopping);
         cancellation.CancelAfter(_timeout);
         try
         {
-            return receiver.Kind switch
+            return recipient.Kind switch
             {
                 NotificationChannel.Command =>
-                    await NotificationCommandRunner.RunAsync(receiver.Address, notice, cancellation.Token),
+                    await NotificationCommandRunner.RunAsync(recipient.Address, notification, cancellation.Token),
                 NotificationChannel.Webhook => await _webhooks.CallAsync(
-                    receiver.Address,
-                    NotificationJson.Serialize(notice, $"{key.Id}", clock.Now.UnixMs, IsNtfy(receiver.Address)),
+                    recipient.Address,
+                    NotificationJson.Serialize(notification, $"{key.Id}", clock.Now.UnixMs, IsNtfy(recipient.Address)),
                     cancellation.Token),
                 _ => await MailSender.SendAsync(
-                    settings.Latest.GetAll<string>(SettingTable.MailFrom).FirstOrDefault(), receiver.Address, notice,
-                    settings.AtStartup.Get<int>(SettingTable.SmtpPort), cancellation.Token),
+                    settings.Latest.GetAll<string>(SettingTable.MailFrom).FirstOrDefault(), recipient.Address,
+                    notification, settings.AtStartup.Get<int>(SettingTable.SmtpPort), cancellation.Token),
             };
         }
         catch (OperationCanceledException) when (!stopping.IsCancellationRequested)

@@ -29,24 +29,22 @@ internal sealed class DownloadUrlChecker(WebSeedRegistry origins, Clock clock)
     private async Task<WebSeedError?> FetchAsync(
         WebSeedUrl origin, Metainfo metainfo, MetainfoFileEntry file, CancellationToken cancellation)
     {
-        using var client = new RestrictedHttpClient(() => origins.Rule, origins.Connector);
+        using var client = origins.CreateClient();
         var (response, error) = await new HttpRangeDownloader(client, clock).OpenAsync(
             new WebSeedFileUrls(origin, _ => (file.Path, file.Bytes)), file: 0,
             new ByteRange(0, Math.Min(file.Bytes, metainfo.PieceLength) - 1), origins.Timings, cancellation);
-        using (response)
+        using var owned = response;
+        if (response is null || !metainfo.IsHybrid) return error;
+        using var verifier = new StreamingPieceVerifier(metainfo, file, offset: 0);
+        for (var buffer = new byte[BufferBytes]; verifier.Offset <= response.Last;)
         {
-            if (response is null || !metainfo.IsHybrid) return error;
-            using var verifier = new StreamingPieceVerifier(metainfo, file, offset: 0);
-            for (var buffer = new byte[BufferBytes]; verifier.Offset <= response.Last;)
-            {
-                var wanted = buffer.AsMemory(0, (int)Math.Min(BufferBytes, response.Last + 1 - verifier.Offset));
-                var (read, diagnostic) = await response.ReadAsync(wanted, origins.Timings, clock, cancellation);
-                if (diagnostic is not null) return diagnostic;
-                verifier.Append(buffer.AsSpan(0, read));
-            }
-            return verifier.BadPiece is null
-                ? null : new WebSeedError(
-                    WebSeedErrorKind.WrongBytes, "the server's data does not match the model's hashes");
+            var wanted = buffer.AsMemory(0, (int)Math.Min(BufferBytes, response.Last + 1 - verifier.Offset));
+            var (read, readError) = await response.ReadAsync(wanted, origins.Timings, clock, cancellation);
+            if (readError is not null) return readError;
+            verifier.Append(buffer.AsSpan(0, read));
         }
+        return verifier.BadPiece is null
+            ? null : new WebSeedError(
+                WebSeedErrorKind.WrongBytes, "the server's data does not match the model's hashes");
     }
 }

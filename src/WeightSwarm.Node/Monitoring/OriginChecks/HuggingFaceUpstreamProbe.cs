@@ -17,22 +17,22 @@ internal sealed class HuggingFaceUpstreamProbe(WebSeedRegistry origins, Clock cl
     /// gated, replaced, relicensed or renamed.
     /// </summary>
     public async Task<UpstreamProbeResult> ProbeAsync(
-        HuggingFaceRevisionLocation place, ModelReplicationSnapshot model, ValidatedModelMetadata content,
+        HuggingFaceRevisionLocation location, ModelReplicationSnapshot model, ValidatedModelMetadata metadata,
         CancellationToken cancellation)
     {
         var entry = model.Entry;
         try
         {
-            var current = await ReadBranchAsync(place, entry, cancellation);
+            var current = await ReadBranchAsync(location, entry, cancellation);
             if (current.IsGated && WasPublic(model)) return GetGatedResult(model);
-            var preserved = current.Commit == place.Revision
-                ? current : await TryReadAsync(place, place.Revision, cancellation);
-            var result = Compare(place.Model, entry.Licence, content.Manifest.Files, preserved, current);
+            var preserved = current.Commit == location.Revision
+                ? current : await TryReadAsync(location, location.Revision, cancellation);
+            var result = Compare(location.Model, entry.Licence, metadata.Manifest.Files, preserved, current);
             // The entry does not say which branch it came from, so any that still has the commit will do.
             if (result.State is DownloadOriginState.Replaced or DownloadOriginState.LicenceChanged
                 && entry.Aliases.Refs.IsEmpty && preserved is not null
-                && await IsNamedAsync(place, preserved, cancellation))
-                result = Compare(place.Model, entry.Licence, content.Manifest.Files, preserved, preserved);
+                && await IsNamedAsync(location, preserved, cancellation))
+                result = Compare(location.Model, entry.Licence, metadata.Manifest.Files, preserved, preserved);
             return current.IsGated && result.State == DownloadOriginState.There ? GetGatedResult(model) : result;
         }
         catch (CommandException e) when (e.Code == "gated")
@@ -116,27 +116,27 @@ internal sealed class HuggingFaceUpstreamProbe(WebSeedRegistry origins, Clock cl
     /// chosen deliberately. Falls back to main.
     /// </summary>
     private async Task<HuggingFaceModel> ReadBranchAsync(
-        HuggingFaceRevisionLocation place, CatalogueEntry entry, CancellationToken cancellation)
+        HuggingFaceRevisionLocation location, CatalogueEntry entry, CancellationToken cancellation)
     {
-        var names = entry.IsOldCommit || !ModelName.IsCommit(place.Revision)
-            ? [place.Revision] : entry.Aliases.Refs.Select(one => one.Name);
+        var names = entry.IsOldCommit || !ModelName.IsCommit(location.Revision)
+            ? [location.Revision] : entry.Aliases.Refs.Select(one => one.Name);
         foreach (var name in names.TakeWhile(name => name != GitRef.Main))
-            if (await TryReadAsync(place, name, cancellation) is { } branch)
+            if (await TryReadAsync(location, name, cancellation) is { } branch)
                 return branch;
-        return await ReadAsync(place, "", reader => reader.ReadCommitAsync(cancellation));
+        return await ReadAsync(location, "", reader => reader.ReadCommitAsync(cancellation));
     }
 
     private async Task<bool> IsNamedAsync(
-        HuggingFaceRevisionLocation place, HuggingFaceModel model, CancellationToken cancellation) =>
-        (await ReadAsync(place, "", reader => reader.ReadRefsAsync(model.Name, cancellation)))
+        HuggingFaceRevisionLocation location, HuggingFaceModel model, CancellationToken cancellation) =>
+        (await ReadAsync(location, "", reader => reader.ReadRefsAsync(model.Name, cancellation)))
         .Any(one => one.Commit == model.Commit);
 
     private async Task<HuggingFaceModel?> TryReadAsync(
-        HuggingFaceRevisionLocation place, string revision, CancellationToken cancellation)
+        HuggingFaceRevisionLocation location, string revision, CancellationToken cancellation)
     {
         try
         {
-            return await ReadAsync(place, revision, reader => reader.ReadCommitAsync(cancellation));
+            return await ReadAsync(location, revision, reader => reader.ReadCommitAsync(cancellation));
         }
         catch (CommandException e) when (e.Code == "no-such-revision")
         {
@@ -145,11 +145,11 @@ internal sealed class HuggingFaceUpstreamProbe(WebSeedRegistry origins, Clock cl
     }
 
     private async Task<T> ReadAsync<T>(
-        HuggingFaceRevisionLocation place, string revision, Func<HuggingFaceModelReader, Task<T>> read)
+        HuggingFaceRevisionLocation location, string revision, Func<HuggingFaceModelReader, Task<T>> read)
     {
-        var target = new HuggingFaceModelReference(new HuggingFaceServerUrl(place.Root), place.Model, revision);
+        var target = new HuggingFaceModelReference(new HuggingFaceServerUrl(location.Root), location.Model, revision);
         using var client = new HuggingFaceClient(
-            target, token: "", origins.Rule, origins.Connector, () => origins.Timings, clock);
+            target, accessToken: "", origins.CreateClient(), () => origins.Timings, clock);
         // The description and file list of a gated model are public, so read them as a user with a token would.
         return await read(new HuggingFaceModelReader(client, target, hasToken: true));
     }

@@ -12,7 +12,7 @@ namespace WeightSwarm.Node.Networking.Gossip;
 /// precedence, then the router's port mappings for IPv4, then the local listen endpoints. Thread-safe.
 /// </summary>
 internal sealed class AdvertisedEndpoints(
-    DaemonOptions options, GossipServer server, TorrentEngineHost engine, ReachabilityTracker reach)
+    DaemonOptions options, GossipServer server, TorrentEngineHost host, ReachabilityTracker reachability)
 {
     private static readonly OutboundAddressPolicy _public = new(Public: true, Private: false, Loopback: false);
 
@@ -38,12 +38,12 @@ internal sealed class AdvertisedEndpoints(
             ? new HostAndPort(options.AnnouncedHost, OutsidePorts.Gossip) : null;
 
     /// <summary>The ports on which the node listens.</summary>
-    public (int Gossip, int Torrent) LocalPorts => (server.Port, engine.Engine.ListenPort);
+    public (int Gossip, int Torrent) LocalPorts => (server.Port, host.Engine.ListenPort);
 
     /// <summary>The ports that IPv4 peers on the internet must use.</summary>
     public (int Gossip, int Torrent) OutsidePorts => (
-        options.AnnouncedGossipPort ?? reach.Current.ExternalPort ?? LocalPorts.Gossip,
-        options.AnnouncedTorrentPort ?? reach.Current.ExternalTorrentPort ?? LocalPorts.Torrent);
+        options.AnnouncedGossipPort ?? reachability.Current.ExternalPort ?? LocalPorts.Gossip,
+        options.AnnouncedTorrentPort ?? reachability.Current.ExternalTorrentPort ?? LocalPorts.Torrent);
 
     /// <summary>
     /// The endpoints that this node advertises, one per address family. 0.0.0.0 and :: stand for whichever address
@@ -80,7 +80,7 @@ internal sealed class AdvertisedEndpoints(
     /// <summary>Records the ports that the router forwards; null for none.</summary>
     public void SetMappedPorts(int? gossip, int? torrent)
     {
-        reach.SetExternalPorts(gossip, torrent);
+        reachability.SetExternalPorts(gossip, torrent);
         Changed?.Invoke();
     }
 

@@ -13,8 +13,8 @@ namespace WeightSwarm.Node.Networking.Gossip;
 /// anything, so an address is only a dial candidate until a member key responds there. Disabled on loopback.
 /// </summary>
 internal sealed partial class DhtPeerDiscovery(
-    DaemonOptions options, TorrentEngineHost engine, SwarmHandle swarm, AdvertisedEndpoints endpoints,
-    ReachabilityTracker reach, Clock clock, ILogger<DhtPeerDiscovery> log)
+    DaemonOptions options, TorrentEngineHost host, SwarmHandle swarm, AdvertisedEndpoints endpoints,
+    ReachabilityTracker reachability, Clock clock, ILogger<DhtPeerDiscovery> log)
     : PeriodicLoop(clock)
 {
     private const int MaxAddressesPerRound = 32, MaxRemembered = 4096;
@@ -24,7 +24,7 @@ internal sealed partial class DhtPeerDiscovery(
 
     // Private addresses are rejected, so that strangers cannot make this node dial its owner's LAN. They are allowed if
     // the owner configured the DHT bootstrap nodes.
-    private readonly OutboundAddressPolicy _rule =
+    private readonly OutboundAddressPolicy _policy =
         new(Public: true, Private: options.DhtNodes.Count > 0, Loopback: false);
 
     private readonly HashSet<IPEndPoint> _found = [];
@@ -61,16 +61,16 @@ internal sealed partial class DhtPeerDiscovery(
     {
         var nodes = await CountDhtNodesAsync(stopping);
         // The bootstrap nodes may have been resolved before this machine had a network connection.
-        if (nodes == 0 && !_justBootstrapped) await engine.Engine.BootstrapDhtAsync(stopping);
+        if (nodes == 0 && !_justBootstrapped) await host.Engine.BootstrapDhtAsync(stopping);
         _justBootstrapped = false;
-        await engine.Engine.DhtAnnounceAsync(key, port, stopping);
-        var results = await engine.Engine.DhtLookupAsync(key, _lookupTimeout, stopping);
+        await host.Engine.DhtAnnounceAsync(key, port, stopping);
+        var results = await host.Engine.DhtLookupAsync(key, _lookupTimeout, stopping);
         if (swarm.Network != _network) return;
         var usable = results.Where(IsUsable).Take(MaxAddressesPerRound).ToList();
         if (usable.Count > 0) swarm.Post(new CoreInput.AddressesDiscovered(usable));
         foreach (var address in usable.Where(_ => _found.Count < MaxRemembered)) _found.Add(address);
         nodes = await CountDhtNodesAsync(stopping);
-        reach.SetDht(nodes, _found.Count);
+        reachability.SetDht(nodes, _found.Count);
         _schedule.OnRoundCompleted(Clock.Now.MonotonicMs, nodes);
         LogRound(nodes, usable.Count);
         await SaveStateAsync();
@@ -84,7 +84,7 @@ internal sealed partial class DhtPeerDiscovery(
             using var timeout = new CancellationTokenSource(_saveTimeout, Clock.Time);
             // Do not overwrite the state of an earlier run with an empty routing table.
             if (await CountDhtNodesAsync(timeout.Token) == 0) return;
-            await engine.SaveDhtStateAsync(timeout.Token);
+            await host.SaveDhtStateAsync(timeout.Token);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or OperationCanceledException
             or TorrentEngineException or ObjectDisposedException)
@@ -94,9 +94,9 @@ internal sealed partial class DhtPeerDiscovery(
     }
 
     private async Task<long> CountDhtNodesAsync(CancellationToken stopping) =>
-        (await engine.Engine.GetCountersAsync(stopping)).GetValueOrDefault(NodesCounter);
+        (await host.Engine.GetCountersAsync(stopping)).GetValueOrDefault(NodesCounter);
 
-    private bool IsUsable(IPEndPoint address) => address.Port > 0 && _rule.Allows(address.Address);
+    private bool IsUsable(IPEndPoint address) => address.Port > 0 && _policy.Allows(address.Address);
 
     [LoggerMessage(1020, LogLevel.Debug, "DHT lookup: {Nodes} nodes known, {Found} addresses found for this network")]
     private partial void LogRound(long nodes, int found);

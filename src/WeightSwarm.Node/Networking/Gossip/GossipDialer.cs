@@ -25,7 +25,7 @@ internal sealed record OutboundGossipCall(
 /// matters: it must hash to the expected node id, if there is one.
 /// </summary>
 internal sealed partial class GossipDialer(
-    X509Certificate2 certificate, GossipAdmissionControl gate, InterfaceBoundConnector connector,
+    X509Certificate2 certificate, GossipAdmissionControl admission, InterfaceBoundConnector connector,
     ILogger<GossipDialer> log)
 {
     private static readonly TimeSpan _connectTimeout = TimeSpan.FromSeconds(10), _keepAlive = TimeSpan.FromSeconds(40);
@@ -34,12 +34,12 @@ internal sealed partial class GossipDialer(
     internal async Task<OutboundGossipCall?> DialAsync(
         IPEndPoint address, NodeId? expected, CancellationToken cancellation)
     {
-        if (gate.IsBanned(address.Address)) return null;
+        if (admission.IsBanned(address.Address)) return null;
         NodeId? proved = null;
         var handler = CreateHandler(key =>
         {
             proved = key;
-            return (expected is null || key == expected) && !gate.IsBanned(key);
+            return (expected is null || key == expected) && !admission.IsBanned(key);
         });
         var channel = GrpcChannel.ForAddress($"https://{address}", new GrpcChannelOptions
         {

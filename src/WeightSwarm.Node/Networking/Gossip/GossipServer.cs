@@ -27,7 +27,7 @@ internal interface ITunnelListener
 
 /// <summary>Serves the gossip port: one gRPC service, and tunnels, over mutual TLS 1.3.</summary>
 internal sealed class GossipServer(
-    DaemonOptions options, X509Certificate2 certificate, GossipStreamTable sessions, GossipAdmissionControl gate,
+    DaemonOptions options, X509Certificate2 certificate, GossipStreamTable streams, GossipAdmissionControl admission,
     ITunnelListener tunnels)
     : KestrelHostedService("gossip")
 {
@@ -40,7 +40,7 @@ internal sealed class GossipServer(
         kestrel.Listen(options.BindAddress, options.GossipPort, endpoint =>
         {
             endpoint.Protocols = HttpProtocols.Http2;
-            endpoint.Use(next => connection => gate.RunAsync(connection, next));
+            endpoint.Use(next => connection => admission.RunAsync(connection, next));
             endpoint.UseHttps(new HttpsConnectionAdapterOptions
             {
                 ServerCertificate = certificate,
@@ -48,7 +48,7 @@ internal sealed class GossipServer(
                 ClientCertificateMode = ClientCertificateMode.RequireCertificate,
                 // Certificates are self-signed. Only the key matters; its node id is passed to the core.
                 ClientCertificateValidation = (presented, _, _) =>
-                    PeerCertificateIdentity.GetNodeId(presented) is { } peer && !gate.IsBanned(peer),
+                    PeerCertificateIdentity.GetNodeId(presented) is { } peer && !admission.IsBanned(peer),
                 OnAuthenticate = (_, tls) =>
                 {
                     tls.CertificateChainPolicy = PeerCertificateIdentity.CreateNoChainPolicy();
@@ -78,12 +78,13 @@ internal sealed class GossipServer(
         .Configure<SocketTransportOptions>(sockets => sockets.MaxReadBufferSize = ReadBufferBytes)
         .AddSingleton<IConnectionListenerFactory>(
             new InterfaceBoundListenerFactory(options, restrictsReplies: true) { ReadBufferBytes = ReadBufferBytes })
-        .AddGrpcService(V1.Gossip.BindService(new GossipService(sessions, gate)))
+        .AddGrpcService(V1.Gossip.BindService(new GossipService(streams, admission)))
         .AddPlainGrpc(GossipLimits.FrameBytes);
 
     protected override void Map(WebApplication app) => app.MapGrpcService<GrpcMethodRegistration>();
 
-    private sealed class GossipService(GossipStreamTable sessions, GossipAdmissionControl gate) : V1.Gossip.GossipBase
+    private sealed class GossipService(GossipStreamTable streams, GossipAdmissionControl admission)
+        : V1.Gossip.GossipBase
     {
         public override async Task Session(
             IAsyncStreamReader<Frame> requestStream, IServerStreamWriter<Frame> responseStream,
@@ -95,8 +96,8 @@ internal sealed class GossipServer(
                     new Status(StatusCode.Unauthenticated, "a P-256 client certificate is required"));
             var remote = new IPEndPoint(UnmapIPv4(connection.RemoteIpAddress), connection.RemotePort);
             await context.WriteResponseHeadersAsync(new Metadata { { OutboundGossipCall.ProofHeader, "1" } });
-            if (!gate.IsBanned(peer)) await sessions.AcceptAsync(peer, remote, requestStream, responseStream);
-            if (gate.IsBanned(peer)) context.GetHttpContext().Features.Get<GossipConnection>()?.CloseAfterDelay();
+            if (!admission.IsBanned(peer)) await streams.AcceptAsync(peer, remote, requestStream, responseStream);
+            if (admission.IsBanned(peer)) context.GetHttpContext().Features.Get<GossipConnection>()?.CloseAfterDelay();
         }
 
         /// <summary>Unmaps ::ffff:a.b.c.d, a dual-stack socket's form of IPv4, which others cannot dial.</summary>

@@ -73,16 +73,16 @@ internal sealed class GossipStream(
     }
 
     /// <summary>Runs the send and receive loops until either ends, for whatever reason.</summary>
-    public async Task RunAsync(GossipStreamCallbacks sink, CancellationToken stopping)
+    public async Task RunAsync(GossipStreamCallbacks callbacks, CancellationToken stopping)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(_closed.Token, stopping);
         var sending = PumpOutAsync(end.Token);
-        var receiving = PumpInAsync(sink, end.Token);
+        var receiving = PumpInAsync(callbacks, end.Token);
         // If the last frame read caused a close, let the reason be sent first.
         if (await Task.WhenAny(sending, receiving) == receiving && _closing) await sending;
         await end.CancelAsync();
         await Task.WhenAll(sending, receiving);
-        if (_slow) sink.Violation(ProtocolViolation.SlowReader, "the peer reads gossip frames too slowly");
+        if (_slow) callbacks.Violation(ProtocolViolation.SlowReader, "the peer reads gossip frames too slowly");
     }
 
     public void Dispose() => _closed.Dispose();
@@ -120,7 +120,7 @@ internal sealed class GossipStream(
         }
     }
 
-    private async Task PumpInAsync(GossipStreamCallbacks sink, CancellationToken end)
+    private async Task PumpInAsync(GossipStreamCallbacks callbacks, CancellationToken end)
     {
         try
         {
@@ -131,14 +131,14 @@ internal sealed class GossipStream(
                 // TCP then applies backpressure, so a flood fills the sender's memory, not this node's.
                 while (Interlocked.Read(ref _unhandledBytes) >= WindowBytes) await _frameHandled.WaitAsync(end);
                 Interlocked.Add(ref _unhandledBytes, bytes);
-                sink.Frame(reader.Current, () => OnFrameHandled(bytes));
+                callbacks.Frame(reader.Current, () => OnFrameHandled(bytes));
             }
         }
         catch (Exception e) when (GossipStreamErrorClassifier.IsStreamEnd(e))
         {
             _outgoing.Writer.TryComplete();
             if (GossipStreamErrorClassifier.IsMalformedInput(e))
-                sink.Violation(ProtocolViolation.Malformed, "malformed or oversized frame");
+                callbacks.Violation(ProtocolViolation.Malformed, "malformed or oversized frame");
         }
     }
 

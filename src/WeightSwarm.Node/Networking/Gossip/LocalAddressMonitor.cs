@@ -14,7 +14,7 @@ namespace WeightSwarm.Node.Networking.Gossip;
 /// IPv6 connections. libtorrent itself detects only new IPv4 addresses.
 /// </summary>
 internal sealed partial class LocalAddressMonitor(
-    DaemonOptions options, TorrentEngineHost engine, NetworkMembershipService network, SwarmHandle swarm,
+    DaemonOptions options, TorrentEngineHost host, NodeDescriptionPublisher description, SwarmHandle swarm,
     Clock clock, ILogger<LocalAddressMonitor> log)
     : PeriodicLoop(clock)
 {
@@ -40,8 +40,8 @@ internal sealed partial class LocalAddressMonitor(
     protected override async Task RunOnceAsync(CancellationToken stopping)
     {
         if (!(options.IsBound ? UpdateInterface() : UpdateAddresses())) return;
-        await engine.Engine.ListenAgainAsync(stopping);
-        network.RefreshDescription();
+        await host.Engine.ListenAgainAsync(stopping);
+        description.Refresh();
         if (options.IsBound) swarm.Post(new CoreInput.NetworkInterfaceChanged());
     }
 

@@ -10,7 +10,7 @@ namespace WeightSwarm.Node.Networking.Gossip;
 /// complete content with the right hash.
 /// </summary>
 internal sealed class PeerMetadataFetcher(
-    ContentAddressedStore store, PeerMetadataServer parts, GossipStreamTable sessions, IPeerConnector connector)
+    ContentAddressedStore store, PeerMetadataServer server, GossipStreamTable streams, IPeerConnector connector)
 {
     private static readonly TimeSpan _partTimeout = TimeSpan.FromSeconds(10), _sessionTimeout = TimeSpan.FromSeconds(5);
 
@@ -47,7 +47,7 @@ internal sealed class PeerMetadataFetcher(
         CancellationToken cancellation)
     {
         if (store.Read(hash).Bytes is { } local) return isValid?.Invoke(local) != false ? local : null;
-        var connected = sessions.Peers;
+        var connected = streams.Peers;
         foreach (var peer in connected.OrderByDescending(holders.Contains).Union(holders))
         {
             if (!connected.Contains(peer) && !await connector.ConnectAsync(peer, _sessionTimeout, cancellation)
@@ -78,8 +78,8 @@ internal sealed class PeerMetadataFetcher(
     private async Task<ContentPart?> RequestPartAsync(
         NodeId peer, Hash256 hash, long offset, CancellationToken cancellation)
     {
-        var response = parts.WaitAsync(peer, hash, offset, _partTimeout, cancellation);
+        var response = server.WaitAsync(peer, hash, offset, _partTimeout, cancellation);
         var get = new ContentGet { Hash = ByteString.CopyFrom(hash.ToArray()), Offset = (ulong)offset };
-        return sessions.SendTo(peer, new Frame { ContentGet = get }) ? await response : null;
+        return streams.SendTo(peer, new Frame { ContentGet = get }) ? await response : null;
     }
 }

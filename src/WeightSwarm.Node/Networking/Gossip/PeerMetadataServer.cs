@@ -16,7 +16,6 @@ namespace WeightSwarm.Node.Networking.Gossip;
 /// </summary>
 internal sealed class PeerMetadataServer(NodeStore store, SwarmHandle swarm)
 {
-    /// <summary>Chunk size in bytes.</summary>
     public const int PartBytes = 128 * 1024;
 
     private const int CachedContents = 8;

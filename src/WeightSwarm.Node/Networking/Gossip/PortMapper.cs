@@ -10,7 +10,7 @@ namespace WeightSwarm.Node.Networking.Gossip;
 /// the owner announces takes precedence. Disabled on loopback.
 /// </summary>
 internal sealed partial class PortMapper(
-    DaemonOptions options, TorrentEngineHost engine, AdvertisedEndpoints endpoints, SwarmHandle swarm, Clock clock,
+    DaemonOptions options, TorrentEngineHost host, AdvertisedEndpoints endpoints, SwarmHandle swarm, Clock clock,
     ILogger<PortMapper> log)
     : PeriodicLoop(clock)
 {
@@ -28,8 +28,8 @@ internal sealed partial class PortMapper(
     {
         var now = Clock.Now.MonotonicMs;
         var ports = (
-            Gossip: options.AnnouncedGossipPort ?? engine.Engine.GetExternalPort(endpoints.LocalPorts.Gossip),
-            Torrent: engine.Engine.GetExternalPort(engine.Engine.ListenPort));
+            Gossip: options.AnnouncedGossipPort ?? host.Engine.GetExternalPort(endpoints.LocalPorts.Gossip),
+            Torrent: host.Engine.GetExternalPort(host.Engine.ListenPort));
         var publicAddress = swarm.Current?.PublicIPv4;
         _address ??= publicAddress;
         // A new public address means that the router restarted and lost its mappings. Some providers show each peer
@@ -37,7 +37,7 @@ internal sealed partial class PortMapper(
         var isNew = publicAddress is not null && !publicAddress.Equals(_address);
         if ((isNew || ports.Gossip is null) && now - _requestedMs >= (isNew ? NewAddressRetryMs : RetryIntervalMs))
         {
-            await engine.Engine.MapPortAsync(endpoints.LocalPorts.Gossip, stopping);
+            await host.Engine.MapPortAsync(endpoints.LocalPorts.Gossip, stopping);
             (_requestedMs, _address) = (now, publicAddress);
         }
         // A mapping disappears briefly while it is renewed, so wait for two equal readings.

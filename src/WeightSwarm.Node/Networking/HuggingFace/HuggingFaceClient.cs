@@ -23,15 +23,6 @@ internal sealed class HuggingFaceClient(
         HuggingFaceModelReference target, string token, DaemonOptions options, Func<TimingProfile> timings, Clock clock)
         : this(target, token, CreateHttpClient(target.Hub, options), timings, clock) { }
 
-    /// <summary>
-    /// Creates a client for a server that the node's owner did not choose, restricted to the IP addresses that
-    /// <paramref name="rule"/> allows. It uses no proxy.
-    /// </summary>
-    public HuggingFaceClient(
-        HuggingFaceModelReference target, string token, OutboundAddressPolicy rule, InterfaceBoundConnector connector,
-        Func<TimingProfile> timings, Clock clock)
-        : this(target, token, new RestrictedHttpClient(() => rule, connector), timings, clock) { }
-
     /// <summary>Number of attempts before the server is considered unreachable.</summary>
     public int MaxAttempts { get; init; } = 5;
 

@@ -63,10 +63,11 @@ internal sealed class ManifestFileSearcher(
             await Parallel.ForEachAsync(entries, options, async (entry, token) =>
             {
                 var holders = await swarm.GetHoldersAsync(entry.ModelId, token);
-                var list = await fetcher.GetAsync(entry.ManifestHash, Manifest.MaxBytes, holders, token);
-                if (list is null) return;
+                var bytes = await fetcher.GetAsync(entry.ManifestHash, Manifest.MaxBytes, holders, token);
+                if (bytes is null) return;
                 Interlocked.Increment(ref read);
-                if (FilterFiles(list, isWanted) is { IsEmpty: false } files) found.Add((entry, files));
+                var files = (Manifest.Parse(bytes).Manifest?.Files ?? []).RemoveAll(file => !isWanted(file));
+                if (!files.IsEmpty) found.Add((entry, files));
             });
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
@@ -75,7 +76,4 @@ internal sealed class ManifestFileSearcher(
         }
         return new ManifestSearchResult([.. found], entries.Count - read);
     }
-
-    private static ImmutableArray<ManifestFile> FilterFiles(byte[] list, Func<ManifestFile, bool> isWanted) =>
-        Manifest.Parse(list).Manifest is { } manifest ? [.. manifest.Files.Where(isWanted)] : [];
 }

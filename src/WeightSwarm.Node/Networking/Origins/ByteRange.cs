@@ -25,7 +25,6 @@ internal readonly record struct ByteRange(long First, long Last)
         return last is { } end && end >= first ? new ByteRange(first, Math.Min(end, fileBytes - 1)) : null;
     }
 
-    /// <summary>Formats the range as a Content-Range header value.</summary>
     public string ToContentRange(long fileBytes) =>
         string.Create(CultureInfo.InvariantCulture, $"bytes {First}-{Last}/{fileBytes}");
 

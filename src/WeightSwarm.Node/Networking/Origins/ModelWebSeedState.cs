@@ -5,29 +5,29 @@ using WeightSwarm.Node.Networking.Manifests;
 namespace WeightSwarm.Node.Networking.Origins;
 
 /// <summary>The file URLs and circuit breaker for one model at its download origin. Thread-safe.</summary>
-internal sealed class ModelWebSeedState(ValidatedModelMetadata content, WebSeedUrl origin, WebSeedThrottle server)
+internal sealed class ModelWebSeedState(ValidatedModelMetadata metadata, WebSeedUrl origin, WebSeedThrottle server)
 {
     private const int MaxVerifiers = 16;
 
     private readonly Dictionary<(int File, long Offset), StreamingPieceVerifier> _verifiers = [];
     private readonly Dictionary<string, int> _files =
-        content.Metainfo.Files.Index().ToDictionary(file => file.Item.Path, file => file.Index);
+        metadata.Metainfo.Files.Index().ToDictionary(file => file.Item.Path, file => file.Index);
 
-    public string Name => content.Entry.Model;
+    public string Name => metadata.Entry.Model;
 
-    public Hash256 ModelId => content.Entry.ModelId;
+    public Hash256 ModelId => metadata.Entry.ModelId;
 
     public WebSeedUrl Origin => origin;
 
     public WebSeedThrottle Server => server;
 
     public WebSeedFileUrls Files { get; } =
-        new(origin, file => (content.Metainfo.Files[file].Path, content.Metainfo.Files[file].Bytes));
+        new(origin, file => (metadata.Metainfo.Files[file].Path, metadata.Metainfo.Files[file].Bytes));
 
     /// <summary>The circuit breaker for this model alone; <see cref="Server"/> has its own.</summary>
     public WebSeedCircuitBreaker Health { get; } = new();
 
-    public MetainfoFileEntry GetFile(int file) => content.Metainfo.Files[file];
+    public MetainfoFileEntry GetFile(int file) => metadata.Metainfo.Files[file];
 
     /// <summary>
     /// Returns the index of the file for a path below the web seed; -1 if there is none. The path is the torrent's name
@@ -36,8 +36,8 @@ internal sealed class ModelWebSeedState(ValidatedModelMetadata content, WebSeedU
     /// </summary>
     public int FindFile(string path)
     {
-        var name = content.Metainfo.Name;
-        if (content.Metainfo.Files.Length == 1 && path == name) return 0;
+        var name = metadata.Metainfo.Name;
+        if (metadata.Metainfo.Files.Length == 1 && path == name) return 0;
         if (path.StartsWith(name + "/", StringComparison.Ordinal)) path = path[(name.Length + 1)..];
         return _files.GetValueOrDefault(path, -1);
     }
@@ -48,7 +48,7 @@ internal sealed class ModelWebSeedState(ValidatedModelMetadata content, WebSeedU
         lock (_verifiers)
             return _verifiers.Remove((file, offset), out var known)
                 ? known
-                : new StreamingPieceVerifier(content.Metainfo, GetFile(file), offset);
+                : new StreamingPieceVerifier(metadata.Metainfo, GetFile(file), offset);
     }
 
     /// <summary>

@@ -5,11 +5,12 @@ namespace WeightSwarm.Node.Networking.Origins;
 
 /// <summary>
 /// Opens connections to servers, directly or through a proxy. A direct connection goes only to IP addresses that
-/// <paramref name="rule"/> allows at that moment, checked after DNS resolution. A proxy resolves host names itself and
-/// so bypasses that check; pass <paramref name="proxies"/> only for a server that the owner chose. Thread-safe.
+/// <paramref name="policy"/> allows at that moment, checked after DNS resolution. A proxy resolves host names itself
+/// and so bypasses that check; pass <paramref name="proxies"/> only for a server that the owner chose.
+/// Thread-safe.
 /// </summary>
 internal sealed class OutboundHttpConnector(
-    Func<OutboundAddressPolicy> rule, InterfaceBoundConnector connector, ProxySettings? proxies = null)
+    Func<OutboundAddressPolicy> policy, InterfaceBoundConnector connector, ProxySettings? proxies = null)
 {
     /// <summary>Returns the proxy for a URL; null to connect directly.</summary>
     /// <exception cref="ForbiddenAddressException">The URL's host is a disallowed IP address.</exception>
@@ -17,7 +18,7 @@ internal sealed class OutboundHttpConnector(
     public ProxyEndpoint? SelectProxy(Uri url)
     {
         // A proxy would carry a loopback-only daemon's requests off the machine.
-        if (proxies is null || rule() is not { Public: true } current) return null;
+        if (proxies is null || policy() is not { Public: true } current) return null;
         if (IPAddress.TryParse(url.IdnHost, out var literal) && !current.Allows(literal))
             throw CreateAddressError(url.IdnHost, current);
         try
@@ -43,7 +44,7 @@ internal sealed class OutboundHttpConnector(
     /// <exception cref="SocketException">The host name does not resolve.</exception>
     public async Task<IPAddress[]> ResolveAllowedAsync(string host, CancellationToken cancellation)
     {
-        var current = rule();
+        var current = policy();
         // A loopback-only daemon makes no DNS queries either.
         var mayResolve = current.Public || IPAddress.TryParse(host.Trim('[', ']'), out _)
             || host.Equals("localhost", StringComparison.OrdinalIgnoreCase);
@@ -65,8 +66,8 @@ internal sealed class OutboundHttpConnector(
         return addresses;
     }
 
-    private static ForbiddenAddressException CreateAddressError(string host, OutboundAddressPolicy rule) => new(
-        rule.Public
+    private static ForbiddenAddressException CreateAddressError(string host, OutboundAddressPolicy policy) => new(
+        policy.Public
             ? $"{host} is not a server on the public internet, and this daemon does not fetch from such hosts " +
                 "unless it is started with --local-origins"
             : $"this daemon does not fetch from {host}: it listens on loopback only");

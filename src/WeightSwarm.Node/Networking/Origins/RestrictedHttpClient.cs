@@ -17,10 +17,6 @@ internal sealed class RestrictedHttpClient(OutboundHttpConnector router) : IDisp
     // A proxy has its own handler, so that a redirect to the proxy's address still has to pass the address rule.
     private readonly ConcurrentDictionary<ProxyEndpoint, HttpMessageInvoker> _proxied = new();
 
-    /// <summary>Creates a client that never uses a proxy.</summary>
-    public RestrictedHttpClient(Func<OutboundAddressPolicy> rule, InterfaceBoundConnector connector)
-        : this(new OutboundHttpConnector(rule, connector)) { }
-
     public OutboundHttpConnector Router { get; } = router;
 
     /// <summary>

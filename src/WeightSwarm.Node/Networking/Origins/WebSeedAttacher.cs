@@ -17,13 +17,13 @@ internal sealed class WebSeedAttacher(
 
     /// <summary>Adds or removes the download origin as a web seed, depending on whether its data is wanted.</summary>
     public async Task UpdateAsync(
-        string key, ValidatedModelMetadata content, bool wanted, CancellationToken cancellation)
+        string key, ValidatedModelMetadata metadata, bool wanted, CancellationToken cancellation)
     {
-        wanted = wanted && origins.IsUsable(content.Entry);
+        wanted = wanted && origins.IsUsable(metadata.Entry);
         if (wanted == IsAttached) return;
         if (wanted)
         {
-            _token = origins.IssueToken(content);
+            _token = origins.IssueToken(metadata);
             if (_token is not null) await engine.AddWebSeedAsync(key, proxy.GetUrl(_token), cancellation);
             return;
         }

@@ -29,17 +29,14 @@ internal sealed class WebSeedRegistry : IDiagnosticSource, IDisposable
     public WebSeedRegistry(DaemonOptions options, Clock clock, ILogger<WebSeedRegistry> log)
     {
         (_options, _clock) = (options, clock);
-        Connector = new InterfaceBoundConnector(options);
-        _client = new RestrictedHttpClient(() => Rule, Connector);
+        _client = CreateClient();
         Relay = new WebSeedRangeProxy(_client, () => _timings, clock, log);
     }
 
     internal WebSeedRangeProxy Relay { get; }
 
-    internal InterfaceBoundConnector Connector { get; }
-
     /// <summary>The rule that decides which IP addresses the daemon may currently download from.</summary>
-    internal OutboundAddressPolicy Rule =>
+    private OutboundAddressPolicy Rule =>
         OutboundAddressPolicy.Create(_options.Listen, _timings.IsDrill, _options.LocalOrigins);
 
     /// <summary>The network's timing profile; defaults to the normal, real-time profile.</summary>
@@ -55,7 +52,11 @@ internal sealed class WebSeedRegistry : IDiagnosticSource, IDisposable
     /// </summary>
     public bool HasBackoff => _servers.Select(server => server.Value.Health)
         .Concat(_models.Select(model => model.Value.Health))
-        .Any(health => health.GetRemainingBackoffMs(_clock.Now.MonotonicMs) > 0);
+        .Any(breaker => breaker.GetRemainingBackoffMs(_clock.Now.MonotonicMs) > 0);
+
+    /// <summary>Creates a client for servers that the owner did not choose. It never uses a proxy.</summary>
+    public RestrictedHttpClient CreateClient() =>
+        new(new OutboundHttpConnector(() => Rule, new InterfaceBoundConnector(_options)));
 
     /// <summary>
     /// Returns why a catalogue entry should not name this download origin (most nodes would not connect to it), as a
@@ -94,12 +95,12 @@ internal sealed class WebSeedRegistry : IDiagnosticSource, IDisposable
     }
 
     /// <summary>Creates the secret token for a model's web seed URL; null if it has no valid download origin.</summary>
-    internal string? IssueToken(ValidatedModelMetadata content)
+    internal string? IssueToken(ValidatedModelMetadata metadata)
     {
-        if (content.Entry.Origin.Length == 0 || WebSeedUrl.Parse(content.Entry.Origin, out _) is not { } origin)
+        if (metadata.Entry.Origin.Length == 0 || WebSeedUrl.Parse(metadata.Entry.Origin, out _) is not { } origin)
             return null;
-        var model = _models.GetOrAdd((content.Entry.ModelId, origin.ToString()), _ => new ModelWebSeedState(
-            content, origin, GetServer(origin)));
+        var model = _models.GetOrAdd((metadata.Entry.ModelId, origin.ToString()), _ => new ModelWebSeedState(
+            metadata, origin, GetServer(origin)));
         var token = RandomNumberGenerator.GetHexString(2 * TokenBytes, lowercase: true);
         _modelsByToken[token] = model;
         return token;
@@ -140,8 +141,8 @@ internal sealed class WebSeedRegistry : IDiagnosticSource, IDisposable
             "No action is needed: the model is downloaded from other sources")
         : null;
 
-    private string? DescribeBackoff(WebSeedCircuitBreaker? health) =>
-        health?.GetRemainingBackoffMs(_clock.Now.MonotonicMs) is > 0 and var remainingMs
-            ? $"not used for the next {DurationFormatter.FormatCompact(remainingMs)}: {health.LastError?.Detail}"
+    private string? DescribeBackoff(WebSeedCircuitBreaker? breaker) =>
+        breaker?.GetRemainingBackoffMs(_clock.Now.MonotonicMs) is > 0 and var remainingMs
+            ? $"not used for the next {DurationFormatter.FormatCompact(remainingMs)}: {breaker.LastError?.Detail}"
             : null;
 }

@@ -3,7 +3,6 @@ using WeightSwarm.Node.State.Settings;
 
 namespace WeightSwarm.Node.Networking.Pausing;
 
-/// <summary>Detects whether the machine's internet connection is metered.</summary>
 internal interface IMeteredConnectionDetector
 {
     /// <summary>Whether the system reports the connection as metered. May take several seconds.</summary>
@@ -11,7 +10,7 @@ internal interface IMeteredConnectionDetector
 }
 
 /// <summary>Pauses work while the connection is metered. Queries the system every 30 seconds.</summary>
-internal sealed class MeteredLinkPauseCondition(IMeteredConnectionDetector link, LiveSettings settings, Clock clock)
+internal sealed class MeteredLinkPauseCondition(IMeteredConnectionDetector detector, LiveSettings settings, Clock clock)
     : IPauseCondition
 {
     private const long PollIntervalMs = 30_000;
@@ -40,7 +39,7 @@ internal sealed class MeteredLinkPauseCondition(IMeteredConnectionDetector link,
             if (_query is null && clock.Now.MonotonicMs >= _nextQueryMs)
             {
                 _nextQueryMs = clock.Now.MonotonicMs + PollIntervalMs;
-                _query = link.IsMeteredAsync();
+                _query = detector.IsMeteredAsync();
                 if (_query.IsCompletedSuccessfully) _isMetered = _query.Result;
             }
             return _isMetered;

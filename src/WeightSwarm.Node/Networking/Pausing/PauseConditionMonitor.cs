@@ -6,7 +6,7 @@ namespace WeightSwarm.Node.Networking.Pausing;
 
 /// <summary>Polls the pause conditions, and pauses or resumes BitTorrent accordingly.</summary>
 internal sealed partial class PauseConditionMonitor(
-    WorkPauseGate gate, TorrentEngineHost engine, MonthlyTrafficCounter traffic, Clock clock,
+    WorkPauseGate gate, TorrentEngineHost host, MonthlyTrafficCounter traffic, Clock clock,
     ILogger<PauseConditionMonitor> log)
     : PeriodicLoop(clock)
 {
@@ -21,7 +21,7 @@ internal sealed partial class PauseConditionMonitor(
         gate.Refresh();
         if (gate.IsPaused == _isPaused) return;
         var reasons = gate.Reasons;
-        await engine.Engine.SetPausedAsync(reasons.Count > 0, cancellation);
+        await host.Engine.SetPausedAsync(reasons.Count > 0, cancellation);
         _isPaused = reasons.Count > 0;
         if (_isPaused) LogPaused(string.Join("; ", reasons.Select(reason => reason.Description)));
         else LogResumed();

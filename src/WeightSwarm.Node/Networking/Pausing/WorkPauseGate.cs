@@ -7,14 +7,14 @@ namespace WeightSwarm.Node.Networking.Pausing;
 internal sealed class WorkPauseGate : IDisposable
 {
     private readonly Lock _lock = new();
-    private readonly IPauseCondition[] _sources;
+    private readonly IPauseCondition[] _conditions;
     private volatile PauseReason[] _reasons = [];
     private TaskCompletionSource _open = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private CancellationTokenSource _pauseSource = new();
 
-    public WorkPauseGate(IEnumerable<IPauseCondition> sources)
+    public WorkPauseGate(IEnumerable<IPauseCondition> conditions)
     {
-        _sources = [.. sources];
+        _conditions = [.. conditions];
         _open.SetResult();
         Refresh();
     }
@@ -42,7 +42,7 @@ internal sealed class WorkPauseGate : IDisposable
     /// <summary>Re-checks the pause conditions, and pauses or resumes work accordingly.</summary>
     public void Refresh()
     {
-        PauseReason[] reasons = [.. _sources.Select(source => source.Check()).OfType<PauseReason>()];
+        PauseReason[] reasons = [.. _conditions.Select(condition => condition.Check()).OfType<PauseReason>()];
         CancellationTokenSource stopped;
         lock (_lock)
         {

@@ -40,13 +40,13 @@ internal sealed class MonthlyTrafficCounter
     private readonly RelayStatistics _relay;
     private readonly Clock _clock;
     private MonthlyTrafficState _state, _saved;
-    private long? _commandedCap;
+    private long? _cliCap;
     private long _relayedBytes, _savedMs;
 
     public MonthlyTrafficCounter(NodeStore store, LiveSettings settings, RelayStatistics relay, Clock clock)
     {
         (_values, _settings, _relay, _clock) = (store.Values, settings, relay, clock);
-        _commandedCap = _values.TrafficCap.Get();
+        _cliCap = _values.TrafficCap.Get();
         _state = _saved = _values.MonthlyTraffic.Get()
             ?? new MonthlyTrafficState(new MonthTraffic(GetMonth(clock.Time.GetLocalNow()), 0, 0), null, 0);
     }
@@ -59,11 +59,11 @@ internal sealed class MonthlyTrafficCounter
     {
         get
         {
-            lock (_lock) return _commandedCap;
+            lock (_lock) return _cliCap;
         }
     }
 
-    private long Cap => _commandedCap ?? _settings.Latest.GetAll<long>(SettingTable.MonthlyTraffic).FirstOrDefault();
+    private long Cap => _cliCap ?? _settings.Latest.GetAll<long>(SettingTable.MonthlyTraffic).FirstOrDefault();
 
     public MonthlyUsage GetUsage()
     {
@@ -83,7 +83,7 @@ internal sealed class MonthlyTrafficCounter
         lock (_saveLock)
         {
             _values.TrafficCap.Save(bytes);
-            lock (_lock) _commandedCap = bytes;
+            lock (_lock) _cliCap = bytes;
         }
     }
 

@@ -28,7 +28,6 @@ internal sealed partial class TorrentEngineHost : IAsyncDisposable
     private readonly ILogger _log;
     private readonly string _dhtStatePath;
 
-    /// <summary>Starts the daemon's torrent engine.</summary>
     /// <exception cref="DaemonSetupException">The port is unavailable.</exception>
     public TorrentEngineHost(
         DaemonOptions options, ITorrentEngineFactory factory, TimeProvider time,

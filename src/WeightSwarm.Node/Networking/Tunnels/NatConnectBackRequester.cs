@@ -11,7 +11,7 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Networking.Tunnels;
 
 /// <summary>Asks peers behind NAT, over gossip, to open the BitTorrent connection themselves.</summary>
-internal sealed class NatConnectBackRequester(PeerConnector peers, GossipStreamTable sessions, Clock clock)
+internal sealed class NatConnectBackRequester(PeerConnector peers, GossipStreamTable streams, Clock clock)
 {
     // Stays far below a peer's rate limit, however many models are being fetched.
     private const long RepeatIntervalMs = 10_000, MinGapMs = 400;
@@ -32,8 +32,8 @@ internal sealed class NatConnectBackRequester(PeerConnector peers, GossipStreamT
         var behindNat = ModelSourceFinder.GetHolders(snapshot, model)
             .Where(node => PeerAddressReader.IsBehindNat(snapshot, node));
         var modelId = ByteString.CopyFrom(model.ToArray());
-        foreach (var holder in behindNat.Intersect(sessions.Peers).Where(peer => IsDue(peer, model, engine.ListenPort)))
-            sessions.SendTo(holder, stream =>
+        foreach (var holder in behindNat.Intersect(streams.Peers).Where(peer => IsDue(peer, model, engine.ListenPort)))
+            streams.SendTo(holder, stream =>
                 new Frame { Call = new Call { Model = modelId, Port = (uint)GetPortForPeer(stream, engine) } });
     }
 

@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Networking.Tunnels;
 
 /// <inheritdoc cref="IPeerConnector"/>
 internal sealed class PeerConnector(
-    SwarmHandle swarm, GossipStreamTable sessions, TunnelTransport transport, TunnelDialer tunnels, Clock clock,
+    SwarmHandle swarm, GossipStreamTable streams, TunnelTransport transport, TunnelDialer tunnels, Clock clock,
     IHostApplicationLifetime lifetime) : IPeerConnector
 {
     private static readonly TimeSpan _pollInterval = TimeSpan.FromMilliseconds(50),
@@ -29,7 +29,7 @@ internal sealed class PeerConnector(
         var addresses = PeerAddressReader.GetGossipAddresses(snapshot, peer);
         var hasRelay = TunnelDialer.GetRoutes(snapshot, peer, forData: false).Count > 0;
         if (addresses.Count == 0 && !hasRelay) return false;
-        foreach (var address in addresses) sessions.Dial(address, peer);
+        foreach (var address in addresses) streams.Dial(address, peer);
         var directWait = addresses.Count == 0 ? TimeSpan.Zero : timeout / 2 < _maxDirectWait ? timeout / 2
             : _maxDirectWait;
         using var timer = new PeriodicTimer(_pollInterval, clock.Time);
@@ -77,13 +77,13 @@ internal sealed class PeerConnector(
 
     private async Task RunTunnelAsync(NodeId peer)
     {
-        var generation = sessions.Generation;
+        var generation = streams.Generation;
         using var slot = transport.Quota.TryTake(peer);
         using var tunnel = slot is null ? null
             : await tunnels.OpenAsync(peer, model: null, TunnelRouting.RelayFirst, lifetime.ApplicationStopping);
         // The handshake would give a new network's id to a member of the old one.
-        if (tunnel is null || generation != sessions.Generation) return;
+        if (tunnel is null || generation != streams.Generation) return;
         var frames = new TunnelFrameStream(tunnel.Stream);
-        await sessions.RunRelayedAsync(peer, outbound: true, frames, frames);
+        await streams.RunRelayedAsync(peer, outbound: true, frames, frames);
     }
 }

@@ -10,7 +10,7 @@ namespace WeightSwarm.Node.Networking.Tunnels;
 /// behind NAT, keeps it connected to the relay through which others reach it.
 /// </summary>
 internal sealed class RelayLoop(
-    RelayPolicy policy, SwarmHandle swarm, Relay relay, NetworkMembershipService network, PeerConnector connector,
+    RelayPolicy policy, SwarmHandle swarm, Relay relay, NodeDescriptionPublisher description, PeerConnector connector,
     Clock clock) : PeriodicLoop(clock)
 {
     // Finding the node's own relay scans all members.
@@ -29,7 +29,7 @@ internal sealed class RelayLoop(
     {
         var (isBehindNat, offers) = (swarm.Current?.IsBehindNat, policy.OffersRelay);
         await relay.ReviewAsync(offers && isBehindNat == false, policy.Rate, stopping);
-        if (offers != _published) network.RefreshDescription();
+        if (offers != _published) description.Refresh();
         _published = offers;
         if (isBehindNat == true && ++_ticks % TicksPerRelayCheck == 0
             && await swarm.GetViewAsync(stopping) is { } view && RelaySelector.Select(view, view.Self) is [var own, ..])

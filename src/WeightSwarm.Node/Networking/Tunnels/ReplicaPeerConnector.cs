@@ -42,7 +42,7 @@ internal sealed class ReplicaPeerConnector(
     {
         var snapshot = await swarm.GetSnapshotAsync(cancellation);
         var addresses = ModelSourceFinder.GetSourceAddresses(snapshot, model);
-        var (holders, timings) = (FindHolders(snapshot, model, wanted), swarm.Charter?.Policy.Timings ?? swarm.Timings);
+        var (holders, timings) = (FindHolders(snapshot, model, wanted), swarm.Timings);
         if (ModelSourceFinder.HasSourceBehindNat(snapshot, model)) await engine.PreferUtpAsync(cancellation);
         if (options.IsLoopbackOnly || holders.Count == 0)
         {

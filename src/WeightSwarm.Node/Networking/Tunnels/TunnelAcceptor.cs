@@ -13,7 +13,7 @@ namespace WeightSwarm.Node.Networking.Tunnels;
 /// node's gossip service or torrent engine.
 /// </summary>
 internal sealed partial class TunnelAcceptor(
-    DaemonOptions options, TunnelTransport transport, GossipStreamTable sessions, TorrentEngineHost engine,
+    DaemonOptions options, TunnelTransport transport, GossipStreamTable streams, TorrentEngineHost host,
     IHostApplicationLifetime lifetime, ILogger<TunnelAcceptor> log)
 {
     // Offers that are being answered. Until the inner handshake, only the offering peer is known.
@@ -69,7 +69,7 @@ internal sealed partial class TunnelAcceptor(
         else
         {
             var frames = new TunnelFrameStream(tunnel.Stream);
-            await sessions.RunRelayedAsync(tunnel.Peer, outbound: false, frames, frames);
+            await streams.RunRelayedAsync(tunnel.Peer, outbound: false, frames, frames);
         }
     }
 
@@ -79,13 +79,13 @@ internal sealed partial class TunnelAcceptor(
         var (address, peerAddress) = (options.LocalAddress, ToLoopbackAddress(peer.Hash.ToArray()));
         // A tunnel carries one connection, so its encrypted handshake cannot be retried in plaintext.
         var namesModel = Hash256.TryRead(request.Model.Span, out var model);
-        if (namesModel) await engine.Engine.ExpectPeerAsync(model.ToString(), peerAddress, cancellation);
+        if (namesModel) await host.Engine.ExpectPeerAsync(model.ToString(), peerAddress, cancellation);
         // libtorrent treats two peers with the same address and listen port as one, and drops the second. A peer that
         // names no model keeps one address, so that the engine notices its repeated attempts.
         if (address.AddressFamily == AddressFamily.InterNetwork)
             socket.Bind(new IPEndPoint(
                 namesModel ? ToLoopbackAddress(RandomNumberGenerator.GetBytes(3)) : peerAddress, 0));
-        await socket.ConnectAsync(address, engine.Engine.ListenPort, cancellation);
+        await socket.ConnectAsync(address, host.Engine.ListenPort, cancellation);
     }
 
     private static IPAddress ToLoopbackAddress(byte[] seed) =>

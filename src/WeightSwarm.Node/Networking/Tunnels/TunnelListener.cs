@@ -13,7 +13,7 @@ namespace WeightSwarm.Node.Networking.Tunnels;
 /// </summary>
 internal sealed partial class TunnelListener(
     NodeKey key, TunnelTransport transport, TunnelRendezvous rendezvous, TunnelAcceptor acceptor, Relay relay,
-    GossipAdmissionControl gate, IHostApplicationLifetime lifetime, ILogger<TunnelListener> log) : ITunnelListener
+    GossipAdmissionControl admission, IHostApplicationLifetime lifetime, ILogger<TunnelListener> log) : ITunnelListener
 {
     public async Task RunAsync(ConnectionContext connection, SslStream tls)
     {
@@ -28,7 +28,7 @@ internal sealed partial class TunnelListener(
                 await RefuseAsync(tls, peer, "only members may open tunnels", stopping);
                 return;
             }
-            gate.ExemptFromHostLimit(connection);
+            admission.ExemptFromHostLimit(connection);
             if (!request.Ticket.IsEmpty) await (rendezvous.TryDeliver(peer, request.Ticket, tls) ?? Task.CompletedTask);
             // The server closes the connection when this method returns.
             else if (await ServeAsync(new TunnelConnection(tls, peer, () => { }), request, stopping) is { } refusal)

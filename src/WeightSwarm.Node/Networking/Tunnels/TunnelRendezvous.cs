@@ -10,7 +10,7 @@ namespace WeightSwarm.Node.Networking.Tunnels;
 /// Gets a connection to a peer that cannot be dialled, by asking it over gossip to dial this node. The request carries
 /// a random token, which the peer sends back to identify the connection. Thread-safe.
 /// </summary>
-internal sealed class TunnelRendezvous(GossipStreamTable sessions)
+internal sealed class TunnelRendezvous(GossipStreamTable streams)
 {
     public const int TicketBytes = 16;
 
@@ -28,7 +28,7 @@ internal sealed class TunnelRendezvous(GossipStreamTable sessions)
         try
         {
             using var registration = cancellation.Register(() => arrival.TrySetCanceled(cancellation));
-            if (!sessions.SendTo(peer, new Frame { TunnelOffer = new TunnelOffer { Ticket = ticket } }))
+            if (!streams.SendTo(peer, new Frame { TunnelOffer = new TunnelOffer { Ticket = ticket } }))
                 throw new IOException($"there is no gossip stream to {peer.ShortId}");
             return await arrival.Task;
         }

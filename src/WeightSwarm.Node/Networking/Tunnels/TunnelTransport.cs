@@ -23,7 +23,7 @@ internal sealed class TunnelConnection(Stream stream, NodeId peer, Action close)
 /// <see cref="StreamSplice.IsDisconnect"/> returns true.
 /// </summary>
 internal sealed class TunnelTransport(
-    X509Certificate2 certificate, GossipAdmissionControl gate, InterfaceBoundConnector connector,
+    X509Certificate2 certificate, GossipAdmissionControl admission, InterfaceBoundConnector connector,
     SwarmHandle swarm)
 {
     /// <summary>The time allowed for each attempt to set up a tunnel.</summary>
@@ -43,7 +43,7 @@ internal sealed class TunnelTransport(
     }
 
     /// <summary>Whether a node has a live record in this node's network and is not banned.</summary>
-    public bool IsMember(NodeId node) => !gate.IsBanned(node) && swarm.Current?.Nodes.ContainsKey(node) == true;
+    public bool IsMember(NodeId node) => !admission.IsBanned(node) && swarm.Current?.Nodes.ContainsKey(node) == true;
 
     /// <summary>Like <see cref="IsMember"/>, but also counts a record that is still queued for the core.</summary>
     public async Task<bool> IsMemberAsync(NodeId node, CancellationToken cancellation)
@@ -62,7 +62,7 @@ internal sealed class TunnelTransport(
             .Where(p => p.Peer == member && p is { IsOutbound: true, IsRelayed: false })
             .Select(p => p.Remote).Union(PeerAddressReader.GetGossipAddresses(swarm.Current, member));
         var failure = "no usable address of that node is known";
-        foreach (var address in addresses.Where(address => !gate.IsBanned(address.Address)))
+        foreach (var address in addresses.Where(address => !admission.IsBanned(address.Address)))
         {
             try
             {
@@ -92,7 +92,7 @@ internal sealed class TunnelTransport(
                 AllowTlsResume = false,
                 CertificateChainPolicy = PeerCertificateIdentity.CreateNoChainPolicy(),
                 RemoteCertificateValidationCallback = (_, presented, _, _) =>
-                    PeerCertificateIdentity.GetNodeId(presented) is { } peer && !gate.IsBanned(peer),
+                    PeerCertificateIdentity.GetNodeId(presented) is { } peer && !admission.IsBanned(peer),
             },
             cancellation));
 
@@ -131,5 +131,5 @@ internal sealed class TunnelTransport(
     }
 
     private SslClientAuthenticationOptions CreateClientOptions(NodeId expected) =>
-        PeerCertificateIdentity.CreateClientOptions(certificate, key => key == expected && !gate.IsBanned(key));
+        PeerCertificateIdentity.CreateClientOptions(certificate, key => key == expected && !admission.IsBanned(key));
 }

@@ -2,7 +2,6 @@ using System.Net.Sockets;
 
 namespace WeightSwarm.Node.Platform.Linux;
 
-/// <summary>Classifies file system errors.</summary>
 internal static class DiskErrorClassifier
 {
     /// <summary>ENOSPC, as found in the HResult of an <see cref="IOException"/>.</summary>

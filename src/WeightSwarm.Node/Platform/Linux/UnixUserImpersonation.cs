@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using WeightSwarm.Node.Platform.Threading;
 
 namespace WeightSwarm.Node.Platform.Linux;
 

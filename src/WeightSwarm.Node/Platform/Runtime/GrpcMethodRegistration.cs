@@ -37,7 +37,6 @@ internal sealed class GrpcMethodRegistration(ServerServiceDefinition service)
     }
 }
 
-/// <summary>Registers gRPC and a gRPC service with a web server's service container.</summary>
 internal static class GrpcHostingExtensions
 {
     /// <summary>

@@ -1,0 +1,57 @@
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Diagnostics;
+using WeightSwarm.Node.State.Store;
+
+namespace WeightSwarm.Node.Monitoring.Notifications;
+
+/// <summary>Sends a recipient the message that is due, if any, and records the outcome.</summary>
+internal sealed partial class RecipientNotifier(
+    NotificationSender sender, NotificationFailureTracker failures, NodeStore store, Clock clock,
+    ILogger<RecipientNotifier> log)
+{
+    private readonly Dictionary<string, long> _lastHeartbeatMs = new(StringComparer.Ordinal);
+
+    public async Task NotifyAsync(
+        NotificationRecipient recipient, IReadOnlyList<Alert> alerts, AlertTracker tracker, NotificationTimings timings,
+        CancellationToken stopping)
+    {
+        var (address, now) = (recipient.Address, clock.Now);
+        if (failures.IsBackingOff(address, timings, now.UnixMs)) return;
+        var history = store.Notifications.GetHistory(address);
+        // Do not notify a receiver of its own delivery failure.
+        var others = alerts.Where(alert => alert.Key != (DiagnosticKinds.NotificationFailed.Name, recipient.Name))
+            .ToList();
+        if (NotificationScheduler.GetDueChanges(
+            history, others, tracker, timings, now.MonotonicMs, now.UnixMs) is not { } changes)
+            return;
+        if (await SendAsync(recipient, Notification.FromChanges(changes, Environment.MachineName), timings, stopping))
+            store.Notifications.Save(
+                address, NotificationScheduler.RecordDelivery(history, changes, timings, now.UnixMs));
+    }
+
+    public async Task SendHeartbeatAsync(
+        NotificationRecipient recipient, NotificationTimings timings, CancellationToken stopping)
+    {
+        var now = clock.Now.MonotonicMs;
+        if (_lastHeartbeatMs.TryGetValue(recipient.Address, out var last) && now - last < timings.SettleMs) return;
+        _lastHeartbeatMs[recipient.Address] = now;
+        await SendAsync(recipient, Notification.CreateHeartbeat(Environment.MachineName), timings, stopping);
+    }
+
+    private async Task<bool> SendAsync(
+        NotificationRecipient recipient, Notification notification, NotificationTimings timings,
+        CancellationToken stopping)
+    {
+        var delivery = await sender.SendAsync(recipient, notification, stopping);
+        if (delivery.IsDelivered) failures.Forget(recipient.Address);
+        else
+        {
+            if (failures.FindFailure(recipient.Address) is null) LogNotDelivered(recipient.Name, delivery.Detail);
+            failures.RecordFailure(recipient, delivery.Detail, timings, clock.Now.UnixMs);
+        }
+        return delivery.IsDelivered;
+    }
+
+    [LoggerMessage(2410, LogLevel.Warning, "Could not deliver a notification to {Receiver}; will retry: {Problem}")]
+    private partial void LogNotDelivered(string receiver, string problem);
+}

@@ -1,0 +1,55 @@
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+
+namespace WeightSwarm.Node.Networking.Gossip;
+
+/// <summary>Keeps the description that this node advertises to its peers up to date.</summary>
+internal sealed class NodeDescriptionPublisher(
+    NodeStore store, SwarmHandle swarm, AdvertisedEndpoints endpoints, RelayPolicy relay, Clock clock)
+{
+    private readonly long _startedMs = clock.Now.UnixMs;
+
+    /// <summary>From now on, republishes the description whenever the endpoints change. Call it once.</summary>
+    public void FollowEndpoints() => endpoints.Changed += Refresh;
+
+    /// <summary>
+    /// Starts draining (handing this node's replicas over to other nodes), or cancels that if the request is null.
+    /// Stores the change durably and announces it immediately.
+    /// </summary>
+    public void SetDrain(NodeDrainRequest? request)
+    {
+        store.Values.Drain.Save(request);
+        Refresh();
+    }
+
+    /// <summary>Durably sets this node's failure domain labels, and announces them immediately.</summary>
+    public void SetLabels(FailureDomainLabels labels)
+    {
+        store.Values.Labels.Save(labels);
+        Refresh();
+    }
+
+    /// <summary>Republishes this node's addresses, labels and other details to its peers.</summary>
+    public void Refresh() => swarm.Post(new CoreInput.NodeDescriptionChanged(Build()));
+
+    public AdvertisedNodeInfo Build()
+    {
+        var labels = store.Values.Labels.Get();
+        return new AdvertisedNodeInfo(
+            endpoints.Current, labels.Operator, labels.Site, store.Values.Drain.Get() is not null, DaemonVersion.Text,
+            _startedMs)
+        {
+            Declines = [.. store.Declines.Load().Select(kept => kept.Rule)],
+            LanEndpoints = endpoints.Lan,
+            AnnouncedAddresses = [.. endpoints.AnnouncedAddresses],
+            HostName = endpoints.AnnouncedName?.ToString() ?? "",
+            Asn = labels.Asn,
+            Country = labels.Country,
+            UsesRelays = relay.UsesRelays,
+            OffersRelay = relay.OffersRelay,
+            UsualAbsenceMs = store.Absences.UsualMs,
+        };
+    }
+}

@@ -1,0 +1,66 @@
+using System.Security.Cryptography;
+using Microsoft.Extensions.Hosting;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Replication.Holdings;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Core.Swarm.Migration;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+
+namespace WeightSwarm.Node.Networking.Gossip;
+
+/// <summary>
+/// Starts the core from the stored state, at startup and after a change of network. This service starts after the
+/// servers, because it needs their ports.
+/// </summary>
+internal sealed class SwarmCoreLauncher(
+    NodeKey key, NodeStore store, SwarmHandle swarm, NodeDescriptionPublisher description, Clock clock) : IHostedService
+{
+    public Task StartAsync(CancellationToken cancellationToken)
+    {
+        description.FollowEndpoints();
+        return ResumeAsync();
+    }
+
+    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    /// <summary>Announces this node's departure from its network, and stops the core.</summary>
+    public Task LeaveAsync() => swarm.StopCoreAsync(core => UnsignedRecord.SignAll(
+        LeaveNetworkPlanner.DraftRetractions(core), key, core.Network,
+        store.Sequence.Next(core.ClockSuspectReason is null ? clock.Now.UnixMs : 0), clock.Now.UnixMs));
+
+    /// <summary>Starts the core of the stored network, if there is one.</summary>
+    public Task ResumeAsync()
+    {
+        if (store.Membership.Get() is not { } membership) return Task.CompletedTask;
+        var core = new SwarmCore(
+            new SwarmCoreDependencies(
+                membership.Network, key, new EcdsaVerifier(), store.Sequence,
+                BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)), RandomNumberGenerator.GetBytes(32))
+            {
+                SurplusTimers = store.SurplusTimers.List(),
+            },
+            clock.Now);
+        var known = store.Peers.Load(64).Where(p => p.Node != key.Id).Select(p => p.EndPoint);
+        return swarm.StartCoreAsync(core,
+        [
+            new CoreInput.NodeDescriptionChanged(description.Build()),
+            new CoreInput.ReplicaSearchStateChanged(IsPending: true),
+            new CoreInput.CacheRestored(store.Cache.List()),
+            new CoreInput.PinsChanged(store.Pins.List()),
+            new CoreInput.SavedPeersLoaded(store.Reputation.Load(store.Peers.LoadAnchors(), clock.Now)),
+            new CoreInput.SavedAuditResultsLoaded(store.Audits.Load()),
+            new CoreInput.RecordsRestored([.. LoadRecordsCharterFirst()]),
+            new CoreInput.BootstrapRequested(
+                [.. membership.InvitePeers.Select(p => p.EndPoint).Concat(known).Distinct()]),
+        ]);
+    }
+
+    private IEnumerable<ReadOnlyMemory<byte>> LoadRecordsCharterFirst()
+    {
+        if (store.Membership.Get() is { Charter.IsEmpty: false } membership) yield return membership.Charter;
+        foreach (var record in store.Records.LoadAll()) yield return record.Envelope;
+    }
+}
