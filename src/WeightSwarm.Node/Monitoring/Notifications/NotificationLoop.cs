@@ -1,7 +1,7 @@
-using WeightSwarm.Node.State.Diagnostics;
 using System.Threading.Channels;
 using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 

@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using Microsoft.Extensions.Hosting;
-using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Replication.Holdings;
 using WeightSwarm.Core.Swarm;
@@ -44,6 +43,7 @@ internal sealed class SwarmCoreLauncher(
             },
             clock.Now);
         var known = store.Peers.Load(64).Where(p => p.Node != key.Id).Select(p => p.EndPoint);
+        var records = store.Records.LoadAll().Select(record => record.Envelope);
         return swarm.StartCoreAsync(core,
         [
             new CoreInput.NodeDescriptionChanged(description.Build()),
@@ -52,15 +52,10 @@ internal sealed class SwarmCoreLauncher(
             new CoreInput.PinsChanged(store.Pins.List()),
             new CoreInput.SavedPeersLoaded(store.Reputation.Load(store.Peers.LoadAnchors(), clock.Now)),
             new CoreInput.SavedAuditResultsLoaded(store.Audits.Load()),
-            new CoreInput.RecordsRestored([.. LoadRecordsCharterFirst()]),
+            new CoreInput.RecordsRestored(
+                [.. membership.Charter.IsEmpty ? records : records.Prepend(membership.Charter)]),
             new CoreInput.BootstrapRequested(
                 [.. membership.InvitePeers.Select(p => p.EndPoint).Concat(known).Distinct()]),
         ]);
-    }
-
-    private IEnumerable<ReadOnlyMemory<byte>> LoadRecordsCharterFirst()
-    {
-        if (store.Membership.Get() is { Charter.IsEmpty: false } membership) yield return membership.Charter;
-        foreach (var record in store.Records.LoadAll()) yield return record.Envelope;
     }
 }
