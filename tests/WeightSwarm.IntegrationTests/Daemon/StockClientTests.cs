@@ -94,13 +94,16 @@ public sealed class StockClientTests(StockClientTests.Fixture fixture) : IClassF
     [Fact]
     public async Task Node_WithoutAnyOtherSource_FetchesFromAStockClient()
     {
-        await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2);
+        // A node fetches only while a holder seems to be online. After a kill, that is three seconds at the drill pace.
+        await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2, timings: "real");
         var folder = ModelFolder.Create(swarm.At("model"), seed: 2, shards: 3, 3 * ModelFolder.MiB);
         var added = await swarm.AddAsync(0, folder, "org/other");
         var torrent = swarm.At("other.torrent");
         await swarm.UntilAsync(
             async () =>
                 (await swarm[1].RunAsync("show", "org/other", "--torrent", torrent)).ExitCode == 0, "the .torrent");
+        await swarm.DonateAsync(1, "3MB");
+        await swarm.UntilAsync(async () => await Swarm.CountSlicesAsync(swarm[1]) > 0, "fetches to start", "org/other");
         // The only holder is killed before there is space for a second copy.
         await swarm[0].KillAsync();
         await swarm.DonateAsync(1, "50MB");
