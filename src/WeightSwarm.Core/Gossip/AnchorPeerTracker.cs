@@ -8,7 +8,7 @@ namespace WeightSwarm.Core.Gossip;
 /// restart, so an attacker cannot eclipse the node by being first to connect.
 /// </summary>
 internal sealed class AnchorPeerTracker(
-    GossipSessionTable sessions, PeerAdmissionControl admission, CoreOutputCollector outbox)
+    GossipSessionTable sessions, PeerAdmissionControl admission, CoreOutbox outbox)
 {
     private List<RememberedPeer> _anchors = [];
 

@@ -22,7 +22,7 @@ internal sealed class GossipCoordinator
     private const long MaxDialMs = 20_000;
 
     private readonly GossipServices _services;
-    private readonly CoreOutputCollector _outbox;
+    private readonly CoreOutbox _outbox;
     private readonly GossipRecordSet _records;
     private readonly GossipSessionTable _sessions = new();
     private readonly HeartbeatPinger _pinger;
@@ -32,8 +32,8 @@ internal sealed class GossipCoordinator
     private readonly PeerDialler _dialler;
     private readonly RecordSender _sender;
     private readonly AntiEntropy _antiEntropy;
-    private readonly CatalogueShardReconciler _bucketReconciler;
-    private readonly PerShardNeighbourSelector _bucketNeighbours;
+    private readonly BucketReconciler _bucketReconciler;
+    private readonly BucketNeighbourSelector _bucketNeighbours;
     private readonly GossipSessionSchedule _schedule;
     private long _overlayDueMs;
 
@@ -53,8 +53,8 @@ internal sealed class GossipCoordinator
         _dialler = new PeerDialler(_sessions, Addresses, Admission, _neighbours, members, records);
         var exchange = new ReconciliationExchange(records, _sender, outbox, secret, services.TrustsPeers);
         _antiEntropy = new AntiEntropy(records, _sessions, exchange);
-        _bucketReconciler = new CatalogueShardReconciler(records, _sessions, services.Buckets, exchange);
-        _bucketNeighbours = new PerShardNeighbourSelector(
+        _bucketReconciler = new BucketReconciler(records, _sessions, services.Buckets, exchange);
+        _bucketNeighbours = new BucketNeighbourSelector(
             records, _sessions, services.Buckets, _neighbours, _dialler, random);
         _schedule = new GossipSessionSchedule(_sessions, records, _pinger, members);
     }
@@ -183,7 +183,7 @@ internal sealed class GossipCoordinator
     }
 
     /// <summary>
-    /// Synchronises the records of the catalogue shards that this node subscribes to, and keeps it connected to their
+    /// Synchronises the records of the buckets that this node subscribes to, and keeps it connected to their
     /// other subscribers. Returns whether more connections are needed.
     /// </summary>
     public bool UpdateBuckets(Instant now)
@@ -193,7 +193,7 @@ internal sealed class GossipCoordinator
         return _bucketNeighbours.Update(now);
     }
 
-    /// <summary>Drops the neighbours kept only for a shared catalogue shard, after leaving sharded mode.</summary>
+    /// <summary>Drops the neighbours kept only for a shared bucket, after leaving sharded mode.</summary>
     public void UnlinkBuckets() => _bucketNeighbours.UnlinkAll();
 
     /// <summary>Broadcasts one of this node's own records.</summary>
@@ -222,7 +222,7 @@ internal sealed class GossipCoordinator
     public bool HasReconciledBy(long monotonicMs) =>
         Array.Exists(_sessions.All, s => s.ReconcileState.FirstCompletedMs <= monotonicMs);
 
-    /// <summary>Restarts reconciliation after the node's subscriptions to catalogue shards change.</summary>
+    /// <summary>Restarts reconciliation after the node's subscriptions to buckets change.</summary>
     public void OnScopeChanged(Instant now)
     {
         foreach (var session in _sessions.All) session.ReconcileState.Reset();
@@ -453,12 +453,12 @@ internal readonly record struct NewlyAcceptedRecord(Record Record, IPAddress Sou
 /// need not be secret. <c>Timeout</c> applies to silent peers.
 /// </summary>
 internal sealed record GossipServices(
-    NodeId Self, GossipRecordSet Records, CoreOutputCollector Outbox, SplitMix64 Random, ReadOnlyMemory<byte> Secret,
+    NodeId Self, GossipRecordSet Records, CoreOutbox Outbox, SplitMix64 Random, ReadOnlyMemory<byte> Secret,
     IMembershipQueries Members, LivenessState Liveness, ClockMonitor Clocks, PeerSilenceTimeout Timeout)
 {
     /// <inheritdoc cref="Swarm.SwarmCoreDependencies.TrustsPeers"/>
     public bool TrustsPeers { get; init; }
 
-    /// <summary>Subscriptions to catalogue shards; null if sharding is not used.</summary>
-    public CatalogueShardSubscriberTracker? Buckets { get; init; }
+    /// <summary>Subscriptions to buckets; null if sharding is not used.</summary>
+    public BucketSubscriberTracker? Buckets { get; init; }
 }

@@ -13,7 +13,7 @@ namespace WeightSwarm.Core.Gossip;
 /// </summary>
 internal sealed class GossipNeighbourManager(
     GossipSessionTable sessions, PlumtreeBroadcaster broadcast, PeerAdmissionControl admission,
-    GossipRecordSet records, CoreOutputCollector outbox, SplitMix64 random)
+    GossipRecordSet records, CoreOutbox outbox, SplitMix64 random)
 {
     private const int WantedNeighbours = 6, MaxNeighbours = 12, MaxUrgent = 24, MaxNeighboursSharded = 64;
     private const int WantedOwnChoices = 2;

@@ -13,7 +13,7 @@ namespace WeightSwarm.Core.Gossip;
 /// needs is in that component's own object.
 /// </summary>
 internal sealed class GossipSession(
-    SessionId id, NodeId peer, bool outbound, IPEndPoint remote, GossipNeighbourCounter links, Instant now)
+    SessionId id, NodeId peer, bool outbound, IPEndPoint remote, GossipNeighbourCounter neighbours, Instant now)
 {
     public SessionId Id { get; } = id;
     public NodeId Peer { get; } = peer;
@@ -36,7 +36,7 @@ internal sealed class GossipSession(
     /// <summary>Whether the peer has proven that it knows the private network's id.</summary>
     public bool ProofReceived { get; set; }
     /// <summary>Whether the peer's hello has been accepted.</summary>
-    public bool IsEstablished { get; set => field = links.Track(field, value); }
+    public bool IsEstablished { get; set => field = neighbours.Track(field, value); }
     /// <summary>Whether the peer keeps network rules and catalogue entries after expiry; 0.1 daemons do not.</summary>
     public bool KeepsCatalogue { get; set; }
     /// <summary>
@@ -46,18 +46,18 @@ internal sealed class GossipSession(
     public NodeLiveness? Liveness { get; set; }
 
     /// <summary>Whether this node wants the peer as a neighbour in the gossip overlay.</summary>
-    public bool WeWantLink { get; set => field = links.Track(field, value); }
+    public bool WeWantLink { get; set => field = neighbours.Track(field, value); }
     /// <summary>Whether the peer wants this node as a neighbour in the gossip overlay.</summary>
-    public bool PeerWantsLink { get; set => field = links.Track(field, value); }
+    public bool PeerWantsLink { get; set => field = neighbours.Track(field, value); }
     /// <summary>Whether the two nodes are neighbours in the gossip overlay, which both must want.</summary>
     public bool Active => IsEstablished && WeWantLink && PeerWantsLink;
     /// <summary>When this node last asked to be the peer's neighbour. After a refusal it waits a while.</summary>
     public long LinkRequestedMs { get; set; } = long.MinValue;
     /// <summary>
-    /// Whether this link is kept to exchange the records of a catalogue shard. Such a peer does not count as one of the
+    /// Whether this link is kept to exchange the records of a bucket. Such a peer does not count as one of the
     /// node's six general gossip neighbours.
     /// </summary>
-    public bool ForBucket { get; set => field = links.Track(field, value); }
+    public bool ForBucket { get; set => field = neighbours.Track(field, value); }
 
     public SessionRateLimiter Budget { get; } = new();
     public StreamPingState Pings { get; } = new();

@@ -12,7 +12,7 @@ internal sealed class GossipSessionTable
     private readonly FlatHashMap<SessionId, GossipSession> _byId = new(salt: 0);
     private readonly FlatHashMap<NodeId, GossipSession> _established = new(salt: 0);
     private readonly SortedDictionary<NodeId, int> _streamsTo = [];
-    private readonly GossipNeighbourCounter _links = new();
+    private readonly GossipNeighbourCounter _neighbours = new();
     private GossipSession[]? _all;
 
     /// <summary>All streams, ordered by id. Cached until one opens or closes.</summary>
@@ -23,10 +23,10 @@ internal sealed class GossipSessionTable
     public int ClosedCount { get; private set; }
 
     /// <summary>Number of streams to current neighbours in the gossip overlay.</summary>
-    public int Links => _links.Refresh(All).Active;
+    public int Links => _neighbours.Refresh(All).Active;
 
     /// <inheritdoc cref="GossipNeighbourCounter.Requested"/>
-    public int RequestedLinks => _links.Refresh(All).Requested;
+    public int RequestedLinks => _neighbours.Refresh(All).Requested;
 
     public GossipSession? Find(SessionId id) => _byId.Find(id);
 
@@ -38,7 +38,7 @@ internal sealed class GossipSessionTable
 
     public GossipSession Add(CoreInput.SessionOpened opened, Instant now)
     {
-        var session = new GossipSession(opened.Session, opened.Peer, opened.Outbound, opened.Remote, _links, now)
+        var session = new GossipSession(opened.Session, opened.Peer, opened.Outbound, opened.Remote, _neighbours, now)
         {
             IsRelayed = opened.IsRelayed,
         };
@@ -61,7 +61,7 @@ internal sealed class GossipSessionTable
         _inOrder.Remove(session.Id);
         _byId.Remove(session.Id);
         _all = null;
-        _links.Invalidate();
+        _neighbours.Invalidate();
         ClosedCount++;
         if (--_streamsTo[session.Peer] == 0) _streamsTo.Remove(session.Peer);
         if (FindByPeer(session.Peer) != session) return false;

@@ -11,7 +11,7 @@ namespace WeightSwarm.Core.Gossip;
 /// Decides when this node sends its hello. The hello reveals the network id, and anyone who has that can join. In a
 /// private network, the peer must therefore first prove that it already knows the id.
 /// </summary>
-internal sealed class Handshake(NodeId self, GossipRecordSet records, CoreOutputCollector outbox)
+internal sealed class Handshake(NodeId self, GossipRecordSet records, CoreOutbox outbox)
 {
     private const uint Protocol = 1;
 

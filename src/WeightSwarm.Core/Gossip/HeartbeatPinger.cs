@@ -11,7 +11,7 @@ namespace WeightSwarm.Core.Gossip;
 /// </summary>
 internal sealed class HeartbeatPinger(
     GossipSessionTable sessions, GossipRecordSet records, PeerSilenceTimeout timeout, ClockMonitor clocks,
-    CoreOutputCollector outbox, SplitMix64 random)
+    CoreOutbox outbox, SplitMix64 random)
 {
     private const long HelloTimeoutMs = 10_000;
 

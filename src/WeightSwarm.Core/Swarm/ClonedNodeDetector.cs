@@ -10,10 +10,10 @@ namespace WeightSwarm.Core.Swarm;
 /// two mistakes the other's records for its own, although their disks differ. Peers keep only one stream per key, so
 /// the two also disconnect each other, and neither can reliably tell which peers are down.
 /// </summary>
-internal sealed class ClonedNodeDetector(NodeId self, GossipRecordSet records, StateMachineClock time)
+internal sealed class ClonedNodeDetector(NodeId self, GossipRecordSet records, StateMachineClock clock)
 {
     // Unknown records of this key dated up to this Unix time may be from an earlier run or an earlier clock.
-    private long _ownUntilMs = time.Now.UnixMs;
+    private long _ownUntilMs = clock.Now.UnixMs;
     private long? _seenMs;
 
     /// <summary>
@@ -26,7 +26,7 @@ internal sealed class ClonedNodeDetector(NodeId self, GossipRecordSet records, S
     /// Minimum interval between this node's messages that refute a report that it is down. Two nodes that share a key
     /// keep breaking each other's connections and being reported down, so without a limit they would refute endlessly.
     /// </summary>
-    public long RefuteGapMs => IsCloned(time.Now) ? Timings.ReconcileFarMs : Timings.HoldingGapMs;
+    public long RefuteGapMs => IsCloned(clock.Now) ? Timings.ReconcileFarMs : Timings.HoldingGapMs;
 
     private TimingProfile Timings => records.Timings;
 

@@ -8,7 +8,7 @@ namespace WeightSwarm.Core.Swarm;
 
 /// <summary>Implements the gossip layer's membership queries, using the node records.</summary>
 internal sealed class GossipMembershipProvider(
-    NodeId self, MemberTable members, FailureDetector detector, StateMachineClock time)
+    NodeId self, MemberTable members, FailureDetector detector, StateMachineClock clock)
     : IMembershipQueries
 {
     public IReadOnlyList<NodeId> OwnMonitors => detector.GetMonitors(self);
@@ -17,7 +17,7 @@ internal sealed class GossipMembershipProvider(
 
     public bool IsAdmitted(NodeId node) => members.Admission.IsAdmitted(node);
 
-    public bool IsOnProbation(NodeId node) => members.Admission.GetProbationEndMs(node) > time.Now.MonotonicMs;
+    public bool IsOnProbation(NodeId node) => members.Admission.GetProbationEndMs(node) > clock.Now.MonotonicMs;
 
     public bool HasMonitoringLink(NodeId peer) => detector.HasMonitoringLink(peer);
 }

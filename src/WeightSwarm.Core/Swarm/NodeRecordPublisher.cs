@@ -9,7 +9,7 @@ namespace WeightSwarm.Core.Swarm;
 /// <summary>Builds and publishes the node record, which describes this node to the network.</summary>
 internal sealed class NodeRecordPublisher(
     GossipRecordSet records, OwnRecordPublisher publisher, OwnEndpointSelector endpoints,
-    LocalShardSubscriptions subscriptions, ClonedNodeDetector clones)
+    LocalBucketSubscriptions subscriptions, ClonedNodeDetector clones)
 {
     // Peers accept a burst of 16 node records, and the rest is left for restarts.
     private const int EarlyRecords = 3;
@@ -42,7 +42,7 @@ internal sealed class NodeRecordPublisher(
     /// <summary>Corrects this node's recorded start time if a wall clock change has left it in the future.</summary>
     public void OnClockSet(Instant now) => (_latestStartMs, _body) = (now.UnixMs, null);
 
-    /// <summary>Marks the node record as outdated after this node's catalogue shard subscriptions change.</summary>
+    /// <summary>Marks the node record as outdated after this node's bucket subscriptions change.</summary>
     public void OnBucketsChanged() => _body = null;
 
     /// <summary>Refutes a report that this node is down. A newer record proves to all nodes that it is alive.</summary>

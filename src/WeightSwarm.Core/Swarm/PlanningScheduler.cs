@@ -41,7 +41,7 @@ internal sealed class PlanningScheduler(SwarmComponents parts)
         or CoreInput.DialBackEnded
         or CoreInput.BroadcastDue or CoreInput.AuditEnded or CoreInput.SavedAuditResultsLoaded
         or CoreInput.WantedModelsChanged or CoreInput.TimedAuditEnded or CoreInput.DownloadProofChallengeEnded
-        or CoreInput.DownloadOriginChecked);
+        or CoreInput.OriginChecked);
 
     /// <summary>Requests an extra pass if a record adds a model, or may offer a slice that nobody had.</summary>
     public void OnRecord(Record record)
@@ -72,7 +72,7 @@ internal sealed class PlanningScheduler(SwarmComponents parts)
         Math.Max(GetPassDueMs(now), MayDiffer(now) ? long.MinValue : _validUntilMs);
 
     /// <summary>Returns the local conditions that determine whether this node may delete replicas.</summary>
-    public ReplicaDeletionConditions GetReleaseConditions(Instant now)
+    public ReleaseConditions GetReleaseConditions(Instant now)
     {
         var clock = parts.Health.ExplainClockSuspect(now);
         // A monitor that is down, or behind NAT like this node, says nothing about this node's connection.
@@ -80,7 +80,7 @@ internal sealed class PlanningScheduler(SwarmComponents parts)
             || parts.View.GetAbsentSinceMs(node) is null && (IsDialable(node) || IsDialable(parts.Self))).ToList();
         var reached = monitors.Count(parts.Gossip.HasSessionWith);
         var health = parts.Replication.Health;
-        return new ReplicaDeletionConditions(
+        return new ReleaseConditions(
             BlockedReason: parts.Health.IsRecovering(now) ? "just started: still discovering peers"
                 : parts.Replication.IsMassOutage ? "many nodes went offline together"
                 : health >= LocalNodeHealthScore.DegradedScore
@@ -96,7 +96,7 @@ internal sealed class PlanningScheduler(SwarmComponents parts)
     private bool IsDialable(NodeId node) =>
         parts.Views.Members.Nodes.TryGetValue(node, out var record) && NodeRecordAddresses.GetGossip(record).Any();
 
-    private static bool LacksHolder(ModelReplicationSnapshot model) =>
+    private static bool LacksHolder(ModelView model) =>
         !model.Holders.Any(holder => holder.Verified.Count == model.Entry.Slices)
         && Enumerable.Range(0, model.Entry.Slices).Any(slice => !model.Holders.Any(h => h.Verified.Contains(slice)));
 

@@ -36,12 +36,12 @@ internal sealed class SwarmComponents
         View = new SwarmViewProvider(Views, Liveness, Detector);
 
         var members = new GossipMembershipProvider(Self, Views.Members, Detector, Time);
-        var subscriptions = new LocalShardSubscriptions(Self, dependencies.Buckets, now.MonotonicMs);
+        var subscriptions = new LocalBucketSubscriptions(Self, dependencies.Buckets, now.MonotonicMs);
         Gossip = new GossipCoordinator(new GossipServices(
             Self, Records, Outbox, random.Split(), dependencies.Secret, members, Liveness, Clocks, timeout)
         {
             TrustsPeers = dependencies.TrustsPeers,
-            Buckets = new CatalogueShardSubscriberTracker(subscriptions, Views),
+            Buckets = new BucketSubscriberTracker(subscriptions, Views),
         });
         FetchGate = new StartupFetchGate(Records, Gossip, Health, now);
         Updater = new SwarmViewUpdater(Records, Views, Liveness, Outbox);
@@ -49,7 +49,7 @@ internal sealed class SwarmComponents
         Publisher = new OwnRecordPublisher(signer, Records, Updater, Gossip, Clocks, Time);
 
         Replication = new ReplicationState(Outbox, Publisher);
-        Releases = new ReplicaDeletionManager(
+        Releases = new ReleaseManager(
             Outbox, Replication, dependencies.Secret, random.Split(), Publisher,
             new SurplusTimers(Outbox, dependencies.SurplusTimers));
         Cache = new CacheEvictionManager(Outbox, Replication, dependencies.Secret);
@@ -60,7 +60,7 @@ internal sealed class SwarmComponents
         var endpoints = new OwnEndpointSelector(Self, Gossip.Reachability, Views.Members);
         Node = new NodeRecordPublisher(Records, Publisher, endpoints, subscriptions, Clones);
         Leases = new RecordLeaseRenewer(Records, Publisher, Node, Replication, Clones, Health);
-        Buckets = new CatalogueShardSubscriptionManager(
+        Buckets = new BucketSubscriptionManager(
             subscriptions, Records, Views, Updater, Gossip, Replication, Node, Health, View);
     }
 
@@ -80,7 +80,7 @@ internal sealed class SwarmComponents
 
     public NodeId Self { get; }
     public StateMachineClock Time { get; }
-    public CoreOutputCollector Outbox { get; } = new();
+    public CoreOutbox Outbox { get; } = new();
 
     /// <summary>All unexpired records known to this node.</summary>
     public GossipRecordSet Records { get; }
@@ -103,11 +103,11 @@ internal sealed class SwarmComponents
     public OwnRecordPublisher Publisher { get; }
     public NodeRecordPublisher Node { get; }
     public RecordLeaseRenewer Leases { get; }
-    public CatalogueShardSubscriptionManager Buckets { get; }
+    public BucketSubscriptionManager Buckets { get; }
 
     /// <summary>The model slices that this node stores, and its running fetches.</summary>
     public ReplicationState Replication { get; }
-    public ReplicaDeletionManager Releases { get; }
+    public ReleaseManager Releases { get; }
     public CacheEvictionManager Cache { get; }
     public AuditRunner Audits { get; }
     public TimedAuditScheduler Timed { get; }

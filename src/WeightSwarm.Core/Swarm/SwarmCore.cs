@@ -24,20 +24,20 @@ public sealed class SwarmCore
 {
     private readonly SwarmComponents _parts;
     private readonly WallClockErrorRecovery _clock;
-    private readonly IncomingRecordHandler _intake;
+    private readonly IncomingRecordHandler _incoming;
     private readonly PlanningScheduler _plan;
     private readonly AuditCoordinator _audits;
-    private readonly TickScheduler _wake;
+    private readonly TickScheduler _ticks;
 
     /// <summary>Creates the protocol state machine, with no records yet.</summary>
     public SwarmCore(SwarmCoreDependencies parts, Instant now)
     {
         _parts = new SwarmComponents(parts, now);
         _clock = new WallClockErrorRecovery(_parts, parts.Sequence);
-        _intake = new IncomingRecordHandler(_parts, _clock);
+        _incoming = new IncomingRecordHandler(_parts, _clock);
         _plan = new PlanningScheduler(_parts);
         _audits = new AuditCoordinator(_parts);
-        _wake = new TickScheduler(_parts, _plan, _audits);
+        _ticks = new TickScheduler(_parts, _plan, _audits);
     }
 
     /// <summary>Handles one input and returns the outputs to perform, in order.</summary>
@@ -48,8 +48,8 @@ public sealed class SwarmCore
         _plan.OnInput(input);
         _parts.Buckets.OnInput(input, now);
         Dispatch(input, now);
-        _wake.OnInputHandled(input, now);
-        if (_clock.Recover(now) || wasSet) _wake.RequestTick(now);
+        _ticks.OnInputHandled(input, now);
+        if (_clock.Recover(now) || wasSet) _ticks.RequestTick(now);
         return _parts.Outbox.Drain();
     }
 
@@ -75,7 +75,7 @@ public sealed class SwarmCore
             case CoreInput.NetworkInterfaceChanged: gossip.OnInterfaceChanged(); break;
 
             case CoreInput.SavedPeersLoaded remembered: RestoreEarlierRun(remembered.Run, now); break;
-            case CoreInput.RecordsRestored restored: _intake.Restore(restored.Envelopes, now); break;
+            case CoreInput.RecordsRestored restored: _incoming.Restore(restored.Envelopes, now); break;
             case CoreInput.SavedAuditResultsLoaded kept: _audits.Restore(kept); break;
             case CoreInput.StartupLoadCompleted: _parts.Health.HasRecovered = true; break;
             case CoreInput.ReplicaSearchStateChanged search: _parts.FetchGate.IsSearchPending = search.IsPending; break;
@@ -88,8 +88,8 @@ public sealed class SwarmCore
                 break;
             case CoreInput.WantedModelsChanged wanted: _parts.Buckets.SetWantedModels(wanted.Models); break;
             case CoreInput.PinsChanged pins: replication.SetPinned(pins.Models); break;
-            case CoreInput.UsableWebSeedsChanged origins: replication.Origins = origins.Models; break;
-            case CoreInput.DownloadOriginChecked seen:
+            case CoreInput.UsableOriginsChanged origins: replication.Origins = origins.Models; break;
+            case CoreInput.OriginChecked seen:
                 _parts.Publisher.Publish(
                     RecordKind.OriginReport, seen.Model.ToArray(), OriginAvailabilityCodec.Write(seen.Finding),
                     timings.LeaseTtlMs);
@@ -175,10 +175,10 @@ public sealed class SwarmCore
 
     private void OnNewRecord(NewlyAcceptedRecord received, Instant now)
     {
-        _wake.OnRecord(received.Record);
+        _ticks.OnRecord(received.Record);
         _plan.OnRecord(received.Record);
         _parts.FetchGate.OnRecord(received.Record, now);
-        if (_intake.Apply(received, now)) _parts.Republish();
+        if (_incoming.Apply(received, now)) _parts.Republish();
     }
 
     private void ApplyDescription(AdvertisedNodeInfo self, Instant now)
@@ -243,7 +243,7 @@ public sealed class SwarmCore
     /// at that time rounded up to a multiple of <see cref="TimingProfile.TickMs"/>. Earlier ticks do nothing. A jump of
     /// the wall clock goes unnoticed until the next input, which is at most one ping period away while there are peers.
     /// </summary>
-    public long NextWakeMs => _wake.NextMs;
+    public long NextWakeMs => _ticks.NextMs;
 
     /// <summary>
     /// The monotonic time at which to deliver a <see cref="CoreInput.BroadcastDue"/>; <see cref="long.MaxValue"/> for
@@ -255,7 +255,7 @@ public sealed class SwarmCore
     /// Recomputes <see cref="NextWakeMs"/>, which received frames may have postponed, and returns whether it has come.
     /// <paramref name="now"/> must not precede the last input. Calling this is optional; it avoids needless ticks.
     /// </summary>
-    public bool IsDue(Instant now) => _wake.IsDue(now);
+    public bool IsDue(Instant now) => _ticks.IsDue(now);
 
     /// <summary>The model slices that this node stores, by model id.</summary>
     public ImmutableSortedDictionary<Hash256, SliceSet> Held => _parts.Replication.HeldSlices;
@@ -272,7 +272,7 @@ public sealed class SwarmCore
     /// <summary>The model slices in this node's trash that are not yet deleted, by model id.</summary>
     public ImmutableSortedDictionary<Hash256, SliceSet> Trashed => _parts.Replication.TrashedSlices;
     /// <summary>The status of each pending deletion of a local replica.</summary>
-    public ImmutableArray<ReplicaDeletionStatus> Releases => _parts.Releases.GetStatuses(View, Now);
+    public ImmutableArray<ReleaseStatus> Releases => _parts.Releases.GetStatuses(View, Now);
     /// <summary>Returns the Unix time at which this node announced a pending deletion of a slice, or 0.</summary>
     public long GetReleaseTicketMs(Hash256 model, int slice) => _parts.Releases.GetTicketMs(model, slice);
 
@@ -343,9 +343,9 @@ public sealed class SwarmCore
     /// <summary>Number of protocol violations by all peers since startup, by kind.</summary>
     public IReadOnlyDictionary<ProtocolViolation, long> Violations => _parts.Gossip.Admission.Violations;
 
-    /// <summary>The catalogue shards that this node subscribes to, ascending, or null for all.</summary>
+    /// <summary>The buckets that this node subscribes to, ascending, or null for all.</summary>
     public IReadOnlyCollection<int>? Buckets => _parts.Buckets.Own;
-    /// <summary>Returns the catalogue shard that a model belongs to.</summary>
+    /// <summary>Returns the bucket that a model belongs to.</summary>
     public int GetBucket(Hash256 model) => _parts.Buckets.GetBucket(model);
     /// <summary>Explains why this node does not know a model's health, or returns null if it does.</summary>
     public string? ExplainUntracked(Hash256 model) => _parts.Buckets.ExplainUntracked(model);

@@ -25,6 +25,6 @@ public sealed record SwarmCoreDependencies(
     /// <summary>By model and slice, the Unix times since which earlier runs found local replicas surplus.</summary>
     public IEnumerable<KeyValuePair<Hash256, ImmutableSortedDictionary<int, long>>> SurplusTimers { get; init; } = [];
 
-    /// <summary>Network size at which the catalogue is split into shards. Must be the same on all nodes.</summary>
-    public CatalogueShardingRules Buckets { get; init; } = CatalogueShardingRules.Default;
+    /// <summary>Network size at which the catalogue is split into buckets. Must be the same on all nodes.</summary>
+    public BucketRules Buckets { get; init; } = BucketRules.Default;
 }

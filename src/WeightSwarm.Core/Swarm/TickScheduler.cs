@@ -81,7 +81,7 @@ internal sealed class TickScheduler(SwarmComponents parts, PlanningScheduler pla
 
     /// <summary>
     /// Whether the input is a reconciliation message that may have scheduled an early reconciliation, which is possible
-    /// whenever one is pending or this node follows only some catalogue shards.
+    /// whenever one is pending or this node follows only some buckets.
     /// </summary>
     private bool ReconcilesSoon(CoreInput input) => input is CoreInput.FrameArrived { Frame.Reconcile: not null } &&
         (parts.Records.IsSharded || parts.Gossip.HasEarlyReconciliation);

@@ -19,7 +19,7 @@ internal static class ApiServices
         .Add<AddReplyWriter>()
         .Add<AdoptLocalModelsHandler>()
         .Add<BandwidthLimitHandler>()
-        .Add<CatalogueSubmissionHandler>()
+        .Add<OfferHandler>()
         .Add<CommitProofMapper>()
         .Add<ConfigCommandHandler>()
         .Add<CuratorCommandHandler>()

@@ -44,13 +44,13 @@ internal static class DaemonServices
 
     public static IServiceCollection AddMonitoring(this IServiceCollection services) => services
         .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<RecoveryMetadataUpdateLoop>())
-        .AddSingleton<IDiagnosticSource, DonatedFolderDiagnostics>()
+        .AddSingleton<IDiagnosticSource, DonationDiagnostics>()
         .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<ReplicaWarnings>())
         .AddSingleton<IDiagnosticSource, StateFolderDiagnostics>()
         .AddSingleton<IDiagnosticSource, ContainerVolumeDiagnostics>()
         .AddSingleton<IDiagnosticSource, DiskSpeedDiagnostics>()
         .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<DownloadJobManager>())
-        .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<WebSeedRegistry>())
+        .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<OriginRegistry>())
         .AddSingleton<IDiagnosticSource, NodeSelfCheckDiagnostics>()
         .AddSingleton<IDiagnosticSource, NetworkDiagnostics>()
         .AddSingleton<IDiagnosticSource, PortDiagnostics>()
@@ -60,7 +60,7 @@ internal static class DaemonServices
         .AddSingleton<IDiagnosticSource, ModelDiagnostics>()
         .AddSingleton<IDiagnosticSource, OmittedFileDiagnostics>()
         .AddSingleton<IDiagnosticSource, SettingDiagnostics>()
-        .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<DonatedFolderConfigApplier>())
+        .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<DonationConfigApplier>())
         .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<StartupNetworkJoiner>())
         .AddSingleton<IDiagnosticSource, PauseDiagnostics>()
         .AddSingleton<IDiagnosticSource, ProposedModelDiagnostics>()
@@ -75,7 +75,7 @@ internal static class DaemonServices
         .AddSingleton<RecipientNotifier>()
         .AddSingleton<NotificationSender>()
         .AddSingleton<OriginProbe>()
-        .AddSingleton<HuggingFaceUpstreamProbe>()
+        .AddSingleton<HuggingFaceOriginProbe>()
         .AddSingleton<DownloadUrlChecker>();
 
     public static IServiceCollection AddHosting(this IServiceCollection services) => services

@@ -70,5 +70,5 @@ internal static class ModelServices
         .AddSingleton<NetworkRuleEditor>()
         .AddSingleton<RecoveryMetadataWriter>()
         .AddSingleton<RecoveryMetadataImporter>()
-        .AddSingleton<OrphanedDonatedFolderImporter>();
+        .AddSingleton<OrphanedDonationImporter>();
 }

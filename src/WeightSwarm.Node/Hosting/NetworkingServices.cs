@@ -22,7 +22,7 @@ internal static class NetworkingServices
         .AddSingleton(s =>
             SelfSignedCertificate.Create(s.GetRequiredService<NodeKey>(), s.GetRequiredService<TimeProvider>()))
         .AddSingleton(
-            s => new ModelCatalogueStatusLookup(s.GetRequiredService<SwarmHandle>(), ModelCatalogueStatus.Find))
+            s => new ListingLookup(s.GetRequiredService<SwarmHandle>(), ModelListing.Find))
         .AddSingleton<ReachabilityTracker>()
         .AddSingleton<AdvertisedEndpoints>()
         .AddSingleton<NodeDescriptionPublisher>()
@@ -35,9 +35,9 @@ internal static class NetworkingServices
         .AddSingleton<GossipDialer>()
         .AddSingleton<ModelSubscriptionTracker>()
         .AddTunnels()
-        .AddSingleton<ModelMetadataProvider>()
+        .AddSingleton<ModelContentProvider>()
         .AddSingleton<ManifestFileSearcher>()
-        .AddSingleton<WebSeedRegistry>()
+        .AddSingleton<OriginRegistry>()
         .AddSingleton<WorkPauseGate>()
         .AddSingleton<ITorrentEngineFactory, LibtorrentEngineFactory>()
         .AddSingleton<TorrentEngineHost>()

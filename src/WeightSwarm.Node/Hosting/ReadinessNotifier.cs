@@ -12,14 +12,14 @@ namespace WeightSwarm.Node.Hosting;
 /// </summary>
 internal sealed class ReadinessNotifier(
     DaemonOptions options, StateFolder state, NodeKey key, GossipServer gossip, TorrentEngineHost engine,
-    HttpServerPorts web, SwarmHandle swarm, Clock clock, SystemdNotifier systemd) : BackgroundLoop
+    HttpServerPorts httpPorts, SwarmHandle swarm, Clock clock, SystemdNotifier systemd) : BackgroundLoop
 {
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {
         Console.WriteLine(
             $"weightswarm {DaemonVersion.Text}: node {key.Id} in {state.FolderPath}\n" +
             $"listening on {options.ListenText}: gossip {gossip.Port}, torrent {engine.Engine.ListenPort}; " +
-            $"http on 127.0.0.1: {web.Loopback}");
+            $"http on 127.0.0.1: {httpPorts.Loopback}");
         systemd.NotifyReady($"node {key.Id.ShortId}");
         using var timer = new PeriodicTimer(systemd.WatchdogTimeout / 2 ?? TimeSpan.FromSeconds(30), clock.Time);
         while (await timer.WaitForNextTickAsync(stopping))

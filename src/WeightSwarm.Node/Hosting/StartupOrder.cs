@@ -65,7 +65,7 @@ internal static class StartupOrder
             .AddHosted<CatalogueRecordRenewer>();
         if (!options.IsLoopbackOnly) services.AddHosted<UploadPacingLoop>();
         // A loopback-only daemon contacts no server on its own, unless the owner has enabled local origins.
-        if (!options.IsLoopbackOnly || options.LocalOrigins) services.AddHosted<DownloadOriginMonitor>();
+        if (!options.IsLoopbackOnly || options.LocalOrigins) services.AddHosted<OriginMonitor>();
         services
             .AddHosted<ScrubLoop>()
             .AddHosted<DiagnosticMonitor>()
@@ -75,12 +75,12 @@ internal static class StartupOrder
         if (options.LanPort is not null) services.AddHosted<LanHttpServer>();
         if (options.DashboardListen is not null) services.AddHosted<RemoteDashboardServer>();
         return services
-            .AddHosted<CatalogueSubmissionQueue>()
+            .AddHosted<OfferQueue>()
             .AddHosted<DownloadJobManager>()
             .AddHosted<StartupNetworkJoiner>()
             .AddHosted<ControlApiStartupGate>()
             .AddHosted<SettingsReloadLoop>()
-            .AddHosted<DonatedFolderConfigApplier>()
+            .AddHosted<DonationConfigApplier>()
             .AddHosted<DatabaseBackupLoop>()
             .AddHosted<ClockAgreementMonitor>()
             .AddHosted<ReadinessNotifier>();

@@ -1,10 +1,10 @@
-using WeightSwarm.Node.State.Diagnostics;
 using Grpc.Core;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Cli.Service;
 using WeightSwarm.Node.Api.Control;
 using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Settings;
 using WeightSwarm.V1;
 

@@ -69,7 +69,7 @@ internal static class DonateCommand
     public static Command CreateDonations(CommandLine commandLine) =>
         commandLine.BindCall(
             new Command("donations", "List the donated folders"),
-            (daemon, _) => daemon.Client.DonationsAsync(new(), daemon.Unary()), DonatedFolderReport.Write);
+            (daemon, _) => daemon.Client.DonationsAsync(new(), daemon.Unary()), DonationSummary.Write);
 
     private static async Task<ExitCode> RunAsync(Options options, CliSession session, HostMachine machine)
     {
@@ -83,7 +83,7 @@ internal static class DonateCommand
             TakeOver = options.TakeOver,
         };
         var reply = await DonateAsync(request, options.Yes, session, machine);
-        return session.Print(reply, text => DonatedFolderReport.Write(text, reply));
+        return session.Print(reply, text => DonationSummary.Write(text, reply));
     }
 
     /// <summary>
@@ -103,7 +103,7 @@ internal static class DonateCommand
     private static async Task<ExitCode> ShowAsync(CliSession session)
     {
         var reply = await session.CallAsync(daemon => daemon.Client.DonationsAsync(new(), daemon.Unary()));
-        session.Print(reply, text => DonatedFolderReport.Write(text, reply));
+        session.Print(reply, text => DonationSummary.Write(text, reply));
         if (reply.Donations.Count == 0) return ExitCode.Ok;
         var path = reply.Donations is [var only] ? ShellQuoting.Quote(only.Path) : "PATH";
         session.PrintHint($"To resize it: weightswarm donate SIZE {path}");

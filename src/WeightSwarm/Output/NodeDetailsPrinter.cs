@@ -34,7 +34,7 @@ internal static class NodeDetailsPrinter
         if (reply.Limits is { } limits) text.Field("Limits", BandwidthLimitsReport.Format(limits, text.Clock));
         LastReadTimesReport.WriteText(text, reply.Reads, now);
         text.Line();
-        DonatedFolderReport.WriteText(text, reply.Donations);
+        DonationSummary.WriteText(text, reply.Donations);
     }
 
     // DHT nodes drop an announcement after 32 to 45 minutes.

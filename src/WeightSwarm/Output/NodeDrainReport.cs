@@ -41,7 +41,7 @@ internal static class NodeDrainReport
             text.Line($"Your own files ({Plural.Format(reply.SlicesInPlace, "part")}) are kept and remain shared.");
         if (reply.Draining) text.Notes(reply.Advice);
         text.Line();
-        DonatedFolderReport.WriteText(text, reply.Donations);
+        DonationSummary.WriteText(text, reply.Donations);
         WriteText(text, reply.Releases, reply.Trash);
     }
 

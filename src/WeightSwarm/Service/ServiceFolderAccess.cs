@@ -218,7 +218,7 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
             + (entries.Count > 1 ? $" and {entries.Count - 1} more" : ""));
     }
 
-    private bool IsDonation(string folder) => DonatedFolderStructure.IsDonation(machine.ResolvePath(folder));
+    private bool IsDonation(string folder) => DonationStructure.IsDonation(machine.ResolvePath(folder));
 
     /// <summary>Returns the name of the user who owns a folder, or null if it does not exist.</summary>
     private async Task<string?> GetOwnerAsync(string folder) =>

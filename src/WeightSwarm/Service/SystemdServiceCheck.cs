@@ -1,7 +1,7 @@
-using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Cli.Service;

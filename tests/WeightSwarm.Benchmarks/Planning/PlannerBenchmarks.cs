@@ -77,7 +77,7 @@ public class PlannerBenchmarks
     private int CountPlanSteps(SwarmView view) => new ReplicationPlanner().Plan(view, _own, _now).Steps.Length;
 
     /// <summary>Marks the node holding the most models as absent beyond its grace period.</summary>
-    private ImmutableSortedDictionary<NodeId, NetworkMemberSnapshot> MarkOneAbsent(SwarmView view)
+    private ImmutableSortedDictionary<NodeId, NodeView> MarkOneAbsent(SwarmView view)
     {
         var busiest = view.Models.SelectMany(m => m.Holders).GroupBy(h => h.Node).MaxBy(g => g.Count())!.Key;
         return view.Nodes.SetItem(
@@ -108,7 +108,7 @@ public class PlannerBenchmarks
             Self = CreateId(0),
             Policy = new ReplicationPolicy(target, TimingProfile.Real, FailureDomainRule.Subnet, 1L << 30),
             EpochSalt = Hash256.Compute("salt"u8),
-            Nodes = Enumerable.Range(0, nodes).ToImmutableSortedDictionary(CreateId, n => new NetworkMemberSnapshot
+            Nodes = Enumerable.Range(0, nodes).ToImmutableSortedDictionary(CreateId, n => new NodeView
             {
                 Id = CreateId(n),
                 DonatedBytes = 1L << 41,
@@ -118,13 +118,13 @@ public class PlannerBenchmarks
             Models = [.. Enumerable.Range(0, models).Select(m => CreateModel(m, nodes, holdersPerModel, slices))],
         };
 
-    private static ModelReplicationSnapshot CreateModel(int number, int nodes, int holders, int slices)
+    private static ModelView CreateModel(int number, int nodes, int holders, int slices)
     {
         var stride = holders < 4 ? 1 : 4;
         var statements = Enumerable.Range(0, holders).Select(h => new ModelSlicesOnNode(
             CreateId(1 + (number * 7 + h) % (nodes - 1)),
             SliceSet.Create(Enumerable.Range(0, slices).Where(s => (s + h) % stride == 0)), SliceSet.Empty, false));
-        return new ModelReplicationSnapshot(CreateEntry(number, slices), [.. statements.OrderBy(h => h.Node)], []);
+        return new ModelView(CreateEntry(number, slices), [.. statements.OrderBy(h => h.Node)], []);
     }
 
     private static CatalogueEntry CreateEntry(int number, int slices) => new()

@@ -24,7 +24,7 @@ internal static class ModelPlanter
             var donation = store.Donations.List().Single();
             foreach (var model in models)
             {
-                var folder = DonatedFolderStructure.GetModelFolder(donation.Path, model.Entry.ModelId);
+                var folder = DonationStructure.GetModelFolder(donation.Path, model.Entry.ModelId);
                 model.WriteFiles(folder);
                 store.Content.Put(model.Manifest.ToBytes().Span);
                 var hash = store.Content.Put(model.Torrent).ToString();

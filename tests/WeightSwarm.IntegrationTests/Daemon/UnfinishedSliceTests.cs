@@ -17,7 +17,7 @@ public sealed class UnfinishedSliceTests
         await swarm.DonateAsync(1, "100MB");
         var model = await CrashModel.AddAsync(swarm[0], swarm.At("model"), Name);
         Assert.Equal(1, model.Slices);
-        var folder = DonatedFolderStructure.GetModelFolder(swarm.GetDonation(1), model.Id);
+        var folder = DonationStructure.GetModelFolder(swarm.GetDonation(1), model.Id);
         await swarm.UntilAsync(
             () => Task.FromResult(model.GetIntactBytes(folder, 0) >= 3 * model.PieceLength), "three pieces", Name);
         await swarm[1].KillAsync();

@@ -124,7 +124,7 @@ public sealed class DeduplicationTests
             // An audit would find the corruption at once.
             await swarm[0].SignalAsync("STOP");
             await swarm[Donor].KillAsync();
-            var quarantine = DonatedFolderStructure.GetQuarantineFolder(swarm.GetDonation(Donor));
+            var quarantine = DonationStructure.GetQuarantineFolder(swarm.GetDonation(Donor));
             if (Directory.Exists(quarantine)) Directory.Delete(quarantine, recursive: true);
             File.Delete(files[1]);
             File.Copy(files[0], files[1]);

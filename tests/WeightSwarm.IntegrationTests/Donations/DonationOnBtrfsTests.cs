@@ -69,12 +69,12 @@ public sealed class DonationOnBtrfsTests : IDisposable
         var donation = _ledger.Donate(50 * Mega, volume.At("a", "donation")).Donation!;
         var before = _ledger.GetStatus(donation.Id)!;
         volume.Unmount("a");
-        Assert.Equal(DonatedFolderState.Away, _ledger.GetStatus(donation.Id)!.State);
+        Assert.Equal(DonationState.Away, _ledger.GetStatus(donation.Id)!.State);
         // Another mount takes the old device number.
         using var between = new TmpfsVolume(Mega);
         volume.Mount("a", "first");
         var after = _ledger.GetStatus(donation.Id)!;
-        Assert.Equal((DonatedFolderState.Present, ""), (after.State, after.Reason));
+        Assert.Equal((DonationState.Present, ""), (after.State, after.Reason));
         Assert.NotEqual(before.Volume, after.Volume);
     }
 }

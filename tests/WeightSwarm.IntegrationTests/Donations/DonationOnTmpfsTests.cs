@@ -59,18 +59,18 @@ public sealed class DonationOnTmpfsTests : IDisposable
     public void GetStatus_VolumeUnmountedOrEmpty_IsUnavailableAndWritesNothing()
     {
         var donation = _ledger.Donate(10 * Mebi, _volume.Folder).Donation!;
-        Assert.Equal(DonatedFolderState.Present, _ledger.GetStatus(donation.Id)!.State);
+        Assert.Equal(DonationState.Present, _ledger.GetStatus(donation.Id)!.State);
 
         _volume.Unmount();
         var status = _ledger.GetStatus(donation.Id)!;
-        Assert.Equal(DonatedFolderState.Away, status.State);
+        Assert.Equal(DonationState.Away, status.State);
         Assert.Contains("not mounted", status.Reason, StringComparison.Ordinal);
         Assert.Null(_ledger.TryReserve(donation.Id, 1));
         Assert.Equal(DonateOutcome.Unavailable, _ledger.Donate(5 * Mebi, _volume.Folder).Outcome);
         Assert.Empty(Directory.GetFileSystemEntries(_volume.Folder));
 
         _volume.Mount();
-        Assert.Equal(DonatedFolderState.Away, _ledger.GetStatus(donation.Id)!.State);
+        Assert.Equal(DonationState.Away, _ledger.GetStatus(donation.Id)!.State);
         Assert.Empty(Directory.GetFileSystemEntries(_volume.Folder));
     }
 
@@ -80,7 +80,7 @@ public sealed class DonationOnTmpfsTests : IDisposable
         var donation = _ledger.Donate(10 * Mebi, _volume.At("d")).Donation!;
         _volume.RemountReadOnly();
         var status = _ledger.GetStatus(donation.Id)!;
-        Assert.Equal((DonatedFolderState.Draining, 0), (status.State, status.AvailableBytes));
+        Assert.Equal((DonationState.Draining, 0), (status.State, status.AvailableBytes));
         Assert.Contains("Read-only file system", status.Reason, StringComparison.Ordinal);
     }
 

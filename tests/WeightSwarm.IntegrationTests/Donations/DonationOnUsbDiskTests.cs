@@ -83,7 +83,7 @@ public sealed class DonationOnUsbDiskTests : IAsyncLifetime
         File.WriteAllText(marker, File.ReadAllText(marker).Replace("\"cut_files\": true", "\"cut_files\": false"));
 
         var status = NewLedger().GetStatus(donation.Id)!;
-        Assert.Equal((DonatedFolderState.Present, 0L, true), (status.State, status.AvailableBytes, status.IsSuspended));
+        Assert.Equal((DonationState.Present, 0L, true), (status.State, status.AvailableBytes, status.IsSuspended));
         Assert.Contains($"weightswarm donate 0 {donation.Path}", status.Reason, StringComparison.Ordinal);
 
         DonationLedger NewLedger() =>

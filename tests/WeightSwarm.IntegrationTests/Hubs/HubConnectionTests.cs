@@ -29,7 +29,7 @@ public sealed class HubConnectionTests
         using var proxy = new ProxyUnderTest(hub.Url);
         var access = new HuggingFaceConnection(Hub, "", new ProxyEnvironmentVariables("", proxy.Url, ""));
         var options = new DaemonOptions { StateFolder = work.Path };
-        using var origins = new WebSeedRegistry(options, _clock, NullLogger<WebSeedRegistry>.Instance);
+        using var origins = new OriginRegistry(options, _clock, NullLogger<OriginRegistry>.Instance);
 
         // The hub links its next page under its own address, as a mirror's upstream does.
         var found = await ReadAsync(Hub, options.WithCallerProxy(access.Proxy));

@@ -27,8 +27,8 @@ internal sealed class OriginRig : IAsyncDisposable
     {
         (Torrent, Origin, Probe) = (torrent, origin, new EngineProbe(engine));
         var options = new DaemonOptions { StateFolder = _folder.Make("state"), Listen = IPAddress.Loopback };
-        Tracker = new WebSeedRegistry(
-            options, new Clock(TimeProvider.System), NullLogger<WebSeedRegistry>.Instance)
+        Tracker = new OriginRegistry(
+            options, new Clock(TimeProvider.System), NullLogger<OriginRegistry>.Instance)
         {
             Timings = TimingProfile.DrillWithLongTimeouts,
         };
@@ -40,8 +40,8 @@ internal sealed class OriginRig : IAsyncDisposable
     public TestTorrent Torrent { get; }
     public OriginUnderTest Origin { get; }
     public EngineProbe Probe { get; }
-    public WebSeedRegistry Tracker { get; }
-    public ValidatedModelMetadata Content { get; }
+    public OriginRegistry Tracker { get; }
+    public ModelContent Content { get; }
 
     public string Folder => _folder.Make("ours");
 
@@ -105,7 +105,7 @@ internal sealed class OriginRig : IAsyncDisposable
         _folder.Delete();
     }
 
-    private static ValidatedModelMetadata CreateContent(TestTorrent torrent, string origin)
+    private static ModelContent CreateContent(TestTorrent torrent, string origin)
     {
         var metainfo = Metainfo.Parse(torrent.Metainfo).Metainfo!;
         var manifest = Manifest.Create(
@@ -128,6 +128,6 @@ internal sealed class OriginRig : IAsyncDisposable
             SliceLeaves = ImmutableArray.Create((int)(metainfo.Bytes >> 14) + metainfo.Files.Length),
             Origin = origin,
         };
-        return new ValidatedModelMetadata(entry, manifest, metainfo);
+        return new ModelContent(entry, manifest, metainfo);
     }
 }

@@ -26,8 +26,8 @@ public sealed class PlannerComparisonTests(ITestOutputHelper output)
     [WanFact]
     public Task Kill_TwoOfFive() => CompareAsync(PlannerScenarios.Kill, nodes: 5, slices: 6, new()
     {
-        ["initial replicas"] = new(0, 6 * ReplicaDeletionProcedure.TrimMargin),
-        ["surplus replicas"] = new(0, 6 * ReplicaDeletionProcedure.TrimMargin),
+        ["initial replicas"] = new(0, 6 * ReleaseProcedure.TrimMargin),
+        ["surplus replicas"] = new(0, 6 * ReleaseProcedure.TrimMargin),
         ["slices with one holder left"] = FigureTolerance.Any,
         ["ms to detect the failures"] =
             new(Timings.ProbeMs, LocalNodeHealthScore.DegradedScore * Timings.ProbeMisses * Timings.ProbeMs),
@@ -52,7 +52,7 @@ public sealed class PlannerComparisonTests(ITestOutputHelper output)
     [WanFact]
     public Task Drain_TwoOfSix() => CompareAsync(PlannerScenarios.Drain, nodes: 6, slices: 6, new()
     {
-        ["surplus replicas"] = new(0, 6 * ReplicaDeletionProcedure.TrimMargin),
+        ["surplus replicas"] = new(0, 6 * ReleaseProcedure.TrimMargin),
         ["ms to drain 1 of 2 nodes"] = new(GetFetchMs(6), GetRetryMs(2) + Timings.U1.ClaimTtlMs),
         ["ms to drain 2 of 2 nodes"] = new(GetFetchMs(6), GetRetryMs(4) + Timings.U1.ClaimTtlMs),
     });
@@ -66,7 +66,7 @@ public sealed class PlannerComparisonTests(ITestOutputHelper output)
     [WanFact]
     public Task Liar_LosesAllItsData() => CompareAsync(PlannerScenarios.Liar, nodes: 6, slices: 4, new()
     {
-        ["surplus replicas"] = new(0, 4 * ReplicaDeletionProcedure.TrimMargin),
+        ["surplus replicas"] = new(0, 4 * ReleaseProcedure.TrimMargin),
         ["lost replicas"] = new(3, 0),
         ["failed audits of the liar"] = FigureTolerance.Any,
         ["ms to detect the first loss"] = new(Timings.AuditMs, Timings.AuditMs),

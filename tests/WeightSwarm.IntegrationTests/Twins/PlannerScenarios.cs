@@ -49,7 +49,7 @@ internal static class PlannerScenarios
     /// </summary>
     public static async Task Trim(IPlannerTestbed testbed, SortedDictionary<string, long> figures)
     {
-        const int wanted = 2, floor = wanted + ReplicaDeletionProcedure.TrimMargin;
+        const int wanted = 2, floor = wanted + ReleaseProcedure.TrimMargin;
         var sampler = await SetUpAsync(testbed, testbed.Nodes);
         var before = (await sampler.SampleAsync()).TotalCopies;
         sampler.SetInvariant(

@@ -144,7 +144,7 @@ internal sealed class SimulatedTestbed : IPlannerTestbed
         var held = SliceSet.Create(drained.Disk.Intact.Keys.Select(key => key.Slice));
         drained.Handle(new CoreInput.FreeUpSpaceRequestsChanged(
         [
-            new FreeUpSpaceRequest("donation", SliceDeletionReason.Drain, long.MaxValue, null,
+            new FreeUpSpaceRequest("donation", ReleaseReason.Drain, long.MaxValue, null,
                 ImmutableSortedDictionary<Hash256, SliceSet>.Empty.Add(model, held)),
         ]), EventKind.Start);
         return Task.CompletedTask;

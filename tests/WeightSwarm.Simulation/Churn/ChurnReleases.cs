@@ -7,16 +7,16 @@ namespace WeightSwarm.Simulation.Churn;
 
 /// <summary>
 /// Advances the trims that a policy starts through intent, wait and proofs of possession, using
-/// <see cref="ReplicaDeletionProcedure"/>.
+/// <see cref="ReleaseProcedure"/>.
 /// </summary>
 internal abstract class ChurnReleases(ChurnWorld world)
 {
     private const int Neighbours = 6;
-    private readonly SortedDictionary<(int Slice, int Node), ReplicaDeletionAttempt> _releases = [];
+    private readonly SortedDictionary<(int Slice, int Node), ReleaseAttempt> _releases = [];
 
     protected ChurnWorld World => world;
 
-    protected int TrimFloor => world.Setting.Policy.Copies + ReplicaDeletionProcedure.TrimMargin;
+    protected int TrimFloor => world.Setting.Policy.Copies + ReleaseProcedure.TrimMargin;
 
     public virtual void OnEvent(ScheduledEvent scheduled) => Advance((scheduled.Subject, scheduled.Generation));
 
@@ -25,11 +25,11 @@ internal abstract class ChurnReleases(ChurnWorld world)
         if (_releases.ContainsKey((number, holder))) return;
         var delay = Math.Max(0, slot) * world.Timings.ReleaseStepMs +
             world.Random.NextBelow(world.Timings.ReleaseJitterMs);
-        _releases[(number, holder)] = new ReplicaDeletionAttempt
+        _releases[(number, holder)] = new ReleaseAttempt
         {
             Model = world.Slices[number].Model.Entry.ModelId,
             Slice = number - world.Slices[number].Model.FirstSlice,
-            Reason = SliceDeletionReason.Trim,
+            Reason = ReleaseReason.Trim,
             DueMs = world.NowMs + delay,
         };
         world.Schedule(world.NowMs + delay, ChurnEventKind.Release, number, holder);
@@ -46,23 +46,23 @@ internal abstract class ChurnReleases(ChurnWorld world)
             return;
         }
         var step = GetNextStep(node, key, release);
-        if (step.Action == ReplicaDeletionAction.Challenge)
+        if (step.Action == ReleaseAction.Challenge)
             step = GetNextStep(node, key, RecordProofs(step.Attempt, key.Slice));
         _releases[key] = step.Attempt;
-        if (step.Action is ReplicaDeletionAction.Drop or ReplicaDeletionAction.Complete) _releases.Remove(key);
-        if (step.Action == ReplicaDeletionAction.Withdraw) world.Figures.TrimsWithdrawn++;
-        if (step.Action == ReplicaDeletionAction.Complete) world.RemoveCopy(node, key.Slice);
+        if (step.Action is ReleaseAction.Drop or ReleaseAction.Complete) _releases.Remove(key);
+        if (step.Action == ReleaseAction.Withdraw) world.Figures.TrimsWithdrawn++;
+        if (step.Action == ReleaseAction.Complete) world.RemoveCopy(node, key.Slice);
         if (_releases.ContainsKey(key))
             world.Schedule(
                 Math.Max(step.Attempt.DueMs, world.NowMs + world.Timings.PlanMs), ChurnEventKind.Release, key.Slice,
                 key.Node);
     }
 
-    private ReplicaDeletionStep GetNextStep(
-        ChurnNode node, (int Slice, int Node) key, ReplicaDeletionAttempt release) =>
-        new ReplicaDeletionProcedure(node.Id, world.Timings, world.Random).Advance(release, GetFacts(key), world.Now);
+    private ReleaseStep GetNextStep(
+        ChurnNode node, (int Slice, int Node) key, ReleaseAttempt release) =>
+        new ReleaseProcedure(node.Id, world.Timings, world.Random).Advance(release, GetFacts(key), world.Now);
 
-    private ReplicaDeletionInput GetFacts((int Slice, int Node) key) => new()
+    private ReleaseInput GetFacts((int Slice, int Node) key) => new()
     {
         Target = world.Setting.Policy.Copies,
         Holders = [.. world.Slices[key.Slice].Holders.Where(h => h != key.Node).Select(h => world.Nodes[h])
@@ -73,17 +73,17 @@ internal abstract class ChurnReleases(ChurnWorld world)
         Neighbours = Neighbours,
     };
 
-    private IEnumerable<ReplicaDeletionIntent> GetIntents(int slice) => world.Slices[slice].Holders
+    private IEnumerable<AnnouncedRelease> GetIntents(int slice) => world.Slices[slice].Holders
         .Where(h => _releases.TryGetValue((slice, h), out var r) && r.IsPending)
-        .Select(h => new ReplicaDeletionIntent(slice, _releases[(slice, h)].Ticket));
+        .Select(h => new AnnouncedRelease(slice, _releases[(slice, h)].Ticket));
 
     /// <summary>Records a proof of possession from every running holder.</summary>
-    private ReplicaDeletionAttempt RecordProofs(ReplicaDeletionAttempt release, int slice)
+    private ReleaseAttempt RecordProofs(ReleaseAttempt release, int slice)
     {
         foreach (var holder in world.Slices[slice].Holders)
         {
             var pending = _releases.TryGetValue((slice, holder), out var own) && own.IsPending;
-            release = ReplicaDeletionProcedure.RecordProof(
+            release = ReleaseProcedure.RecordProof(
                 release, world.Nodes[holder].Id,
                 world.Nodes[holder].On ? StorageChallengeOutcome.Proven : StorageChallengeOutcome.Offline,
                 pending ? own!.Ticket.IssuedMs : 0);

@@ -14,9 +14,9 @@ internal sealed class ChurnViews(ChurnWorld world)
     // A claim stays in the view after it is fulfilled, until its record expires. The latest per node is enough.
     private readonly List<(FetchClaim Claim, long ExpiresMs)>[] _fulfilled =
         [.. world.Catalogue.Models.Select(_ => new List<(FetchClaim, long)>())];
-    private readonly List<NetworkMemberSnapshot?> _members = [];
-    private ImmutableSortedDictionary<NodeId, NetworkMemberSnapshot> _nodes =
-        ImmutableSortedDictionary<NodeId, NetworkMemberSnapshot>.Empty;
+    private readonly List<NodeView?> _members = [];
+    private ImmutableSortedDictionary<NodeId, NodeView> _nodes =
+        ImmutableSortedDictionary<NodeId, NodeView>.Empty;
 
     /// <summary>Must be called whenever a slice gains or loses a holder.</summary>
     public void OnSliceChanged(int number, ChurnSlice slice)
@@ -60,13 +60,13 @@ internal sealed class ChurnViews(ChurnWorld world)
             .OrderBy(holder => holder.Node)];
     }
 
-    private ModelReplicationSnapshot BuildModel(ChurnModel model)
+    private ModelView BuildModel(ChurnModel model)
     {
         var claims = _fulfilled[model.Number].Where(known => known.ExpiresMs >= world.NowMs)
             .Select(known => known.Claim).ToList();
         for (var slice = 0; slice < model.Slices; slice++)
             foreach (var transfer in world.Slices[model.FirstSlice + slice].Claims) claims.Add(ToClaim(transfer));
-        return new ModelReplicationSnapshot(
+        return new ModelView(
             model.Entry, GetHolders(model), [.. claims.OrderBy(claim => claim.Slice).ThenBy(claim => claim.Node)]);
     }
 
@@ -74,7 +74,7 @@ internal sealed class ChurnViews(ChurnWorld world)
         world.Nodes[transfer.Fetcher].Id, transfer.Slice - world.Slices[transfer.Slice].Model.FirstSlice, 0,
         transfer.Score, transfer.Percent, transfer.Source >= 0 ? world.NowMs : transfer.ProgressAtMs);
 
-    private ImmutableSortedDictionary<NodeId, NetworkMemberSnapshot> UpdateNodes()
+    private ImmutableSortedDictionary<NodeId, NodeView> UpdateNodes()
     {
         while (_members.Count < world.Nodes.Count) _members.Add(null);
         foreach (var node in world.Nodes)
@@ -87,7 +87,7 @@ internal sealed class ChurnViews(ChurnWorld world)
             }
             long? absentSinceMs = node.IsPresent ? null : node.OffSinceMs;
             if (known?.FreeBytes == node.PublishedFreeBytes && known.AbsentSinceMs == absentSinceMs) continue;
-            _nodes = _nodes.SetItem(node.Id, _members[node.Number] = new NetworkMemberSnapshot
+            _nodes = _nodes.SetItem(node.Id, _members[node.Number] = new NodeView
             {
                 Id = node.Id,
                 DonatedBytes = node.DonatedBytes,

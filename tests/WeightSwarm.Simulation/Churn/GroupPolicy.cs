@@ -300,7 +300,7 @@ internal sealed class GroupPolicy : RepairPolicy
         Self = node.Id,
         Policy = World.Setting.Policy,
         EpochSalt = ChurnCatalogue.Salt,
-        Nodes = ImmutableSortedDictionary<Core.Common.Identity.NodeId, NetworkMemberSnapshot>.Empty,
+        Nodes = ImmutableSortedDictionary<Core.Common.Identity.NodeId, NodeView>.Empty,
         Models = [],
     };
 

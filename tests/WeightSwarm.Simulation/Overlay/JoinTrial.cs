@@ -30,7 +30,7 @@ internal static class JoinTrial
         var records = Enumerable.Range(SyncedNodes + 1, members)
             .SelectMany(m => renewed ? CreateRenewedRecords(world, seed, m, buckets)
                 : CreateRecords(world, seed, m, Day, buckets))
-            .Where(r => buckets is null || CatalogueShard.Compute(r, CatalogueShard.MaxBits) < buckets).ToList();
+            .Where(r => buckets is null || CatalogueBucket.Compute(r, CatalogueBucket.MaxBits) < buckets).ToList();
         var addresses = Enumerable.Range(0, SyncedNodes).Select(OverlayNet.GetAddress).ToList();
         foreach (var node in world.Nodes.Take(SyncedNodes))
         {
@@ -70,8 +70,8 @@ internal static class JoinTrial
         var holdings = Enumerable.Range(member, HoldingsPerNode)
             .Select(model => SampleRecords.CreateHolding(world.Network, key, model, (ulong)issuedMs, issuedMs))
             .ToList();
-        var named = buckets is null ? [] : holdings.Select(h => CatalogueShard.Compute(h, CatalogueShard.MaxBits))
-            .Append(CatalogueShard.GetAssigned(NodeId.FromPublicKey(key.PublicKey))).Distinct().Order()
+        var named = buckets is null ? [] : holdings.Select(h => CatalogueBucket.Compute(h, CatalogueBucket.MaxBits))
+            .Append(CatalogueBucket.GetAssigned(NodeId.FromPublicKey(key.PublicKey))).Distinct().Order()
             .Select(b => (uint)b);
         return holdings.Prepend(
             SampleRecords.CreateNodeRecord(world.Network, key, member, (ulong)issuedMs, issuedMs, named));

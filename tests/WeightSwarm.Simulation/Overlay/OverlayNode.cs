@@ -17,7 +17,7 @@ namespace WeightSwarm.Simulation.Overlay;
 /// </summary>
 internal sealed class OverlayNode(OverlayWorld world, int number) : IMembershipQueries
 {
-    private readonly CoreOutputCollector _outbox = new();
+    private readonly CoreOutbox _outbox = new();
     private GossipCoordinator? _gossip;
     private DeadlineTimer? _tick, _broadcast;
     private long _wakeMs, _firstTickMs;

@@ -89,12 +89,12 @@ internal static class StateTrial
         var holdings = Enumerable.Range(member, HoldingsPerNode).Select(n => n % models).Distinct()
             .Select(model => SampleRecords.CreateHolding(network, key, model, (ulong)issuedMs, issuedMs)).ToList();
         IEnumerable<uint> buckets = nodes < MinShardedNodes
-            ? [] : holdings.Select(h => CatalogueShard.Compute(h, CatalogueShard.MaxBits))
-            .Append(CatalogueShard.GetAssigned(key.Id)).Distinct().Order().Select(b => (uint)b);
+            ? [] : holdings.Select(h => CatalogueBucket.Compute(h, CatalogueBucket.MaxBits))
+            .Append(CatalogueBucket.GetAssigned(key.Id)).Distinct().Order().Select(b => (uint)b);
         var node = SampleRecords.CreateNodeRecord(network, key, member, (ulong)issuedMs, issuedMs, buckets);
         yield return node;
         foreach (var holding in holdings)
-            if (nodes < MinShardedNodes || CatalogueShard.Compute(holding, CatalogueShard.MaxBits) < Buckets)
+            if (nodes < MinShardedNodes || CatalogueBucket.Compute(holding, CatalogueBucket.MaxBits) < Buckets)
                 yield return holding;
         var renewedMs = unixMs - random.NextBelow(Day);
         yield return RecordEnvelopeCodec.Write(

@@ -32,7 +32,7 @@ internal sealed class DrainThirty : Scenario
         foreach (var node in leaving) node.UpdateDescription(draining: true);
         var forced = leaving[0];
         foreach (var node in leaving)
-            node.DemandRelease(SliceDeletionReason.Drain, long.MaxValue, node == forced ? node.Now.UnixMs : null);
+            node.DemandRelease(ReleaseReason.Drain, long.MaxValue, node == forced ? node.Now.UnixMs : null);
         figures["ms to empty donations"] = world.RunUntil("the drained nodes hold nothing", 10 * Minute, Second,
             () => leaving.All(n => n.Disk.Intact.Count == 0),
             () => string.Join("\n  ", leaving.SelectMany(n => n.Core.Releases.Select(r => $"n{n.Number}: {r}"))));

@@ -40,7 +40,7 @@ internal sealed class Draining : Scenario
         var held = node.Disk.Intact.Keys.GroupBy(k => k.Model)
             .ToImmutableSortedDictionary(g => g.Key, g => SliceSet.Create(g.Select(k => k.Slice)));
         node.Handle(new CoreInput.FreeUpSpaceRequestsChanged(
-            [new FreeUpSpaceRequest("donation", SliceDeletionReason.Drain, long.MaxValue, null, held)]),
+            [new FreeUpSpaceRequest("donation", ReleaseReason.Drain, long.MaxValue, null, held)]),
             EventKind.Start);
     }
 }

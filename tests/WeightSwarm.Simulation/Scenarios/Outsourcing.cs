@@ -74,7 +74,7 @@ internal sealed class Outsourcing : Scenario
 
     private static void Trim(SimWorld world, SortedDictionary<string, long> figures)
     {
-        const int Floor = RealCopies + ReplicaDeletionProcedure.TrimMargin;
+        const int Floor = RealCopies + ReleaseProcedure.TrimMargin;
         var trimmed = world.Entries.Where(e => e.Copies == ManyCopies).Select(e => e.ModelId).ToHashSet();
         foreach (var model in trimmed) world.ChangeCopies(0, model, Copies);
         figures["s to trim"] = world.RunUntil("surplus is trimmed", 20 * Minute, Second,
@@ -90,7 +90,7 @@ internal sealed class Outsourcing : Scenario
     {
         var leaving = world.Random.Pick(honest.Count - 1, honest.Count / 4).Select(n => honest[n + 1]).ToList();
         foreach (var node in leaving) node.UpdateDescription(draining: true);
-        foreach (var node in leaving) node.DemandRelease(SliceDeletionReason.Drain, long.MaxValue);
+        foreach (var node in leaving) node.DemandRelease(ReleaseReason.Drain, long.MaxValue);
         figures["s to empty donations"] = world.RunUntil("the drained nodes hold nothing", 10 * Minute, Second,
             () => leaving.All(n => n.Disk.Intact.Keys.All(k => n.Disk.Intact[k] == 0)), world.DescribeCopies) / Second;
     }

@@ -29,7 +29,7 @@ internal sealed class Pinning : Scenario
         var keeper = world.Nodes[^1];
         foreach (var node in world.Nodes[..^1]) node.Handle(new CoreInput.PinsChanged([]), EventKind.Verified);
         // The node that still pins may be one that would otherwise have trimmed.
-        var most = Policy.Copies + ReplicaDeletionProcedure.TrimMargin + 2;
+        var most = Policy.Copies + ReleaseProcedure.TrimMargin + 2;
         world.RunUntil("the surplus is trimmed", 20 * Minute, Second,
             () => world.CountCopies() <= most * entry.Slices, world.DescribeCopies);
         world.RunFor(2 * Minute);

@@ -24,7 +24,7 @@ internal sealed class Sharded(string name, int above, int below) : Scenario
 
     public override SimWorld Build(ulong seed, int nodes, TextWriter? trace) => new(seed, nodes, Policy, trace)
     {
-        Buckets = new CatalogueShardingRules(above, below, 3),
+        Buckets = new BucketRules(above, below, 3),
         FetchStepMs = 10 * Second,
         FetchTimeoutMs = 5 * Minute,
         DownBytesPerSecond = 25_000_000,

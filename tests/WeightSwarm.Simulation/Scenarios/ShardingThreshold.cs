@@ -20,7 +20,7 @@ internal sealed class ShardingThreshold : Scenario
 
     public override SimWorld Build(ulong seed, int nodes, TextWriter? trace) => new(seed, nodes, Policy, trace)
     {
-        Buckets = new CatalogueShardingRules(Above, Below, 3),
+        Buckets = new BucketRules(Above, Below, 3),
     };
 
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)

@@ -66,7 +66,7 @@ internal sealed class Shrinking : RealScenario
     {
         foreach (var node in owners)
             node.DemandRelease(
-                SliceDeletionReason.Shrink, node.Disk.UsedBytes - node.Disk.Trash.Bytes - node.Disk.QuotaBytes);
+                ReleaseReason.Shrink, node.Disk.UsedBytes - node.Disk.Trash.Bytes - node.Disk.QuotaBytes);
         return owners.TrueForAll(n => n.Disk.UsedBytes <= n.Disk.QuotaBytes);
     }
 }

@@ -24,7 +24,7 @@ internal sealed class Trimming : Scenario
         var entry = world.AddModel(0, 1, 12, 64 * MiB, copies: 7);
         WaitForCopies(world, 7, 3 * Minute);
         world.ChangeCopies(0, entry.ModelId, 2);
-        var floor = 2 + ReplicaDeletionProcedure.TrimMargin;
+        var floor = 2 + ReleaseProcedure.TrimMargin;
         figures["ms to the margin"] = world.RunUntil("surplus is trimmed", 20 * Minute, Second,
             () => AssertMinCopies(world, floor) == floor && GetMaxCopies(world, entry) == floor,
             () => world.DescribeCopies() + "\n  " + string.Join("\n  ",

@@ -36,7 +36,7 @@ internal sealed class TrimmingWhileFlapping : Scenario
             world.Net.Partition(_ => 0);
             world.RunFor(world.Random.NextBelow(6 * Second));
             var minCopies = world.GetMinCopies();
-            if (minCopies < 2 + ReplicaDeletionProcedure.TrimMargin)
+            if (minCopies < 2 + ReleaseProcedure.TrimMargin)
                 throw new ScenarioFailedException(
                     $"round {round}: trims left {minCopies} copies: {world.DescribeCopies()}");
         }

@@ -12,7 +12,7 @@ internal sealed class TrimmingWithRestarts : RealScenario
 
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)
     {
-        const int Floor = 1 + ReplicaDeletionProcedure.TrimMargin;
+        const int Floor = 1 + ReleaseProcedure.TrimMargin;
         SetQuota(world, 4096 * MiB);
         StartAll(world);
         world.RunFor(10 * Minute);

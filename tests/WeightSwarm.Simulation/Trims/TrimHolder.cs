@@ -10,17 +10,17 @@ internal sealed class TrimHolder
 {
     public required int Number { get; init; }
     public required PeerReplica Public { get; init; }
-    public required ReplicaDeletionProcedure Rule { get; init; }
-    public required SliceDeletionReason Reason { get; init; }
+    public required ReleaseProcedure Rule { get; init; }
+    public required ReleaseReason Reason { get; init; }
     public required bool Alive { get; init; }
     /// <summary>The holder's side of a partition.</summary>
     public required int Side { get; init; }
     public required long ClockMs { get; init; }
-    public required ReplicaDeletionAttempt Release { get; set; }
+    public required ReleaseAttempt Release { get; set; }
     public bool Holds { get; set; } = true;
     public long GoneAtMs { get; set; } = long.MaxValue;
     /// <summary>The latest intent: publication time, ticket and withdrawal time.</summary>
-    public (long AtMs, ReplicaDeletionTicket Ticket, long WithdrawnMs)? Intent { get; set; }
+    public (long AtMs, ReleaseTicket Ticket, long WithdrawnMs)? Intent { get; set; }
 
     public bool Pending => Holds && Release.IsPending;
 

@@ -35,7 +35,7 @@ internal sealed class TrimTrial
         _setting = setting;
         _random = new SplitMix64(SplitMix64.Mix(seed));
         var count = (setting.Rescues ? SpaceRebalancePlan.RescueFloor
-            : setting.Copies + ReplicaDeletionProcedure.TrimMargin) + 1 + (int)_random.NextBelow(setting.MaxSurplus);
+            : setting.Copies + ReleaseProcedure.TrimMargin) + 1 + (int)_random.NextBelow(setting.MaxSurplus);
         _holders = new TrimHolder[count];
         for (var n = 0; n < count; n++) _holders[n] = CreateHolder(n);
         _delays = new long[count, count];
@@ -58,7 +58,7 @@ internal sealed class TrimTrial
     {
         // The floor is N if any holder drains, N + h if all trim, and two in a rescue.
         var required = _setting.Rescues ? 2 : _setting.Copies +
-            (_holders.All(h => h.Reason == SliceDeletionReason.Trim) ? ReplicaDeletionProcedure.TrimMargin : 0);
+            (_holders.All(h => h.Reason == ReleaseReason.Trim) ? ReleaseProcedure.TrimMargin : 0);
         var floor = Math.Min(Intact, required);
         foreach (var holder in _holders.Where(h => h.Alive))
             ScheduleAt(_random.NextBelow(_setting.StartMs + 1), () => Start(holder));
@@ -77,17 +77,17 @@ internal sealed class TrimTrial
         {
             Number = number,
             Public = _public[number],
-            Rule = new ReplicaDeletionProcedure(id, _setting.Timings, _random.Split()),
-            Reason = _random.NextBelow(100) < _setting.DrainPercent ? SliceDeletionReason.Drain
-                : _setting.Rescues ? SliceDeletionReason.MakeRoom : SliceDeletionReason.Trim,
+            Rule = new ReleaseProcedure(id, _setting.Timings, _random.Split()),
+            Reason = _random.NextBelow(100) < _setting.DrainPercent ? ReleaseReason.Drain
+                : _setting.Rescues ? ReleaseReason.MakeRoom : ReleaseReason.Trim,
             Alive = _random.NextBelow(100) >= _setting.DeadPercent,
             Side = (int)_random.NextBelow(2),
             ClockMs = _random.NextBelow(_setting.SkewMs + 1),
-            Release = new ReplicaDeletionAttempt
+            Release = new ReleaseAttempt
             {
                 Model = default,
                 Slice = 0,
-                Reason = SliceDeletionReason.Trim,
+                Reason = ReleaseReason.Trim,
                 DueMs = 0
             },
         };
@@ -114,7 +114,7 @@ internal sealed class TrimTrial
     private void DecideNaively(TrimHolder holder)
     {
         var facts = GetFacts(holder);
-        if (ReplicaDeletionProcedure.CountSeen(facts) >= facts.GetRequiredReplicas(holder.Reason))
+        if (ReleaseProcedure.CountSeen(facts) >= facts.GetRequiredReplicas(holder.Reason))
             ReleaseReplica(holder);
     }
 
@@ -126,20 +126,20 @@ internal sealed class TrimTrial
         holder.Release = next;
         switch (act)
         {
-            case ReplicaDeletionAction.Announce: holder.Intent = (_now, next.Ticket, Never); break;
-            case ReplicaDeletionAction.Withdraw:
+            case ReleaseAction.Announce: holder.Intent = (_now, next.Ticket, Never); break;
+            case ReleaseAction.Withdraw:
                 holder.Intent =
                 holder.Intent!.Value with { WithdrawnMs = _now }; break;
-            case ReplicaDeletionAction.Challenge:
+            case ReleaseAction.Challenge:
                 foreach (var asked in next.Challenged) Challenge(holder, _holders.First(h => h.Public.Node == asked));
                 break;
-            case ReplicaDeletionAction.Complete:
+            case ReleaseAction.Complete:
                 ReleaseReplica(holder);
                 return;
         }
         if (next.Phase != before) WakeAt(holder, next.DueMs);
         // Re-evaluate halfway through the wait; the product does so on every tick.
-        if (act == ReplicaDeletionAction.Announce)
+        if (act == ReleaseAction.Announce)
             ScheduleAt(_now + _setting.Timings.ReleaseWaitMs / 2, () => Step(holder));
     }
 
@@ -164,12 +164,12 @@ internal sealed class TrimTrial
     }
 
     private void Receive(
-        TrimHolder challenger, ReplicaDeletionTicket ticket, TrimHolder holder, StorageChallengeOutcome outcome,
+        TrimHolder challenger, ReleaseTicket ticket, TrimHolder holder, StorageChallengeOutcome outcome,
         long ticketMs)
     {
         if (!challenger.Holds || challenger.Release.Ticket != ticket) return;
         challenger.Release =
-            ReplicaDeletionProcedure.RecordProof(challenger.Release, holder.Public.Node, outcome, ticketMs);
+            ReleaseProcedure.RecordProof(challenger.Release, holder.Public.Node, outcome, ticketMs);
         Step(challenger);
     }
 
@@ -183,10 +183,10 @@ internal sealed class TrimTrial
         _minCopies = Math.Min(_minCopies, Intact);
     }
 
-    private ReplicaDeletionInput GetFacts(TrimHolder viewer)
+    private ReleaseInput GetFacts(TrimHolder viewer)
     {
         var holders = new List<PeerReplica>(_holders.Length);
-        var intents = new List<ReplicaDeletionIntent>();
+        var intents = new List<AnnouncedRelease>();
         var reached = 0;
         foreach (var other in _holders)
         {
@@ -196,9 +196,9 @@ internal sealed class TrimTrial
             if (other.Intent is not { } intent || GetArrivalMs(other, viewer, intent.AtMs) > _now) continue;
             if (GetArrivalMs(other, viewer, intent.WithdrawnMs) <= _now) continue;
             if (_now < intent.AtMs + _setting.Timings.IntentTtlMs)
-                intents.Add(new ReplicaDeletionIntent(0, intent.Ticket));
+                intents.Add(new AnnouncedRelease(0, intent.Ticket));
         }
-        var facts = new ReplicaDeletionInput
+        var facts = new ReleaseInput
         {
             Target = _setting.Copies,
             CopiesToLeave = _setting.Rescues ? SpaceRebalancePlan.RescueFloor : null,
@@ -210,7 +210,7 @@ internal sealed class TrimTrial
         return facts with
         {
             Wanted =
-            ReplicaDeletionProcedure.CountSeen(facts) >= facts.GetRequiredReplicas(viewer.Reason)
+            ReleaseProcedure.CountSeen(facts) >= facts.GetRequiredReplicas(viewer.Reason)
         };
     }
 

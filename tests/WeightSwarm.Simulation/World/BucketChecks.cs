@@ -37,8 +37,8 @@ internal static class BucketChecks
 
     private static bool ShouldHave(SimWorld world, SimNode node, Record record)
     {
-        var bucket = CatalogueShard.Compute(record, world.Buckets.Bits);
-        return bucket == CatalogueShard.None || record.Author == node.Id
+        var bucket = CatalogueBucket.Compute(record, world.Buckets.Bits);
+        return bucket == CatalogueBucket.None || record.Author == node.Id
             || node.Core.Buckets?.Contains(bucket) != false;
     }
 }

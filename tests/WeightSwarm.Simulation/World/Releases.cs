@@ -50,7 +50,7 @@ internal sealed class Releases(SimWorld world)
         var left = world.Oracle.CountCopies(release.Model, release.Slice, upOnly: false);
         var target = world.GetEntry(release.Model).Copies > 0
             ? world.GetEntry(release.Model).Copies : world.Policy.Copies;
-        var makesRoom = release.Reason == SliceDeletionReason.MakeRoom;
+        var makesRoom = release.Reason == ReleaseReason.MakeRoom;
         if (makesRoom) target = world.Policy.RescuesSingleCopies ? 2 : Math.Max(3, (target + 1) / 2);
         if (!release.Unproven && left < target - FakeDomains)
             throw new ScenarioFailedException(

@@ -183,7 +183,7 @@ internal sealed class SimNode
     }
 
     /// <summary>Sends the release demand that the daemon sends on behalf of an owner or a volume.</summary>
-    public void DemandRelease(SliceDeletionReason reason, long bytes, long? deadlineUnixMs = null)
+    public void DemandRelease(ReleaseReason reason, long bytes, long? deadlineUnixMs = null)
     {
         var held = Disk.Recorded.Where(k => Disk.Intact.Contains(k) && Disk.Intact[k] > 0).GroupBy(k => k.Model)
             .ToImmutableSortedDictionary(g => g.Key, g => SliceSet.Create(g.Select(k => k.Slice)));

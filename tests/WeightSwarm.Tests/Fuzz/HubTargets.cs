@@ -97,7 +97,7 @@ internal static class HubTargets
         _ = choice.FilterToken("token");
     });
 
-    private static bool ReadOrigin(string text) => WebSeedUrl.Parse(text, out _) is { } origin
+    private static bool ReadOrigin(string text) => OriginUrl.Parse(text, out _) is { } origin
         && (origin.GetFileUrl("a b/c").IdnHost + origin.Host + origin.Server + origin.GetWebSeedUrl("main")).Length > 0;
 
     private static bool ReadRedirect(string text) => HttpRedirectPolicy.GetTarget(_from, text, out _) is { } to

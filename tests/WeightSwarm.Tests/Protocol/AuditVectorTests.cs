@@ -32,7 +32,7 @@ public sealed class AuditVectorTests
             Policy = ReplicationPolicy.Default with { Domains = FailureDomainRule.Node },
             EpochSalt = default,
             Nodes = members.ToImmutableSortedDictionary(
-                m => m, m => new NetworkMemberSnapshot { Id = m, DonatedBytes = 0, FreeBytes = 0 }),
+                m => m, m => new NodeView { Id = m, DonatedBytes = 0, FreeBytes = 0 }),
             Models = [],
         };
         var schedule = new AuditSchedule(view, now);

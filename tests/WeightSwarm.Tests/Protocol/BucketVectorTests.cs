@@ -12,7 +12,7 @@ public sealed class BucketVectorTests
     public void ModelBuckets_MatchVectors()
     {
         foreach (var vector in _file.All("models"))
-            Assert.Equal(vector.Int("bucket"), CatalogueShard.Compute(vector.Hash("model")));
+            Assert.Equal(vector.Int("bucket"), CatalogueBucket.Compute(vector.Hash("model")));
     }
 
     [Fact]
@@ -21,8 +21,8 @@ public sealed class BucketVectorTests
         foreach (var vector in _file.All("duties"))
         {
             var node = new NodeId(vector.Hash("node"));
-            Assert.Equal(vector.Int("bucket"), CatalogueShard.GetAssigned(node));
-            Assert.Equal(vector.Number("score"), CatalogueShard.Score(node, vector.Int("bucket")));
+            Assert.Equal(vector.Int("bucket"), CatalogueBucket.GetAssigned(node));
+            Assert.Equal(vector.Number("score"), CatalogueBucket.Score(node, vector.Int("bucket")));
         }
     }
 }

@@ -3,7 +3,7 @@ using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Core.Cluster.Views;
 
-/// <summary>The gossiped records from which one <see cref="ModelReplicationSnapshot"/> is built.</summary>
+/// <summary>The gossiped records from which one <see cref="ModelView"/> is built.</summary>
 internal sealed class GossipedModelRecords
 {
     public SortedDictionary<NodeId, AuthoredCatalogueEntry> Entries { get; } = [];
@@ -12,11 +12,11 @@ internal sealed class GossipedModelRecords
     public SortedDictionary<(int Slice, NodeId Node), FetchClaim> Claims { get; } = [];
     /// <summary>The observed progress of each fetch claim, including cancelled ones.</summary>
     public SortedDictionary<(int Slice, NodeId Node), FetchClaimProgress> Attempts { get; } = [];
-    public SortedDictionary<(int Slice, NodeId Node), ReplicaDeletionIntent> Intents { get; } = [];
+    public SortedDictionary<(int Slice, NodeId Node), AnnouncedRelease> Intents { get; } = [];
     /// <summary>Each node's report on whether the model is still at its download origin.</summary>
-    public SortedDictionary<NodeId, UpstreamCheckResult> OriginReports { get; } = [];
+    public SortedDictionary<NodeId, OriginCheckResult> OriginReports { get; } = [];
     /// <summary>The cached snapshot of the model's replication state; null if a change has made it stale.</summary>
-    public ModelReplicationSnapshot? View { get; set; }
-    /// <summary>The catalogue shard that contains the model, computed on first use.</summary>
+    public ModelView? View { get; set; }
+    /// <summary>The bucket that contains the model, computed on first use.</summary>
     public int? Bucket { get; set; }
 }

@@ -18,10 +18,10 @@ internal sealed class MemberTable(NodeId self, ulong salt)
         ImmutableSortedDictionary.CreateBuilder<NodeId, V1.Node>();
     private readonly List<MemberArrival> _arrivals = [];
     // The same nodes indexed for lookup, each with the view that it has while online.
-    private readonly FlatHashMap<NodeId, (V1.Node Body, NetworkMemberSnapshot View)> _known = new(salt);
+    private readonly FlatHashMap<NodeId, (V1.Node Body, NodeView View)> _known = new(salt);
     private SortedSet<NodeId> _reachable = [];
-    private ImmutableSortedDictionary<NodeId, NetworkMemberSnapshot> _views =
-        ImmutableSortedDictionary<NodeId, NetworkMemberSnapshot>.Empty;
+    private ImmutableSortedDictionary<NodeId, NodeView> _views =
+        ImmutableSortedDictionary<NodeId, NodeView>.Empty;
     // Nodes whose view must be rebuilt, and nodes that are offline in the latest view.
     private readonly SortedSet<NodeId> _changed = [], _absent = [];
 
@@ -48,7 +48,7 @@ internal sealed class MemberTable(NodeId self, ulong salt)
     /// </summary>
     public IReadOnlyList<MemberArrival> Arrivals => _arrivals;
 
-    /// <summary>Number of members in sharded mode, which follow only some shards of the catalogue.</summary>
+    /// <summary>Number of members in sharded mode, which follow only some buckets of the catalogue.</summary>
     internal int ShardedCount { get; private set; }
 
     public bool Contains(NodeId node) => _known.TryGetValue(node, out _);
@@ -59,7 +59,7 @@ internal sealed class MemberTable(NodeId self, ulong salt)
     {
         Admission.ApplyPolicy(policy);
         Admission.AdmitExisting(_nodes);
-        (_views, _reachable) = (ImmutableSortedDictionary<NodeId, NetworkMemberSnapshot>.Empty, FindReachable());
+        (_views, _reachable) = (ImmutableSortedDictionary<NodeId, NodeView>.Empty, FindReachable());
         _changed.UnionWith(_nodes.Keys);
         RecordDeparture();
     }
@@ -113,7 +113,7 @@ internal sealed class MemberTable(NodeId self, ulong salt)
     /// node went offline, or null. <paramref name="suspects"/> must include every node that may be offline; the rest
     /// keep their cached snapshots.
     /// </summary>
-    internal ImmutableSortedDictionary<NodeId, NetworkMemberSnapshot> GetViews(
+    internal ImmutableSortedDictionary<NodeId, NodeView> GetViews(
         Func<NodeId, long?> absentSinceMs, IReadOnlyCollection<NodeId> suspects, FetchReliabilityTracker reliability)
     {
         _changed.UnionWith(suspects);
@@ -151,10 +151,10 @@ internal sealed class MemberTable(NodeId self, ulong salt)
     private SortedSet<NodeId> FindReachable() =>
         [.. _nodes.Where(n => IsReachable(n.Key, n.Value)).Select(n => n.Key)];
 
-    private static NetworkMemberSnapshot CreateOnlineView(Record record) =>
+    private static NodeView CreateOnlineView(Record record) =>
         CreateOnlineView(record.Author, RecordBodyCodec.ReadNode(record));
 
-    private static NetworkMemberSnapshot CreateOnlineView(NodeId id, V1.Node node) => new()
+    private static NodeView CreateOnlineView(NodeId id, V1.Node node) => new()
     {
         Id = id,
         DonatedBytes = (long)node.DonatedBytes,

@@ -13,7 +13,7 @@ internal static class ModelHolderLookup
         holder.Verified.Contains(copy.Slice) && !holder.Unavailable.Contains(copy.Slice);
 
     /// <summary>Whether a node advertises a slice of the model, even if its volume is unavailable.</summary>
-    public static bool IsStoredOn(this ModelReplicationSnapshot model, NodeId node, int slice)
+    public static bool IsStoredOn(this ModelView model, NodeId node, int slice)
     {
         foreach (var holder in model.Holders)
             if (holder.Node == node)

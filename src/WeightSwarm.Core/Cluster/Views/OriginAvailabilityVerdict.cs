@@ -6,7 +6,7 @@ using WeightSwarm.Core.Content.Models;
 namespace WeightSwarm.Core.Cluster.Views;
 
 /// <summary>One node's report on whether a model that it stores is still at its download origin.</summary>
-public sealed record OriginAvailabilityReport(NodeId Node, UpstreamCheckResult Finding);
+public sealed record OriginAvailabilityReport(NodeId Node, OriginCheckResult Finding);
 
 /// <summary>
 /// The immutable majority verdict on whether a model is still at its download origin. Among the holders that have
@@ -19,7 +19,7 @@ public sealed class OriginAvailabilityVerdict
     public const int MaxWatchers = 3;
 
     private OriginAvailabilityVerdict(
-        ImmutableArray<OriginAvailabilityReport> watchers, UpstreamCheckResult? verdict) =>
+        ImmutableArray<OriginAvailabilityReport> watchers, OriginCheckResult? verdict) =>
         (Watchers, Verdict) = (watchers, verdict);
 
     /// <summary>The verdict for a model whose download URL no node has checked.</summary>
@@ -29,10 +29,10 @@ public sealed class OriginAvailabilityVerdict
     public ImmutableArray<OriginAvailabilityReport> Watchers { get; }
 
     /// <summary>What most <see cref="Watchers"/> found at the download URL; null if none is conclusive.</summary>
-    public UpstreamCheckResult? Verdict { get; }
+    public OriginCheckResult? Verdict { get; }
 
     /// <summary>Whether the model has changed or vanished at the URL that it was downloaded from.</summary>
-    public bool HasChanged => Verdict is { State: > DownloadOriginState.There };
+    public bool HasChanged => Verdict is { State: > OriginStatus.There };
 
     /// <summary>
     /// Scores a node that stores a model. The nodes with the lowest scores check the model's download URL.
@@ -48,7 +48,7 @@ public sealed class OriginAvailabilityVerdict
             [.. reports.OrderBy(r => ComputeScore(model, r.Node)).Take(MaxWatchers)];
         var votes = watchers.Select(watcher => watcher.Finding).Where(finding => IsConclusive(finding, timings))
             .ToList();
-        var changed = votes.FindAll(finding => finding.State != DownloadOriginState.There);
+        var changed = votes.FindAll(finding => finding.State != OriginStatus.There);
         // A tie counts as a change: a false alarm costs one replica, but a missed change may cost the model.
         var agreed = (2 * changed.Count >= votes.Count ? changed : votes).GroupBy(finding => finding.State)
             .MaxBy(same => (same.Count(), same.Key));
@@ -57,7 +57,7 @@ public sealed class OriginAvailabilityVerdict
     }
 
     // Servers have outages, so "unreachable" counts only once it has lasted from one weekly check to the next.
-    private static bool IsConclusive(UpstreamCheckResult finding, TimingProfile timings) =>
-        finding.State != DownloadOriginState.Unreachable
+    private static bool IsConclusive(OriginCheckResult finding, TimingProfile timings) =>
+        finding.State != OriginStatus.Unreachable
         || finding.CheckedMs - finding.SinceMs >= timings.OriginCheckMs;
 }

@@ -31,23 +31,23 @@ public sealed record SwarmView
     /// </summary>
     public ulong Epoch { get; init; }
     /// <summary>Every admitted member whose node record has not expired, including this node.</summary>
-    public required ImmutableSortedDictionary<NodeId, NetworkMemberSnapshot> Nodes { get; init; }
+    public required ImmutableSortedDictionary<NodeId, NodeView> Nodes { get; init; }
     /// <summary>
     /// Whether the network has at most 16 members. No repair is then put off for hours to save traffic, because a
     /// holder and a node with space may not be online together again for days.
     /// </summary>
     internal bool IsSmall => Nodes.Count <= 16;
     /// <summary>The models currently in the catalogue, ordered by model id.</summary>
-    public required ImmutableArray<ModelReplicationSnapshot> Models { get; init; }
-    /// <summary>The catalogue is divided into 2^BucketBits shards.</summary>
-    public int BucketBits { get; init; } = CatalogueShard.MaxBits;
+    public required ImmutableArray<ModelView> Models { get; init; }
+    /// <summary>The catalogue is divided into 2^BucketBits buckets.</summary>
+    public int BucketBits { get; init; } = CatalogueBucket.MaxBits;
     /// <summary>Whether this node tracks all models, as it does when the network is not sharded.</summary>
     public bool WatchesAll { get; init; } = true;
     /// <summary>
     /// The models for which this node tracks who stores them. In a sharded network, other nodes track the remaining
     /// models, and this node's replica counts for those are meaningless.
     /// </summary>
-    public ImmutableArray<ModelReplicationSnapshot> Watched =>
+    public ImmutableArray<ModelView> Watched =>
         WatchesAll ? Models : [.. Models.Where(m => m.IsWatched)];
     /// <summary>
     /// Replicas that do not count because they failed this node's audits. Each value is the time of the failure, in
@@ -57,17 +57,17 @@ public sealed record SwarmView
         ImmutableSortedDictionary<ReplicaKey, long>.Empty;
 
     /// <summary>The catalogued model with this id, or null. Takes logarithmic time.</summary>
-    public ModelReplicationSnapshot? Find(Hash256 model) =>
+    public ModelView? Find(Hash256 model) =>
         Models.AsSpan().BinarySearch(new ModelIdSearchKey(model)) is >= 0 and var index ? Models[index] : null;
 
-    private readonly struct ModelIdSearchKey(Hash256 model) : IComparable<ModelReplicationSnapshot>
+    private readonly struct ModelIdSearchKey(Hash256 model) : IComparable<ModelView>
     {
-        public int CompareTo(ModelReplicationSnapshot? other) => model.CompareTo(other!.Entry.ModelId);
+        public int CompareTo(ModelView? other) => model.CompareTo(other!.Entry.ModelId);
     }
 }
 
 /// <summary>One network member, as the local node sees it.</summary>
-public sealed record NetworkMemberSnapshot
+public sealed record NodeView
 {
     /// <summary>The node's id.</summary>
     public required NodeId Id { get; init; }
@@ -97,7 +97,7 @@ public sealed record NetworkMemberSnapshot
     public bool AcceptsNothingNew { get; init; }
     /// <summary>The rules that select the models which the node declines to store.</summary>
     public ModelDeclineRuleSet Declines { get; init; } = ModelDeclineRuleSet.None;
-    /// <summary>The catalogue shards that the node subscribes to, in ascending order; empty means all.</summary>
+    /// <summary>The buckets that the node subscribes to, in ascending order; empty means all.</summary>
     public ImmutableArray<int> Buckets { get; init; } = [];
     /// <summary>The daemon's start time in Unix milliseconds, by its own clock; 0 if unknown.</summary>
     public long StartedMs { get; init; }
@@ -131,11 +131,11 @@ public sealed record NetworkMemberSnapshot
 /// A catalogued model, the live nodes that store it (ordered by node id) and the announced fetches of its slices
 /// (ordered by slice, then node id). Both lists include this node.
 /// </summary>
-public sealed record ModelReplicationSnapshot(
+public sealed record ModelView(
     CatalogueEntry Entry, ImmutableArray<ModelSlicesOnNode> Holders, ImmutableArray<FetchClaim> Claims)
 {
     /// <summary>Announced deletions of model slices, including this node's, ordered by slice, then node id.</summary>
-    public ImmutableArray<ReplicaDeletionIntent> Intents { get; init; } = [];
+    public ImmutableArray<AnnouncedRelease> Intents { get; init; } = [];
     /// <summary>When the model's catalogue entry was last changed, in Unix milliseconds; 0 if unknown.</summary>
     public long ChangedMs { get; init; }
     /// <summary>When the model was first catalogued, in Unix milliseconds; 0 means long ago.</summary>

@@ -30,7 +30,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     public MemberTable Members { get; } = new(self, salt);
 
     /// <inheritdoc cref="SwarmView.BucketBits"/>
-    internal int BucketBits { get; init; } = CatalogueShard.MaxBits;
+    internal int BucketBits { get; init; } = CatalogueBucket.MaxBits;
 
     private TimingProfile Timings => _charter?.Policy.Timings ?? TimingProfile.Real;
 
@@ -119,7 +119,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
             Policy = _charter.Policy,
             EpochSalt = Hash256.Compute("weightswarm epoch 0"u8),
             Nodes = nodes,
-            Models = [.. _models.Values.Select(GetView).OfType<ModelReplicationSnapshot>()],
+            Models = [.. _models.Values.Select(GetView).OfType<ModelView>()],
             FailedAudits = _failedAudits,
             WatchesAll = _watched is null,
             BucketBits = BucketBits,
@@ -132,7 +132,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         Version++;
     }
 
-    /// <summary>Restricts tracking to the models in these catalogue shards; null means all models.</summary>
+    /// <summary>Restricts tracking to the models in these buckets; null means all models.</summary>
     internal void SetWatchedBuckets(IReadOnlySet<int>? buckets)
     {
         _watched = buckets;
@@ -188,7 +188,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     }
 
     /// <summary>
-    /// Discards every cached <see cref="ModelReplicationSnapshot"/> if a curator may add only a limited number of
+    /// Discards every cached <see cref="ModelView"/> if a curator may add only a limited number of
     /// bytes, because one changed entry can move its other entries over or under that limit.
     /// </summary>
     private void InvalidateBudgets()
@@ -248,14 +248,14 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         var body = RecordBodyCodec.ReadReleaseIntent(record);
         var key = (RecordBodyCodec.GetSlice(record), record.Author);
         if (body.Cancelled) intents.Remove(key);
-        else intents[key] = new ReplicaDeletionIntent(
-            key.Item1, new ReplicaDeletionTicket((long)body.TicketMs, record.Author))
+        else intents[key] = new AnnouncedRelease(
+            key.Item1, new ReleaseTicket((long)body.TicketMs, record.Author))
         {
             Beneficiary = body.Beneficiary.Length == Hash256.Size ? new Hash256(body.Beneficiary.Span) : null,
         };
     }
 
-    private void ApplyOriginReport(Record record, UpstreamCheckResult? finding)
+    private void ApplyOriginReport(Record record, OriginCheckResult? finding)
     {
         if (!OriginAvailabilityCodec.IsAboutModel(record)) return;
         var known = _models.GetValueOrDefault(RecordBodyCodec.GetModel(record))?.OriginReports;
@@ -264,7 +264,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         else GetForUpdate(record).OriginReports[record.Author] = finding;
     }
 
-    private ModelReplicationSnapshot? GetView(GossipedModelRecords records)
+    private ModelView? GetView(GossipedModelRecords records)
     {
         if (records.View is not null) return UpdateWatched(records.View, records);
         if (EffectiveCatalogueEntry.Select(records.Entries.Values, _founder, Curation, _charter) is not { } choice)
@@ -273,7 +273,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         var holders = records.Holdings.Select(h => CreateHolder(h.Key, h.Value, entry))
             .Where(h => !h.Verified.IsEmpty || !h.Trash.IsEmpty).ToImmutableArray();
         var claims = records.Claims.Values.Where(c => c.Slice < entry.Slices);
-        records.View = new ModelReplicationSnapshot(entry, holders, [.. claims])
+        records.View = new ModelView(entry, holders, [.. claims])
         {
             Intents = [.. records.Intents.Values.Where(i => i.Slice < entry.Slices)],
             ChangedMs = choice.ChangedMs,
@@ -293,10 +293,10 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         return OriginAvailabilityVerdict.FromReports(model, reports, Timings);
     }
 
-    private ModelReplicationSnapshot UpdateWatched(ModelReplicationSnapshot view, GossipedModelRecords records)
+    private ModelView UpdateWatched(ModelView view, GossipedModelRecords records)
     {
         if (_watched is null && view.IsWatched) return view;
-        var watched = _watched?.Contains(records.Bucket ??= CatalogueShard.Compute(view.Entry.ModelId, BucketBits))
+        var watched = _watched?.Contains(records.Bucket ??= CatalogueBucket.Compute(view.Entry.ModelId, BucketBits))
             ?? true;
         return watched == view.IsWatched ? view : records.View = view with { IsWatched = watched };
     }

@@ -50,7 +50,7 @@ public sealed record CatalogueEntry
     public string Source { get; init; } = "";
     /// <summary>
     /// The download origin: the base URL of the files, as given when the model was added; may be empty. See
-    /// <see cref="Models.WebSeedUrl"/>.
+    /// <see cref="Models.OriginUrl"/>.
     /// </summary>
     public string Origin { get; init; } = "";
     /// <summary>

@@ -31,7 +31,7 @@ internal sealed record GossipRateLimits
     public required TokenBucketRate Announced { get; init; }
     public required TokenBucketRate Requested { get; init; }
     public required TokenBucketRate Reconciled { get; init; }
-    /// <summary>Rate limit for per-shard reconciliation messages; higher, as two nodes may share 64 shards.</summary>
+    /// <summary>Rate limit for per-bucket reconciliation messages; two nodes may share 64 buckets.</summary>
     public required TokenBucketRate ReconciledBuckets { get; init; }
     /// <summary>
     /// Rate limit for a peer's requests for model metadata, proofs of possession, reverse connections and tunnels.

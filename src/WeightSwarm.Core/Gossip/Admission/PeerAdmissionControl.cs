@@ -15,7 +15,7 @@ namespace WeightSwarm.Core.Gossip.Admission;
 /// it falls, the peer loses its overlay links, is then ignored, and is finally banned.
 /// </summary>
 internal sealed class PeerAdmissionControl(
-    GossipRecordSet records, GossipSessionTable sessions, IMembershipQueries members, CoreOutputCollector outbox,
+    GossipRecordSet records, GossipSessionTable sessions, IMembershipQueries members, CoreOutbox outbox,
     ReadOnlyMemory<byte> secret)
 {
     private const int MaxStreamsPerPeer = 4, MaxPerWideRange = 3;

@@ -22,7 +22,7 @@ internal readonly record struct AddressFamilyReachability(IPAddress? ObservedAdd
 /// so a lying peer cannot override an honest one. IPv4 and IPv6 are evaluated separately, because a node behind NAT for
 /// IPv4 may be reachable over IPv6.
 /// </summary>
-internal sealed class InboundReachabilityTracker(GossipSessionTable sessions, CoreOutputCollector outbox)
+internal sealed class InboundReachabilityTracker(GossipSessionTable sessions, CoreOutbox outbox)
 {
     private const int MaxLanAddresses = 16;
 

@@ -14,7 +14,7 @@ namespace WeightSwarm.Core.Gossip.Dialling;
 /// side's records have expired on the other, and only the addresses can reconnect them.
 /// </summary>
 internal sealed class PeerAddressDirectory(
-    NodeId self, GossipRecordSet records, IMembershipQueries members, CoreOutputCollector outbox, SplitMix64 random,
+    NodeId self, GossipRecordSet records, IMembershipQueries members, CoreOutbox outbox, SplitMix64 random,
     ReadOnlyMemory<byte> secret)
 {
     private const int MaxFailures = 5, MaxAddresses = 1 << 18, MaxUnconfirmed = 32, MaxOwn = 16, MaxDraws = 64;

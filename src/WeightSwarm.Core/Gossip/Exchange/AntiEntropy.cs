@@ -8,13 +8,13 @@ namespace WeightSwarm.Core.Gossip.Exchange;
 
 /// <summary>
 /// Reconciles records periodically, to recover those that broadcasts did not deliver. It does so with each neighbour,
-/// and with a uniformly random node, which also repairs a partitioned overlay. Catalogue shards are left to
-/// <see cref="Buckets.CatalogueShardReconciler"/>.
+/// and with a uniformly random node, which also repairs a partitioned overlay. Buckets are left to
+/// <see cref="Buckets.BucketReconciler"/>.
 /// </summary>
 internal sealed class AntiEntropy(
     GossipRecordSet records, GossipSessionTable sessions, ReconciliationExchange exchange)
 {
-    /// <summary>Scope ids, which name the set to reconcile: all records, or those in no catalogue shard.</summary>
+    /// <summary>Scope ids, which name the set to reconcile: all records, or those in no bucket.</summary>
     public const uint AllScope = 0, GlobalScope = 1;
 
     private long _lastRandomMs = long.MinValue;

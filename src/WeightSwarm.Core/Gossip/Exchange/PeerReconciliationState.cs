@@ -11,8 +11,8 @@ internal sealed class PeerReconciliationState
     /// <summary>Reconciles the records that this node compares with every peer. Created on first use.</summary>
     public RecordSetReconciler? Reconciler { get; set; }
 
-    /// <summary>The state for each catalogue shard; null until one is reconciled.</summary>
-    public SortedDictionary<int, ShardReconciliationState>? ByBucket { get; set; }
+    /// <summary>The state for each bucket; null until one is reconciled.</summary>
+    public SortedDictionary<int, BucketReconciliationState>? ByBucket { get; set; }
 
     public long LastMs { get; set; } = long.MinValue;
 
@@ -28,7 +28,7 @@ internal sealed class PeerReconciliationState
     public bool IsOpen => Reconciler is { IsOpen: true } ||
         ByBucket is not null && ByBucket.Values.Any(state => state.Reconciler is { IsOpen: true });
 
-    public ShardReconciliationState GetBucket(int bucket) => (ByBucket ??= []).GetOrAdd(bucket);
+    public BucketReconciliationState GetBucket(int bucket) => (ByBucket ??= []).GetOrAdd(bucket);
 
     /// <summary>
     /// Schedules another reconciliation soon. A peer receives broadcasts only once it is a neighbour, so it can miss
@@ -45,10 +45,10 @@ internal sealed class PeerReconciliationState
     public void Reset() => (Reconciler, ByBucket) = (null, null);
 }
 
-/// <summary>The state of reconciling one catalogue shard with one peer.</summary>
-internal sealed class ShardReconciliationState
+/// <summary>The state of reconciling one bucket with one peer.</summary>
+internal sealed class BucketReconciliationState
 {
-    /// <summary>Created when this node first starts to reconcile the shard.</summary>
+    /// <summary>Created when this node first starts to reconcile the bucket.</summary>
     public RecordSetReconciler? Reconciler { get; set; }
 
     /// <summary>Monotonic time of the last reconciliation.</summary>

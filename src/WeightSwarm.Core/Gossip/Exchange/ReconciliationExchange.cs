@@ -12,7 +12,7 @@ namespace WeightSwarm.Core.Gossip.Exchange;
 /// <paramref name="trustsPeers"/> means that all peers run in this process, so fingerprints need not be secure.
 /// </summary>
 internal sealed class ReconciliationExchange(
-    GossipRecordSet records, RecordSender sender, CoreOutputCollector outbox, ReadOnlyMemory<byte> secret,
+    GossipRecordSet records, RecordSender sender, CoreOutbox outbox, ReadOnlyMemory<byte> secret,
     bool trustsPeers)
 {
     private ulong _lastSession;

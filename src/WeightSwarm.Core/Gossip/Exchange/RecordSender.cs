@@ -10,7 +10,7 @@ namespace WeightSwarm.Core.Gossip.Exchange;
 /// Sends a peer the records that it requested or lacks, and requests those that this node lacks. Peers accept an
 /// expired record only if they already have its lease renewal, so the renewal is sent first, once.
 /// </summary>
-internal sealed class RecordSender(GossipRecordSet records, CoreOutputCollector outbox)
+internal sealed class RecordSender(GossipRecordSet records, CoreOutbox outbox)
 {
     private const int MaxWanted = 1024;
 

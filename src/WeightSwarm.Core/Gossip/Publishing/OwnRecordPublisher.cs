@@ -8,9 +8,9 @@ namespace WeightSwarm.Core.Gossip.Publishing;
 /// <summary>Publishes this node's records: signs, stores and broadcasts them.</summary>
 internal sealed class OwnRecordPublisher(
     RecordSigner signer, GossipRecordSet records, SwarmViewUpdater updater, GossipCoordinator gossip,
-    ClockMonitor clocks, StateMachineClock time)
+    ClockMonitor clocks, StateMachineClock clock)
 {
-    private bool TrustsClock => records.IsClockConfirmed || clocks.GetSuspectReason(time.Now, records.Timings) is null;
+    private bool TrustsClock => records.IsClockConfirmed || clocks.GetSuspectReason(clock.Now, records.Timings) is null;
 
     /// <summary>
     /// Publishes and returns a new record, replacing any with the same kind and subject. Its lifetime is extended if
@@ -19,21 +19,21 @@ internal sealed class OwnRecordPublisher(
     public Record Publish(RecordKind kind, ReadOnlySpan<byte> subject, IMessage body, long ttlMs)
     {
         var record = signer.Create(
-            kind, subject, body, Math.Max(ttlMs, GetRemainingLeaseMs(kind, subject)), time.Now, TrustsClock);
+            kind, subject, body, Math.Max(ttlMs, GetRemainingLeaseMs(kind, subject)), clock.Now, TrustsClock);
         Publish(record);
         return record;
     }
 
     public void Publish(Record record)
     {
-        if (records.OfferLocal(record, time.Now) is not (AddRecordResult.Accepted or AddRecordResult.Equivocation))
+        if (records.OfferLocal(record, clock.Now) is not (AddRecordResult.Accepted or AddRecordResult.Equivocation))
             return;
-        updater.OnNew(record, time.Now);
-        gossip.Publish(record, time.Now);
+        updater.OnNew(record, clock.Now);
+        gossip.Publish(record, clock.Now);
     }
 
     /// <summary>Republishes an earlier record's content with the current time.</summary>
-    public void Republish(Record record) => Publish(signer.Reissue(record, time.Now, TrustsClock));
+    public void Republish(Record record) => Publish(signer.Reissue(record, clock.Now, TrustsClock));
 
     /// <inheritdoc cref="RecordSigner.JumpAbove"/>
     public void JumpAbove(Record record) => signer.JumpAbove(record);
@@ -47,5 +47,5 @@ internal sealed class OwnRecordPublisher(
     /// long, or a peer that missed it could spread the old one again.
     /// </summary>
     private long GetRemainingLeaseMs(RecordKind kind, ReadOnlySpan<byte> subject) => Find(kind, subject) is { } old
-        ? Math.Min(old.IssuedMs + old.TtlMs + 999 - time.Now.UnixMs, records.Timings.LeaseTtlMs) : 0;
+        ? Math.Min(old.IssuedMs + old.TtlMs + 999 - clock.Now.UnixMs, records.Timings.LeaseTtlMs) : 0;
 }

@@ -9,7 +9,7 @@ namespace WeightSwarm.Core.Gossip.Publishing;
 
 /// <summary>Keeps the network view and the database in sync with the record set.</summary>
 internal sealed class SwarmViewUpdater(
-    GossipRecordSet records, SwarmViewBuilder views, LivenessState liveness, CoreOutputCollector outbox)
+    GossipRecordSet records, SwarmViewBuilder views, LivenessState liveness, CoreOutbox outbox)
 {
     /// <summary>Applies an accepted record to the network view, and removes any records that it invalidates.</summary>
     public void OnAccepted(Record record, Instant now)
@@ -26,7 +26,7 @@ internal sealed class SwarmViewUpdater(
         OnAccepted(record, now);
     }
 
-    /// <summary>Removes the records outside the given catalogue shards.</summary>
+    /// <summary>Removes the records outside the given buckets.</summary>
     public void Restrict(SubscribedRecordFilter filter, Instant now) => OnRemoved(records.Restrict(filter), now);
 
     public void OnRemoved(Record record, Instant now)

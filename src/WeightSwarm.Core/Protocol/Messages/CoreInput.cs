@@ -118,12 +118,12 @@ public abstract record CoreInput
     }
 
     /// <summary>The complete set of models that can currently be fetched from their download origin.</summary>
-    public sealed record UsableWebSeedsChanged(ImmutableSortedSet<Hash256> Models) : CoreInput;
+    public sealed record UsableOriginsChanged(ImmutableSortedSet<Hash256> Models) : CoreInput;
 
     /// <summary>
     /// This node checked whether a model is still at its download origin, and must gossip the result.
     /// </summary>
-    public sealed record DownloadOriginChecked(Hash256 Model, UpstreamCheckResult Finding) : CoreInput;
+    public sealed record OriginChecked(Hash256 Model, OriginCheckResult Finding) : CoreInput;
 
     /// <summary>
     /// An HTTP client needs a slice that is not stored here. The node fetches it into the reader cache without

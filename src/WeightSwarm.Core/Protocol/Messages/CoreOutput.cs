@@ -90,7 +90,7 @@ public abstract record CoreOutput
     /// the count is only this node's estimate.
     /// </summary>
     public sealed record TrashSliceRequest(
-        Hash256 Model, int Slice, SliceDeletionReason Reason, int CopiesLeft, bool Unproven) : CoreOutput;
+        Hash256 Model, int Slice, ReleaseReason Reason, int CopiesLeft, bool Unproven) : CoreOutput;
 
     /// <summary>Save the list of a model's slices that are cached for HTTP clients, in order of last use.</summary>
     public sealed record SaveCacheLruOrderRequest(CachedSliceLruOrder Marks) : CoreOutput;

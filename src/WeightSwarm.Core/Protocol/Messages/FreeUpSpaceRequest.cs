@@ -4,7 +4,7 @@ using WeightSwarm.Core.Content.Models;
 namespace WeightSwarm.Core.Protocol.Messages;
 
 /// <summary>The reason for deleting a stored model slice.</summary>
-public enum SliceDeletionReason
+public enum ReleaseReason
 {
     /// <summary>The network has more replicas than its target.</summary>
     Trim,
@@ -27,11 +27,11 @@ public enum SliceDeletionReason
 /// first, and applies its normal safety checks before deleting them.
 /// </summary>
 /// <param name="Donation">Identifies the donated folder.</param>
-/// <param name="Reason">Why the space is needed. Never <see cref="SliceDeletionReason.Trim"/> or
-/// <see cref="SliceDeletionReason.MakeRoom"/>, which the state machine determines itself.</param>
+/// <param name="Reason">Why the space is needed. Never <see cref="ReleaseReason.Trim"/> or
+/// <see cref="ReleaseReason.MakeRoom"/>, which the state machine determines itself.</param>
 /// <param name="Bytes">Bytes to free; <see cref="long.MaxValue"/> for everything.</param>
 /// <param name="DeadlineUnixMs">When to delete even without proof that other replicas exist; null for never.</param>
 /// <param name="From">The slices stored in the donated folder, by model id.</param>
 public sealed record FreeUpSpaceRequest(
-    string Donation, SliceDeletionReason Reason, long Bytes, long? DeadlineUnixMs,
+    string Donation, ReleaseReason Reason, long Bytes, long? DeadlineUnixMs,
     ImmutableSortedDictionary<Hash256, SliceSet> From);

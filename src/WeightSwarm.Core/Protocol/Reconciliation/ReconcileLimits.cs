@@ -13,7 +13,7 @@ internal static class ReconcileLimits
 
     /// <summary>
     /// The highest valid scope id. A scope is a subset of the records that is reconciled separately; the last catalogue
-    /// shard has the highest id.
+    /// bucket has the highest id.
     /// </summary>
     public const int MaxScope = (1 << 10) + 1;
 

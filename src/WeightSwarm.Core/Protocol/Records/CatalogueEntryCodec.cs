@@ -147,7 +147,7 @@ internal static class CatalogueEntryCodec
         body.Model.Length is > 0 and <= RecordBodyCodec.MaxTextLength &&
         body.Revision.Length is > 0 and <= RecordBodyCodec.MaxTextLength &&
         body.Licence.Length <= RecordBodyCodec.MaxTextLength && body.Source.Length <= RecordBodyCodec.MaxTextLength &&
-        body.Origin.Length <= WebSeedUrl.MaxUrlLength && body.Origin.All(c => c is > ' ' and <= '~') &&
+        body.Origin.Length <= OriginUrl.MaxUrlLength && body.Origin.All(c => c is > ' ' and <= '~') &&
         body.InfoHashV1.Length == 20 && body.ManifestHash.Length == 32 && body.MetainfoHash.Length == 32 &&
         subject.Length == 32 && subject.SequenceEqual(body.InfoHashV2.Span) && IsValidGeometry(body) &&
         (body.Facts is null || WeightMetadataCodec.IsValid(body.Facts));

@@ -69,7 +69,7 @@ public sealed class GossipRecordSet
     /// <summary>The records to compare with every peer: all, or in sharded mode those that all nodes keep.</summary>
     internal RecordReconciliationIndex Index => Indexes.Main;
     internal ReconciliationIndexes Indexes { get; }
-    /// <summary>Whether the node keeps the records of only some catalogue shards.</summary>
+    /// <summary>Whether the node keeps the records of only some buckets.</summary>
     internal bool IsSharded => _filter is not null;
     /// <summary>Authors that signed two different records with the same sequence number.</summary>
     public IReadOnlyCollection<NodeId> Equivocators => _equivocators;
@@ -188,7 +188,7 @@ public sealed class GossipRecordSet
         return removed;
     }
 
-    /// <summary>Leaves sharded mode and accepts the records of all catalogue shards.</summary>
+    /// <summary>Leaves sharded mode and accepts the records of all buckets.</summary>
     internal void KeepAll()
     {
         _filter = null;

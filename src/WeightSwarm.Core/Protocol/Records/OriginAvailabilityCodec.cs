@@ -9,7 +9,7 @@ namespace WeightSwarm.Core.Protocol.Records;
 /// </summary>
 internal static class OriginAvailabilityCodec
 {
-    public static V1.OriginReport Write(UpstreamCheckResult finding) => new()
+    public static V1.OriginReport Write(OriginCheckResult finding) => new()
     {
         State = (V1.OriginState)finding.State,
         Detail = finding.Detail,
@@ -22,15 +22,15 @@ internal static class OriginAvailabilityCodec
     /// <summary>
     /// Reads a report, capping its times at the issue time; null if this version cannot interpret it.
     /// </summary>
-    public static UpstreamCheckResult? Read(Record record)
+    public static OriginCheckResult? Read(Record record)
     {
         try
         {
             var body = record.GetBody(V1.OriginReport.Parser);
             if (body.State is < V1.OriginState.There or > V1.OriginState.Gone) return null;
             var checkedMs = Math.Min(body.LookedMs, (ulong)record.IssuedMs);
-            return new UpstreamCheckResult(
-                (DownloadOriginState)body.State, body.Detail, (long)Math.Min(body.SinceMs, checkedMs), (long)checkedMs);
+            return new OriginCheckResult(
+                (OriginStatus)body.State, body.Detail, (long)Math.Min(body.SinceMs, checkedMs), (long)checkedMs);
         }
         catch (Exception e) when (ProtobufErrors.IsMalformed(e))
         {

@@ -5,26 +5,26 @@ namespace WeightSwarm.Core.Protocol.Records;
 
 /// <summary>
 /// The indexes used to find out which gossip records differ between this node and a peer. A node that follows the whole
-/// catalogue compares all records in one session. A node that follows only some catalogue shards first compares the
-/// records that belong to no shard, and then each shard. The first kind of node builds per-shard indexes only when a
+/// catalogue compares all records in one session. A node that follows only some buckets first compares the
+/// records that belong to no bucket, and then each bucket. The first kind of node builds per-bucket indexes only when a
 /// peer asks for them.
 /// </summary>
 internal sealed class ReconciliationIndexes(RecordTable table)
 {
-    private PerShardRecordIndexes? _scopes;
+    private BucketRecordIndexes? _scopes;
     private bool _isSharded;
 
-    /// <summary>The record index reconciled with every peer. In sharded mode it excludes per-shard records.</summary>
+    /// <summary>The record index reconciled with every peer. In sharded mode it excludes per-bucket records.</summary>
     public RecordReconciliationIndex Main { get; private set; } = new();
 
     /// <summary>The records to reconcile with a version 0.1 daemon: only those whose lease has not ended.</summary>
     public UnexpiredRecordIndex LeasedAll { get; } = new(table, static _ => true);
 
-    /// <summary>The same unexpired records as <see cref="LeasedAll"/>, but without those of catalogue shards.</summary>
+    /// <summary>The same unexpired records as <see cref="LeasedAll"/>, but without those of buckets.</summary>
     public UnexpiredRecordIndex LeasedGlobal { get; } =
-        new(table, static r => CatalogueShard.Compute(r, CatalogueShard.MaxBits) == CatalogueShard.None);
+        new(table, static r => CatalogueBucket.Compute(r, CatalogueBucket.MaxBits) == CatalogueBucket.None);
 
-    /// <summary>Enters sharded mode, splitting the catalogue into 2^<paramref name="bits"/> shards.</summary>
+    /// <summary>Enters sharded mode, splitting the catalogue into 2^<paramref name="bits"/> buckets.</summary>
     public void Shard(int bits)
     {
         _scopes = BuildScopes(bits);
@@ -41,10 +41,10 @@ internal sealed class ReconciliationIndexes(RecordTable table)
 
     public RecordReconciliationIndex GetBucket(int bucket, int bits) => GetScopes(bits).GetBucket(bucket);
 
-    /// <summary>Drops the indexes of catalogue shards that this node no longer subscribes to.</summary>
+    /// <summary>Drops the indexes of buckets that this node no longer subscribes to.</summary>
     public void Trim(SubscribedRecordFilter kept) => _scopes?.Trim(kept);
 
-    /// <summary>Frees the per-shard indexes, unless this node is in sharded mode and needs them itself.</summary>
+    /// <summary>Frees the per-bucket indexes, unless this node is in sharded mode and needs them itself.</summary>
     public void ForgetScopes()
     {
         if (!_isSharded) _scopes = null;
@@ -66,18 +66,18 @@ internal sealed class ReconciliationIndexes(RecordTable table)
         LeasedGlobal.Remove(record);
     }
 
-    private PerShardRecordIndexes GetScopes(int bits) => _scopes ??= BuildScopes(bits);
+    private BucketRecordIndexes GetScopes(int bits) => _scopes ??= BuildScopes(bits);
 
-    private PerShardRecordIndexes BuildScopes(int bits)
+    private BucketRecordIndexes BuildScopes(int bits)
     {
-        var scopes = new PerShardRecordIndexes(bits);
+        var scopes = new BucketRecordIndexes(bits);
         foreach (var record in table.All) scopes.Add(record);
         return scopes;
     }
 }
 
-/// <summary>One reconciliation index per catalogue shard, and one for the records that are in no shard.</summary>
-internal sealed class PerShardRecordIndexes(int bits)
+/// <summary>One reconciliation index per bucket, and one for the records that are in no bucket.</summary>
+internal sealed class BucketRecordIndexes(int bits)
 {
     private readonly SortedDictionary<int, RecordReconciliationIndex> _buckets = [];
 
@@ -89,13 +89,13 @@ internal sealed class PerShardRecordIndexes(int bits)
 
     public RecordReconciliationIndex GetBucket(int bucket) => _buckets.GetOrAdd(bucket);
 
-    /// <summary>Drops the indexes of empty catalogue shards that this node does not subscribe to.</summary>
+    /// <summary>Drops the indexes of empty buckets that this node does not subscribe to.</summary>
     public void Trim(SubscribedRecordFilter filter) =>
         _buckets.RemoveWhere((bucket, index) => index.Count == 0 && !filter.Has(bucket));
 
     private RecordReconciliationIndex GetIndex(Record record)
     {
-        var bucket = CatalogueShard.Compute(record, bits);
-        return bucket == CatalogueShard.None ? Global : GetBucket(bucket);
+        var bucket = CatalogueBucket.Compute(record, bits);
+        return bucket == CatalogueBucket.None ? Global : GetBucket(bucket);
     }
 }

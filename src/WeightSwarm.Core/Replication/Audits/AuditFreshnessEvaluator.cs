@@ -75,7 +75,7 @@ public sealed class AuditFreshnessEvaluator(
     /// Returns, for each model, the fewest verified replicas that any of its slices has. Ignores replicas that do not
     /// count towards the target.
     /// </summary>
-    public ImmutableSortedDictionary<Hash256, int> CountMinVerified(IEnumerable<ModelReplicationSnapshot> models)
+    public ImmutableSortedDictionary<Hash256, int> CountMinVerified(IEnumerable<ModelView> models)
     {
         var nodes = new PlannerNodeTable(view, now);
         return models.ToImmutableSortedDictionary(

@@ -14,7 +14,7 @@ namespace WeightSwarm.Core.Replication.Audits;
 /// audit report. Never blocks: the daemon does the I/O and reports each challenge's outcome.
 /// </summary>
 internal sealed class AuditRunner(
-    NodeId self, CoreOutputCollector outbox, ReadOnlyMemory<byte> secret, GossipRecordSet records)
+    NodeId self, CoreOutbox outbox, ReadOnlyMemory<byte> secret, GossipRecordSet records)
 {
     /// <summary>
     /// Soft limit on the number of audit histories, one per replica. Above it, a history is deleted if its last pass is

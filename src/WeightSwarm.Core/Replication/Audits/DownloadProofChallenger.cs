@@ -17,7 +17,7 @@ namespace WeightSwarm.Core.Replication.Audits;
 /// of having the data, this node ignores the claim. Results are not gossiped.</para>
 /// </summary>
 internal sealed class DownloadProofChallenger(
-    CoreOutputCollector outbox, SwarmViewBuilder views, ReadOnlyMemory<byte> secret)
+    CoreOutbox outbox, SwarmViewBuilder views, ReadOnlyMemory<byte> secret)
 {
     private const int MaxConcurrent = 16, MaxPerClaimant = 4, MaxDoublings = 10, ProofBytes = 17_400,
         BytesPerSecond = 50_000;

@@ -26,7 +26,7 @@ internal sealed class DueAuditFinder(
     private readonly RoutineAuditPlanner _planner = new(self, tracker, queue, findReport);
     private readonly SortedDictionary<Hash256, ScannedModel> _seen = [];
     private readonly SortedDictionary<NodeId, (long StartedMs, bool IsAbsent)> _members = [];
-    private ImmutableSortedDictionary<NodeId, NetworkMemberSnapshot>? _nodes;
+    private ImmutableSortedDictionary<NodeId, NodeView>? _nodes;
     private AuditSchedule? _schedule;
     private (SwarmView View, Instant Now)? _scanned;
     private long _version = -1;
@@ -36,7 +36,7 @@ internal sealed class DueAuditFinder(
     /// A model's state at the last scan. <c>Unknown</c> lists the nodes that stored it but whose membership records had
     /// not arrived yet.
     /// </summary>
-    private readonly record struct ScannedModel(ModelReplicationSnapshot View, ImmutableArray<NodeId> Unknown);
+    private readonly record struct ScannedModel(ModelView View, ImmutableArray<NodeId> Unknown);
 
     /// <summary>Monotonic time at which the next audit window starts.</summary>
     public long NextMs { get; private set; } = long.MinValue;
@@ -91,7 +91,7 @@ internal sealed class DueAuditFinder(
                 _seen.Remove(gone);
     }
 
-    private void ScanModel(SwarmView view, ModelReplicationSnapshot model, ScannedModel? before, Instant now)
+    private void ScanModel(SwarmView view, ModelView model, ScannedModel? before, Instant now)
     {
         ImmutableArray<NodeId> unknown = [];
         foreach (var holder in model.Holders)

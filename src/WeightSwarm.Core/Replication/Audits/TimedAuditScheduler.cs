@@ -16,7 +16,7 @@ namespace WeightSwarm.Core.Replication.Audits;
 /// A late answer counts only if an immediate second challenge is late too, because the first may have waited for a disk
 /// to spin up.</para>
 /// </summary>
-internal sealed class TimedAuditScheduler(NodeId self, CoreOutputCollector outbox, ReadOnlyMemory<byte> secret)
+internal sealed class TimedAuditScheduler(NodeId self, CoreOutbox outbox, ReadOnlyMemory<byte> secret)
 {
     private const int ScansPerPeriod = 720;
 
@@ -89,7 +89,7 @@ internal sealed class TimedAuditScheduler(NodeId self, CoreOutputCollector outbo
     }
 
     private void ScanModel(
-        ModelReplicationSnapshot model, ModelSlicesOnNode own, long from, long until, TimingProfile timings,
+        ModelView model, ModelSlicesOnNode own, long from, long until, TimingProfile timings,
         Instant now)
     {
         foreach (var slice in own.Verified.Slices)

@@ -12,7 +12,7 @@ namespace WeightSwarm.Core.Replication.Holdings;
 /// <summary>
 /// Tracks the slice fetches that the planner has started, publishes their fetch claims and measures their throughput.
 /// </summary>
-internal sealed class ActiveFetchTracker(CoreOutputCollector outbox, OwnRecordPublisher publisher)
+internal sealed class ActiveFetchTracker(CoreOutbox outbox, OwnRecordPublisher publisher)
 {
     private const int ProgressStepPercent = 10;
 

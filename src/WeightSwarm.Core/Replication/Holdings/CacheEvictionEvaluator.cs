@@ -44,7 +44,7 @@ internal sealed class CacheEvictionEvaluator(SwarmView view, ReplicationState re
             model, slice, seen.Entry.GetSliceBytes(slice), GetNeed(seen, slice), [.. holders.Select(h => h.Node)]);
     }
 
-    private RepairUrgency GetNeed(ModelReplicationSnapshot model, int slice)
+    private RepairUrgency GetNeed(ModelView model, int slice)
     {
         var (tally, nodes) = (_counter.TallySlice(model, slice), _counter.Nodes);
         // Without another source, even a replica that does not count lets other nodes repair the slice.

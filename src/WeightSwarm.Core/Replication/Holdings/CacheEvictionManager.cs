@@ -20,7 +20,7 @@ public readonly record struct CacheSpaceBreakdown(long SpareBytes, long BusyByte
 /// only after another node has proved that it stores it. See docs/internals/releases.md.
 /// </summary>
 internal sealed class CacheEvictionManager(
-    CoreOutputCollector outbox, ReplicationState replication, ReadOnlyMemory<byte> secret)
+    CoreOutbox outbox, ReplicationState replication, ReadOnlyMemory<byte> secret)
 {
     // A reader is waiting, so a round must be short. Peers also rate-limit challenges.
     private const int SlicesPerRound = 8, HoldersPerSlice = 3;

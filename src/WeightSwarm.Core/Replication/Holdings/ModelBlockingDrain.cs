@@ -44,12 +44,12 @@ public sealed record ModelBlockingDrain(CatalogueEntry Entry, int Target, int Re
             var target = model.GetCataloguedTarget(view.Policy);
             var blocked = group.Where(slice => slice < model.Entry.Slices)
                 .Select(slice => FindHomes(model, slice, finder.Read(group.Key, slice)!, eligible))
-                .Where(homes => ReplicaDeletionProcedure.CountIndependent(homes, target) < target).ToList();
+                .Where(homes => ReleaseProcedure.CountIndependent(homes, target) < target).ToList();
             if (blocked.Count == 0) continue;
-            var ends = blocked.ConvertAll(homes => ReplicaDeletionProcedure.GetProbationEndMs(homes, target, target));
+            var ends = blocked.ConvertAll(homes => ReleaseProcedure.GetProbationEndMs(homes, target, target));
             // How many new nodes count depends on the target, so each one has to be tried.
             var reachable = Enumerable.Range(0, target).Last(lower =>
-                blocked.TrueForAll(homes => ReplicaDeletionProcedure.CountIndependent(homes, lower) >= lower));
+                blocked.TrueForAll(homes => ReleaseProcedure.CountIndependent(homes, lower) >= lower));
             obstacles.Add(new(model.Entry, target, reachable, ends.Contains(null) ? null : ends.Max()));
         }
         return obstacles;
@@ -63,27 +63,27 @@ public sealed record ModelBlockingDrain(CatalogueEntry Entry, int Target, int Re
 
     /// <summary>Returns a slice's present and future replicas elsewhere. Charges the donors for the latter.</summary>
     private static List<PeerReplica> FindHomes(
-        ModelReplicationSnapshot model, int slice, ReplicaDeletionInput input, List<Donor> donors)
+        ModelView model, int slice, ReleaseInput input, List<Donor> donors)
     {
         var homes = input.Holders.Where(holder => holder.Counts).ToList();
-        if (ReplicaDeletionProcedure.CountSeen(input) >= input.Target) return homes;
+        if (ReleaseProcedure.CountSeen(input) >= input.Target) return homes;
         var fetching = model.Claims.Where(claim => claim.Slice == slice).Select(claim => claim.Node).ToList();
         foreach (var donor in donors.OrderBy(d => (d.Replica.OnProbation, !fetching.Contains(d.Node.Id), -d.FreeBytes)))
         {
             // Like the planner, use a node on probation only while the target is not met at all.
             var basis = donor.Replica.OnProbation ? int.MaxValue : input.Target;
-            var count = ReplicaDeletionProcedure.CountIndependent(homes, basis);
+            var count = ReleaseProcedure.CountIndependent(homes, basis);
             if (count >= input.Target) break;
             var bytes = fetching.Contains(donor.Node.Id) ? 0 : model.Entry.GetSliceBytes(slice);
             if (donor.FreeBytes < bytes || model.IsStoredOn(donor.Node.Id, slice)
-                || ReplicaDeletionProcedure.CountIndependent([.. homes, donor.Replica], basis) <= count) continue;
+                || ReleaseProcedure.CountIndependent([.. homes, donor.Replica], basis) <= count) continue;
             donor.FreeBytes -= bytes;
             homes.Add(donor.Replica);
         }
         return homes;
     }
 
-    private sealed record Donor(NetworkMemberSnapshot Node, PeerReplica Replica)
+    private sealed record Donor(NodeView Node, PeerReplica Replica)
     {
         // The published figure is rounded down, which must not cause a false alarm.
         public long FreeBytes { get; set; } = AdvertisedDiskSizeRounder.GetUpperBound(Node.FreeBytes);

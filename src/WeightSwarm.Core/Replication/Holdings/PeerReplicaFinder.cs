@@ -32,10 +32,10 @@ internal sealed class PeerReplicaFinder(SwarmView view, NodeId self, Instant now
     };
 
     /// <summary>Returns a slice's target, other holders and their intents; null for an untracked model.</summary>
-    public ReplicaDeletionInput? Read(Hash256 model, int slice)
+    public ReleaseInput? Read(Hash256 model, int slice)
     {
         if (view.Find(model) is not { IsWatched: true } seen) return null;
-        return new ReplicaDeletionInput
+        return new ReleaseInput
         {
             // Use the catalogued target: other nodes' reports about the origin must not stop an owner from freeing
             // space.
@@ -55,23 +55,23 @@ internal sealed class PeerReplicaFinder(SwarmView view, NodeId self, Instant now
     public bool IsSurplus(Hash256 model, int slice)
     {
         if (Read(model, slice) is not { } input) return false;
-        var required = input.GetRequiredReplicas(SliceDeletionReason.Trim);
+        var required = input.GetRequiredReplicas(ReleaseReason.Trim);
         if (input.Holders.Length < required) return false;
         var order = GetOrder(view.Find(model)!);
         var ahead = input.Holders.Where(h => h.Counts && order.GetRank(h.Node) < order.GetRank(self));
-        return ReplicaDeletionProcedure.CountIndependent(ahead, input.Target) >= required;
+        return ReleaseProcedure.CountIndependent(ahead, input.Target) >= required;
     }
 
     // A target that a curator has lowered keeps its margin, because the curator's key may have been stolen.
-    private bool IsFragment(ModelReplicationSnapshot model) =>
+    private bool IsFragment(ModelView model) =>
         (model.IsFounderEntry || model.GetCataloguedTarget(view.Policy) >= view.Policy.Copies)
         && GetOrder(model).IsFragment(self);
 
-    private ReplicaRetentionRanking GetOrder(ModelReplicationSnapshot model) =>
+    private ReplicaRetentionRanking GetOrder(ModelView model) =>
         _orders.TryGetValue(model.Entry.ModelId, out var order) ? order
             : _orders[model.Entry.ModelId] = new ReplicaRetentionRanking(view, model, now);
 
-    public ModelReplicationSnapshot? FindModel(Hash256 model) => view.Find(model);
+    public ModelView? FindModel(Hash256 model) => view.Find(model);
 
     /// <summary>Describes a replica on a node, which need not have one yet.</summary>
     public PeerReplica Describe(NodeId id, bool counts)
@@ -85,7 +85,7 @@ internal sealed class PeerReplicaFinder(SwarmView view, NodeId self, Instant now
         };
     }
 
-    private ImmutableArray<string> GetDomains(NetworkMemberSnapshot node) =>
+    private ImmutableArray<string> GetDomains(NodeView node) =>
         _domains.TryGetValue(node.Id, out var domains) ? domains
         : _domains[node.Id] = FailureDomains.FromNode(node, view.Policy);
 }

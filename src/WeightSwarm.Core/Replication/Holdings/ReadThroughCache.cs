@@ -9,7 +9,7 @@ namespace WeightSwarm.Core.Replication.Holdings;
 /// progress. A slice is persistently <i>marked</i> as cache data before its fetch starts. Unmarked slices on disk are
 /// treated as replicas, so losing a mark never puts data at risk.
 /// </summary>
-internal sealed class ReadThroughCache(CoreOutputCollector outbox)
+internal sealed class ReadThroughCache(CoreOutbox outbox)
 {
     // For each marked slice, the sequence number of its last read.
     private readonly SortedDictionary<Hash256, ImmutableSortedDictionary<int, long>> _marks = [];

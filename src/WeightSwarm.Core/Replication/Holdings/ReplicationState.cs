@@ -16,7 +16,7 @@ namespace WeightSwarm.Core.Replication.Holdings;
 /// planner and passes its fetches to <see cref="ActiveFetchTracker"/>. Never blocks: the daemon does the I/O and
 /// reports the results.
 /// </summary>
-internal sealed class ReplicationState(CoreOutputCollector outbox, OwnRecordPublisher publisher)
+internal sealed class ReplicationState(CoreOutbox outbox, OwnRecordPublisher publisher)
 {
     private readonly SortedDictionary<Hash256, StoredSlicesOfModel> _held = [];
     private readonly ActiveFetchTracker _fetches = new(outbox, publisher);

@@ -24,7 +24,7 @@ internal sealed record SpaceRebalancePlan(
     ImmutableArray<SliceAwaitingSpace> Fetches, ImmutableArray<DeletableReplica> Releases)
 {
     /// <summary>Maximum length of <see cref="Fetches"/>, and of <see cref="Releases"/>.</summary>
-    public const int MaxSlices = ReplicaDeletionManager.MaxPending - ReplicaDeletionManager.MaxTrims;
+    public const int MaxSlices = ReleaseManager.MaxPending - ReleaseManager.MaxTrims;
 
     /// <summary>The replicas that remain under <see cref="ReplicationPolicy.RescuesSingleCopies"/>.</summary>
     public const int RescueFloor = 2;
@@ -34,7 +34,7 @@ internal sealed record SpaceRebalancePlan(
     /// replica target, rounded up, and at least three. Uses the network's default target if that is higher than the
     /// model's, because an attacker with a stolen catalogue signing key could lower the model's.
     /// </summary>
-    public static int GetFloor(ModelReplicationSnapshot model, ReplicationPolicy policy) =>
+    public static int GetFloor(ModelView model, ReplicationPolicy policy) =>
         Math.Max(3, (Math.Max(model.GetCataloguedTarget(policy), policy.Copies) + 1) / 2);
 
     /// <summary>
@@ -55,9 +55,9 @@ internal sealed record SpaceRebalancePlan(
             foreach (var slice in held)
             {
                 var input = finder.Read(entry.ModelId, slice)!;
-                var others = ReplicaDeletionProcedure.CountAvailable(input);
+                var others = ReleaseProcedure.CountAvailable(input);
                 if (others >= floor || view.Policy.RescuesSingleCopies && RescueFloor
-                    <= ReplicaDeletionProcedure.CountAvailable(input with { CopiesToLeave = RescueFloor }))
+                    <= ReleaseProcedure.CountAvailable(input with { CopiesToLeave = RescueFloor }))
                     spare.Add(
                         (new DeletableReplica(entry.ModelId, slice, entry.GetSliceBytes(slice), others, floor),
                             heldBytes));

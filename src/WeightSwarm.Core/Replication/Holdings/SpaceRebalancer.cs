@@ -16,7 +16,7 @@ namespace WeightSwarm.Core.Replication.Holdings;
 /// better-replicated slices, and fetches the needed ones into the freed space. See docs/internals/releases.md.
 /// </summary>
 internal sealed class SpaceRebalancer(
-    CoreOutputCollector outbox, ReplicationState replication, ReadOnlyMemory<byte> secret, SplitMix64 random)
+    CoreOutbox outbox, ReplicationState replication, ReadOnlyMemory<byte> secret, SplitMix64 random)
 {
     // Models whose last round failed, and when they may have another, in monotonic milliseconds.
     private readonly SortedDictionary<Hash256, long> _retryMs = [];
@@ -168,7 +168,7 @@ internal sealed class SpaceRebalancer(
         var tickets = view.Watched.SelectMany(other => other.Intents).Where(intent => intent.Beneficiary == model)
             .Select(intent => intent.Ticket).ToList();
         var own = tickets.Where(ticket => ticket.Node == view.Self && ticket.IssuedMs >= roundStartedMs)
-            .DefaultIfEmpty(new ReplicaDeletionTicket(long.MaxValue, view.Self)).Min();
+            .DefaultIfEmpty(new ReleaseTicket(long.MaxValue, view.Self)).Min();
         copies += tickets.Where(ticket => ticket.Node != view.Self && ticket.CompareTo(own) < 0)
             .DistinctBy(ticket => ticket.Node).Count();
         return copies < view.Find(model)?.GetTarget(view.Policy) ? copies : null;

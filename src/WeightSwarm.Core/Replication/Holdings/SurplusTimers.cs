@@ -8,7 +8,7 @@ namespace WeightSwarm.Core.Replication.Holdings;
 /// Unix milliseconds and are saved whenever they change.
 /// </summary>
 internal sealed class SurplusTimers(
-    CoreOutputCollector outbox, IEnumerable<KeyValuePair<Hash256, ImmutableSortedDictionary<int, long>>> saved)
+    CoreOutbox outbox, IEnumerable<KeyValuePair<Hash256, ImmutableSortedDictionary<int, long>>> saved)
 {
     private static readonly ImmutableSortedDictionary<int, long> _none = ImmutableSortedDictionary<int, long>.Empty;
 

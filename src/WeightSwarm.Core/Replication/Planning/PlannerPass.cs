@@ -79,7 +79,7 @@ internal sealed class PlannerPass
         };
     }
 
-    private void ScanModel(ModelReplicationSnapshot model)
+    private void ScanModel(ModelView model)
     {
         var counter = new ModelReplicaCounter(_nodes, model);
         var fetching = _own.Fetching.GetValueOrDefault(model.Entry.ModelId, SliceSet.Empty);
@@ -119,7 +119,7 @@ internal sealed class PlannerPass
             };
     }
 
-    private void AddCommitted(ModelReplicationSnapshot model, int slice, SliceReplicaTally tally)
+    private void AddCommitted(ModelView model, int slice, SliceReplicaTally tally)
     {
         _ranker.SelectGroup(model.Entry, slice);
         _priorityFetches.Add(
@@ -127,7 +127,7 @@ internal sealed class PlannerPass
             _stalls.Get(_view, _own, model, slice));
     }
 
-    private void AddPartialCopy(ModelReplicationSnapshot model, SliceSet held, int slice)
+    private void AddPartialCopy(ModelView model, SliceSet held, int slice)
     {
         _ranker.SelectGroup(model.Entry, slice);
         var missing = Enumerable.Range(0, model.Entry.Slices).Where(other => !held.Contains(other));

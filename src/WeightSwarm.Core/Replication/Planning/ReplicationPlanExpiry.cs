@@ -59,7 +59,7 @@ internal static class ReplicationPlanExpiry
     /// Whether time alone can change a model's plan: some slices are unavailable, or a node has announced a fetch and
     /// does not yet hold that slice.
     /// </summary>
-    private static bool IsTimeDependent(ModelReplicationSnapshot model) =>
+    private static bool IsTimeDependent(ModelView model) =>
         model.Holders.Any(holder => !holder.Unavailable.IsEmpty)
         || model.Claims.Any(claim => !model.IsStoredOn(claim.Node, claim.Slice));
 

@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.Api.Control;
 internal static class AuditReplyMapper
 {
     /// <summary>Adds to a <c>show</c> reply the number of audited model slices on each node.</summary>
-    public static void AddTo(ShowReply reply, AuditSnapshot audits, ModelReplicationSnapshot model)
+    public static void AddTo(ShowReply reply, AuditSnapshot audits, ModelView model)
     {
         var freshness = audits.CreateEvaluator();
         var holders = model.Holders.ToDictionary(holder => holder.Node.ToString());
@@ -25,7 +25,7 @@ internal static class AuditReplyMapper
     /// Marks each replica in a <c>why</c> reply as audited or not. For a counted replica, also appends its audit status
     /// to the reason text.
     /// </summary>
-    public static void AddTo(WhyReply reply, AuditSnapshot audits, ModelReplicationSnapshot model)
+    public static void AddTo(WhyReply reply, AuditSnapshot audits, ModelView model)
     {
         var freshness = audits.CreateEvaluator();
         foreach (var slice in reply.Slices)

@@ -18,11 +18,11 @@ internal static class BlockedDrainExplainer
 
     /// <summary>Returns advice on the handovers that the owner has requested; empty if all can finish.</summary>
     public static IReadOnlyList<string> Build(
-        SwarmView? view, IEnumerable<ReplicaDeletionStatus> releases, IEnumerable<DonationInfo> donations,
+        SwarmView? view, IEnumerable<ReleaseStatus> releases, IEnumerable<DonationInfo> donations,
         bool isFounder, Instant now) => view is null ? [] : Build(
             view,
-            [.. releases.Where(release => release.Reason is SliceDeletionReason.Drain or SliceDeletionReason.Shrink
-                or SliceDeletionReason.DiskFault).Select(release => (release.Model, release.Slice))],
+            [.. releases.Where(release => release.Reason is ReleaseReason.Drain or ReleaseReason.Shrink
+                or ReleaseReason.DiskFault).Select(release => (release.Model, release.Slice))],
             view.Nodes.GetValueOrDefault(view.Self) is { Draining: true } ? [DrainCommand]
                 : [.. donations.Select(FormatSetDeadline).OfType<string>()],
             isFounder, now);

@@ -21,7 +21,7 @@ internal sealed class CommitProofMapper(SwarmHandle swarm, CommitProofProvider p
     /// <summary>Checks a model against its commit proof. The reply can include the Git objects.</summary>
     /// <exception cref="CommandException">The proof is missing or invalid.</exception>
     public async Task<ProofInfo> VerifyAsync(
-        ValidatedModelMetadata content, bool withObjects, CancellationToken cancellation)
+        ModelContent content, bool withObjects, CancellationToken cancellation)
     {
         var entry = content.Entry;
         var getPath = LocalModelFileLocator.CreatePathResolver(models, entry.ModelId);

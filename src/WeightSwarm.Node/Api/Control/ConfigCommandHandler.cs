@@ -8,7 +8,7 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>Handles <c>config show</c> and <c>config reload</c>.</summary>
 internal sealed class ConfigCommandHandler(
     LiveSettings settings, BandwidthLimiter bandwidth, MonthlyTrafficCounter monthly,
-    DonatedFolderConfigApplier donations) : IControlHandler
+    DonationConfigApplier donations) : IControlHandler
 {
     private static readonly SettingLocation _limits = new(SettingSource.Command, "weightswarm limits set");
     private static readonly SettingLocation _donate = new(SettingSource.Command, "weightswarm donate");
@@ -44,8 +44,8 @@ internal sealed class ConfigCommandHandler(
 
     private void AddDonationState(SettingsReply reply, IReadOnlyList<SettingValue> section)
     {
-        var path = DonatedFolderConfigApplier.GetPath(section);
-        var size = DonatedFolderConfigApplier.GetSize(section);
+        var path = DonationConfigApplier.GetPath(section);
+        var size = DonationConfigApplier.GetSize(section);
         var shown = reply.Settings.First(info => info.Item == size.Item + 1 && info.Name == size.Setting.Name);
         shown.Problem = donations.GetProblem(path);
         if (donations.GetCommandOverride(path) is not { } bytes || bytes == (long)size.Values[0]) return;

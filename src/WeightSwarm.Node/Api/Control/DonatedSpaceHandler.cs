@@ -13,7 +13,7 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>Handles <c>donate</c>.</summary>
 internal sealed class DonatedSpaceHandler(
     SwarmHandle swarm, DonationReporter reporter, DonationLedger ledger, NodeStore store,
-    ReplicaWorkQueue replicas, OrphanedDonatedFolderImporter importer, ReplicaStatePoller poller)
+    ReplicaWorkQueue replicas, OrphanedDonationImporter importer, ReplicaStatePoller poller)
     : IControlHandler
 {
     private const ulong MaxDeadlineS = 10L * 365 * 86_400;
@@ -87,8 +87,8 @@ internal sealed class DonatedSpaceHandler(
         // The contents of a folder that is taken over come on top of the share, since they are not free space.
         if (request.TakeOver && ledger.Find(request.Path) is null)
         {
-            var path = ExistingDonatedFolder.Locate(request.Path.Length == 0 ? ledger.DefaultPath : request.Path);
-            var used = DonatedFolderStructure.CountBytes(path, CancellationToken.None);
+            var path = ExistingDonation.Locate(request.Path.Length == 0 ? ledger.DefaultPath : request.Path);
+            var used = DonationStructure.CountBytes(path, CancellationToken.None);
             bytes = Math.Max(used, (bytes + used) / Megabyte * Megabyte);
         }
         if (bytes > 0) return bytes;

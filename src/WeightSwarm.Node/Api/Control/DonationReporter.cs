@@ -28,12 +28,12 @@ internal sealed class DonationReporter(
     {
         var reply = new DonationsReply();
         reply.Donations.AddRange(ListDonations());
-        var (snapshot, releases) = await ReplicaDeletionReplyMapper.ReadAsync(swarm, cancellation);
+        var (snapshot, releases) = await ReleaseReplyMapper.ReadAsync(swarm, cancellation);
         var view = snapshot?.View;
-        reply.Releases.AddRange(ReplicaDeletionReplyMapper.Map(releases, view));
+        reply.Releases.AddRange(ReleaseReplyMapper.Map(releases, view));
         reply.Advice.AddRange(
             BlockedDrainExplainer.Build(view, releases, reply.Donations, network.IsFounder, clock.Now));
-        reply.Releases.AddRange(ReplicaDeletionReplyMapper.ListUnlisted(table));
+        reply.Releases.AddRange(ReleaseReplyMapper.ListUnlisted(table));
         reply.Trash.AddRange(ListTrash());
         return reply;
     }
@@ -64,7 +64,7 @@ internal sealed class DonationReporter(
             .Select(item => item with { TrashedMs = store.Deadlines.ToUnixMs(item.TrashedMs)!.Value })
             .GroupBy(item => (item.Key, item.Reason))
             .Select(group =>
-                ReplicaDeletionReplyMapper.MapTrash([.. group], table.GetContent(group.Key.Key.Model)?.Entry, trashMs));
+                ReleaseReplyMapper.MapTrash([.. group], table.GetContent(group.Key.Key.Model)?.Entry, trashMs));
     }
 
     private IEnumerable<long> ListCachedSizes(CachedSliceLruOrder marks, Guid donation) =>
@@ -72,7 +72,7 @@ internal sealed class DonationReporter(
             .Where(slice => marks.LastReads.ContainsKey(slice) && replica.GetFolder(slice).Donation == donation)
             .Select(replica.Entry.GetSliceBytes);
 
-    private DonationInfo Map(DonatedFolderStatus status)
+    private DonationInfo Map(DonationStatus status)
     {
         var (held, heldBytes, trash, trashBytes) = table.CountSlices(status.Donation.Id);
         var cached = store.Cache.List().SelectMany(marks => ListCachedSizes(marks, status.Donation.Id)).ToList();
@@ -85,9 +85,9 @@ internal sealed class DonationReporter(
             VolumeFreeBytes = (ulong)status.VolumeFreeBytes,
             State = status.State switch
             {
-                DonatedFolderState.Present => "present",
-                DonatedFolderState.Away => "away",
-                DonatedFolderState.Draining => "draining",
+                DonationState.Present => "present",
+                DonationState.Away => "away",
+                DonationState.Draining => "draining",
                 _ => "returning",
             },
             Reason = status.Reason,

@@ -39,7 +39,7 @@ internal sealed class FindModelHandler(SwarmHandle swarm, ManifestFileSearcher f
     private static ImmutableArray<ManifestFile> NoFiles => [];
 
     /// <summary>Returns the cached search index, rebuilding it if any model's catalogue entry has changed.</summary>
-    private CatalogueSearchIndex GetIndex(ImmutableArray<ModelReplicationSnapshot> models)
+    private CatalogueSearchIndex GetIndex(ImmutableArray<ModelView> models)
     {
         var (index, entries) = (_index, models.Select(model => model.Entry));
         return entries.SequenceEqual(index.Entries) ? index : _index = new CatalogueSearchIndex([.. entries]);

@@ -8,7 +8,7 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>network create</c> and <c>network join</c>.</summary>
 internal sealed class JoinNetworkHandler(
-    NetworkMembershipManager membership, NetworkCommandHandler network, CatalogueSubmissionHandler offers,
+    NetworkMembershipManager membership, NetworkCommandHandler network, OfferHandler offers,
     JoinConnectivityProbe probe, NodeStore store) : IControlHandler
 {
     public IEnumerable<Rpc> Rpcs => [new("CreateNetwork", CreateNetworkAsync), new("JoinNetwork", JoinNetworkAsync)];

@@ -35,7 +35,7 @@ internal sealed class ModelCommandHandler(
         return reply;
     }
 
-    private void AddNetworkState(ShowReply reply, ModelReportSnapshot report, ModelReplicationSnapshot model)
+    private void AddNetworkState(ShowReply reply, ModelReportSnapshot report, ModelView model)
     {
         reply.Holders.AddRange(ModelReplyMapper.MapHolders(report.View, model, report.Reach.Now));
         AuditReplyMapper.AddTo(reply, report.Audits, model);

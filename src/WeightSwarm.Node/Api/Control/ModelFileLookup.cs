@@ -17,7 +17,7 @@ namespace WeightSwarm.Node.Api.Control;
 /// which does not guess.
 /// </summary>
 internal sealed class ModelFileLookup(
-    SwarmHandle swarm, NodeStore store, ModelMetadataProvider metadata, ServedModelLibrary library)
+    SwarmHandle swarm, NodeStore store, ModelContentProvider metadata, ServedModelLibrary library)
 {
     /// <summary>
     /// Returns the model's catalogue entry and the globs of the files to read (empty for all). Without
@@ -58,11 +58,11 @@ internal sealed class ModelFileLookup(
     }
 
     /// <summary>Returns a model's manifest and torrent, from its holders if need be, or else why it cannot.</summary>
-    public Task<(ValidatedModelMetadata? Content, string Problem)> GetMetadataAsync(
+    public Task<(ModelContent? Content, string Problem)> GetMetadataAsync(
         CatalogueEntry entry, CancellationToken cancellation) => metadata.GetAsync(entry, cancellation);
 
     public async Task<IEnumerable<ServedModelFile>> GetFilesAsync(
-        ValidatedModelMetadata content, CancellationToken cancellation) => await library.GetFilesAsync(
+        ModelContent content, CancellationToken cancellation) => await library.GetFilesAsync(
             content, await swarm.GetHoldersAsync(content.Entry.ModelId, cancellation), cancellation);
 
     /// <summary>

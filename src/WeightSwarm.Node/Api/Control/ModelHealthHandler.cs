@@ -77,7 +77,7 @@ internal sealed class ModelHealthHandler(
             var model = view.Find(health.Entry.ModelId)!;
             var info = Map(health);
             info.Verified = (uint)verified[health.Entry.ModelId];
-            info.Origin = UpstreamStatusMapper.Map(model, view.Policy);
+            info.Origin = OriginStatusMapper.Map(model, view.Policy);
             var failure = unwanted.Find(model);
             info.WantedByNobody = failure?.Text ?? "";
             info.StalledBy = failure is { LacksPath: true } ? UnreachableNodeFormatter.NoPath

@@ -46,7 +46,7 @@ internal sealed class ModelLookup(SwarmHandle swarm, NodeStore store, ReplicaTab
         swarm.QueryAsync(core => ModelReplyMapper.Map(core, entries), cancellation);
 
     /// <summary>Finds the one catalogued model that matches a name; see <see cref="ModelReferenceResolver"/>.</summary>
-    public static ModelReplicationSnapshot Find(SwarmSnapshot? snapshot, string name)
+    public static ModelView Find(SwarmSnapshot? snapshot, string name)
     {
         var entries = RequireModels(snapshot).Select(m => m.Entry).ToList();
         var found = CommitEntryRanking.SelectBest(ModelReferenceResolver.Find(name, entries));
@@ -88,8 +88,8 @@ internal sealed class ModelLookup(SwarmHandle swarm, NodeStore store, ReplicaTab
         var entries = RequireModels(core?.Snapshot).Select(m => m.Entry).ToList();
         if (ModelReferenceResolver.Find(name, entries).IsEmpty)
             entries.AddRange(core!.ListRecords(record => record.Kind == RecordKind.Entry)
-                .Select(RecordBodyCodec.GetModel).Distinct().Select(model => ModelCatalogueStatus.Find(core, model))
-                .Where(listing => listing.State == ModelCatalogueState.WithdrawnByCurator)
+                .Select(RecordBodyCodec.GetModel).Distinct().Select(model => ModelListing.Find(core, model))
+                .Where(listing => listing.State == ListingState.WithdrawnByCurator)
                 .Select(listing => listing.Entry!));
         return GetSingle(name, ModelReferenceResolver.Find(name, entries), entries);
     }
@@ -129,7 +129,7 @@ internal sealed class ModelLookup(SwarmHandle swarm, NodeStore store, ReplicaTab
     }
 
     /// <summary>Returns all catalogued models; throws if the node has no network or no network rules yet.</summary>
-    public static ImmutableArray<ModelReplicationSnapshot> RequireModels(SwarmSnapshot? snapshot)
+    public static ImmutableArray<ModelView> RequireModels(SwarmSnapshot? snapshot)
     {
         if (snapshot is null) throw SwarmHandle.NoNetwork();
         return snapshot.View?.Models ?? throw new CommandException(

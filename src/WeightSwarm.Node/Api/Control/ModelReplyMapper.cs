@@ -13,11 +13,11 @@ internal static class ModelReplyMapper
     /// <summary>The <c>State</c> of a model in the catalogue.</summary>
     public const string Catalogued = "active";
 
-    public static string FormatState(ModelCatalogueState state) => state switch
+    public static string FormatState(ListingState state) => state switch
     {
-        ModelCatalogueState.Catalogued => Catalogued,
-        ModelCatalogueState.Proposed => "proposed",
-        ModelCatalogueState.Local => "local",
+        ListingState.Catalogued => Catalogued,
+        ListingState.Proposed => "proposed",
+        ListingState.Local => "local",
         _ => "withdrawn",
     };
 
@@ -37,7 +37,7 @@ internal static class ModelReplyMapper
         var snapshot = core?.Snapshot;
         return entries.ConvertAll(entry =>
         {
-            var info = Map(snapshot, entry, ModelCatalogueStatus.Find(core, entry.ModelId));
+            var info = Map(snapshot, entry, ModelListing.Find(core, entry.ModelId));
             if (core is not null && core.View?.Find(entry.ModelId) is null)
                 info.AddedMs = (ulong)(core.GetEntries(entry.ModelId).Min(e => (long?)e.Dates.AddedMs) ?? 0);
             return info;
@@ -46,9 +46,9 @@ internal static class ModelReplyMapper
 
     public static ModelInfo MapCatalogued(SwarmSnapshot snapshot, CatalogueEntry entry) => Map(
         snapshot, entry,
-        new ModelCatalogueStatus(ModelCatalogueState.Catalogued, entry, snapshot.View!.Policy.IsPrivate));
+        new ModelListing(ListingState.Catalogued, entry, snapshot.View!.Policy.IsPrivate));
 
-    private static ModelInfo Map(SwarmSnapshot? snapshot, CatalogueEntry entry, ModelCatalogueStatus listing)
+    private static ModelInfo Map(SwarmSnapshot? snapshot, CatalogueEntry entry, ModelListing listing)
     {
         // Just after the slice size changes, the core still has the old slice numbers.
         var held = SliceSet.FromBitmap(snapshot?.Held.GetValueOrDefault(entry.ModelId)?.ToBitmap(), entry.Slices);
@@ -88,7 +88,7 @@ internal static class ModelReplyMapper
         Sha256 = file.Sha256.ToString(),
     };
 
-    public static IEnumerable<HolderInfo> MapHolders(SwarmView view, ModelReplicationSnapshot model, Instant now)
+    public static IEnumerable<HolderInfo> MapHolders(SwarmView view, ModelView model, Instant now)
     {
         var counter = new SliceReplicaCounter(view, now);
         var counted = ColocatedSliceRange.Split(model, view).SelectMany(run => counter.Explain(model, run.First).Copies)

@@ -32,7 +32,7 @@ internal sealed class ModelReportReader(SwarmHandle swarm, DownloadJobManager jo
         cancellation);
 
     public ModelDependencyMapper FindDependencies(
-        ModelReportSnapshot report, params IEnumerable<ModelReplicationSnapshot> models) => new(
+        ModelReportSnapshot report, params IEnumerable<ModelView> models) => new(
             report.View, report.Proposals, jobs.Fetching, report.Reach.Now,
             models.Select(model => model.Entry.WeightMetadata?.Related));
 }

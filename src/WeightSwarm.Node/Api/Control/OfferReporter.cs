@@ -12,18 +12,18 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Lists the local models that are, or could be, offered to the network's catalogue.</summary>
 internal sealed class OfferReporter(
-    SwarmHandle swarm, ModelCatalogueStatusLookup statuses, NetworkMembershipService network, NodeStore store,
+    SwarmHandle swarm, ListingLookup statuses, NetworkMembershipService network, NodeStore store,
     ReplicaTable table)
 {
-    public IReadOnlyList<CatalogueSubmissionCandidate> LoadCandidates() =>
-        CatalogueSubmissionSelector.Load(store, table);
+    public IReadOnlyList<OfferCandidate> LoadCandidates() =>
+        OfferSelector.Load(store, table);
 
-    public Dictionary<Hash256, PendingCatalogueSubmission> LoadOffers() =>
+    public Dictionary<Hash256, PendingOffer> LoadOffers() =>
         store.Offers.List().ToDictionary(offer => offer.Entry.ModelId);
 
     /// <summary>Describes the selected models, and the shared ones that are neither catalogued nor withdrawn.</summary>
     public async Task<OffersReply> DescribeAsync(
-        IReadOnlyList<CatalogueSubmissionCandidate> models, HashSet<Hash256> selected, CancellationToken cancellation)
+        IReadOnlyList<OfferCandidate> models, HashSet<Hash256> selected, CancellationToken cancellation)
     {
         var offers = LoadOffers();
         // HasReconciled depends on the core's time, which does not advance while the core is idle.
@@ -34,13 +34,13 @@ internal sealed class OfferReporter(
         var reply = new OffersReply { CaughtUp = isCaughtUp };
         foreach (var (model, (id, listing)) in models.Zip(listings))
             if (selected.Contains(id)
-                || !model.IsUnshared && listing.State is ModelCatalogueState.Local or ModelCatalogueState.Proposed)
+                || !model.IsUnshared && listing.State is ListingState.Local or ListingState.Proposed)
                 reply.Models.Add(Describe(model, offers.GetValueOrDefault(id), listing.State));
         return reply;
     }
 
     private static OfferInfo Describe(
-        CatalogueSubmissionCandidate model, PendingCatalogueSubmission? offer, ModelCatalogueState state) => new()
+        OfferCandidate model, PendingOffer? offer, ListingState state) => new()
         {
             Name = model.Entry.Model,
             Revision = model.Entry.Revision,
@@ -48,12 +48,12 @@ internal sealed class OfferReporter(
             Bytes = (ulong)model.Entry.Bytes,
             Slices = (uint)model.Entry.Slices,
             SlicesHeld = (uint)model.Slices,
-            State = state == ModelCatalogueState.Catalogued ? "catalogued"
+            State = state == ListingState.Catalogued ? "catalogued"
             : offer is null ? "not-offered" : offer.RejectionReason is null ? "offered" : "refused",
             Restriction = model.Restriction switch
             {
-                CatalogueSubmissionRestriction.Private => "private",
-                CatalogueSubmissionRestriction.Withdrawn => "withdrawn",
+                OfferRestriction.Private => "private",
+                OfferRestriction.Withdrawn => "withdrawn",
                 _ => "",
             },
         };

@@ -52,7 +52,7 @@ internal sealed class ProposalHandler(
 
     /// <summary>Lists all published catalogue proposals, then those that this node has yet to publish.</summary>
     private static IEnumerable<ProposalInfo> ListProposals(
-        SwarmCore core, IReadOnlyList<PendingCatalogueSubmission> offers)
+        SwarmCore core, IReadOnlyList<PendingOffer> offers)
     {
         var unlisted = offers.ToDictionary(offer => offer.Entry.ModelId);
         foreach (var proposal in core.Proposals)
@@ -66,7 +66,7 @@ internal sealed class ProposalHandler(
                     : proposal,
                 core.Self);
         foreach (var offer in offers.Where(
-            o => unlisted.ContainsKey(o.Entry.ModelId) && !CatalogueSubmissionPlan.IsDecided(core, o)))
+            o => unlisted.ContainsKey(o.Entry.ModelId) && !OfferPlan.IsDecided(core, o)))
         {
             var info = MapProposal(new(core.Self, offer.Entry, "", offer.OfferedMs, offer.RejectionReason), core.Self);
             info.Queued = offer.RejectionReason is null;

@@ -15,7 +15,7 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>plan</c> and <c>why</c>: the planner's decisions and their reasons.</summary>
 internal sealed class ReplicationPlanHandler(
-    SwarmHandle swarm, ModelReportReader reports, Clock clock, WebSeedRegistry webSeeds, PortForwardingAdvice ports)
+    SwarmHandle swarm, ModelReportReader reports, Clock clock, OriginRegistry webSeeds, PortForwardingAdvice ports)
     : IControlHandler
 {
     private const string NoTaker = "no node will take a copy: ";
@@ -24,7 +24,7 @@ internal sealed class ReplicationPlanHandler(
 
     public async Task<PlanReply> PlanAsync(CancellationToken cancellation)
     {
-        var (snapshot, releases) = await ReplicaDeletionReplyMapper.ReadAsync(swarm, cancellation);
+        var (snapshot, releases) = await ReleaseReplyMapper.ReadAsync(swarm, cancellation);
         if (snapshot is null) throw SwarmHandle.NoNetwork();
         var (plan, reach) = (snapshot.Plan, snapshot.GetReachability(clock.Now));
         var reply = new PlanReply { ViewVersion = (ulong)plan.ViewVersion };
@@ -38,7 +38,7 @@ internal sealed class ReplicationPlanHandler(
                 line.Reason += $"; {NoTaker}{failure.Text}";
             reply.Lines.Add(line);
         }
-        reply.Lines.AddRange(ReplicaDeletionReplyMapper.Map(releases, reach?.View).Select(MapLine));
+        reply.Lines.AddRange(ReleaseReplyMapper.Map(releases, reach?.View).Select(MapLine));
         return reply;
     }
 
@@ -51,7 +51,7 @@ internal sealed class ReplicationPlanHandler(
         var reply = new WhyReply
         {
             Model = ModelReplyMapper.MapCatalogued(report!.Swarm, model.Entry),
-            Origin = UpstreamStatusMapper.Map(model, report.View.Policy) is { ExtraCopies: > 0 } changed
+            Origin = OriginStatusMapper.Map(model, report.View.Policy) is { ExtraCopies: > 0 } changed
                 ? $"changed: the model {changed.Words}" : webSeeds.Describe(model.Entry),
             NotWatched = report.Untracked ?? "",
         };
@@ -89,7 +89,7 @@ internal sealed class ReplicationPlanHandler(
 
     /// <summary>Explains every slice of a model in the snapshot's catalogue.</summary>
     private static IEnumerable<WhySlice> ExplainSlices(
-        SwarmSnapshot snapshot, ModelReplicationSnapshot model, Instant now)
+        SwarmSnapshot snapshot, ModelView model, Instant now)
     {
         var (id, counter) = (model.Entry.ModelId, new SliceReplicaCounter(snapshot.View!, now));
         var steps = snapshot.Plan.Steps.Where(step => step.Model == id).ToLookup(step => step.Slice);
@@ -156,7 +156,7 @@ internal sealed class ReplicationPlanHandler(
     }
 
     /// <summary>Says if no node will store a needed replica, or if a holder cannot be reached.</summary>
-    private void ExplainObstacles(PeerReachability reach, ModelReplicationSnapshot model, WhyReply reply)
+    private void ExplainObstacles(PeerReachability reach, ModelView model, WhyReply reply)
     {
         var unwanted = new UnplaceableSliceFinder(reach.View, clock.Now, reach.Connectivity);
         var unreachable = reach.Check(model).Holders.Where(h => h.Reason != UnreachableReason.DiskMissing)

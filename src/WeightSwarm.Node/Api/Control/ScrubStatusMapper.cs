@@ -38,7 +38,7 @@ internal sealed class ScrubStatusMapper(IStoredModelSource models, ScrubProgress
             .OrderBy(info => info.Name, StringComparer.Ordinal);
     }
 
-    private sealed record FolderScrubStatus(StoredModelSnapshot Model)
+    private sealed record FolderScrubStatus(StoredModel Model)
     {
         /// <summary>When the least recently read slice was read, in Unix milliseconds; null if none is held.</summary>
         public long? OldestMs { get; set; }
@@ -51,7 +51,7 @@ internal sealed class ScrubStatusMapper(IStoredModelSource models, ScrubProgress
         ReadMs = one.Slices == 0 ? other.ReadMs : other.Slices == 0 ? one.ReadMs : Math.Min(one.ReadMs, other.ReadMs),
     };
 
-    private static ModelReadInfo Map(StoredModelSnapshot model, long oldestMs) => new()
+    private static ModelReadInfo Map(StoredModel model, long oldestMs) => new()
     {
         Name = model.Content.Entry.Model,
         Revision = model.Content.Entry.Revision,

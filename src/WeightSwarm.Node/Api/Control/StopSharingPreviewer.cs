@@ -12,7 +12,7 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Works out what <c>unshare</c> would delete, and which copies would remain.</summary>
 internal sealed class StopSharingPreviewer(
-    SwarmHandle swarm, ModelCatalogueStatusLookup statuses, NodeStore store, StateFolder state, DonationLedger ledger)
+    SwarmHandle swarm, ListingLookup statuses, NodeStore store, StateFolder state, DonationLedger ledger)
 {
     public async Task<UnshareReply> PreviewAsync(CatalogueEntry entry, bool now, CancellationToken cancellation)
     {
@@ -22,7 +22,7 @@ internal sealed class StopSharingPreviewer(
         return Describe(store.Entries.Get(entry.ModelId) ?? entry, listing, view, deletes: now || listing.IsWithdrawn);
     }
 
-    private UnshareReply Describe(CatalogueEntry entry, ModelCatalogueStatus listing, SwarmView? view, bool deletes)
+    private UnshareReply Describe(CatalogueEntry entry, ModelListing listing, SwarmView? view, bool deletes)
     {
         var localModels = store.Models.ListFolders(entry.ModelId);
         var donated = localModels.Where(local => !local.InPlace).ToList();
@@ -62,8 +62,8 @@ internal sealed class StopSharingPreviewer(
         donated.Exists(local =>
             store.Models.Flags.Has(local.Key, ModelFolderStateKey.Scan)
             || !store.Models.Flags.GetPartial(local.Key).IsEmpty)
-        || ledger.GetStatus().Where(status => status.State != DonatedFolderState.Away)
-            .Select(status => DonatedFolderStructure.GetModelFolder(status.Donation.Path, entry.ModelId))
+        || ledger.GetStatus().Where(status => status.State != DonationState.Away)
+            .Select(status => DonationStructure.GetModelFolder(status.Donation.Path, entry.ModelId))
             .Except(donated.Select(local => local.Key.Folder)).Any(Directory.Exists);
 
     private IEnumerable<int> ListSlicesOnDisk(LocalModelFolder local) =>

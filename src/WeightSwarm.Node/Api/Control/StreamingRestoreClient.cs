@@ -26,7 +26,7 @@ public sealed class StreamingRestoreClient
     {
         // Validated here too, because a compromised daemon must not choose the paths that the caller writes to.
         var (content, problem) = RecordBodyCodec.ParseEntry(offer.Entry.Span) is { } entry
-            ? ModelMetadataProvider.Check(entry, offer.Manifest.ToByteArray(), offer.Metainfo.ToByteArray())
+            ? ModelContentProvider.Check(entry, offer.Manifest.ToByteArray(), offer.Metainfo.ToByteArray())
             : (null, "the daemon sent an invalid catalogue entry");
         (_call, _offer) = (call, offer);
         _selection = RestoreFileSelection.Create(

@@ -8,13 +8,13 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Builds a model's magnet link and trackerless peer hints for standard BitTorrent clients.</summary>
-internal sealed class TorrentLinkBuilder(DaemonOptions options, SwarmHandle swarm, WebSeedRegistry webSeeds)
+internal sealed class TorrentLinkBuilder(DaemonOptions options, SwarmHandle swarm, OriginRegistry webSeeds)
 {
     // One reachable peer is enough, and a link must stay short enough to share.
     private const int MaxPeers = 4, MaxDhtNodes = 16;
 
     /// <summary>Returns hints that help a BitTorrent client find the nodes that currently hold the model.</summary>
-    public async Task<TorrentSourceHints> GetHintsAsync(ValidatedModelMetadata content, CancellationToken cancellation)
+    public async Task<TorrentSourceHints> GetHintsAsync(ModelContent content, CancellationToken cancellation)
     {
         var snapshot = await swarm.GetSnapshotAsync(cancellation);
         var holders = ModelSourceFinder.GetHolderAddresses(snapshot, content.Entry.ModelId);
@@ -32,7 +32,7 @@ internal sealed class TorrentLinkBuilder(DaemonOptions options, SwarmHandle swar
     /// Builds a BEP 9 magnet link with both hashes of the hybrid torrent (BEP 52: multihash 1220… for v2), or with only
     /// the hash of the v1 torrent.
     /// </summary>
-    public static string BuildMagnetLink(ValidatedModelMetadata content, TorrentSourceHints hints, bool version1)
+    public static string BuildMagnetLink(ModelContent content, TorrentSourceHints hints, bool version1)
     {
         var link = new StringBuilder("magnet:?xt=urn:btih:").Append(version1
             ? ComputeV1Hash(content.Metainfo)
@@ -50,7 +50,7 @@ internal sealed class TorrentLinkBuilder(DaemonOptions options, SwarmHandle swar
         Convert.ToHexStringLower(metainfo.GetVersion1InfoHash().AsSpan());
 
     /// <summary>Returns the model's origin URL as a web seed; null if it has none that this daemon would use.</summary>
-    private Uri? GetWebSeed(ValidatedModelMetadata content) =>
-        webSeeds.IsUsable(content.Entry) && WebSeedUrl.Parse(content.Entry.Origin, out _) is { } origin
+    private Uri? GetWebSeed(ModelContent content) =>
+        webSeeds.IsUsable(content.Entry) && OriginUrl.Parse(content.Entry.Origin, out _) is { } origin
             && webSeeds.GetRejectionReason(origin) is null ? origin.GetWebSeedUrl(content.Metainfo.Name) : null;
 }

@@ -10,35 +10,35 @@ namespace WeightSwarm.Node.Api.Http;
 /// <summary>Writes the metrics that repeat what <c>doctor</c> and <c>health</c> report.</summary>
 internal sealed class RiskMetrics(DiagnosticResultCache diagnostics, WorkPauseGate gate, Clock clock)
 {
-    public void Add(PrometheusTextBuilder page, SwarmSnapshot? snapshot)
+    public void Add(PrometheusTextBuilder text, SwarmSnapshot? snapshot)
     {
         // Null until the first check has run.
         var all = diagnostics.All;
         if (all is not null)
         {
-            page.Add(MetricDefinitions.NeedAttention, all.Count(problem => problem.Kind.Severity > Severity.Note));
-            page.Add(MetricDefinitions.Diagnostics, SumByKind(all, problem => Math.Max(1, problem.Items.Count)));
-            page.Add(MetricDefinitions.Deferred, SumByKind(all, problem => problem.Deferred.Count));
+            text.Add(MetricDefinitions.NeedAttention, all.Count(problem => problem.Kind.Severity > Severity.Note));
+            text.Add(MetricDefinitions.Diagnostics, SumByKind(all, problem => Math.Max(1, problem.Items.Count)));
+            text.Add(MetricDefinitions.Deferred, SumByKind(all, problem => problem.Deferred.Count));
         }
-        page.Add(MetricDefinitions.LastCopies, (all ?? []).Where(problem => problem.Kind == DiagnosticKinds.ModelAtRisk)
+        text.Add(MetricDefinitions.LastCopies, (all ?? []).Where(problem => problem.Kind == DiagnosticKinds.ModelAtRisk)
             .Sum(problem => problem.Items.Count - problem.Deferred.Count));
-        page.Add(MetricDefinitions.Paused, gate.IsPaused ? 1 : 0);
-        if (snapshot?.GetReachability(clock.Now) is { } reach) AddNetwork(page, reach);
+        text.Add(MetricDefinitions.Paused, gate.IsPaused ? 1 : 0);
+        if (snapshot?.GetReachability(clock.Now) is { } reach) AddNetwork(text, reach);
     }
 
-    private static void AddNetwork(PrometheusTextBuilder page, PeerReachability reach)
+    private static void AddNetwork(PrometheusTextBuilder text, PeerReachability reach)
     {
         var report = ModelHealthReport.Compute(reach);
-        page.Add(MetricDefinitions.Models, Enum.GetValues<ModelLossRisk>()
+        text.Add(MetricDefinitions.Models, Enum.GetValues<ModelLossRisk>()
             .Select(risk => (new[] { ModelHealthReport.FormatRisk(risk) }, (long)report.Count(risk))));
         var models = report.Models.Where(model => model.Entry.Slices > 0).ToList();
         if (models.Count > 0)
         {
-            page.Add(MetricDefinitions.MinCopies, models.Min(model => model.Counted));
-            page.Add(MetricDefinitions.MinOnlineCopies, models.Min(model => model.Online));
+            text.Add(MetricDefinitions.MinCopies, models.Min(model => model.Counted));
+            text.Add(MetricDefinitions.MinOnlineCopies, models.Min(model => model.Online));
         }
         var online = reach.Others.Count(node => reach.IsOnline(node.Id));
-        page.Add(MetricDefinitions.Nodes, [(["online"], online), (["absent"], reach.Others.Count() - online)]);
+        text.Add(MetricDefinitions.Nodes, [(["online"], online), (["absent"], reach.Others.Count() - online)]);
     }
 
     private static IEnumerable<(string[], long)> SumByKind(IEnumerable<Diagnostic> all, Func<Diagnostic, int> count) =>

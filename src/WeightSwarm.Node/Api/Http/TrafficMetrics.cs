@@ -9,21 +9,21 @@ internal sealed class TrafficMetrics(
     TorrentEngineHost engine, ReplicaTable table, BandwidthLimiter bandwidth, TrafficMeter traffic,
     RelayStatistics relay, LiveSettings settings)
 {
-    public async Task AddAsync(PrometheusTextBuilder page, CancellationToken cancellation)
+    public async Task AddAsync(PrometheusTextBuilder text, CancellationToken cancellation)
     {
         var counters = await engine.Engine.GetCountersAsync(cancellation);
-        page.Add(MetricDefinitions.Received, counters.GetValueOrDefault("net.recv_payload_bytes"));
-        page.Add(MetricDefinitions.Sent, counters.GetValueOrDefault("net.sent_payload_bytes"));
-        page.Add(MetricDefinitions.ProofRead, table.BytesProved);
+        text.Add(MetricDefinitions.Received, counters.GetValueOrDefault("net.recv_payload_bytes"));
+        text.Add(MetricDefinitions.Sent, counters.GetValueOrDefault("net.sent_payload_bytes"));
+        text.Add(MetricDefinitions.ProofRead, table.BytesProved);
         var usage = await bandwidth.CountTrafficAsync(cancellation);
-        page.Add(MetricDefinitions.MonthTraffic, usage.Bytes);
-        page.Add(MetricDefinitions.MonthCap, usage.CapBytes);
-        page.Add(MetricDefinitions.RelayOffered, relay.IsOffered ? 1 : 0);
-        page.Add(MetricDefinitions.RelayCircuits, relay.Circuits);
+        text.Add(MetricDefinitions.MonthTraffic, usage.Bytes);
+        text.Add(MetricDefinitions.MonthCap, usage.CapBytes);
+        text.Add(MetricDefinitions.RelayOffered, relay.IsOffered ? 1 : 0);
+        text.Add(MetricDefinitions.RelayCircuits, relay.Circuits);
         // Measuring a rate can take 400 ms.
-        page.Add(
+        text.Add(
             MetricDefinitions.RelayRate, relay.Circuits == 0 ? 0 : (await traffic.GetRatesAsync(cancellation)).Relayed);
-        page.Add(MetricDefinitions.RelayLimit, settings.Latest.Get<int>(SettingTable.RelayRate));
-        page.Add(MetricDefinitions.RelayMonth, usage.RelayedBytes);
+        text.Add(MetricDefinitions.RelayLimit, settings.Latest.Get<int>(SettingTable.RelayRate));
+        text.Add(MetricDefinitions.RelayMonth, usage.RelayedBytes);
     }
 }

@@ -34,7 +34,7 @@ internal sealed class LegacyProposalImporter(NodeStore store, NodeKey key) : IHo
             if (store.Entries.Get(entry.ModelId) is null) store.Entries.Save(entry);
             var reason = refusals[entry.ModelId].Where(record => record.IssuedMs > proposedMs)
                 .Select(record => RecordBodyCodec.ReadRefusal(record).Reason).LastOrDefault();
-            store.Offers.Save([new PendingCatalogueSubmission(entry, proposedMs, OverridesMs: proposedMs, reason)]);
+            store.Offers.Save([new PendingOffer(entry, proposedMs, OverridesMs: proposedMs, reason)]);
         }
     }
 

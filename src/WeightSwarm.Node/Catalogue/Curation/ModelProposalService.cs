@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.Catalogue.Curation;
 /// Reviews proposals: requests to add a model to the catalogue, made by members that may not add it themselves.
 /// </summary>
 internal sealed class ModelProposalService(
-    SigningKeySelector keys, CatalogueService catalogue, SwarmHandle swarm, ModelMetadataProvider contents,
+    SigningKeySelector keys, CatalogueService catalogue, SwarmHandle swarm, ModelContentProvider contents,
     CommitProofProvider proofs, Clock clock)
 {
     /// <summary>Accepts a proposal: checks the model's manifest and .torrent, and catalogues it.</summary>

@@ -40,7 +40,7 @@ internal sealed partial class CommitProofProvider(PeerMetadataFetcher fetcher, I
     /// needed. For the other parameters, see <see cref="GitCommitFileVerifier.Run"/>.
     /// </summary>
     public async Task<CommitProofResult> VerifyAsync(
-        ValidatedModelMetadata content, IReadOnlyList<NodeId> holders, Func<ManifestFile, string?> getPath,
+        ModelContent content, IReadOnlyList<NodeId> holders, Func<ManifestFile, string?> getPath,
         bool isHashed, CancellationToken cancellation)
     {
         if (content.Entry.ProofHash is null) return CommitProofResult.CreateUnavailable("");
@@ -59,7 +59,7 @@ internal sealed partial class CommitProofProvider(PeerMetadataFetcher fetcher, I
 
     /// <summary>Gets and verifies a model's commit proof; null if no valid one is available.</summary>
     public async Task<VerifiedCommitProof?> GetAsync(
-        ValidatedModelMetadata content, IReadOnlyList<NodeId> holders, CancellationToken cancellation)
+        ModelContent content, IReadOnlyList<NodeId> holders, CancellationToken cancellation)
     {
         var entry = content.Entry;
         if (entry.ProofHash is not { } hash || FindRejection(entry) is not null) return null;
@@ -90,7 +90,7 @@ internal sealed partial class CommitProofProvider(PeerMetadataFetcher fetcher, I
     /// must have just checked the files against the manifest's hashes.
     /// </summary>
     public static CommitProofResult CheckFiles(
-        byte[] bytes, ValidatedModelMetadata content, IEnumerable<ManifestFile> files, string folder,
+        byte[] bytes, ModelContent content, IEnumerable<ManifestFile> files, string folder,
         CancellationToken cancellation)
     {
         var (proof, problem) = Check(bytes, content.Entry.Revision, content.Manifest);

@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.Catalogue.Provenance;
 /// if Hugging Face and the node that added the model are gone.
 /// </summary>
 internal sealed class GitCommitProofPrefetcher(
-    CommitProofProvider proofs, ModelMetadataProvider contents, ContentAddressedStore store, SwarmHandle swarm,
+    CommitProofProvider proofs, ModelContentProvider contents, ContentAddressedStore store, SwarmHandle swarm,
     Clock clock) : PeriodicLoop(clock)
 {
     protected override long IntervalMs => swarm.PollTimings.ReconcileMs;

@@ -8,10 +8,10 @@ namespace WeightSwarm.Node.Catalogue.Provenance;
 internal static class LocalModelFileLocator
 {
     /// <summary>Returns a function that gives a file's local path, or null if it is missing or incomplete.</summary>
-    public static Func<ManifestFile, string?> CreatePathResolver(IStoredModelSource held, Hash256 model)
+    public static Func<ManifestFile, string?> CreatePathResolver(IStoredModelSource storedModels, Hash256 model)
     {
         var paths = new Dictionary<string, string>(StringComparer.Ordinal);
-        foreach (var local in held.List().Where(one => one.Key.Model == model))
+        foreach (var local in storedModels.List().Where(one => one.Key.Model == model))
         {
             // Callers open the files without a timeout, so first make sure that the disk responds.
             HungFolderGuard.TryRun(local.Disk, () => new LinuxVolumeInspector().GetVolume(local.Disk));

@@ -36,7 +36,7 @@ internal sealed record CataloguedModelRevision(
     /// organisation.
     /// </summary>
     public static IReadOnlyList<CataloguedModelRevision> FindAll(
-        string name, ImmutableArray<ModelReplicationSnapshot> catalogue)
+        string name, ImmutableArray<ModelView> catalogue)
     {
         var named = catalogue.Where(model => model.Entry.Model == name).ToList();
         if (named.Count == 0)

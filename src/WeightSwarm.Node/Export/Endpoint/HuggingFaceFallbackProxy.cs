@@ -61,13 +61,13 @@ internal sealed class HuggingFaceFallbackProxy(LiveSettings settings, DaemonOpti
 
     private readonly string _via = $"1.1 weightswarm-{RandomNumberGenerator.GetHexString(16, lowercase: true)}";
     private readonly ConcurrentDictionary<Uri, Lazy<RestrictedHttpClient>> _clients = new();
-    private volatile UpstreamServerBackoff? _skip;
+    private volatile OriginServerBackoff? _skip;
 
     /// <summary>
     /// A pause in optional requests to the <c>hub.fallback</c> server, after one of them timed out. Reloading the
     /// settings ends the pause.
     /// </summary>
-    private sealed record UpstreamServerBackoff(NodeSettings Settings, long UntilMs);
+    private sealed record OriginServerBackoff(NodeSettings Settings, long UntilMs);
 
     public bool IsEnabled => Hub is not null;
 

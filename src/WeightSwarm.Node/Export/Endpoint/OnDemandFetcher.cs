@@ -21,7 +21,7 @@ namespace WeightSwarm.Node.Export.Endpoint;
 /// </summary>
 internal sealed class OnDemandFetcher(
     ReplicaWorkQueue queue, ReplicaTable table, DonationLedger ledger, TorrentEngineHost host, SwarmHandle swarm,
-    WebSeedRegistry origins, ModelSubscriptionTracker subscriptions, WorkPauseGate gate, Clock clock) : IDisposable
+    OriginRegistry origins, ModelSubscriptionTracker subscriptions, WorkPauseGate gate, Clock clock) : IDisposable
 {
     // The engine postpones a piece whose deadline is more than a second away, so the steps are small.
     private static readonly TimeSpan _pollInterval = TimeSpan.FromMilliseconds(50),

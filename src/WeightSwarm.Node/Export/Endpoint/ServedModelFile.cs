@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.Export.Endpoint;
 /// <param name="GitId">The Git object id of the file, or of its LFS pointer.</param>
 /// <param name="IsPointer">Whether the repository stores it in LFS, with a pointer that has its SHA-256 and
 /// size.</param>
-internal sealed record ServedModelFile(ValidatedModelMetadata Content, int Index, string GitId, bool IsPointer)
+internal sealed record ServedModelFile(ModelContent Content, int Index, string GitId, bool IsPointer)
 {
     // Up to this size, a raw request returns the file itself rather than its pointer.
     private const long MaxRawBytes = 1 << 20;
@@ -34,7 +34,7 @@ internal sealed record ServedModelFile(ValidatedModelMetadata Content, int Index
     /// Describes a file without a commit proof. Its Git blob id is unknown, so the file is presented as a Git LFS file,
     /// whose id can be computed from the SHA-256 and size.
     /// </summary>
-    public static ServedModelFile CreateWithoutProof(ValidatedModelMetadata content, int index)
+    public static ServedModelFile CreateWithoutProof(ModelContent content, int index)
     {
         var file = content.Manifest.Files[index];
         var pointer = GitObject.CreateLfsPointer(file.Sha256, file.Bytes);

@@ -15,7 +15,7 @@ namespace WeightSwarm.Node.Export.Endpoint;
 /// lists of the most recently requested ones. Thread-safe.
 /// </summary>
 internal sealed class ServedModelLibrary(
-    SwarmHandle swarm, ReplicaTable table, ModelMetadataProvider contents, CommitProofProvider proofs,
+    SwarmHandle swarm, ReplicaTable table, ModelContentProvider contents, CommitProofProvider proofs,
     HuggingFaceFallbackProxy fallback)
 {
     private const int MaxCached = 16;
@@ -26,7 +26,7 @@ internal sealed class ServedModelLibrary(
     private readonly Lock _lock = new();
     private readonly LinkedList<ServedModelRevision> _cache = new();
 
-    internal async Task<ImmutableArray<ModelReplicationSnapshot>> GetCatalogueAsync(CancellationToken cancellation) =>
+    internal async Task<ImmutableArray<ModelView>> GetCatalogueAsync(CancellationToken cancellation) =>
         (await swarm.GetViewAsync(cancellation))?.Models ?? [];
 
     /// <summary>Returns a model's revisions, <c>main</c> first and then newest first; never empty.</summary>
@@ -78,7 +78,7 @@ internal sealed class ServedModelLibrary(
         return entries;
     }
 
-    private async Task<(ValidatedModelMetadata? Content, VerifiedCommitProof? Proof, string Problem)> LoadAsync(
+    private async Task<(ModelContent? Content, VerifiedCommitProof? Proof, string Problem)> LoadAsync(
         CatalogueEntry entry, CancellationToken cancellation)
     {
         var holders = await swarm.GetHoldersAsync(entry.ModelId, cancellation);
@@ -128,17 +128,17 @@ internal sealed class ServedModelLibrary(
     /// Returns a model's files in manifest order. Requests a missing commit proof from <paramref name="holders"/>.
     /// </summary>
     internal async Task<IEnumerable<ServedModelFile>> GetFilesAsync(
-        ValidatedModelMetadata content, IReadOnlyList<NodeId> holders, CancellationToken cancellation) =>
+        ModelContent content, IReadOnlyList<NodeId> holders, CancellationToken cancellation) =>
         GetFiles(content, await TryGetProofAsync(content, holders, cancellation));
 
-    private static IEnumerable<ServedModelFile> GetFiles(ValidatedModelMetadata content, VerifiedCommitProof? proof) =>
+    private static IEnumerable<ServedModelFile> GetFiles(ModelContent content, VerifiedCommitProof? proof) =>
         proof is null
             ? Enumerable.Range(0, content.Manifest.Files.Length)
                 .Select(i => ServedModelFile.CreateWithoutProof(content, i))
             : proof.Chain.Files.Select((file, i) => new ServedModelFile(content, i, file.Id, file.IsPointer));
 
     private async Task<VerifiedCommitProof?> TryGetProofAsync(
-        ValidatedModelMetadata content, IReadOnlyList<NodeId> holders, CancellationToken cancellation)
+        ModelContent content, IReadOnlyList<NodeId> holders, CancellationToken cancellation)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         timeout.CancelAfter(_proofTimeout);

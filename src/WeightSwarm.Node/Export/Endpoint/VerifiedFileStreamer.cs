@@ -14,8 +14,8 @@ namespace WeightSwarm.Node.Export.Endpoint;
 /// any of it is sent; a corrupt one is repaired from peers, or the response fails.
 /// </summary>
 internal sealed partial class VerifiedFileStreamer(
-    ReplicaTable table, OnDemandFetcher missing, IStoredModelSource held, Func<IScrubReader> readers, Clock clock,
-    ILogger<VerifiedFileStreamer> log)
+    ReplicaTable table, OnDemandFetcher fetcher, IStoredModelSource storedModels, Func<IScrubReader> readers,
+    Clock clock, ILogger<VerifiedFileStreamer> log)
 {
     private const int BlockBytes = 1 << 20, MaxMismatches = 2;
 
@@ -42,7 +42,7 @@ internal sealed partial class VerifiedFileStreamer(
     private async Task SendRangeAsync(ServedModelFile file, ByteRange range, HttpContext context, PipeWriter output)
     {
         var cancellation = context.RequestAborted;
-        using var read = await missing.RequestAsync(file, range, context);
+        using var read = await fetcher.RequestAsync(file, range, context);
         using var source = new VerifiedPieceReader(file, read.LastPiece);
         var (offset, end) = (range.First, range.Last + 1);
         var (lastProgress, damaged, mismatches) = (clock.Now, -1, 0);
@@ -67,18 +67,18 @@ internal sealed partial class VerifiedFileStreamer(
                 await ReportDamageAsync(replica, awaited, cancellation);
                 continue;
             }
-            if (missing.IsUnobtainable(file, awaited))
+            if (fetcher.IsUnobtainable(file, awaited))
                 throw CreateFailure(file, offset, "is damaged, modified or no longer shared");
             if (clock.Now.Since(lastProgress) > StallTimeoutMs) throw CreateFailure(file, offset, "has stalled");
             // A holder may return while the client waits, but a repair without a source is not worth waiting for.
             var needsSource = !context.Response.HasStarted || awaited == damaged;
-            var waitsForSpace = await missing.CheckAsync(read, awaited, needsSource, cancellation);
+            var waitsForSpace = await fetcher.CheckAsync(read, awaited, needsSource, cancellation);
             if (!context.Response.HasStarted && clock.Now.Since(lastProgress) > FirstByteTimeoutMs)
                 throw ModelEndpointException.Unavailable(waitsForSpace
                     ? $"{file.File.Path} needs space that other downloads from this node are using; retry when they " +
                         "have finished, or donate more with `weightswarm donate SIZE`"
                     : $"{file.File.Path} is being fetched, but no data has arrived yet");
-            var hasArrived = await missing.WaitForPieceAsync(read, awaited, _trickleInterval, cancellation);
+            var hasArrived = await fetcher.WaitForPieceAsync(read, awaited, _trickleInterval, cancellation);
             if (!hasArrived && offset < ready)
                 offset = await CopyAsync(file, source, offset, offset + 1, output, cancellation);
         }
@@ -150,12 +150,12 @@ internal sealed partial class VerifiedFileStreamer(
     /// Reports a model slice as damaged and verifies all of it now, so that repair does not wait up to a minute for the
     /// background scrub. Continues if the request is cancelled, so that the client's retry finds the slice repaired.
     /// </summary>
-    private async Task RepairAsync(StoredModelSnapshot model, SliceVerificationResult damage)
+    private async Task RepairAsync(StoredModel model, SliceVerificationResult damage)
     {
-        await held.ReportFindingAsync(damage with { IsComplete = false });
+        await storedModels.ReportFindingAsync(damage with { IsComplete = false });
         var slice = SliceVerifier.Resume(model, damage.Slice, cursor: null, readers(), clock.Now.UnixMs);
         while (!slice.IsDone) await HungFolderGuard.RunAsync(model.Disk, slice.VerifyNextPiece);
-        await held.ReportFindingAsync(slice.Finding);
+        await storedModels.ReportFindingAsync(slice.Finding);
     }
 
     private ModelEndpointException CreateFailure(ServedModelFile file, long offset, string problem)

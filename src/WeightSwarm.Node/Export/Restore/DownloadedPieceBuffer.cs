@@ -31,7 +31,7 @@ internal sealed class DownloadedPieceBuffer : IDisposable
     // About once a second, because the check runs on the protocol state machine's thread.
     private const int FillsPerSourceCheck = 20;
 
-    private readonly ValidatedModelMetadata _content;
+    private readonly ModelContent _content;
     private readonly PieceSender _sender;
     private readonly Func<CancellationToken, Task<SliceSet>> _findSourceless;
     private readonly PieceDownloadWindow _window;
@@ -43,7 +43,7 @@ internal sealed class DownloadedPieceBuffer : IDisposable
 
     /// <exception cref="CommandException">The state folder's volume is too full.</exception>
     public DownloadedPieceBuffer(
-        ValidatedModelMetadata content, PieceSender sender, StateFolder state, IVolumeInspector volumes,
+        ModelContent content, PieceSender sender, StateFolder state, IVolumeInspector volumes,
         Func<CancellationToken, Task<SliceSet>> findSourceless)
     {
         var (length, free) = (content.Metainfo.PieceLength, volumes.GetVolume(state.FolderPath)?.FreeBytes ?? 0);

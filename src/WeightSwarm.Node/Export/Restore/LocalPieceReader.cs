@@ -15,13 +15,13 @@ namespace WeightSwarm.Node.Export.Restore;
 /// <param name="replica">The loaded replica, which says where each slice is; null to search every folder.</param>
 /// <param name="timeout">The time allowed for reading one piece.</param>
 internal sealed class LocalPieceReader(
-    ValidatedModelMetadata content, List<LocalPieceSource> folders, LocalReplica? replica, TimeSpan timeout)
+    ModelContent content, List<LocalPieceSource> folders, LocalReplica? replica, TimeSpan timeout)
 {
     private byte[]? _buffer;
 
     /// <summary>Lists this node's folders that may contain pieces of a model, skipping unavailable disks.</summary>
     public static List<LocalPieceSource> FindFolders(
-        ValidatedModelMetadata content, NodeStore store, DonationLedger ledger)
+        ModelContent content, NodeStore store, DonationLedger ledger)
     {
         List<LocalPieceSource> found = [];
         foreach (var local in store.Models.ListFolders(content.Entry.ModelId).Where(local => local.InPlace))
@@ -29,10 +29,10 @@ internal sealed class LocalPieceReader(
             {
                 Disk = InPlaceModelFiles.GetDisk(local.Key.Folder, local.Files),
             });
-        foreach (var donation in ledger.GetStatus().Where(d => d.State != DonatedFolderState.Away)
+        foreach (var donation in ledger.GetStatus().Where(d => d.State != DonationState.Away)
             .Select(d => d.Donation))
         {
-            var folder = DonatedFolderStructure.GetModelFolder(donation.Path, content.Entry.ModelId);
+            var folder = DonationStructure.GetModelFolder(donation.Path, content.Entry.ModelId);
             try
             {
                 var isCut = ledger.UsesSliceFiles(donation.Id);

@@ -16,7 +16,7 @@ internal sealed class LocalRestoreSource(NodeStore store, DonationLedger ledger,
 
     /// <summary>Returns a reader of the folders whose disks respond within <paramref name="timeout"/>.</summary>
     public async Task<LocalPieceReader> OpenAsync(
-        ValidatedModelMetadata content, bool isCatalogued, TimeSpan timeout, CancellationToken cancellation)
+        ModelContent content, bool isCatalogued, TimeSpan timeout, CancellationToken cancellation)
     {
         try
         {
@@ -38,7 +38,7 @@ internal sealed class LocalRestoreSource(NodeStore store, DonationLedger ledger,
         var names = SentenceFormatter.JoinFirst([.. files.Select(file => file.Path)], MaxListedFiles);
         var away = store.Models.ListFolders(entry.ModelId).Select(m => m.Donation).OfType<Guid>()
             .Select(ledger.GetStatus)
-            .FirstOrDefault(status => status?.State == DonatedFolderState.Away);
+            .FirstOrDefault(status => status?.State == DonationState.Away);
         return new CommandException(
             CommandExitCode.Incomplete, "incomplete",
             $"{entry.Model} is not in the catalogue, so only this node's files are used, and these are incomplete, " +

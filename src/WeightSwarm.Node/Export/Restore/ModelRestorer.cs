@@ -59,7 +59,7 @@ internal sealed class ModelRestorer(
     /// the CLI, not the daemon, writes the files.
     /// </summary>
     /// <exception cref="CommandException">The metadata is unavailable.</exception>
-    public Task<(ValidatedModelMetadata Content, CommitProofResult? Proof)> DescribeAsync(
+    public Task<(ModelContent Content, CommitProofResult? Proof)> DescribeAsync(
         CatalogueEntry entry, CancellationToken cancellation) => RunUntilStoppedAsync(entry, async token =>
         {
             using var subscription = subscriptions.Subscribe(entry.ModelId);
@@ -73,7 +73,7 @@ internal sealed class ModelRestorer(
     /// </summary>
     /// <exception cref="CommandException">Data is missing or corrupt, or the state folder is full.</exception>
     public Task<long> SendAsync(
-        ValidatedModelMetadata content, PieceSender sender, string stagingFolder, CancellationToken cancellation) =>
+        ModelContent content, PieceSender sender, string stagingFolder, CancellationToken cancellation) =>
         RunUntilStoppedAsync(content.Entry, async token =>
         {
             using var subscription = subscriptions.Subscribe(content.Entry.ModelId);

@@ -10,7 +10,7 @@ namespace WeightSwarm.Node.Export.Restore;
 /// Streams verified pieces from the daemon to the CLI during a restore, with backpressure. Not thread-safe.
 /// </summary>
 internal sealed class PieceSender(
-    ValidatedModelMetadata content, IEnumerable<int> wanted, IAsyncStreamWriter<TransferEvent> stream)
+    ModelContent content, IEnumerable<int> wanted, IAsyncStreamWriter<TransferEvent> stream)
 {
     // Below the size at which arrays go to the large object heap.
     private const int ChunkBytes = 64 << 10;

@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Export.Restore;
 /// The files of a model to restore, as ascending indexes into the manifest and the .torrent. Files start on piece
 /// boundaries, so each piece belongs to one file.
 /// </summary>
-internal sealed record RestoreFileSelection(ValidatedModelMetadata Content, ImmutableArray<int> Indexes)
+internal sealed record RestoreFileSelection(ModelContent Content, ImmutableArray<int> Indexes)
 {
     public ImmutableArray<ManifestFile> Files => [.. Indexes.Select(i => Content.Manifest.Files[i])];
 
@@ -17,7 +17,7 @@ internal sealed record RestoreFileSelection(ValidatedModelMetadata Content, Immu
 
     /// <summary>Selects the files that match any pattern, or all files if there are no patterns.</summary>
     /// <exception cref="CommandException">No file matches.</exception>
-    public static RestoreFileSelection Create(ValidatedModelMetadata content, ImmutableArray<FileGlob> globs)
+    public static RestoreFileSelection Create(ModelContent content, ImmutableArray<FileGlob> globs)
     {
         var files = content.Manifest.Files;
         var chosen = Enumerable.Range(0, files.Length)

@@ -9,12 +9,12 @@ namespace WeightSwarm.Node.Export.Restore;
 
 /// <summary>Gets the manifest, .torrent and commit proof for a restore, from this node or its peers.</summary>
 internal sealed class RestoreMetadataSource(
-    SwarmHandle swarm, ModelMetadataProvider contents, CommitProofProvider proofs, Clock clock)
+    SwarmHandle swarm, ModelContentProvider contents, CommitProofProvider proofs, Clock clock)
 {
     private static readonly TimeSpan _retryInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>Gets the model's metadata, with retries because a freshly started daemon has no peers yet.</summary>
-    public async Task<ValidatedModelMetadata> LocateAsync(
+    public async Task<ModelContent> LocateAsync(
         CatalogueEntry entry, Action<RestoreProgress> report, CancellationToken cancellation)
     {
         report(new RestoreProgress("locating", 0, entry.Bytes, 0, 0, ""));
@@ -35,7 +35,7 @@ internal sealed class RestoreMetadataSource(
 
     /// <summary>Checks verified files against the model's commit proof; null if it has none.</summary>
     public async Task<CommitProofResult?> CheckCommitProofAsync(
-        ValidatedModelMetadata content, IEnumerable<ManifestFile> files, string folder, CancellationToken cancellation)
+        ModelContent content, IEnumerable<ManifestFile> files, string folder, CancellationToken cancellation)
     {
         if (content.Entry.ProofHash is null) return null;
         var holders = await swarm.GetHoldersAsync(content.Entry.ModelId, cancellation);

@@ -17,7 +17,7 @@ namespace WeightSwarm.Node.Export.Restore;
 /// </summary>
 internal sealed class RestorePieceFetcher(
     LocalRestoreSource localSource, SwarmHandle swarm, ITorrentEngineFactory engines, BandwidthLimiter bandwidth,
-    WebSeedRegistry origins, WebSeedProxyServer proxy, ReplicaPeerConnector connector, DaemonOptions options,
+    OriginRegistry origins, WebSeedProxyServer proxy, ReplicaPeerConnector connector, DaemonOptions options,
     Clock clock)
 {
     // Each download has its own engine, and the descriptors for those belong to the process.
@@ -32,7 +32,7 @@ internal sealed class RestorePieceFetcher(
     /// copied, and how the rest are downloaded.
     /// </summary>
     private sealed record FetchPlan(
-        ValidatedModelMetadata Content, string StagingFolder,
+        ModelContent Content, string StagingFolder,
         Func<LocalPieceReader, Task<LocalPieceCopyResult>> CopyLocal,
         Func<ITorrentEngine, RestoreDownloader> CreateDownloader)
     {
@@ -46,7 +46,7 @@ internal sealed class RestorePieceFetcher(
 
     /// <summary>Streams pieces to the CLI. The buffer is created only if some must be downloaded.</summary>
     public async Task<long> SendAsync(
-        ValidatedModelMetadata content, PieceSender sender, string stagingFolder,
+        ModelContent content, PieceSender sender, string stagingFolder,
         Func<DownloadedPieceBuffer> createBuffer, CancellationToken cancellation)
     {
         var selection = RestoreFileSelection.Create(content, []);

@@ -15,7 +15,7 @@ namespace WeightSwarm.Node.Import.Add;
 /// </summary>
 internal sealed class AddModelPlanner(
     SwarmHandle swarm, CatalogueMatcher matcher, FilePublishPermissionCheck permissions, SigningKeySelector keys,
-    WebSeedRegistry origins, Clock clock)
+    OriginRegistry origins, Clock clock)
 {
     /// <summary>Plans the <c>add</c> of one model.</summary>
     /// <exception cref="CommandException">The request or the folder is invalid, or the node has no network.</exception>
@@ -116,7 +116,7 @@ internal sealed class AddModelPlanner(
     private string ParseOrigin(AddModelRequest request)
     {
         if (request.Origin.Length == 0) return "";
-        var origin = WebSeedUrl.Parse(request.Origin, out var fault);
+        var origin = OriginUrl.Parse(request.Origin, out var fault);
         return origin is not null && (fault = origins.GetRejectionReason(origin) ?? "").Length == 0 ? origin.ToString()
             : throw CommandException.Usage(
                 "bad-origin",

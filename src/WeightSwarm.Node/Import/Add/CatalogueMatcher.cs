@@ -17,7 +17,7 @@ internal sealed record CandidateCatalogueEntries(
     ImmutableArray<CatalogueEntry> Named, ImmutableArray<CatalogueEntry> SameSize);
 
 /// <summary>Matches a user's model folder against the catalogue and describes any differences.</summary>
-internal sealed class CatalogueMatcher(SwarmHandle swarm, NodeStore store, ModelMetadataProvider contents)
+internal sealed class CatalogueMatcher(SwarmHandle swarm, NodeStore store, ModelContentProvider contents)
 {
     // Each comparison may have to fetch a manifest from other nodes.
     private const int MaxCompared = 8;

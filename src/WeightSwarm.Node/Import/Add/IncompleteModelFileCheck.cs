@@ -26,7 +26,7 @@ internal static class IncompleteModelFileCheck
                 $"'{donated}' is part of a donated folder, whose files can be incomplete even at their full size. " +
                 $"Restore the model with {FormatCommand(ShellQuoting.Quote(donated))}, then add the restored folder");
         var sparse = paths.Find(path => SparseFiles.FindHole(path) is not null);
-        var suspect = paths.Find(path => DonatedFolderStructure.IsSliceFile(Path.GetFileName(path)))
+        var suspect = paths.Find(path => DonationStructure.IsSliceFile(Path.GetFileName(path)))
             ?? (IsHubSnapshot(scan.Root) ? null : IsTorrentFolder(scan.Root) ? sparse : paths.Find(LacksPieces));
         if (suspect is not null && !force) throw CreateSuspectError(suspect);
         return sparse is null ? [] :
@@ -79,10 +79,10 @@ internal static class IncompleteModelFileCheck
 
     private static string? FindDonated(string folder)
     {
-        if (DonatedFolderStructure.HasMetadata(folder)) return folder;
+        if (DonationStructure.HasMetadata(folder)) return folder;
         if (Path.GetDirectoryName(folder) is not { } parent) return null;
-        if (folder == DonatedFolderStructure.GetModelsFolder(parent)
-            && File.Exists(DonatedFolderMarkerFile.GetPath(parent)))
+        if (folder == DonationStructure.GetModelsFolder(parent)
+            && File.Exists(DonationMarkerFile.GetPath(parent)))
             return folder;
         // A copy of an old donated folder has neither metadata nor a marker, only INFO-HASH/TORRENT-NAME.
         return IsTorrentFolder(folder) && Hash256.TryParseHex(Path.GetFileName(parent), out _) ? parent : null;

@@ -16,7 +16,7 @@ namespace WeightSwarm.Node.Import.Add;
 /// </summary>
 internal sealed class ModelPublisher(
     NetworkMembershipService network, ModelSeeder seeder, CatalogueService catalogue,
-    CatalogueSubmissionQueue submissions, ModelAliasRecorder aliasRecorder, GitCommitProofBuilder proofs)
+    OfferQueue submissions, ModelAliasRecorder aliasRecorder, GitCommitProofBuilder proofs)
 {
     /// <exception cref="CommandException">This node can neither catalogue nor propose the model.</exception>
     public Task CheckNewAsync(PendingModelAdd add, CancellationToken cancellation) =>

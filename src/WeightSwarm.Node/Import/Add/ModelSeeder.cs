@@ -8,7 +8,7 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 namespace WeightSwarm.Node.Import.Add;
 
 /// <summary>Stores a hashed model's metadata, and hands its files to the replica loop for seeding.</summary>
-internal sealed class ModelSeeder(NodeStore store, ReplicaWorkQueue replicas, ModelMetadataProvider contents)
+internal sealed class ModelSeeder(NodeStore store, ReplicaWorkQueue replicas, ModelContentProvider contents)
 {
     /// <summary>Seeds the files as a replica of the catalogue entry that they match.</summary>
     /// <exception cref="CommandException">No reachable node has the entry's .torrent.</exception>
@@ -29,13 +29,13 @@ internal sealed class ModelSeeder(NodeStore store, ReplicaWorkQueue replicas, Mo
     public async Task SeedNewAsync(PendingModelAdd add, CatalogueEntry entry, HashedModel model, Func<Task> announce)
     {
         StoreMetadata(model);
-        await HoldAsync(add, new ValidatedModelMetadata(entry, model.Manifest, model.Metainfo), model);
+        await HoldAsync(add, new ModelContent(entry, model.Manifest, model.Metainfo), model);
         await announce();
         await replicas.ReconcileAsync();
         store.ImportHashes.Delete(add.TorrentName);
     }
 
-    private Task HoldAsync(PendingModelAdd add, ValidatedModelMetadata content, HashedModel model) =>
+    private Task HoldAsync(PendingModelAdd add, ModelContent content, HashedModel model) =>
         add.Request.Donation is { } donation
             ? replicas.IngestAsync(content, donation, add.Scan.Root)
             : replicas.AdoptAsync(content, add.Scan.Root, [.. model.Files.Select(file => file.Fingerprint)]);

@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.Import.Adopt;
 
 /// <summary>Matches the models on this machine against the catalogue without reading their weights.</summary>
 internal sealed class LocalModelCatalogueMatcher(
-    SwarmHandle swarm, NodeStore store, StateFolder state, ModelMetadataProvider contents,
+    SwarmHandle swarm, NodeStore store, StateFolder state, ModelContentProvider contents,
     ManifestFileSearcher finder, Clock clock)
 {
     // Each comparison may have to fetch a manifest from other nodes, which may not respond.

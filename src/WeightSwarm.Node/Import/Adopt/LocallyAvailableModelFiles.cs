@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Import.Adopt;
 /// by their path in the catalogued model; empty files are excluded.
 /// </summary>
 internal sealed record LocallyAvailableModelFiles(
-    ValidatedModelMetadata Content, ImmutableSortedDictionary<string, DiscoveredModelFile> Files)
+    ModelContent Content, ImmutableSortedDictionary<string, DiscoveredModelFile> Files)
 {
     public CatalogueEntry Entry => Content.Entry;
 
@@ -53,7 +53,7 @@ internal sealed record LocallyAvailableModelFiles(
     }
 
     /// <summary>Matches files by SHA-256 if the tool that saved them recorded it, else by path and size.</summary>
-    public static LocallyAvailableModelFiles Compute(ValidatedModelMetadata content, DiscoveredModel model)
+    public static LocallyAvailableModelFiles Compute(ModelContent content, DiscoveredModel model)
     {
         var byHash = model.Files.Where(file => file.Sha256.Length > 0).ToLookup(file => file.Sha256);
         var byPath = model.Files.Where(file => file.Sha256.Length == 0)

@@ -24,7 +24,7 @@ internal sealed record ModelVisibilityAndLicence(string PrivateReason = "", stri
 /// model whose local files name none.
 /// </summary>
 internal sealed class ModelVisibilityChecker(
-    NodeStore store, DaemonOptions options, WebSeedRegistry origins, HttpServerPorts web, Clock clock)
+    NodeStore store, DaemonOptions options, OriginRegistry origins, HttpServerPorts httpPorts, Clock clock)
 {
     private const int MaxParallel = 8;
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(20);
@@ -40,7 +40,7 @@ internal sealed class ModelVisibilityChecker(
     {
         var restrictions = store.Offers.GetRestrictions();
         var restricted = store.Entries.List()
-            .Where(entry => restrictions.GetValueOrDefault(entry.ModelId) == CatalogueSubmissionRestriction.Private)
+            .Where(entry => restrictions.GetValueOrDefault(entry.ModelId) == OfferRestriction.Private)
             .ToList();
         var results = models.Select(model => model is not null && restricted.Exists(entry => Resembles(entry, model))
             ? new ModelVisibilityAndLicence("comes from a private network") : new ModelVisibilityAndLicence())
@@ -79,7 +79,7 @@ internal sealed class ModelVisibilityChecker(
         var access = new ModelVisibilityAndLicence();
         try
         {
-            var choice = HuggingFaceModelReference.Parse(name, "", request.Endpoint, options, web.Loopback);
+            var choice = HuggingFaceModelReference.Parse(name, "", request.Endpoint, options, httpPorts.Loopback);
             var network = request.Proxy is { } proxy
                 ? options.WithCallerProxy(new ProxyEnvironmentVariables(proxy.Https, proxy.Http, proxy.NoProxy))
                 : options;

@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.Import.Downloads;
 /// Fetches a model's Git commit from the server that served its files. Uses the download's allowed addresses and proxy,
 /// and sends the access token to no other server.
 /// </summary>
-internal sealed class CommitFetcher(DaemonOptions options, WebSeedRegistry origins, Clock clock)
+internal sealed class CommitFetcher(DaemonOptions options, OriginRegistry origins, Clock clock)
 {
     // The model is already downloaded, so giving up loses only the commit proof.
     private const int MaxAttempts = 4;

@@ -25,7 +25,7 @@ internal sealed class DownloadSpace(
     public Donation Choose(DownloadPlan plan, Guid? earlier = null)
     {
         var (wanted, files) = (plan.Job, plan.Files);
-        var present = ledger.GetStatus().Where(d => d is { State: DonatedFolderState.Present, IsWritable: true })
+        var present = ledger.GetStatus().Where(d => d is { State: DonationState.Present, IsWritable: true })
             .ToList();
         // A download that has already started stays in its donated folder.
         if (present.Find(d => d.Donation.Id == earlier
@@ -76,7 +76,7 @@ internal sealed class DownloadSpace(
     /// <summary>Throws if the owner has ended or is ending the donation of the job's folder.</summary>
     public void CheckDonation(DownloadJob job)
     {
-        if (ledger.GetStatus(job.Stored.Donation) is null or { State: DonatedFolderState.Returning })
+        if (ledger.GetStatus(job.Stored.Donation) is null or { State: DonationState.Returning })
             throw CreateNotDonatedError(job, CommandExitCode.Refused, DonationReturnedCode);
     }
 
@@ -110,7 +110,7 @@ internal sealed class DownloadSpace(
         "to download it elsewhere");
 
     /// <summary>Returns a donated folder's free bytes, plus the bytes of cached data that can be evicted.</summary>
-    private long GetUsableBytes(DonatedFolderStatus status) =>
+    private long GetUsableBytes(DonationStatus status) =>
         status.AvailableBytes + ledger.Cache.GetBytes(status.Donation.Id);
 
     /// <summary>Returns the size of the files that the donated folder already has as part of other models.</summary>

@@ -15,7 +15,7 @@ namespace WeightSwarm.Node.Import.Downloads;
 /// commit as its revision and still have only some of its files.
 /// </summary>
 internal sealed class GitCommitCatalogueMatcher(
-    SwarmHandle swarm, ModelMetadataProvider contents, ModelAliasRecorder aliases, CatalogueService catalogue)
+    SwarmHandle swarm, ModelContentProvider contents, ModelAliasRecorder aliases, CatalogueService catalogue)
 {
     /// <summary>Adds to a download plan the catalogue entries that already have all or some of its files.</summary>
     /// <exception cref="CommandException">This node has no network.</exception>

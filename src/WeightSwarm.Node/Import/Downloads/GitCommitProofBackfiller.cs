@@ -12,7 +12,7 @@ namespace WeightSwarm.Node.Import.Downloads;
 /// older version or while the commit was unavailable. Only the entry's author can do this.
 /// </summary>
 internal sealed class GitCommitProofBackfiller(
-    CommitFetcher commits, GitCommitProofBuilder proofs, CatalogueService catalogue, ModelMetadataProvider contents,
+    CommitFetcher commits, GitCommitProofBuilder proofs, CatalogueService catalogue, ModelContentProvider contents,
     IStoredModelSource storedModels)
 {
     /// <summary>

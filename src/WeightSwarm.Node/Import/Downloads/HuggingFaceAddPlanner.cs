@@ -121,7 +121,7 @@ internal sealed class HuggingFaceAddPlanner(
     private static async Task CheckTermsAcceptedAsync(
         HuggingFaceClient client, HuggingFaceAddPlan plan, CancellationToken cancellation)
     {
-        if (WebSeedUrl.Parse(plan.Choice.Hub.GetFilesUrl(plan.Model.Name, plan.Model.Commit), out _) is not { } origin)
+        if (OriginUrl.Parse(plan.Choice.Hub.GetFilesUrl(plan.Model.Name, plan.Model.Commit), out _) is not { } origin)
             return;
         try
         {

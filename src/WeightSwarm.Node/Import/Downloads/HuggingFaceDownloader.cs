@@ -12,7 +12,7 @@ namespace WeightSwarm.Node.Import.Downloads;
 
 /// <summary>Downloads a job's model from Hugging Face or a mirror.</summary>
 internal sealed class HuggingFaceDownloader(
-    DaemonOptions options, NodeStore store, WebSeedRegistry origins, BandwidthLimiter bandwidth, TrafficMeter traffic,
+    DaemonOptions options, NodeStore store, OriginRegistry origins, BandwidthLimiter bandwidth, TrafficMeter traffic,
     Clock clock) : IDownloadSource
 {
     private readonly CommitFetcher _commits = new(options, origins, clock) { WaitsForRateLimit = true };
@@ -52,16 +52,16 @@ internal sealed class HuggingFaceDownloader(
 
     /// <summary>Whether the URL may be catalogued as the download origin; a local address usually may not.</summary>
     private bool IsAllowedOrigin(string filesUrl) =>
-        WebSeedUrl.Parse(filesUrl, out _) is { } origin && origins.GetRejectionReason(origin) is null;
+        OriginUrl.Parse(filesUrl, out _) is { } origin && origins.GetRejectionReason(origin) is null;
 
     private async Task FetchFilesAsync(
         DownloadAttempt attempt, HuggingFaceConnection access, HuggingFaceModel model, string filesUrl,
         CancellationToken cancellation)
     {
         var (job, folder) = (attempt.Job, attempt.Folder);
-        var origin = WebSeedUrl.Parse(filesUrl, out var fault)
+        var origin = OriginUrl.Parse(filesUrl, out var fault)
             ?? throw CommandException.Usage("bad-hub", $"'{filesUrl}' {fault}");
-        var files = new WebSeedFileUrls(
+        var files = new OriginFileUrls(
             origin, file => (model.Files[file].Path, model.Files[file].Bytes), access.Token);
         using var http = HuggingFaceClient.CreateHttpClient(access.Server, options.WithCallerProxy(access.Proxy));
         var key = new ImportHashCacheKey(

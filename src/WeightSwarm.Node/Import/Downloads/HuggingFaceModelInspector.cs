@@ -79,7 +79,7 @@ internal sealed class HuggingFaceModelInspector(
     private async Task<List<FileInspectionResult>> InspectAsync(
         Func<string, bool> shouldFetch, CancellationToken cancellation)
     {
-        var origin = WebSeedUrl.Parse(choice.Hub.GetFilesUrl(model.Name, model.Commit), out _);
+        var origin = OriginUrl.Parse(choice.Hub.GetFilesUrl(model.Name, model.Commit), out _);
         var (files, fetched) = (new List<FileInspectionResult>(), 0);
         foreach (var (path, bytes, _, _) in model.Files)
         {

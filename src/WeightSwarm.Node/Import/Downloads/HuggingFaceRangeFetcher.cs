@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.Import.Downloads;
 /// failing, and shows the wait in the download job's progress. Thread-safe.
 /// </summary>
 internal sealed class HuggingFaceRangeFetcher(
-    DownloadJob job, WebSeedFileUrls files, WebSeedThrottle server, HttpRangeDownloader source,
+    DownloadJob job, OriginFileUrls files, OriginThrottle server, HttpRangeDownloader source,
     Func<TimingProfile> timings, Clock clock)
 {
     // A rejection may be transient; this many in a row are treated as final.
@@ -34,7 +34,7 @@ internal sealed class HuggingFaceRangeFetcher(
                 await source.CopyAsync(server, files, file, range, timings, WriteAsync, cancellation);
             range = range with { First = range.First + received };
             if (error is null) server.Health.RecordSuccess(clock.Now.MonotonicMs);
-            else if (error.Kind == WebSeedErrorKind.RangeIgnored) return false;
+            else if (error.Kind == OriginErrorKind.RangeIgnored) return false;
             else if (error.IsServerWide) RecordFailure(error);
             else
             {
@@ -77,7 +77,7 @@ internal sealed class HuggingFaceRangeFetcher(
         }
     }
 
-    private void RecordFailure(WebSeedError error) =>
+    private void RecordFailure(OriginError error) =>
         server.Health.RecordFailure(error, timings(), clock.Now.MonotonicMs, RandomNumberGenerator.GetInt32(1000));
 
     /// <summary>
@@ -94,9 +94,9 @@ internal sealed class HuggingFaceRangeFetcher(
         }
     }
 
-    private CommandException CreateRejectedError(string path, WebSeedError error) => new(
-        error.Kind == WebSeedErrorKind.Gone ? CommandExitCode.NotFound : CommandExitCode.Refused,
-        error.Kind == WebSeedErrorKind.Gone ? "gone" : "refused",
+    private CommandException CreateRejectedError(string path, OriginError error) => new(
+        error.Kind == OriginErrorKind.Gone ? CommandExitCode.NotFound : CommandExitCode.Refused,
+        error.Kind == OriginErrorKind.Gone ? "gone" : "refused",
         $"{_target.Hub} does not serve '{path}': {error.Detail}; the partial download is kept; run the same 'add' " +
         "to resume, or add --hub with another mirror");
 }

@@ -53,7 +53,7 @@ internal sealed class ModelDownload(
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         List<Task> work = [VerifyFilesAsync(ended.Token)];
-        for (var i = 0; i < WebSeedThrottle.MaxRequests; i++) work.Add(FetchAsync(reservation, ended.Token));
+        for (var i = 0; i < OriginThrottle.MaxRequests; i++) work.Add(FetchAsync(reservation, ended.Token));
         while (work.Count > 0)
         {
             var done = await Task.WhenAny(work);

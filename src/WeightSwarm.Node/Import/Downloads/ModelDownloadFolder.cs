@@ -31,7 +31,7 @@ internal sealed record ModelDownloadFolder(string Path)
     /// </summary>
     public static ModelDownloadFolder For(string donation, ModelName name, string revision) =>
         new(System.IO.Path.Combine(
-        DonatedFolderStructure.GetModelsFolder(donation), $"{name.Organisation}--{name.Model}@{revision}"));
+        DonationStructure.GetModelsFolder(donation), $"{name.Organisation}--{name.Model}@{revision}"));
 
     /// <summary>Returns the disk space allocated to the files, in bytes.</summary>
     public long GetAllocatedBytes() => !Directory.Exists(Files) ? 0

@@ -83,16 +83,16 @@ internal sealed class NetworkMembershipManager(
     private async Task SwitchAsync(
         NetworkMembershipChange change, OfferSelection? offer, CancellationToken cancellation)
     {
-        var stored = CatalogueSubmissionSelector.Load(store, table);
+        var stored = OfferSelector.Load(store, table);
         var models = await swarm.QueryAsync(
-            core => CatalogueSubmissionSelector.ApplyDeparture(stored, core), cancellation);
+            core => OfferSelector.ApplyDeparture(stored, core), cancellation);
         var offered = offer is null
-            ? [] : CatalogueSubmissionSelector.SelectNamed(models, offer)
-                .Union(CatalogueSubmissionSelector.SelectAll(models, offer));
+            ? [] : OfferSelector.SelectNamed(models, offer)
+                .Union(OfferSelector.SelectAll(models, offer));
         change = change with
         {
-            Offers = [.. offered.Select(entry => new PendingCatalogueSubmission(entry, clock.Now.UnixMs))],
-            Restrictions = models.Where(model => model.Restriction != CatalogueSubmissionRestriction.None)
+            Offers = [.. offered.Select(entry => new PendingOffer(entry, clock.Now.UnixMs))],
+            Restrictions = models.Where(model => model.Restriction != OfferRestriction.None)
                 .ToDictionary(model => model.Entry.ModelId, model => model.Restriction),
         };
         await jobs.StopForNetworkChangeAsync();

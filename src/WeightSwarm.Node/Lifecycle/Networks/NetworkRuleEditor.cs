@@ -32,8 +32,8 @@ internal sealed class NetworkRuleEditor(
     /// the model's previous state. <paramref name="find"/> runs on the protocol state machine's thread.
     /// </summary>
     /// <exception cref="CommandException">This node has no key with authority over the model.</exception>
-    public async Task<ModelReplicationSnapshot> SetCopiesAsync(
-        Func<SwarmCore, ModelReplicationSnapshot> find, int copies, CancellationToken cancellation)
+    public async Task<ModelView> SetCopiesAsync(
+        Func<SwarmCore, ModelView> find, int copies, CancellationToken cancellation)
     {
         using var membership = await network.LockAsync(cancellation);
         var model = await swarm.QueryNetworkAsync(find, cancellation);
@@ -44,7 +44,7 @@ internal sealed class NetworkRuleEditor(
     }
 
     private async Task<CatalogueEntry> GetOwnEntryAsync(
-        NodeId author, ModelReplicationSnapshot model, CancellationToken cancellation)
+        NodeId author, ModelView model, CancellationToken cancellation)
     {
         var entries = await swarm.GetEntriesByAuthorAsync(model.Entry.ModelId, cancellation);
         if (entries.TryGetValue(author, out var own) && !model.IsFounderEntry) return own;

@@ -61,10 +61,10 @@ internal sealed class DonatedDiskModelFinder
         cancellation.ThrowIfCancellationRequested();
         var parent = Path.GetFileName(Path.GetDirectoryName(folder));
         if (AddModel(folder, trustName: depth == 1 || parent == "models")) return;
-        var isDonation = File.Exists(DonatedFolderMarkerFile.GetPath(folder));
+        var isDonation = File.Exists(DonationMarkerFile.GetPath(folder));
         _hasDonation |= isDonation;
         foreach (var child in ListFolders(folder))
-            if (isDonation ? child == DonatedFolderStructure.GetModelsFolder(folder) : depth < MaxDepth)
+            if (isDonation ? child == DonationStructure.GetModelsFolder(folder) : depth < MaxDepth)
                 Visit(child, isDonation ? MaxDepth - 1 : depth + 1, cancellation);
     }
 

@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Lifecycle.Recovery;
 public sealed record MissingFileRange(string Path, long Offset, long Bytes, int FirstSlice, int LastSlice)
 {
     /// <summary>Merges missing torrent pieces, given in ascending order, into byte ranges of files.</summary>
-    internal static List<MissingFileRange> FromPieces(ValidatedModelMetadata content, IEnumerable<int> pieces)
+    internal static List<MissingFileRange> FromPieces(ModelContent content, IEnumerable<int> pieces)
     {
         var metainfo = content.Metainfo;
         List<MissingFileRange> ranges = [];

@@ -13,7 +13,7 @@ namespace WeightSwarm.Node.Lifecycle.Recovery;
 /// that the daemon uses, so disks can be attached one after another.
 /// </summary>
 internal sealed class OfflineDiskRestorer(
-    RecoverableModel model, ValidatedModelMetadata content, Action<RestoreProgress> report, Action<string> warn)
+    RecoverableModel model, ModelContent content, Action<RestoreProgress> report, Action<string> warn)
 {
     public CatalogueEntry Entry => content.Entry;
 
@@ -104,7 +104,7 @@ internal sealed class OfflineDiskRestorer(
     private void CheckOutsideSources(string target)
     {
         var resolved = SymlinkPathResolver.Resolve(target);
-        if (model.Folders.FirstOrDefault(folder => DonatedFolderPaths.IsWithin(resolved, folder)) is { } source)
+        if (model.Folders.FirstOrDefault(folder => DonationPaths.IsWithin(resolved, folder)) is { } source)
             throw CommandException.Usage(
                 "bad-path",
                 $"{target} is inside {source}, which is a source for this restore; restore into another folder");

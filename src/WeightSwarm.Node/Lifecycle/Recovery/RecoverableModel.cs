@@ -56,7 +56,7 @@ internal sealed record RecoverableModel(Hash256 Id, IReadOnlyList<string> Folder
     /// Loads a catalogue entry, manifest and .torrent that match each other from the model's folders. Returns null and
     /// the reason if there are none.
     /// </summary>
-    public (ValidatedModelMetadata? Content, string Problem) Load()
+    public (ModelContent? Content, string Problem) Load()
     {
         var problem = "its recovery metadata is missing or unreadable";
         foreach (var entry in Entries)
@@ -66,7 +66,7 @@ internal sealed record RecoverableModel(Hash256 Id, IReadOnlyList<string> Folder
             else if (ReadManifest(entry, torrent) is not { } manifest)
                 problem =
                     $"{RecoveryMetadataFiles.Manifest} and {RecoveryMetadataFiles.Checksums} are missing or damaged";
-            else if (ModelMetadataProvider.Check(entry, manifest, torrent) is ({ } content, _)) return (content, "");
+            else if (ModelContentProvider.Check(entry, manifest, torrent) is ({ } content, _)) return (content, "");
             else problem = "its catalogue entry, manifest and .torrent are invalid or do not match each other";
         }
         return (null, problem);
@@ -108,7 +108,7 @@ internal sealed record RecoverableModel(Hash256 Id, IReadOnlyList<string> Folder
             .FirstOrDefault(bytes => Hash256.Compute(bytes) == hash);
 
     private static IEnumerable<byte[]> Read(string folder, string name, long maxBytes) =>
-        DonatedFolderStructure.MetadataNames
+        DonationStructure.MetadataNames
         .Select(metadata => BoundedFileReader.TryRead(Path.Combine(folder, metadata, name), maxBytes)).OfType<byte[]>();
 
     private static CatalogueEntry? ParseEnvelope(byte[] bytes)

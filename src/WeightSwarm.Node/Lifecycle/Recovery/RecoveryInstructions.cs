@@ -27,7 +27,7 @@ internal static class RecoveryInstructions
         """;
 
     /// <summary>Formats a model's provenance and the steps to recover it.</summary>
-    public static string DescribeModel(ValidatedModelMetadata content)
+    public static string DescribeModel(ModelContent content)
     {
         var entry = content.Entry;
         return string.Create(CultureInfo.InvariantCulture, $$"""

@@ -13,7 +13,7 @@ internal sealed record SignedCatalogueEntry(Record Record, NetworkId Network, bo
 /// <summary>The names and contents of the files in a model's metadata folder; see docs/guides/recovery.md.</summary>
 internal static class RecoveryMetadataFiles
 {
-    public const string Torrent = DonatedFolderStructure.TorrentFile, Manifest = "manifest.pb", Entry = "entry.pb",
+    public const string Torrent = DonationStructure.TorrentFile, Manifest = "manifest.pb", Entry = "entry.pb",
         Envelope = "signed-entry.pb", Network = "network-id.txt", Proof = "commit-proof.pb",
         Checksums = "SHA256SUMS", Layout = "layout.tsv", Readme = "README.txt";
 
@@ -22,7 +22,7 @@ internal static class RecoveryMetadataFiles
     /// contents are empty. Files that depend on a null argument are not listed, and so stay as they are on disk.
     /// </summary>
     public static IEnumerable<(string Name, byte[] Bytes)> Render(
-        ValidatedModelMetadata content, ModelDiskLayout files, byte[]? torrent, byte[]? proof,
+        ModelContent content, ModelDiskLayout files, byte[]? torrent, byte[]? proof,
         SignedCatalogueEntry? signed)
     {
         yield return (Entry, RecordBodyCodec.MapEntry(content.Entry).ToByteArray());

@@ -8,7 +8,7 @@ namespace WeightSwarm.Node.Lifecycle.Recovery;
 /// <summary>
 /// Runs <see cref="RecoveryMetadataImporter"/> on each donated folder: at startup, when it is donated or its disk
 /// returns, and when a stored .torrent has been lost. Each poll also shows other daemons that the folders are in use
-/// (<see cref="DonatedFolderInUseCheck"/>), even while <c>LocalReplicaEventLoop</c> is busy.
+/// (<see cref="DonationInUseCheck"/>), even while <c>LocalReplicaEventLoop</c> is busy.
 /// </summary>
 internal sealed partial class RecoveryMetadataImportLoop(
     RecoveryMetadataImporter importer, RecoveryMetadataWriter writer, DonationLedger ledger, ReplicaTable table,
@@ -26,7 +26,7 @@ internal sealed partial class RecoveryMetadataImportLoop(
     {
         if (store.Content.Metainfos.Failures is var now && now != _failures) _dueMs.Clear();
         _failures = now;
-        var present = ledger.GetStatus().Where(s => s.State != DonatedFolderState.Away).Select(s => s.Donation)
+        var present = ledger.GetStatus().Where(s => s.State != DonationState.Away).Select(s => s.Donation)
             .ToList();
         foreach (var gone in _dueMs.Keys.Except(present.Select(d => d.Id)).ToList()) _dueMs.Remove(gone);
         foreach (var donation in present)
@@ -57,7 +57,7 @@ internal sealed partial class RecoveryMetadataImportLoop(
     // RecoveryMetadataUpdateLoop covers only the folders that each model is served from.
     private void BackfillSpareFolders(Donation donation)
     {
-        foreach (var (id, folder) in DonatedFolderStructure.ListModels(donation.Path))
+        foreach (var (id, folder) in DonationStructure.ListModels(donation.Path))
             if (table.Models.TryGetValue(id, out var served) && table.Find(new LocalModelKey(id, folder)) is null
                 && new RecoverableModel(id, [folder]).Load().Content is null)
                 writer.Write(served.Content, donation.Id, folder, signed: null);

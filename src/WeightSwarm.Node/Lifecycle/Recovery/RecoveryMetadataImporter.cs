@@ -18,7 +18,7 @@ internal sealed class RecoveryMetadataImporter(NodeStore store)
     public IReadOnlyList<Hash256> Import(string donation, CancellationToken cancellation)
     {
         List<Hash256> unknown = [];
-        foreach (var (id, folder) in DonatedFolderStructure.ListModels(donation))
+        foreach (var (id, folder) in DonationStructure.ListModels(donation))
         {
             cancellation.ThrowIfCancellationRequested();
             var isAdopted = store.Models.Find(new LocalModelKey(id, folder)) is not null;
@@ -45,9 +45,9 @@ internal sealed class RecoveryMetadataImporter(NodeStore store)
             && CommitProofProvider.Check(proof, entry.Revision, content.Manifest).Proof is not null)
             store.Content.Put(proof);
         if (store.Entries.Get(model.Id) is not null) return;
-        if (model.IsFromPrivateNetwork()) store.Offers.Restrict(model.Id, CatalogueSubmissionRestriction.Private);
+        if (model.IsFromPrivateNetwork()) store.Offers.Restrict(model.Id, OfferRestriction.Private);
         if (model.Entries.Any(e => !e.Active))
-            store.Offers.Restrict(model.Id, CatalogueSubmissionRestriction.Withdrawn);
+            store.Offers.Restrict(model.Id, OfferRestriction.Withdrawn);
         // Saved last, because the replica layer starts as soon as it sees the entry.
         store.Entries.Save(entry with { Active = model.Entries.Any(e => e.Active) });
     }

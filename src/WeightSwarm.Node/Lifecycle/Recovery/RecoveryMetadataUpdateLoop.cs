@@ -35,14 +35,14 @@ internal sealed class RecoveryMetadataUpdateLoop(
     /// once a day to force a check.
     /// </summary>
     private sealed record RecoveryMetadataVersion(
-        ValidatedModelMetadata Content, SignedCatalogueEntry? Signed, bool HasProof, long Epoch);
+        ModelContent Content, SignedCatalogueEntry? Signed, bool HasProof, long Epoch);
 
     private sealed record MetadataWriteResult(long MissingBytes, string? Error);
 
     private sealed record MetadataWriteAttempt(RecoveryMetadataVersion Inputs, MetadataWriteResult Outcome, long AtMs);
 
     public async Task OnCreatedAsync(
-        ValidatedModelMetadata content, Guid donation, string saveFolder, CancellationToken stopping)
+        ModelContent content, Guid donation, string saveFolder, CancellationToken stopping)
     {
         var signed = (await FindSignedAsync([content.Entry.ModelId], stopping))[content.Entry.ModelId];
         // The next pass retries and reports a failure.
@@ -59,10 +59,10 @@ internal sealed class RecoveryMetadataUpdateLoop(
             .Select(pair => Describe(pair.Key.Replica, pair.Key.Folder.SaveFolder, pair.Value.Outcome.Error!));
 
     private static Diagnostic Describe(LocalReplica replica, string folder, string error) => new(
-        DiagnosticKinds.FilesRefused, DonatedFolderStructure.GetMetadataFolder(folder, ""),
+        DiagnosticKinds.FilesRefused, DonationStructure.GetMetadataFolder(folder, ""),
         $"The recovery metadata of {replica.Entry.Model} cannot be written: {error}",
         HungFolderGuard.RunOr(null, folder, () => FileAccessCheck.FindUnwritable(folder)) is { } path
-            ? $"To fix this, {DonatedFolderStructure.SuggestAccess(folder, path)}"
+            ? $"To fix this, {DonationStructure.SuggestAccess(folder, path)}"
             : $"Check `sudo dmesg`{ContainerEnvironment.OnHost} for disk errors");
 
     protected override long IntervalMs =>
@@ -92,7 +92,7 @@ internal sealed class RecoveryMetadataUpdateLoop(
     }
 
     private async Task<MetadataWriteResult> UpdateAsync(
-        LocalReplica replica, ReplicaFolder folder, SignedCatalogueEntry? signed, DonatedFolderStatus status,
+        LocalReplica replica, ReplicaFolder folder, SignedCatalogueEntry? signed, DonationStatus status,
         CancellationToken cancellation)
     {
         var (content, donation, nowMs) = (replica.Content, status.Donation.Id, Clock.Now.MonotonicMs);
@@ -111,7 +111,7 @@ internal sealed class RecoveryMetadataUpdateLoop(
         return outcome;
     }
 
-    private bool ShouldRetry(MetadataWriteAttempt last, DonatedFolderStatus status, long nowMs) =>
+    private bool ShouldRetry(MetadataWriteAttempt last, DonationStatus status, long nowMs) =>
         last.Outcome.Error is not null ? nowMs - last.AtMs >= PlansPerRetry * swarm.Timings.PlanMs
             : last.Outcome.MissingBytes > 0 && last.Outcome.MissingBytes <= status.MetadataAvailableBytes;
 

@@ -23,12 +23,12 @@ internal sealed class RecoveryMetadataWriter(NodeStore store, DonationLedger led
     /// <returns>The bytes needed by the files that did not fit; 0 if all were written.</returns>
     /// <exception cref="IOException">The donated folder is unavailable, or its disk fails.</exception>
     /// <exception cref="UnauthorizedAccessException">The folder is not writable.</exception>
-    public long Write(ValidatedModelMetadata content, Guid donation, string saveFolder, SignedCatalogueEntry? signed)
+    public long Write(ModelContent content, Guid donation, string saveFolder, SignedCatalogueEntry? signed)
     {
-        if (ledger.GetStatus(donation) is not { State: not DonatedFolderState.Away } status)
+        if (ledger.GetStatus(donation) is not { State: not DonationState.Away } status)
             throw new IOException("the model's donated folder is unavailable");
         if (FileMetadata.Read(saveFolder) is not { Kind: FileKind.Folder } parent) return 0;
-        var folder = DonatedFolderStructure.GetMetadataFolder(saveFolder, content.Metainfo.Name);
+        var folder = DonationStructure.GetMetadataFolder(saveFolder, content.Metainfo.Name);
         // A small folder takes one block, which is 128 KiB or more on exFAT.
         var blockBytes = Math.Max(MinBlockBytes, parent.AllocatedBytes);
         var hasFolder = TryPrepareFolder(donation, folder, blockBytes);
@@ -49,15 +49,15 @@ internal sealed class RecoveryMetadataWriter(NodeStore store, DonationLedger led
 
     private bool TryWriteReadme(Donation donation, long blockBytes) =>
         // Without the marker, this is an empty mount point.
-        !File.Exists(DonatedFolderMarkerFile.GetPath(donation.Path)) || TryWriteFile(
-            donation.Id, DonatedFolderStructure.GetReadmePath(donation.Path),
+        !File.Exists(DonationMarkerFile.GetPath(donation.Path)) || TryWriteFile(
+            donation.Id, DonationStructure.GetReadmePath(donation.Path),
             Encoding.UTF8.GetBytes(RecoveryInstructions.Donation), blockBytes);
 
-    private byte[]? ReadTorrentUnlessCurrent(ValidatedModelMetadata content, string saveFolder)
+    private byte[]? ReadTorrentUnlessCurrent(ModelContent content, string saveFolder)
     {
         var entry = content.Entry;
         var path = Path.Combine(
-            DonatedFolderStructure.GetMetadataFolder(saveFolder, content.Metainfo.Name), RecoveryMetadataFiles.Torrent);
+            DonationStructure.GetMetadataFolder(saveFolder, content.Metainfo.Name), RecoveryMetadataFiles.Torrent);
         var isCurrent = entry.MetainfoBytes > AlwaysHashedBytes && Random.Shared.Next(PassesPerHash) != 0
             ? FileMetadata.Read(path) is { Kind: FileKind.File } file && file.Bytes == entry.MetainfoBytes
             : BoundedFileReader.HasHash(path, entry.MetainfoBytes, entry.MetainfoHash);

@@ -48,7 +48,7 @@ internal static class SliceSizeDetector
         {
             return !cut.Exists ? [] :
             [
-                .. cut.EnumerateFiles().Where(part => DonatedFolderStructure.IsSliceFile(part.Name) && part.Length > 0)
+                .. cut.EnumerateFiles().Where(part => DonationStructure.IsSliceFile(part.Name) && part.Length > 0)
                     .Select(part => new SliceFileSample(
                         file, int.Parse(part.Name.AsSpan(^5), CultureInfo.InvariantCulture),
                         PieceLength.CountPieces(part.Length, metainfo.PieceLength))),

@@ -1,5 +1,5 @@
-using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 
@@ -24,7 +24,7 @@ internal sealed class ContainerVolumeDiagnostics(StateFolder state, DonationLedg
     private IEnumerable<Diagnostic> CheckDonations()
     {
         // A donation whose volume was left out has nothing to lose here, and is reported as unavailable.
-        foreach (var status in ledger.GetRecentStatus().Where(status => status.State != DonatedFolderState.Away))
+        foreach (var status in ledger.GetRecentStatus().Where(status => status.State != DonationState.Away))
             if (status.Donation.Path is var path && ContainerEnvironment.ExplainNotPersistent(path) is { } reason)
                 yield return new Diagnostic(
                     DiagnosticKinds.NotOnVolume, path, $"The donated folder {reason}",

@@ -1,5 +1,5 @@
-using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.Storage.Scrub;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;

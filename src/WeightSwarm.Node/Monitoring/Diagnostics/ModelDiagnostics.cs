@@ -57,7 +57,7 @@ internal sealed class ModelDiagnostics(
         var others = names.Count > 1 ? $"; other changed models: {SentenceFormatter.JoinFirst(names[1..])}" : "";
         return new Diagnostic(
             DiagnosticKinds.OriginChanged, "",
-            $"{names[0]} {UpstreamStatusMessages.Format(changed[0], view.Policy)}{others}",
+            $"{names[0]} {OriginStatusMessages.Format(changed[0], view.Policy)}{others}",
             "The network makes extra copies of models that change on their site; `weightswarm health` shows details")
         {
             Items = names,

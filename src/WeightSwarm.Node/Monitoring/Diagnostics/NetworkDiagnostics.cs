@@ -133,7 +133,7 @@ internal sealed class NetworkDiagnostics(
     public static int CountStoring(SwarmView view, Instant now) => CountIndependent(view, ListStoringNodes(view, now));
 
     /// <summary>Lists the nodes that donate space or hold copies, and are neither draining nor long absent.</summary>
-    internal static List<NetworkMemberSnapshot> ListStoringNodes(SwarmView view, Instant now)
+    internal static List<NodeView> ListStoringNodes(SwarmView view, Instant now)
     {
         var holders = view.Watched.SelectMany(m => m.Holders).Where(h => !h.Verified.IsEmpty).Select(h => h.Node)
             .ToHashSet();
@@ -143,6 +143,6 @@ internal sealed class NetworkDiagnostics(
     }
 
     /// <summary>Counts the independent copies that these nodes could hold: at most one per failure domain.</summary>
-    internal static int CountIndependent(SwarmView view, IEnumerable<NetworkMemberSnapshot> nodes) =>
+    internal static int CountIndependent(SwarmView view, IEnumerable<NodeView> nodes) =>
         FailureDomains.PickIndependent(view, nodes).Count();
 }

@@ -1,5 +1,5 @@
-using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.Networking.Pausing;
+using WeightSwarm.Node.State.Diagnostics;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 

@@ -1,5 +1,5 @@
-using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Scrub;
@@ -8,7 +8,7 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
 /// <summary>Reports local slices that are overdue for a scrub.</summary>
 internal sealed class ScrubDiagnostics(
-    IStoredModelSource held, ScrubProgressTracker scrub, SwarmHandle swarm, Clock clock)
+    IStoredModelSource storedModels, ScrubProgressTracker scrub, SwarmHandle swarm, Clock clock)
     : IDiagnosticSource
 {
     private const int DayMs = 86_400_000;
@@ -24,7 +24,7 @@ internal sealed class ScrubDiagnostics(
     public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot)
     {
         var timings = swarm.Timings;
-        var (stored, now) = (held.List(), clock.Now);
+        var (stored, now) = (storedModels.List(), clock.Now);
         var slices = stored.Sum(model => model.Held.Count);
         // Read times only advance, so there is no need to load one per slice while the oldest is not overdue.
         if (_last is { } last && last.Slices == slices && last.OldestMs >= GetCutoffMs(timings.ScrubMs, now.UnixMs)

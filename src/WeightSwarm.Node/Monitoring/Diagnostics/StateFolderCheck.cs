@@ -1,5 +1,5 @@
-using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Settings;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;

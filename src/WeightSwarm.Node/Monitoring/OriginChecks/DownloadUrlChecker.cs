@@ -6,32 +6,32 @@ using WeightSwarm.Node.Platform.Runtime;
 namespace WeightSwarm.Node.Monitoring.OriginChecks;
 
 /// <summary>Fetches the first piece of a model's largest file from a plain web server and verifies its hash.</summary>
-internal sealed class DownloadUrlChecker(WebSeedRegistry origins, Clock clock)
+internal sealed class DownloadUrlChecker(OriginRegistry origins, Clock clock)
 {
     private const int BufferBytes = 64 << 10;
 
-    public async Task<UpstreamProbeResult> ProbeAsync(
-        WebSeedUrl origin, Metainfo metainfo, CancellationToken cancellation)
+    public async Task<OriginProbeResult> ProbeAsync(
+        OriginUrl origin, Metainfo metainfo, CancellationToken cancellation)
     {
         var file = metainfo.Files.MaxBy(file => file.Bytes)!;
         return (await FetchAsync(origin, metainfo, file, cancellation))?.Kind switch
         {
-            null => new UpstreamProbeResult(DownloadOriginState.There),
-            WebSeedErrorKind.Gone => new UpstreamProbeResult(DownloadOriginState.Gone),
-            WebSeedErrorKind.Refused => new UpstreamProbeResult(DownloadOriginState.Gated),
-            WebSeedErrorKind.WrongContent or WebSeedErrorKind.WrongBytes =>
-                new UpstreamProbeResult(DownloadOriginState.Replaced, file.Path),
-            WebSeedErrorKind.NotAllowed => new UpstreamProbeResult(DownloadOriginState.Unknown),
-            _ => new UpstreamProbeResult(DownloadOriginState.Unreachable),
+            null => new OriginProbeResult(OriginStatus.There),
+            OriginErrorKind.Gone => new OriginProbeResult(OriginStatus.Gone),
+            OriginErrorKind.Refused => new OriginProbeResult(OriginStatus.Gated),
+            OriginErrorKind.WrongContent or OriginErrorKind.WrongBytes =>
+                new OriginProbeResult(OriginStatus.Replaced, file.Path),
+            OriginErrorKind.NotAllowed => new OriginProbeResult(OriginStatus.Unknown),
+            _ => new OriginProbeResult(OriginStatus.Unreachable),
         };
     }
 
-    private async Task<WebSeedError?> FetchAsync(
-        WebSeedUrl origin, Metainfo metainfo, MetainfoFileEntry file, CancellationToken cancellation)
+    private async Task<OriginError?> FetchAsync(
+        OriginUrl origin, Metainfo metainfo, MetainfoFileEntry file, CancellationToken cancellation)
     {
         using var client = origins.CreateClient();
         var (response, error) = await new HttpRangeDownloader(client, clock).OpenAsync(
-            new WebSeedFileUrls(origin, _ => (file.Path, file.Bytes)), file: 0,
+            new OriginFileUrls(origin, _ => (file.Path, file.Bytes)), file: 0,
             new ByteRange(0, Math.Min(file.Bytes, metainfo.PieceLength) - 1), origins.Timings, cancellation);
         using var owned = response;
         if (response is null || !metainfo.IsHybrid) return error;
@@ -44,7 +44,7 @@ internal sealed class DownloadUrlChecker(WebSeedRegistry origins, Clock clock)
             verifier.Append(buffer.AsSpan(0, read));
         }
         return verifier.BadPiece is null
-            ? null : new WebSeedError(
-                WebSeedErrorKind.WrongBytes, "the server's data does not match the model's hashes");
+            ? null : new OriginError(
+                OriginErrorKind.WrongBytes, "the server's data does not match the model's hashes");
     }
 }

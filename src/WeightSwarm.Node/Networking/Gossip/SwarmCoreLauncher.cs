@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using Microsoft.Extensions.Hosting;
 using WeightSwarm.Core.Protocol.Messages;
-using WeightSwarm.Core.Replication.Holdings;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Core.Swarm.Migration;
 using WeightSwarm.Node.Platform.Runtime;

@@ -77,14 +77,14 @@ internal sealed class HuggingFaceClient(
             var (answer, error) = await TryRequestAsync(url, read, cancellation);
             if (error is null) return answer!;
             if (WaitForRateLimit is not null
-                && (error.Kind == WebSeedErrorKind.Busy || error.RetryAfterMs > MaxWaitMs))
+                && (error.Kind == OriginErrorKind.Busy || error.RetryAfterMs > MaxWaitMs))
             {
-                var waitMs = WebSeedCircuitBreaker.ComputeBackoffMs(
+                var waitMs = OriginCircuitBreaker.ComputeBackoffMs(
                     error, rateLimits++, timings() with { MaxOriginRetryMs = RateLimitWindowMs });
                 await WaitForRateLimit(TimeSpan.FromMilliseconds(waitMs), cancellation);
                 continue;
             }
-            var backoffMs = WebSeedCircuitBreaker.ComputeBackoffMs(error, failures++, timings()) +
+            var backoffMs = OriginCircuitBreaker.ComputeBackoffMs(error, failures++, timings()) +
                 RandomNumberGenerator.GetInt32(100);
             if (failures >= MaxAttempts || backoffMs > MaxWaitMs) throw Unreachable(Describe(error, url));
             await Task.Delay(TimeSpan.FromMilliseconds(backoffMs), clock.Time, cancellation);
@@ -92,7 +92,7 @@ internal sealed class HuggingFaceClient(
     }
 
     /// <summary>Sends a request once. A temporary failure is returned as an error; a permanent one is thrown.</summary>
-    private async Task<(T? Answer, WebSeedError? Error)> TryRequestAsync<T>(
+    private async Task<(T? Answer, OriginError? Error)> TryRequestAsync<T>(
         Uri url, Func<HttpResponseMessage, CancellationToken, Task<T>> read, CancellationToken cancellation)
     {
         try
@@ -109,7 +109,7 @@ internal sealed class HuggingFaceClient(
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            return (default, new WebSeedError(WebSeedErrorKind.Stalled, "the server is not responding"));
+            return (default, new OriginError(OriginErrorKind.Stalled, "the server is not responding"));
         }
         catch (ForbiddenAddressException e)
         {
@@ -121,7 +121,7 @@ internal sealed class HuggingFaceClient(
         }
         catch (Exception e) when (e is HttpRequestException or IOException or JsonException)
         {
-            return (default, new WebSeedError(WebSeedErrorKind.Failing, e.Message)
+            return (default, new OriginError(OriginErrorKind.Failing, e.Message)
             {
                 IsConnectFailure = e.GetBaseException() is SocketException,
             });
@@ -194,12 +194,12 @@ internal sealed class HuggingFaceClient(
         return null;
     }
 
-    private string Describe(WebSeedError error, Uri url)
+    private string Describe(OriginError error, Uri url)
     {
         if (error.RetryAfterMs > 0)
             return $"{error.Detail}, and the server asks clients to wait {(error.RetryAfterMs + 999) / 1000} s; try " +
                 "again later";
-        if (url.IsLoopback || !error.IsConnectFailure && error.Kind != WebSeedErrorKind.Stalled)
+        if (url.IsLoopback || !error.IsConnectFailure && error.Kind != OriginErrorKind.Stalled)
             return $"{error.Detail}; try again later";
         return http.Router.SelectProxy(url) is { } proxy
             ? $"{error.Detail}; check the proxy {proxy}, or add {url.Host} to NO_PROXY to connect without it"

@@ -17,7 +17,7 @@ internal sealed class HuggingFaceDependencyReader(HuggingFaceClient client, Hugg
         var small = model.Files.Where(file => file.Bytes <= RelatedModelsReader.MaxBytes).Select(file => file.Path)
             .ToList();
         var reader = new RelatedModelsReader(model.Name, [.. model.Files.Select(file => file.Path)]);
-        var origin = WebSeedUrl.Parse(hub.GetFilesUrl(model.Name, model.Commit), out _);
+        var origin = OriginUrl.Parse(hub.GetFilesUrl(model.Name, model.Commit), out _);
         using var deadline = new CancellationTokenSource(_timeout, clock.Time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellation);
         foreach (var path in origin is null ? [] : reader.ConfigPaths.Where(small.Contains))

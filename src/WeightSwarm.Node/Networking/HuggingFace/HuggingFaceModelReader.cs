@@ -106,7 +106,7 @@ internal sealed class HuggingFaceModelReader(HuggingFaceClient client, HuggingFa
         var files = model.Files.RemoveAll(file => !CompanionFileFinder.IsLicence(file.Path));
         if (CompanionFileFinder.CoverOnlyCode(files.Select(file => file.Path))) return null;
         if (files.Length > MaxLicenceFiles || files.Any(file => file.Bytes > MaxLicenceBytes)
-            || WebSeedUrl.Parse(target.Hub.GetFilesUrl(model.Name, model.Commit), out _) is not { } origin) return null;
+            || OriginUrl.Parse(target.Hub.GetFilesUrl(model.Name, model.Commit), out _) is not { } origin) return null;
         var texts = new List<string>();
         foreach (var file in files)
         {

@@ -81,7 +81,7 @@ internal sealed record HuggingFaceModelReference(HuggingFaceServerUrl Hub, strin
             Tag = tag,
             MayBePath = mayBePath,
             IsTrusted = hubOption.Length > 0 || hub == HuggingFaceServerUrl.Public
-                || WebSeedUrl.Parse(endpoint, out _)?.Server == hub.Server,
+                || OriginUrl.Parse(endpoint, out _)?.Server == hub.Server,
         };
     }
 
@@ -124,7 +124,7 @@ internal sealed record HuggingFaceModelReference(HuggingFaceServerUrl Hub, strin
 
     private static HuggingFaceServerUrl ParseHub(string url, string source)
     {
-        var origin = WebSeedUrl.Parse(url, out var fault)
+        var origin = OriginUrl.Parse(url, out var fault)
             ?? throw CommandException.Usage(
                 "bad-hub", $"{source} is '{url}', which {fault}; use a URL such as https://huggingface.co");
         return new HuggingFaceServerUrl(new Uri(origin.ToString()));

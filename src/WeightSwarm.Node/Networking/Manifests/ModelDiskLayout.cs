@@ -39,7 +39,7 @@ internal sealed class ModelDiskLayout
     /// <summary>The slice size, in pieces, at which files are split; 0 if they are stored whole.</summary>
     public int SlicePieces { get; }
 
-    public static ModelDiskLayout Create(ValidatedModelMetadata content, bool perSlice) =>
+    public static ModelDiskLayout Create(ModelContent content, bool perSlice) =>
         perSlice ? CreatePerSlice(content.Metainfo, content.Entry) : CreateWhole(content.Metainfo);
 
     /// <summary>
@@ -47,7 +47,7 @@ internal sealed class ModelDiskLayout
     /// entry's.
     /// </summary>
     /// <exception cref="IOException">Reading from the disk failed.</exception>
-    public static ModelDiskLayout Open(ValidatedModelMetadata content, bool perSlice, string saveFolder) =>
+    public static ModelDiskLayout Open(ModelContent content, bool perSlice, string saveFolder) =>
         perSlice && ReadSliceSize(saveFolder) is { } pieces
             ? CreatePerSlice(content.Metainfo, content.Entry with { PiecesPerSlice = pieces })
             : Create(content, perSlice);

@@ -15,7 +15,7 @@ internal sealed class HttpRangeResponse(HttpResponseMessage response, Stream bod
     public long Last => last;
 
     /// <summary>Reads the next bytes; returns 0 and the problem if the response ends early or stalls.</summary>
-    public async Task<(int Read, WebSeedError? Error)> ReadAsync(
+    public async Task<(int Read, OriginError? Error)> ReadAsync(
         Memory<byte> buffer, TimingProfile timings, Clock clock, CancellationToken cancellation)
     {
         using var timeout = new CancellationTokenSource(TimeSpan.FromMilliseconds(timings.OriginStallMs), clock.Time);
@@ -27,7 +27,7 @@ internal sealed class HttpRangeResponse(HttpResponseMessage response, Stream bod
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            return (0, new WebSeedError(WebSeedErrorKind.Stalled, "the server stalled in the middle of a response"));
+            return (0, new OriginError(OriginErrorKind.Stalled, "the server stalled in the middle of a response"));
         }
         catch (Exception e) when (e is IOException or HttpRequestException)
         {
@@ -37,7 +37,7 @@ internal sealed class HttpRangeResponse(HttpResponseMessage response, Stream bod
 
     public void Dispose() => response.Dispose();
 
-    private static WebSeedError ConnectionLost(string detail) => new(WebSeedErrorKind.Failing, detail);
+    private static OriginError ConnectionLost(string detail) => new(OriginErrorKind.Failing, detail);
 }
 
 /// <summary>
@@ -56,7 +56,7 @@ internal sealed class HttpRangeDownloader(RestrictedHttpClient client, Clock clo
 
     /// <summary>
     /// Whether a range may be cut out of a response that has the whole file. If false, such a response gives the error
-    /// <see cref="WebSeedErrorKind.RangeIgnored"/>.
+    /// <see cref="OriginErrorKind.RangeIgnored"/>.
     /// </summary>
     public bool SkipsToRange { get; init; } = true;
 
@@ -65,8 +65,8 @@ internal sealed class HttpRangeDownloader(RestrictedHttpClient client, Clock clo
     /// <paramref name="write"/> until it returns false. Returns the number of bytes delivered, and the error if the
     /// range is incomplete.
     /// </summary>
-    public async Task<(long Bytes, WebSeedError? Error)> CopyAsync(
-        WebSeedThrottle server, WebSeedFileUrls files, int file, ByteRange range, Func<TimingProfile> timings,
+    public async Task<(long Bytes, OriginError? Error)> CopyAsync(
+        OriginThrottle server, OriginFileUrls files, int file, ByteRange range, Func<TimingProfile> timings,
         Func<ReadOnlyMemory<byte>, long, ValueTask<bool>> write, CancellationToken cancellation)
     {
         await server.Slots.WaitAsync(cancellation);
@@ -96,12 +96,12 @@ internal sealed class HttpRangeDownloader(RestrictedHttpClient client, Clock clo
         }
     }
 
-    public async Task<(HttpRangeResponse? Response, WebSeedError? Error)> OpenAsync(
-        WebSeedFileUrls files, int file, ByteRange range, TimingProfile timings, CancellationToken cancellation)
+    public async Task<(HttpRangeResponse? Response, OriginError? Error)> OpenAsync(
+        OriginFileUrls files, int file, ByteRange range, TimingProfile timings, CancellationToken cancellation)
     {
         using var timeout = new CancellationTokenSource(TimeSpan.FromMilliseconds(timings.OriginStallMs), clock.Time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
-        var error = new WebSeedError(WebSeedErrorKind.Stalled, "the server is not responding");
+        var error = new OriginError(OriginErrorKind.Stalled, "the server is not responding");
         try
         {
             (var rangeResponse, error) = await FollowAsync(files, file, range, linked.Token);
@@ -113,19 +113,19 @@ internal sealed class HttpRangeDownloader(RestrictedHttpClient client, Clock clo
         }
         catch (ForbiddenAddressException e)
         {
-            error = new WebSeedError(WebSeedErrorKind.NotAllowed, e.Message);
+            error = new OriginError(OriginErrorKind.NotAllowed, e.Message);
         }
         catch (Exception e) when (e is HttpRequestException or IOException or SocketException)
         {
-            error = new WebSeedError(WebSeedErrorKind.Failing, $"the server cannot be reached: {e.Message}");
+            error = new OriginError(OriginErrorKind.Failing, $"the server cannot be reached: {e.Message}");
         }
         // The origin may redirect somewhere better next time.
         files.ForgetTarget(file);
         return (null, error);
     }
 
-    private async Task<(HttpRangeResponse?, WebSeedError?)> FollowAsync(
-        WebSeedFileUrls files, int file, ByteRange range, CancellationToken cancellation)
+    private async Task<(HttpRangeResponse?, OriginError?)> FollowAsync(
+        OriginFileUrls files, int file, ByteRange range, CancellationToken cancellation)
     {
         var url = files.GetOriginUrl(file);
         if (files.FindTarget(file, clock.Now.MonotonicMs) is { } cached)
@@ -148,11 +148,11 @@ internal sealed class HttpRangeDownloader(RestrictedHttpClient client, Clock clo
             }
             response.Dispose();
             if (HttpRedirectPolicy.GetTarget(url, location, out var fault) is not { } next)
-                return (null, new WebSeedError(WebSeedErrorKind.NotAllowed, fault));
+                return (null, new OriginError(OriginErrorKind.NotAllowed, fault));
             url = next;
         }
-        return (null, new WebSeedError(
-            WebSeedErrorKind.NotAllowed, $"the server redirects more than {HttpRedirectPolicy.MaxHops} times"));
+        return (null, new OriginError(
+            OriginErrorKind.NotAllowed, $"the server redirects more than {HttpRedirectPolicy.MaxHops} times"));
     }
 
     /// <summary>
@@ -160,7 +160,7 @@ internal sealed class HttpRangeDownloader(RestrictedHttpClient client, Clock clo
     /// because the signed redirect URL might otherwise be valid for that one range only.
     /// </summary>
     private async Task<HttpResponseMessage> ResolveAsync(
-        WebSeedFileUrls files, int file, Uri url, ByteRange range, CancellationToken cancellation)
+        OriginFileUrls files, int file, Uri url, ByteRange range, CancellationToken cancellation)
     {
         if (url.AbsolutePath.Contains("/resolve/", StringComparison.Ordinal))
         {
@@ -174,7 +174,7 @@ internal sealed class HttpRangeDownloader(RestrictedHttpClient client, Clock clo
 
     /// <summary>Sends one request, and repeats it anonymously if the server rejects the token.</summary>
     private async Task<HttpResponseMessage> GetAsync(
-        WebSeedFileUrls files, Uri url, ByteRange? range, CancellationToken cancellation)
+        OriginFileUrls files, Uri url, ByteRange? range, CancellationToken cancellation)
     {
         var token = files.GetToken(url);
         var response = await client.GetAsync(url, range, token, cancellation);
@@ -186,15 +186,15 @@ internal sealed class HttpRangeDownloader(RestrictedHttpClient client, Clock clo
         return anonymous;
     }
 
-    private async Task<(HttpRangeResponse?, WebSeedError?)> ValidateAsync(
-        WebSeedFileUrls files, int file, ByteRange range, HttpResponseMessage response,
+    private async Task<(HttpRangeResponse?, OriginError?)> ValidateAsync(
+        OriginFileUrls files, int file, ByteRange range, HttpResponseMessage response,
         CancellationToken cancellation)
     {
         var (path, bytes) = files[file];
         var isIgnored = !SkipsToRange && response.StatusCode == HttpStatusCode.OK && range.Length < bytes;
         var error = HttpRangeResponseValidator.Validate(
             response, isIgnored ? new ByteRange(0, bytes - 1) : range, path, bytes, clock.Time.GetUtcNow());
-        if (isIgnored) error ??= new WebSeedError(WebSeedErrorKind.RangeIgnored, "the server ignores range requests");
+        if (isIgnored) error ??= new OriginError(OriginErrorKind.RangeIgnored, "the server ignores range requests");
         if (error is null)
             return (new HttpRangeResponse(
                 response, await response.Content.ReadAsStreamAsync(cancellation),
@@ -204,7 +204,7 @@ internal sealed class HttpRangeDownloader(RestrictedHttpClient client, Clock clo
         return (null, error);
     }
 
-    private void CacheTarget(WebSeedFileUrls files, int file, Uri target)
+    private void CacheTarget(OriginFileUrls files, int file, Uri target)
     {
         var now = clock.Now;
         files.SetTarget(file, target, now.MonotonicMs + HttpRedirectPolicy.GetLifetimeMs(target, now.UnixMs));

@@ -17,7 +17,7 @@ internal static class HttpRangeResponseValidator
     /// Checks an HTTP response's status and headers before its body is read. It must contain the requested byte range,
     /// the start of that range or the whole file.
     /// </summary>
-    public static WebSeedError? Validate(
+    public static OriginError? Validate(
         HttpResponseMessage response, ByteRange range, string path, long fileBytes, DateTimeOffset now)
     {
         var headers = response.Content.Headers;
@@ -42,30 +42,30 @@ internal static class HttpRangeResponseValidator
     /// Some servers cap the response size, openly or by disconnecting; this is tolerated unless each request yields
     /// very little. <paramref name="error"/> is null if the response ended normally.
     /// </summary>
-    public static WebSeedError? CheckPartialDelivery(WebSeedError? error, long receivedBytes, bool isComplete)
+    public static OriginError? CheckPartialDelivery(OriginError? error, long receivedBytes, bool isComplete)
     {
-        if (receivedBytes >= MinPartBytes) return error is { Kind: WebSeedErrorKind.Failing } ? null : error;
+        if (receivedBytes >= MinPartBytes) return error is { Kind: OriginErrorKind.Failing } ? null : error;
         return error is null && !isComplete
-            ? new WebSeedError(WebSeedErrorKind.Failing, $"the server sends only {receivedBytes} bytes per request")
+            ? new OriginError(OriginErrorKind.Failing, $"the server sends only {receivedBytes} bytes per request")
             : error;
     }
 
-    public static WebSeedError ClassifyStatus(HttpResponseMessage response, DateTimeOffset now)
+    public static OriginError ClassifyStatus(HttpResponseMessage response, DateTimeOffset now)
     {
         var status = (int)response.StatusCode;
         var retryAfterMs = RetryAfterParser.GetDelayMs(response.Headers, now);
         return status switch
         {
-            429 => new WebSeedError(WebSeedErrorKind.Busy, "the server returned 429: too many requests", retryAfterMs),
+            429 => new OriginError(OriginErrorKind.Busy, "the server returned 429: too many requests", retryAfterMs),
             408 or >= 500 =>
-                new WebSeedError(WebSeedErrorKind.Failing, $"the server returned {status}", retryAfterMs),
+                new OriginError(OriginErrorKind.Failing, $"the server returned {status}", retryAfterMs),
             401 or 403 or 451 =>
-                new WebSeedError(WebSeedErrorKind.Refused, $"the server returned {status}: access denied")
+                new OriginError(OriginErrorKind.Refused, $"the server returned {status}: access denied")
                 {
                     IsGated = IsGated(response),
                 },
             404 or 410 =>
-                new WebSeedError(WebSeedErrorKind.Gone, $"the server returned {status}: the file no longer exists"),
+                new OriginError(OriginErrorKind.Gone, $"the server returned {status}: the file no longer exists"),
             416 => WrongFile("the server's file is shorter than expected"),
             _ => WrongFile($"the server returned {status}"),
         };
@@ -76,7 +76,7 @@ internal static class HttpRangeResponseValidator
         response.StatusCode is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden
             && response.Headers.TryGetValues("X-Error-Code", out var codes) && codes.Contains("GatedRepo");
 
-    private static WebSeedError? ValidateBody(HttpContentHeaders headers, string path)
+    private static OriginError? ValidateBody(HttpContentHeaders headers, string path)
     {
         if (headers.ContentEncoding.FirstOrDefault(e => !e.Equals("identity", StringComparison.OrdinalIgnoreCase))
             is { } encoding)
@@ -87,7 +87,7 @@ internal static class HttpRangeResponseValidator
         return isPage && !mayBePage ? WrongFile("the server returned a web page instead of the file") : null;
     }
 
-    private static WebSeedError? ValidatePartial(HttpContentHeaders headers, ByteRange range, long fileBytes)
+    private static OriginError? ValidatePartial(HttpContentHeaders headers, ByteRange range, long fileBytes)
     {
         if (headers.ContentRange is not { Unit: "bytes", From: { } from, To: { } to } given)
             return WrongFile("the server sent part of the file without saying which range");
@@ -101,7 +101,7 @@ internal static class HttpRangeResponseValidator
             : null;
     }
 
-    private static WebSeedError? ValidateFull(HttpContentHeaders headers, ByteRange range, long fileBytes)
+    private static OriginError? ValidateFull(HttpContentHeaders headers, ByteRange range, long fileBytes)
     {
         if (headers.ContentLength is { } length && length != fileBytes)
             return WrongFile($"the server's file has {length} bytes instead of {fileBytes}");
@@ -110,5 +110,5 @@ internal static class HttpRangeResponseValidator
             : null;
     }
 
-    private static WebSeedError WrongFile(string detail) => new(WebSeedErrorKind.WrongContent, detail);
+    private static OriginError WrongFile(string detail) => new(OriginErrorKind.WrongContent, detail);
 }

@@ -8,16 +8,16 @@ namespace WeightSwarm.Node.Networking.Origins;
 /// The HTTP client for download origins such as Hugging Face. Uses no cookies, automatic redirects or decompression,
 /// and connects only as its <see cref="OutboundHttpConnector"/> permits.
 /// </summary>
-internal sealed class RestrictedHttpClient(OutboundHttpConnector router) : IDisposable
+internal sealed class RestrictedHttpClient(OutboundHttpConnector connector) : IDisposable
 {
     private static readonly TimeSpan _connectTimeout = TimeSpan.FromSeconds(15),
         _idleTimeout = TimeSpan.FromSeconds(60);
-    private readonly HttpMessageInvoker _direct = CreateInvoker(router, proxy: null);
+    private readonly HttpMessageInvoker _direct = CreateInvoker(connector, proxy: null);
 
     // A proxy has its own handler, so that a redirect to the proxy's address still has to pass the address rule.
     private readonly ConcurrentDictionary<ProxyEndpoint, HttpMessageInvoker> _proxied = new();
 
-    public OutboundHttpConnector Router { get; } = router;
+    public OutboundHttpConnector Router { get; } = connector;
 
     /// <summary>
     /// Sends a GET request and returns as soon as the response headers arrive. A null range requests the whole
@@ -97,7 +97,7 @@ internal sealed class RestrictedHttpClient(OutboundHttpConnector router) : IDisp
             $"{proxy.Address.Scheme}://USER:PASSWORD@{proxy.Address.Authority} and run the command again");
     }
 
-    private static HttpMessageInvoker CreateInvoker(OutboundHttpConnector router, ProxyEndpoint? proxy) => new(
+    private static HttpMessageInvoker CreateInvoker(OutboundHttpConnector connector, ProxyEndpoint? proxy) => new(
         new SocketsHttpHandler
         {
             AllowAutoRedirect = false,
@@ -117,7 +117,7 @@ internal sealed class RestrictedHttpClient(OutboundHttpConnector router) : IDisp
             // Do not drain unwanted response bodies.
             MaxResponseDrainSize = 0,
             ConnectCallback = async (context, cancellation) => await (proxy is null
-                ? router.ConnectAsync(context.DnsEndPoint.Host, context.DnsEndPoint.Port, cancellation)
-                : router.ConnectAsync(proxy, cancellation)),
+                ? connector.ConnectAsync(context.DnsEndPoint.Host, context.DnsEndPoint.Port, cancellation)
+                : connector.ConnectAsync(proxy, cancellation)),
         });
 }

@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Networking.Origins;
 /// thread-safe.
 /// </summary>
 internal sealed class WebSeedAttacher(
-    WebSeedRegistry origins, WebSeedProxyServer proxy, ITorrentEngine engine) : IDisposable
+    OriginRegistry origins, WebSeedProxyServer proxy, ITorrentEngine engine) : IDisposable
 {
     private string? _token;
 
@@ -17,7 +17,7 @@ internal sealed class WebSeedAttacher(
 
     /// <summary>Adds or removes the download origin as a web seed, depending on whether its data is wanted.</summary>
     public async Task UpdateAsync(
-        string key, ValidatedModelMetadata metadata, bool wanted, CancellationToken cancellation)
+        string key, ModelContent metadata, bool wanted, CancellationToken cancellation)
     {
         wanted = wanted && origins.IsUsable(metadata.Entry);
         if (wanted == IsAttached) return;

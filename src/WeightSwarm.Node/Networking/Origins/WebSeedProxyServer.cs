@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.Networking.Origins;
 /// engine would follow any redirect and take any error status for a missing file. The proxy therefore passes on
 /// neither: it sends exactly the requested range, or drops the connection so that the engine retries.
 /// </summary>
-internal sealed class WebSeedProxyServer(WebSeedRegistry origins) : KestrelHostedService("web-seed")
+internal sealed class WebSeedProxyServer(OriginRegistry origins) : KestrelHostedService("web-seed")
 {
     private const string Root = "/ws/";
 
@@ -61,7 +61,7 @@ internal sealed class WebSeedProxyServer(WebSeedRegistry origins) : KestrelHoste
     }
 
     /// <summary>Finds the model and file from the raw request target, so an escaped slash is not a separator.</summary>
-    private (ModelWebSeedState Model, int File)? FindFile(HttpContext context)
+    private (ModelOriginState Model, int File)? FindFile(HttpContext context)
     {
         var target = context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget;
         if (!target.StartsWith(Root, StringComparison.Ordinal) || target.Contains('?')) return null;

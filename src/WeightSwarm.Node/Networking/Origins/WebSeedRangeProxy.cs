@@ -19,7 +19,7 @@ internal sealed partial class WebSeedRangeProxy(
 
     /// <summary>Streams a byte range of a file to the torrent engine; false if the engine should retry later.</summary>
     public async Task<bool> RunAsync(
-        ModelWebSeedState model, int file, ByteRange range,
+        ModelOriginState model, int file, ByteRange range,
         Func<ReadOnlyMemory<byte>, CancellationToken, Task> write, CancellationToken cancellation)
     {
         var verifier = model.TakeVerifier(file, range.First);
@@ -58,7 +58,7 @@ internal sealed partial class WebSeedRangeProxy(
     private long ComputeDeadline() => clock.Now.MonotonicMs + HoldWaits * timings().OriginWaitMs;
 
     /// <summary>Waits until the download server may be retried; false if that would take too long.</summary>
-    private async Task<bool> WaitForBackoffAsync(ModelWebSeedState model, long until, CancellationToken cancellation)
+    private async Task<bool> WaitForBackoffAsync(ModelOriginState model, long until, CancellationToken cancellation)
     {
         while (true)
         {
@@ -71,7 +71,7 @@ internal sealed partial class WebSeedRangeProxy(
         }
     }
 
-    private void RecordFailure(ModelWebSeedState model, WebSeedError error)
+    private void RecordFailure(ModelOriginState model, OriginError error)
     {
         var (health, now) = (error.IsServerWide ? model.Server.Health : model.Health, clock.Now.MonotonicMs);
         health.RecordFailure(error, timings(), now, RandomNumberGenerator.GetInt32(1000));
@@ -79,18 +79,18 @@ internal sealed partial class WebSeedRangeProxy(
     }
 
     /// <summary>Suspends a download origin that sent a corrupt piece. Returns false, to end the request.</summary>
-    private bool OnBadPiece(ModelWebSeedState model, int piece)
+    private bool OnBadPiece(ModelOriginState model, int piece)
     {
-        var error = new WebSeedError(WebSeedErrorKind.WrongBytes, $"piece {piece} failed its hash check");
+        var error = new OriginError(OriginErrorKind.WrongBytes, $"piece {piece} failed its hash check");
         model.Health.RecordFailure(error, timings(), clock.Now.MonotonicMs, 0);
         LogBadPiece(model.Name, model.Origin, piece);
         return false;
     }
 
     [LoggerMessage(2060, LogLevel.Information, "{Model}: origin {Origin}: {Detail}; retrying in {WaitMs} ms")]
-    private partial void LogDiagnostic(string model, WebSeedUrl origin, string detail, long waitMs);
+    private partial void LogDiagnostic(string model, OriginUrl origin, string detail, long waitMs);
 
     [LoggerMessage(2061, LogLevel.Warning,
         "{Model}: origin {Origin} sent corrupt data for piece {Piece} and will not be used for now")]
-    private partial void LogBadPiece(string model, WebSeedUrl origin, int piece);
+    private partial void LogBadPiece(string model, OriginUrl origin, int piece);
 }

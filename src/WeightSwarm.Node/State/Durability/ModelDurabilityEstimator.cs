@@ -26,7 +26,7 @@ internal sealed class ModelDurabilityEstimator(
     private readonly Dictionary<int, double> _exhausted = [];
 
     /// <summary>Returns the probability (0 to 1) of losing a model in a year; 1 if a slice has no replica.</summary>
-    public double Compute(ModelReplicationSnapshot model)
+    public double Compute(ModelView model)
     {
         var ranges = _survey.ListRanges(model).ToList();
         if (ranges.Count == 0) return 0;

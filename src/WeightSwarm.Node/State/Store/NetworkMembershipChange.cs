@@ -13,11 +13,11 @@ internal sealed record NetworkMembershipChange(NetworkId? Network)
     public IReadOnlyList<InviteBootstrapPeer> Peers { get; init; } = [];
     /// <summary>The signed network rules and catalogue entries of a newly created network.</summary>
     public IReadOnlyList<Record> Records { get; init; } = [];
-    public IReadOnlyList<PendingCatalogueSubmission> Offers { get; init; } = [];
+    public IReadOnlyList<PendingOffer> Offers { get; init; } = [];
     /// <summary>
     /// Restrictions on which of this node's models may be offered to a network's catalogue, by model id. They replace
     /// all stored restrictions.
     /// </summary>
-    public IReadOnlyDictionary<Hash256, CatalogueSubmissionRestriction> Restrictions { get; init; } =
-        ImmutableDictionary<Hash256, CatalogueSubmissionRestriction>.Empty;
+    public IReadOnlyDictionary<Hash256, OfferRestriction> Restrictions { get; init; } =
+        ImmutableDictionary<Hash256, OfferRestriction>.Empty;
 }

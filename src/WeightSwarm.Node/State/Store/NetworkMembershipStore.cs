@@ -71,7 +71,7 @@ internal sealed class NetworkMembershipStore(Database database, TimeProvider tim
         foreach (var table in _networkTables) session.Execute($"DELETE FROM {table} WHERE true");
         session.Execute(
             "UPDATE departure SET nodes = 0, departed = 0, watched_ms = 0, first_ms = $none", ("$none", long.MaxValue));
-        CatalogueSubmissionStore.Restrict(session, change.Restrictions);
+        OfferStore.Restrict(session, change.Restrictions);
         if (change.Network is { } network) Enter(session, network, change);
     });
 
@@ -129,7 +129,7 @@ internal sealed class NetworkMembershipStore(Database database, TimeProvider tim
             "SELECT envelope FROM record WHERE kind = $kind", row => row.ReadBytes(0),
             ("$kind", (int)RecordKind.Charter));
         Insert(session, network, charter, change.Peers);
-        CatalogueSubmissionStore.Save(session, change.Offers);
+        OfferStore.Save(session, change.Offers);
     }
 
     private void Insert(

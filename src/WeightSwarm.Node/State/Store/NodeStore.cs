@@ -25,8 +25,8 @@ internal sealed class NodeStore : IDisposable
         Entries = new LocalCatalogueEntryStore(database);
         Cache = new CachedSliceStore(database, Models, Entries);
         SurplusTimers = new SliceValueStore(database, "surplus:");
-        Donations = new DonatedFolderStore(database, Models, time) { Cache = Cache };
-        Offers = new CatalogueSubmissionStore(database);
+        Donations = new DonationStore(database, Models, time) { Cache = Cache };
+        Offers = new OfferStore(database);
         ImportHashes = new ImportHashCache(database, time);
         Peers = new KnownPeerStore(database);
         Reputation = new PeerReputationStore(database);
@@ -97,10 +97,10 @@ internal sealed class NodeStore : IDisposable
     public NetworkMembershipStore Membership { get; }
     public SequenceNumberStore Sequence { get; }
     public GossipRecordStore Records { get; }
-    public DonatedFolderStore Donations { get; }
+    public DonationStore Donations { get; }
     public LocalModelFolderStore Models { get; }
     public LocalCatalogueEntryStore Entries { get; }
-    public CatalogueSubmissionStore Offers { get; }
+    public OfferStore Offers { get; }
     public ImportHashCache ImportHashes { get; }
     public KnownPeerStore Peers { get; }
     public PeerReputationStore Reputation { get; }

@@ -109,7 +109,7 @@ internal sealed class ScrubStateStore(Database database, TimeProvider time)
                 id, ("$now", time.GetUtcNow().ToUnixTimeMilliseconds()));
             session.Execute($"DELETE FROM {table} WHERE {InDonation}", id);
         }
-        return DonatedFolderStore.ListModels(session, donation)
+        return DonationStore.ListModels(session, donation)
             .Sum(key => ModelFolderStateStore.Set(session, key, ModelFolderStateKey.Scan, 1));
     });
 

@@ -16,16 +16,16 @@ internal sealed class SequenceNumberStore : ISequenceNumberSource
     public const int BlockSize = 1024;
 
     private readonly Database _database;
-    private readonly SequenceNumberFile _mark;
+    private readonly SequenceNumberFile _file;
     private readonly Lock _lock = new();
     private long _last;
     private long _reserved; // any lower number may have been issued
 
-    internal SequenceNumberStore(Database database, SequenceNumberFile mark)
+    internal SequenceNumberStore(Database database, SequenceNumberFile file)
     {
-        (_database, _mark) = (database, mark);
+        (_database, _file) = (database, file);
         var known = database.Read(session => session.Scalar("SELECT reserved FROM sequence")) ?? 0;
-        _reserved = Math.Max(known, mark.Read());
+        _reserved = Math.Max(known, file.Read());
         _last = Math.Max(0, _reserved - 1);
     }
 
@@ -73,7 +73,7 @@ internal sealed class SequenceNumberStore : ISequenceNumberSource
 
     private void Reserve(long reserved)
     {
-        _mark.Write(reserved);
+        _file.Write(reserved);
         _database.Write(
             "INSERT INTO sequence (id, reserved) VALUES (1, $reserved) " +
             "ON CONFLICT DO UPDATE SET reserved = excluded.reserved",

@@ -13,7 +13,7 @@ namespace WeightSwarm.Node.State.Store;
 /// set by the owner had passed.</param>
 /// <param name="Emptying">Whether deletion has started, so that it can no longer be restored.</param>
 internal sealed record TrashedSlice(
-    LocalModelKey Key, int Slice, long TrashedMs, SliceDeletionReason Reason, int CopiesLeft, bool Unproven,
+    LocalModelKey Key, int Slice, long TrashedMs, ReleaseReason Reason, int CopiesLeft, bool Unproven,
     bool Emptying);
 
 /// <summary>
@@ -31,7 +31,7 @@ internal sealed class SliceTrashStore(Database database, TimeProvider time, Jump
         "JOIN local_model ON local_model.id = local_trash.local_model ORDER BY trashed_ms, model, folder, slice",
         row => new TrashedSlice(
             new LocalModelKey(row.ReadHash(0), row.GetString(1)), row.GetInt32(2), row.GetInt64(3),
-            Enum.Parse<SliceDeletionReason>(row.GetString(4)), row.GetInt32(5), row.GetBoolean(6), row.GetBoolean(7))));
+            Enum.Parse<ReleaseReason>(row.GetString(4)), row.GetInt32(5), row.GetBoolean(6), row.GetBoolean(7))));
 
     /// <summary>Lists a folder's trashed slices, including those whose deletion has started.</summary>
     public IReadOnlyList<int> ListSlices(LocalModelKey key) => database.Read(session => session.Query(
@@ -47,7 +47,7 @@ internal sealed class SliceTrashStore(Database database, TimeProvider time, Jump
     /// Moves a slice to the trash; false, changing nothing, unless it is stored and verified here. See
     /// <see cref="TrashedSlice"/> for the parameters.
     /// </summary>
-    public bool Put(LocalModelKey key, int slice, SliceDeletionReason reason, int copiesLeft, bool unproven)
+    public bool Put(LocalModelKey key, int slice, ReleaseReason reason, int copiesLeft, bool unproven)
     {
         var trashedMs = deadlines.StartTimer();
         return database.Write(session =>

@@ -23,7 +23,7 @@ internal sealed partial class SliceProver(
     private const int BufferBytes = 1 << 20;
 
     /// <summary>Returns a model's metadata; null if it is not loaded, or if a pause forbids reading it.</summary>
-    public ValidatedModelMetadata? FindReadable(Hash256 model) => gate.IsPaused ? null : table.GetContent(model);
+    public ModelContent? FindReadable(Hash256 model) => gate.IsPaused ? null : table.GetContent(model);
 
     /// <summary>Builds a Merkle proof for each challenged leaf, or returns null if the files cannot be read.</summary>
     public List<MerkleLeafProof>? Prove(PossessionChallenge challenge)
@@ -86,7 +86,7 @@ internal sealed partial class SliceProver(
     /// the number of bytes read; null if the files cannot be read.
     /// </summary>
     public (Hash256 Hash, long Bytes)? Hash(
-        ValidatedModelMetadata content, TimedAuditChallenge challenge, CancellationToken cancellation)
+        ModelContent content, TimedAuditChallenge challenge, CancellationToken cancellation)
     {
         var layout = SliceMerkleLeafMap.Create(content.Metainfo, content.Entry.PiecesPerSlice);
         var runs = HashChallengeRangeSelector.Select(
@@ -120,7 +120,7 @@ internal sealed partial class SliceProver(
 
     /// <summary>Builds the challenged leaf's Merkle proof; null if the engine has not written its piece yet.</summary>
     private MerkleLeafProof? TryBuildProof(
-        DownloadProofChallenge challenge, ValidatedModelMetadata content, SliceMerkleLeafMap layout,
+        DownloadProofChallenge challenge, ModelContent content, SliceMerkleLeafMap layout,
         MerkleLeafPosition place)
     {
         try

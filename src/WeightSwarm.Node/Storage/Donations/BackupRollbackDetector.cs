@@ -18,13 +18,13 @@ internal enum FolderVersionComparison
 /// both. It is incremented when the folder becomes available, after data is stored and before data is deleted. Used
 /// only by <c>LocalReplicaEventLoop</c>.
 /// </summary>
-internal sealed class BackupRollbackDetector(DonatedFolderStore store, DonationLedger ledger)
+internal sealed class BackupRollbackDetector(DonationStore store, DonationLedger ledger)
 {
     // Folders whose counter has been incremented since they became available or last changed.
     private readonly HashSet<Guid> _upToDate = [];
 
     /// <summary>Compares the marker file's counter with the database's. The folder must be available.</summary>
-    public FolderVersionComparison Compare(DonatedFolderStatus status)
+    public FolderVersionComparison Compare(DonationStatus status)
     {
         var (min, max) = store.GetGenerations(status.Donation.Id);
         return status.Generation < min ? FolderVersionComparison.OlderThanDatabase
@@ -35,7 +35,7 @@ internal sealed class BackupRollbackDetector(DonatedFolderStore store, DonationL
     /// Accepts the generation counter in a donated folder's marker file as valid after a rollback. The caller must
     /// first mark all of the folder's data as unverified.
     /// </summary>
-    public void Accept(DonatedFolderStatus status)
+    public void Accept(DonationStatus status)
     {
         var id = status.Donation.Id;
         var max = status.IsWritable ? Math.Max(status.Generation, store.GetGenerations(id).Max) : status.Generation;
@@ -50,7 +50,7 @@ internal sealed class BackupRollbackDetector(DonatedFolderStore store, DonationL
     /// Increments a folder's generation counter if its contents have changed, or it has become writable, since the last
     /// increment. A failed write is retried on the next call.
     /// </summary>
-    public void Update(DonatedFolderStatus status)
+    public void Update(DonationStatus status)
     {
         if (!status.IsWritable) MarkChanged(status.Donation.Id);
         else if (!_upToDate.Contains(status.Donation.Id) && Compare(status) == FolderVersionComparison.InStep)
@@ -77,7 +77,7 @@ internal sealed class BackupRollbackDetector(DonatedFolderStore store, DonationL
     /// Increments a donated folder's generation counter in its marker file and in the database. While the file is being
     /// written, both the old and the new value are valid. Returns the error, or null on success.
     /// </summary>
-    private Exception? Increment(DonatedFolderStatus status)
+    private Exception? Increment(DonationStatus status)
     {
         var donation = status.Donation;
         var next = Math.Max(status.Generation + 1, store.GetGenerations(donation.Id).Max);
@@ -96,10 +96,10 @@ internal sealed class BackupRollbackDetector(DonatedFolderStore store, DonationL
         return null;
     }
 
-    private static void WriteMarker(DonatedFolderStatus status, long next)
+    private static void WriteMarker(DonationStatus status, long next)
     {
         var donation = status.Donation;
-        var marker = DonatedFolderMarkerFile.Read(donation.Path);
+        var marker = DonationMarkerFile.Read(donation.Path);
         if (marker is null || (marker.Donation, marker.Generation) != (donation.Id, status.Generation))
             throw new IOException($"the disk at {donation.Path} has just been replaced");
         (marker with { Generation = next, QuotaBytes = donation.QuotaBytes }).Write(donation.Path);

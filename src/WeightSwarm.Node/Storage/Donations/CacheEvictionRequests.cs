@@ -20,7 +20,7 @@ internal sealed class CacheEvictionRequests(CachedSliceStore store)
     /// <summary>
     /// Turns the queued requests into state machine inputs, skipping folders that now have enough space.
     /// </summary>
-    public IEnumerable<CoreInput.EvictionRequested> TakeRequests(Func<Guid, DonatedFolderStatus?> getStatus)
+    public IEnumerable<CoreInput.EvictionRequested> TakeRequests(Func<Guid, DonationStatus?> getStatus)
     {
         while (_requests.TryDequeue(out var request))
             if (getStatus(request.Donation) is { AcceptsSlices: true } status && status.AvailableBytes < request.Bytes)

@@ -61,7 +61,7 @@ internal sealed record DonateResult(DonateOutcome Outcome, Donation? Donation, s
     /// Creates a success, with a warning if the folder is not writable, is over its quota or has too little free space
     /// to fill it.
     /// </summary>
-    internal static DonateResult Accept(DonateOutcome outcome, DonatedFolderStatus status, string message)
+    internal static DonateResult Accept(DonateOutcome outcome, DonationStatus status, string message)
     {
         var donation = status.Donation;
         var missing = donation.QuotaBytes - status.UsedBytes - (status.VolumeFreeBytes - donation.ReserveBytes);

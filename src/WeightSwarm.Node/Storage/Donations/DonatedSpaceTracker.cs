@@ -8,19 +8,19 @@ namespace WeightSwarm.Node.Storage.Donations;
 /// available. Not thread-safe: <see cref="DonationLedger"/> calls it under its lock.
 /// </summary>
 internal sealed class DonatedSpaceTracker(
-    DonatedFolderProbe probe, IVolumeInspector volumes, UnfreedSpaceTracker unfreed, TimeProvider time)
+    DonationProbe probe, IVolumeInspector volumes, UnfreedSpaceTracker unfreed, TimeProvider time)
 {
-    private readonly Dictionary<Guid, DonatedFolderUsageTracker> _accounts = [];
+    private readonly Dictionary<Guid, DonationUsageTracker> _accounts = [];
     private readonly long _started = time.GetTimestamp();
 
-    public DonatedFolderUsageTracker this[Guid donation] => _accounts[donation];
+    public DonationUsageTracker this[Guid donation] => _accounts[donation];
 
     private TimeSpan Elapsed => time.GetElapsedTime(_started);
 
-    public DonatedFolderUsageTracker? Find(Guid donation) => _accounts.GetValueOrDefault(donation);
+    public DonationUsageTracker? Find(Guid donation) => _accounts.GetValueOrDefault(donation);
 
     /// <summary>Starts an empty account for a folder, replacing any that it had.</summary>
-    public void Open(Guid donation) => _accounts[donation] = new DonatedFolderUsageTracker(donation);
+    public void Open(Guid donation) => _accounts[donation] = new DonationUsageTracker(donation);
 
     public void Remove(Guid donation) => _accounts.Remove(donation);
 
@@ -28,7 +28,7 @@ internal sealed class DonatedSpaceTracker(
         Find(donation)?.BackOff(Elapsed, initial, max);
 
     /// <summary>Probes a folder and returns its status, first measuring its disk usage if that is unknown.</summary>
-    public DonatedFolderStatus ComputeStatus(Donation donation)
+    public DonationStatus ComputeStatus(Donation donation)
     {
         var account = _accounts[donation.Id];
         var (state, fault, volume, generation) = probe.Examine(donation);
@@ -42,19 +42,19 @@ internal sealed class DonatedSpaceTracker(
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or InvalidDataException)
         {
-            return CreateAwayStatus(account, donation, DonatedFolderFault.FromReadError(donation.Path, e));
+            return CreateAwayStatus(account, donation, DonationFault.FromReadError(donation.Path, e));
         }
 
         var onVolume = _accounts.Values.Where(a => a.Device == volume.Device).ToList();
         var available = Math.Min(
             donation.QuotaBytes - account.UsedBytes - account.ReservedBytes,
             volume.FreeBytes - volume.ReserveBytes - onVolume.Sum(a => a.ReservedBytes));
-        var isPresent = state == DonatedFolderState.Present;
+        var isPresent = state == DonationState.Present;
         if (isPresent)
-            fault ??= account.GetRemainingBackoff(Elapsed) > TimeSpan.Zero ? DonatedFolderFault.BackingOff
-                : account.Layout == DonatedFolderLayout.FullyAllocated ? DonatedFolderFault.NoSparseFiles(donation.Path)
+            fault ??= account.GetRemainingBackoff(Elapsed) > TimeSpan.Zero ? DonationFault.BackingOff
+                : account.Layout == DonationLayout.FullyAllocated ? DonationFault.NoSparseFiles(donation.Path)
                 : null;
-        return new DonatedFolderStatus(
+        return new DonationStatus(
             donation, state, fault, account.UsedBytes, account.ReservedBytes, volume.FreeBytes,
             isPresent && fault is null ? Math.Max(0, available - account.MetadataBacklogBytes) : 0)
         {
@@ -70,28 +70,28 @@ internal sealed class DonatedSpaceTracker(
     }
 
     /// <exception cref="InvalidDataException">The folder's marker file cannot be read.</exception>
-    private DonatedFolderLayout DetectLayout(string path, bool isWritable)
+    private DonationLayout DetectLayout(string path, bool isWritable)
     {
-        if (DonatedFolderMarkerFile.Read(path) is { CutFiles: true }) return DonatedFolderLayout.SliceFiles;
+        if (DonationMarkerFile.Read(path) is { CutFiles: true }) return DonationLayout.SliceFiles;
         // The other two layouts are read in the same way.
-        if (!isWritable) return DonatedFolderLayout.Sparse;
+        if (!isWritable) return DonationLayout.Sparse;
         try
         {
-            return volumes.SupportsSparseFiles(path) ? DonatedFolderLayout.Sparse : DonatedFolderLayout.FullyAllocated;
+            return volumes.SupportsSparseFiles(path) ? DonationLayout.Sparse : DonationLayout.FullyAllocated;
         }
         catch (IOException e) when (DiskErrorClassifier.IsNoSpace(e))
         {
             // The volume is full, so nothing can be stored whatever the layout.
-            return DonatedFolderLayout.Sparse;
+            return DonationLayout.Sparse;
         }
     }
 
-    private static DonatedFolderStatus CreateAwayStatus(
-        DonatedFolderUsageTracker account, Donation donation, DonatedFolderFault fault)
+    private static DonationStatus CreateAwayStatus(
+        DonationUsageTracker account, Donation donation, DonationFault fault)
     {
         account.Invalidate();
-        return new DonatedFolderStatus(
-            donation, DonatedFolderState.Away, fault, account.UsedBytes, account.ReservedBytes, VolumeFreeBytes: 0,
+        return new DonationStatus(
+            donation, DonationState.Away, fault, account.UsedBytes, account.ReservedBytes, VolumeFreeBytes: 0,
             AvailableBytes: 0);
     }
 }

@@ -10,15 +10,15 @@ namespace WeightSwarm.Node.Storage.Donations;
 internal sealed class DonationLedger
 {
     private readonly Lock _lock = new();
-    private readonly DonatedFolderStore _store;
-    private readonly DonatedFolderValidator _validator;
-    private readonly DonatedFolderProbe _probe;
+    private readonly DonationStore _store;
+    private readonly DonationValidator _validator;
+    private readonly DonationProbe _probe;
     private readonly NodeId _self;
     private readonly IVolumeInspector _volumes;
     private readonly TimeProvider _time;
-    private readonly DonatedSpaceTracker _accounts;
+    private readonly DonatedSpaceTracker _space;
     private ImmutableArray<Donation> _donations;
-    private ImmutableArray<DonatedFolderStatus> _lastStatus = [];
+    private ImmutableArray<DonationStatus> _lastStatus = [];
     private volatile Task _slowStatus = Task.CompletedTask;
 
     /// <summary>
@@ -26,15 +26,15 @@ internal sealed class DonationLedger
     /// subfolder "donation" is the one donated by default.
     /// </summary>
     public DonationLedger(
-        DonatedFolderStore store, NodeId self, string stateFolder, IVolumeInspector volumes, TimeProvider time)
+        DonationStore store, NodeId self, string stateFolder, IVolumeInspector volumes, TimeProvider time)
     {
         (_store, _self, _volumes, _time) = (store, self, volumes, time);
-        _probe = new DonatedFolderProbe(self, volumes);
-        _validator = new DonatedFolderValidator(self, stateFolder, volumes, _probe);
+        _probe = new DonationProbe(self, volumes);
+        _validator = new DonationValidator(self, stateFolder, volumes, _probe);
         Unfreed = new UnfreedSpaceTracker(store);
-        _accounts = new DonatedSpaceTracker(_probe, volumes, Unfreed, time);
+        _space = new DonatedSpaceTracker(_probe, volumes, Unfreed, time);
         _donations = [.. store.List()];
-        foreach (var donation in _donations) _accounts.Open(donation.Id);
+        foreach (var donation in _donations) _space.Open(donation.Id);
         Cache = new CacheEvictionRequests(store.Cache);
         Rollbacks = new BackupRollbackDetector(store, this);
     }
@@ -87,7 +87,7 @@ internal sealed class DonationLedger
             ? ContainerEnvironment.DataFolder : _validator.DefaultPath;
 
     /// <summary>Returns the error that <see cref="TakeOver"/> would fail with, or null if it would succeed.</summary>
-    internal DonateResult? CheckTakeOver(long quotaBytes, ExistingDonatedFolder folder) =>
+    internal DonateResult? CheckTakeOver(long quotaBytes, ExistingDonation folder) =>
         DonateResult.RejectUnlessPersistent(folder.Path) ?? _validator.CheckTakeOver(quotaBytes, folder, _donations);
 
     /// <summary>
@@ -95,7 +95,7 @@ internal sealed class DonationLedger
     /// call returns.
     /// </summary>
     /// <exception cref="IOException">The marker cannot be written.</exception>
-    internal DonateResult TakeOver(long quotaBytes, ExistingDonatedFolder folder)
+    internal DonateResult TakeOver(long quotaBytes, ExistingDonation folder)
     {
         lock (_lock)
         {
@@ -104,9 +104,9 @@ internal sealed class DonationLedger
             if (known is null && FindMoved(_probe.ReadOwnId(folder.Path)) is { } moved)
                 return Move(moved, folder.Path, quotaBytes, replaced: null);
             // A copy of a donated folder that is still in use gets a new id.
-            var id = known?.Id ?? (folder.Marker is { } old && _accounts.Find(old.Donation) is null
+            var id = known?.Id ?? (folder.Marker is { } old && _space.Find(old.Donation) is null
                 ? old.Donation : Guid.NewGuid());
-            var marker = DonatedFolderMarkerFile.Create(_self, id) with
+            var marker = DonationMarkerFile.Create(_self, id) with
             {
                 CutFiles = folder.CutFiles,
                 QuotaBytes = quotaBytes,
@@ -117,7 +117,7 @@ internal sealed class DonationLedger
             var donation = new Donation(
                 id, folder.Path, quotaBytes, _volumes.GetVolume(folder.Path)?.ReserveBytes ?? 0,
                 known?.CreatedMs ?? _time.GetUtcNow().ToUnixTimeMilliseconds(), Returning: false);
-            if (_accounts.Find(id) is null) _accounts.Open(id);
+            if (_space.Find(id) is null) _space.Open(id);
             Save(donation);
             return CreateResult(DonateOutcome.Created, donation, $"took over {folder.Path}");
         }
@@ -144,7 +144,7 @@ internal sealed class DonationLedger
         lock (_lock)
         {
             var here = _donations.Where(d => _probe.GetVolume(d.Path)?.Device == volume.Device)
-                .Select(_accounts.ComputeStatus).ToList();
+                .Select(_space.ComputeStatus).ToList();
             var own = here.FirstOrDefault(
                 s => s.Donation.Path == real || s.Donation.Path == Path.Combine(real, ServiceSandbox.Subfolder));
             var committed = here.Where(s => s != own).Sum(s => Math.Max(0, s.Donation.QuotaBytes - s.UsedBytes));
@@ -160,7 +160,7 @@ internal sealed class DonationLedger
     {
         var path = _validator.DefaultPath;
         if (_donations.Any(d => d.Path == path) || _probe.ReadOwnMarker(path) is not { } marker) return;
-        Donate(Math.Max(marker.QuotaBytes, DonatedFolderStructure.CountBytes(path, CancellationToken.None)), path);
+        Donate(Math.Max(marker.QuotaBytes, DonationStructure.CountBytes(path, CancellationToken.None)), path);
     }
 
     /// <summary>Updates the default donated folder's path after the state folder has been moved or copied.</summary>
@@ -177,16 +177,16 @@ internal sealed class DonationLedger
     }
 
     /// <summary>Returns the current status of every donated folder, oldest first.</summary>
-    public ImmutableArray<DonatedFolderStatus> GetStatus()
+    public ImmutableArray<DonationStatus> GetStatus()
     {
-        lock (_lock) return _lastStatus = [.. _donations.Select(_accounts.ComputeStatus)];
+        lock (_lock) return _lastStatus = [.. _donations.Select(_space.ComputeStatus)];
     }
 
     /// <summary>
     /// As <see cref="GetStatus()"/>, but only for display: while a slow disk delays that by over 2 s, returns its last
     /// result.
     /// </summary>
-    public ImmutableArray<DonatedFolderStatus> GetRecentStatus()
+    public ImmutableArray<DonationStatus> GetRecentStatus()
     {
         if (!_lastStatus.Select(status => status.Donation).SequenceEqual(_donations)) return GetStatus();
         if (!_slowStatus.IsCompleted) return _lastStatus;
@@ -197,10 +197,10 @@ internal sealed class DonationLedger
     }
 
     /// <summary>Returns the status of a donated folder; null if it is unknown.</summary>
-    public DonatedFolderStatus? GetStatus(Guid id)
+    public DonationStatus? GetStatus(Guid id)
     {
         lock (_lock)
-            return _donations.FirstOrDefault(d => d.Id == id) is { } found ? _accounts.ComputeStatus(found) : null;
+            return _donations.FirstOrDefault(d => d.Id == id) is { } found ? _space.ComputeStatus(found) : null;
     }
 
     /// <summary>Total quota, excluding folders being emptied after <c>donate 0</c> or a disk failure.</summary>
@@ -221,7 +221,7 @@ internal sealed class DonationLedger
 
     public bool UsesSliceFiles(Guid donation)
     {
-        lock (_lock) return _accounts.Find(donation)?.Layout == DonatedFolderLayout.SliceFiles;
+        lock (_lock) return _space.Find(donation)?.Layout == DonationLayout.SliceFiles;
     }
 
     /// <summary>Reserves space for a slice that is about to be fetched; null if there is not enough.</summary>
@@ -229,8 +229,8 @@ internal sealed class DonationLedger
     {
         ArgumentOutOfRangeException.ThrowIfNegative(bytes);
         lock (_lock)
-            return GetStatus(donation) is { State: DonatedFolderState.Present } status && status.AvailableBytes >= bytes
-                ? new SpaceReservation(_accounts[donation], bytes)
+            return GetStatus(donation) is { State: DonationState.Present } status && status.AvailableBytes >= bytes
+                ? new SpaceReservation(_space[donation], bytes)
                 : null;
     }
 
@@ -241,13 +241,13 @@ internal sealed class DonationLedger
     {
         lock (_lock)
             return GetStatus(donation) is { IsWritable: true } status && status.MetadataAvailableBytes >= bytes
-                ? new SpaceReservation(_accounts[donation], bytes)
+                ? new SpaceReservation(_space[donation], bytes)
                 : null;
     }
 
     internal void SetMetadataBacklog(Guid donation, long bytes)
     {
-        lock (_lock) _accounts.Find(donation)?.MetadataBacklogBytes = bytes;
+        lock (_lock) _space.Find(donation)?.MetadataBacklogBytes = bytes;
     }
 
     /// <summary>
@@ -257,19 +257,19 @@ internal sealed class DonationLedger
     /// </summary>
     public void OnWriteFailed(Guid donation, TimeSpan initialBackoff, TimeSpan maxBackoff)
     {
-        lock (_lock) _accounts.BackOff(donation, initialBackoff, maxBackoff);
+        lock (_lock) _space.BackOff(donation, initialBackoff, maxBackoff);
     }
 
     /// <summary>Resets the folder's write backoff, after a slice was written durably.</summary>
     public void OnWriteSucceeded(Guid donation)
     {
-        lock (_lock) _accounts.Find(donation)?.ResetBackoff();
+        lock (_lock) _space.Find(donation)?.ResetBackoff();
     }
 
     /// <summary>Adjusts a folder's usage after a file was written (positive) or deleted (negative).</summary>
     public void AddUsed(Guid donation, long deltaBytes)
     {
-        lock (_lock) _accounts.Find(donation)?.Adjust(deltaBytes, reserved: 0);
+        lock (_lock) _space.Find(donation)?.Adjust(deltaBytes, reserved: 0);
     }
 
     /// <summary>
@@ -293,7 +293,7 @@ internal sealed class DonationLedger
             try
             {
                 if (status is { IsWritable: true, Donation.Path: var path })
-                    HungFolderGuard.Run(path, () => DonatedFolderSetup.Remove(path));
+                    HungFolderGuard.Run(path, () => DonationSetup.Remove(path));
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
@@ -315,7 +315,7 @@ internal sealed class DonationLedger
     }
 
     /// <summary>
-    /// Durably marks every donated folder on a failed disk as <see cref="DonatedFolderState.Draining"/>: it accepts
+    /// Durably marks every donated folder on a failed disk as <see cref="DonationState.Draining"/>: it accepts
     /// nothing new and its data moves elsewhere, until the user runs <c>donate</c> on it again. Returns the newly
     /// marked folders.
     /// </summary>
@@ -323,10 +323,10 @@ internal sealed class DonationLedger
     {
         lock (_lock)
         {
-            var device = _accounts.Find(donation)?.Device;
+            var device = _space.Find(donation)?.Device;
             var drain = new DiskEvacuationState(_time.GetUtcNow().ToUnixTimeMilliseconds(), reason);
             var failed = _donations
-                .Where(d => d.Id == donation || device is not null && _accounts[d.Id].Device == device)
+                .Where(d => d.Id == donation || device is not null && _space[d.Id].Device == device)
                 .Where(d => d.Drain is null).Select(d => d with { Drain = drain }).ToImmutableArray();
             foreach (var each in failed) Save(each);
             return failed;
@@ -335,16 +335,16 @@ internal sealed class DonationLedger
 
     private long? Recount(Guid donation, CancellationToken cancellation)
     {
-        DonatedFolderUsageTracker? account;
-        lock (_lock) account = _accounts.Find(donation);
-        if (account is null || GetStatus(donation) is not { State: not DonatedFolderState.Away } status) return null;
+        DonationUsageTracker? usage;
+        lock (_lock) usage = _space.Find(donation);
+        if (usage is null || GetStatus(donation) is not { State: not DonationState.Away } status) return null;
         try
         {
-            return account.Recount(status.Donation.Path, cancellation);
+            return usage.Recount(status.Donation.Path, cancellation);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            if (!DiskErrorClassifier.IsOutOfDescriptors(e)) account.Invalidate();
+            if (!DiskErrorClassifier.IsOutOfDescriptors(e)) usage.Invalidate();
             return null;
         }
     }
@@ -353,7 +353,7 @@ internal sealed class DonationLedger
     /// Resolves the links in a path given to <c>donate</c>. If the system service keeps its data in a
     /// <see cref="ServiceSandbox.Subfolder"/> there, returns that subfolder.
     /// </summary>
-    private string Locate(string path) => ExistingDonatedFolder.Locate(path) is var existing
+    private string Locate(string path) => ExistingDonation.Locate(path) is var existing
         && _probe.ReadOwnId(existing) is not null
             ? existing : ServiceSandbox.ResolveServiceFolder(SymlinkPathResolver.Resolve(path));
 
@@ -379,8 +379,8 @@ internal sealed class DonationLedger
         if (replaced is not null) Remove(replaced);
         var donation = old.Renew(quota, volume.ReserveBytes, deadlineMs: null) with { Path = path };
         Save(donation);
-        _accounts[donation.Id].Invalidate();
-        _accounts[donation.Id].ResetBackoff();
+        _space[donation.Id].Invalidate();
+        _space[donation.Id].ResetBackoff();
         return CreateResult(
             DonateOutcome.Moved, donation, $"{old.Path} is now at {path}{DescribeReplaced(replaced)}");
     }
@@ -404,11 +404,11 @@ internal sealed class DonationLedger
         var id = ownId ?? Guid.NewGuid();
         var donation = new Donation(id, path, quota, volume.ReserveBytes, created, Returning: false);
         if (HungFolderGuard.RunOr(
-                "its volume is not responding", path, () => DonatedFolderSetup.Create(donation, _self, _volumes),
+                "its volume is not responding", path, () => DonationSetup.Create(donation, _self, _volumes),
                 HungFolderGuard.SlowSeconds) is { } reason)
             return DonateResult.RejectNotWritable(path, reason);
         if (replaced is not null) Remove(replaced);
-        _accounts.Open(donation.Id);
+        _space.Open(donation.Id);
         Save(donation);
         return CreateResult(
             DonateOutcome.Created, donation, $"donated {ByteSize.Format(quota)} in {path}{DescribeReplaced(replaced)}");
@@ -424,7 +424,7 @@ internal sealed class DonationLedger
             return rejection;
         var donation = known.Renew(quota, volume.ReserveBytes, deadlineMs);
         Save(donation);
-        _accounts[donation.Id].ResetBackoff();
+        _space[donation.Id].ResetBackoff();
         return CreateResult(
             DonateOutcome.QuotaChanged, donation,
             $"changed the donation {known.Path} from {ByteSize.Format(known.QuotaBytes)} to {ByteSize.Format(quota)}");
@@ -435,8 +435,8 @@ internal sealed class DonationLedger
         if (known is null)
             return DonateResult.Reject(
                 DonateOutcome.NotFound, $"{path} is not donated to this node: see `weightswarm donations`");
-        var status = _accounts.ComputeStatus(known);
-        var isAway = status.State == DonatedFolderState.Away;
+        var status = _space.ComputeStatus(known);
+        var isAway = status.State == DonationState.Away;
         // A folder that merely cannot be opened is still there to be emptied, unless the user insists.
         if (isAway && (known.Returning || !status.Fault!.IsTemporary))
         {
@@ -445,7 +445,7 @@ internal sealed class DonationLedger
             return new DonateResult(
                 DonateOutcome.Forgotten, known,
                 $"{known.Path} is unavailable, so this node has forgotten it. No file was deleted: if the disk comes " +
-                $"back, `{DonatedFolderFault.FormatDonate(known.QuotaBytes, known.Path)}` serves its models again", "");
+                $"back, `{DonationFault.FormatDonate(known.QuotaBytes, known.Path)}` serves its models again", "");
         }
         var donation = known with { Returning = true, DeadlineMs = isAway ? null : deadlineMs };
         Save(donation);
@@ -459,13 +459,13 @@ internal sealed class DonationLedger
     }
 
     private DonateResult CreateResult(DonateOutcome outcome, Donation donation, string message) =>
-        DonateResult.Accept(outcome, _accounts.ComputeStatus(donation), message);
+        DonateResult.Accept(outcome, _space.ComputeStatus(donation), message);
 
     private void Remove(Donation donation)
     {
         _store.Delete(donation.Id);
         _donations = _donations.Remove(donation);
-        _accounts.Remove(donation.Id);
+        _space.Remove(donation.Id);
     }
 
     private void Save(Donation donation)

@@ -165,7 +165,7 @@ internal static class HungFolderGuard
 
         public Task Answer { get; }
 
-        public bool Covers(string folder) => _point is { } point && DonatedFolderPaths.IsWithin(folder, point)
+        public bool Covers(string folder) => _point is { } point && DonationPaths.IsWithin(folder, point)
             && MountEntry.Find(folder, _mounts)?.Point == point;
     }
 

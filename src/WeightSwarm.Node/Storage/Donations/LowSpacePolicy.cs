@@ -41,7 +41,7 @@ internal sealed class LowSpacePolicy(StoredValues values, Clock clock)
         Guid donation, FreeUpSpaceRequest? demand, TimingProfile timings, long unfreedBytes = 0)
     {
         var now = clock.Now;
-        if (demand is not { Reason: SliceDeletionReason.LowSpace })
+        if (demand is not { Reason: ReleaseReason.LowSpace })
         {
             // A shortage from an earlier run is recorded only in the store.
             if (_shortages.Remove(donation) || _known.Add(donation)) values.Shortage(donation).Save(null);

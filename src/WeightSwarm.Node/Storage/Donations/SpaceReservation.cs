@@ -5,19 +5,19 @@ namespace WeightSwarm.Node.Storage.Donations;
 /// </summary>
 internal sealed class SpaceReservation : IDisposable
 {
-    private readonly DonatedFolderUsageTracker _account;
+    private readonly DonationUsageTracker _usage;
     private readonly Lock _lock = new();
     private long _written;
     private bool _disposed;
 
-    internal SpaceReservation(DonatedFolderUsageTracker account, long bytes)
+    internal SpaceReservation(DonationUsageTracker usage, long bytes)
     {
-        _account = account;
+        _usage = usage;
         Bytes = bytes;
-        account.Adjust(used: 0, reserved: bytes);
+        usage.Adjust(used: 0, reserved: bytes);
     }
 
-    public Guid Donation => _account.Donation;
+    public Guid Donation => _usage.Donation;
 
     /// <summary>The size originally reserved.</summary>
     public long Bytes { get; }
@@ -31,7 +31,7 @@ internal sealed class SpaceReservation : IDisposable
             var more = Math.Min(totalBytes, Bytes) - _written;
             if (more <= 0) return;
             _written += more;
-            _account.Adjust(used: more, reserved: -more);
+            _usage.Adjust(used: more, reserved: -more);
         }
     }
 
@@ -49,7 +49,7 @@ internal sealed class SpaceReservation : IDisposable
         {
             if (_disposed) return;
             _disposed = true;
-            _account.Adjust(used: 0, reserved: _written - Bytes);
+            _usage.Adjust(used: 0, reserved: _written - Bytes);
         }
     }
 }

@@ -16,10 +16,10 @@ internal static class SpaceToFreeCalculator
     /// is requested only if space must be freed.
     /// </summary>
     public static FreeUpSpaceRequest? Compute(
-        DonatedFolderStatus status, long spareBytes, NodeDrainRequest? drain,
+        DonationStatus status, long spareBytes, NodeDrainRequest? drain,
         Func<Guid, ImmutableSortedDictionary<Hash256, SliceSet>> getHeldSlices)
     {
-        if (status.State == DonatedFolderState.Away || GetRequiredRelease(status, spareBytes, drain) is not { } wanted)
+        if (status.State == DonationState.Away || GetRequiredRelease(status, spareBytes, drain) is not { } wanted)
             return null;
         var held = getHeldSlices(status.Donation.Id);
         return held.IsEmpty ? null
@@ -30,23 +30,23 @@ internal static class SpaceToFreeCalculator
     /// Returns how many bytes a donated folder must free to meet its quota and its volume's free-space reserve; zero or
     /// negative if none. Data in the trash counts as used, and deleted data as free even if the volume still keeps it.
     /// </summary>
-    public static long GetExcessBytes(DonatedFolderStatus status) =>
-        status.State == DonatedFolderState.Away ? 0 : Math.Max(
+    public static long GetExcessBytes(DonationStatus status) =>
+        status.State == DonationState.Away ? 0 : Math.Max(
         status.Donation.Returning ? 0 : status.UsedBytes - status.Donation.QuotaBytes,
         status.Donation.ReserveBytes - status.VolumeFreeBytes - status.UnfreedBytes);
 
-    private static (SliceDeletionReason Reason, long Bytes, long? DeadlineMs)? GetRequiredRelease(
-        DonatedFolderStatus status, long spareBytes, NodeDrainRequest? drain)
+    private static (ReleaseReason Reason, long Bytes, long? DeadlineMs)? GetRequiredRelease(
+        DonationStatus status, long spareBytes, NodeDrainRequest? drain)
     {
         var donation = status.Donation;
         if (donation.Returning || drain is not null)
-            return (SliceDeletionReason.Drain, long.MaxValue,
+            return (ReleaseReason.Drain, long.MaxValue,
                 GetEarlier(donation.Returning ? donation.DeadlineMs : null, drain?.DeadlineMs));
-        if (status.State == DonatedFolderState.Draining) return (SliceDeletionReason.DiskFault, long.MaxValue, null);
+        if (status.State == DonationState.Draining) return (ReleaseReason.DiskFault, long.MaxValue, null);
         var over = status.UsedBytes - spareBytes - donation.QuotaBytes;
-        if (over > 0) return (SliceDeletionReason.Shrink, over, donation.DeadlineMs);
+        if (over > 0) return (ReleaseReason.Shrink, over, donation.DeadlineMs);
         var low = donation.ReserveBytes - status.VolumeFreeBytes - status.UnfreedBytes - spareBytes;
-        return low > 0 ? (SliceDeletionReason.LowSpace, low, null) : null;
+        return low > 0 ? (ReleaseReason.LowSpace, low, null) : null;
     }
 
     private static long? GetEarlier(long? a, long? b) => a is null ? b : b is null ? a : Math.Min(a.Value, b.Value);

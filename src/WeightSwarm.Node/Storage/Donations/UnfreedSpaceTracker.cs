@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Storage.Donations;
 /// half as much. The rise is measured from its lowest point, because the owner may keep writing. Only the replica loop
 /// changes this state; any thread may read it.
 /// </summary>
-internal sealed class UnfreedSpaceTracker(DonatedFolderStore store)
+internal sealed class UnfreedSpaceTracker(DonationStore store)
 {
     // Smaller amounts are lost in a file system's own bookkeeping. They add up until they can be measured.
     private const long MinBytes = 256 << 10;
@@ -24,7 +24,7 @@ internal sealed class UnfreedSpaceTracker(DonatedFolderStore store)
     public long GetBytes(Guid donation) => Get(donation).Bytes is >= MinBytes and var bytes ? bytes : 0;
 
     /// <summary>Records a deletion, given the folder's status from before it.</summary>
-    public void OnDeleted(DonatedFolderStatus before, long bytes)
+    public void OnDeleted(DonationStatus before, long bytes)
     {
         Update(before);
         var (earlier, lowest) = Get(before.Donation.Id);
@@ -32,11 +32,11 @@ internal sealed class UnfreedSpaceTracker(DonatedFolderStore store)
     }
 
     /// <summary>Compares the volume's free space with what was deleted. Must be called periodically.</summary>
-    public void Update(DonatedFolderStatus status)
+    public void Update(DonationStatus status)
     {
         var (id, free) = (status.Donation.Id, status.VolumeFreeBytes);
         var (bytes, lowest) = Get(id);
-        if (status.State == DonatedFolderState.Away || bytes == 0) return;
+        if (status.State == DonationState.Away || bytes == 0) return;
         if (free - lowest >= bytes / 2) Save(id, 0, 0);
         else _unfreed[id] = (bytes, Math.Min(lowest, free));
     }

@@ -32,7 +32,7 @@ internal sealed class DonatedSpaceReclaimer(
     private bool _isClockSuspect;
 
     public async Task UpdateAsync(
-        ImmutableArray<DonatedFolderStatus> donations, TimingProfile timings, bool isClockSuspect,
+        ImmutableArray<DonationStatus> donations, TimingProfile timings, bool isClockSuspect,
         CancellationToken stopping)
     {
         (_timings, _isClockSuspect) = (timings, isClockSuspect);
@@ -51,7 +51,7 @@ internal sealed class DonatedSpaceReclaimer(
     /// Plans how to free the space that each donated folder must give up. Returns the moves to this node's other
     /// donated folders. Slices that do not fit there are passed to the replication planner, to be moved to peers.
     /// </summary>
-    private IEnumerable<SliceMove> PublishDemands(ImmutableArray<DonatedFolderStatus> donations, TimingProfile timings)
+    private IEnumerable<SliceMove> PublishDemands(ImmutableArray<DonationStatus> donations, TimingProfile timings)
     {
         // Without a network there are no peers to drain to.
         var drain = store.Values.Drain.Get() is { } order && store.Membership.Get() is not null ? order : null;
@@ -81,16 +81,16 @@ internal sealed class DonatedSpaceReclaimer(
     /// Whether a donated folder's first scan and deduplication have finished, so that its quota can be enforced. Until
     /// then its usage may be too high: copying a folder can fill sparse holes and turn hard links into copies.
     /// </summary>
-    private bool IsMeasured(DonatedFolderStatus status)
+    private bool IsMeasured(DonationStatus status)
     {
         var id = status.Donation.Id;
-        if (status.State == DonatedFolderState.Away) _measured.Remove(id);
+        if (status.State == DonationState.Away) _measured.Remove(id);
         else if (!_measured.Contains(id) && !deduplicator.IsPending(id)
             && !table.ListFolders(id).Exists(each => each.Folder.Scan.IsPending)) _measured.Add(id);
         return _measured.Contains(id);
     }
 
-    private FreeUpSpaceRequest? GetDemand(DonatedFolderStatus status, NodeDrainRequest? drain) =>
+    private FreeUpSpaceRequest? GetDemand(DonationStatus status, NodeDrainRequest? drain) =>
         SpaceToFreeCalculator.Compute(
             status, table.GetReclaimableBytes(status.Donation.Id), drain,
             id => table.GetHeldSlices(id, withDuplicates: true)) is { } demand
@@ -99,14 +99,14 @@ internal sealed class DonatedSpaceReclaimer(
     /// <summary>
     /// Returns a request to remove all unshared models from a donated folder; null if there are none.
     /// </summary>
-    private FreeUpSpaceRequest? GetUnsharedDemand(DonatedFolderStatus status)
+    private FreeUpSpaceRequest? GetUnsharedDemand(DonationStatus status)
     {
         var unshared = store.Unshared.List();
-        if (unshared.Count == 0 || status.State == DonatedFolderState.Away) return null;
+        if (unshared.Count == 0 || status.State == DonationState.Away) return null;
         var held = table.GetHeldSlices(status.Donation.Id).Where(model => unshared.Contains(model.Key))
             .ToImmutableSortedDictionary(model => model.Key, model => model.Value);
         return held.IsEmpty ? null
             : new FreeUpSpaceRequest(
-                status.Donation.Path, SliceDeletionReason.Drain, long.MaxValue, DeadlineUnixMs: null, held);
+                status.Donation.Path, ReleaseReason.Drain, long.MaxValue, DeadlineUnixMs: null, held);
     }
 }

@@ -11,18 +11,18 @@ internal sealed class IdlePollThrottle
 {
     private const int ModelsPerPoll = 200, MaxPeriod = 10;
 
-    private ImmutableArray<DonatedFolderStatus> _donations = [];
+    private ImmutableArray<DonationStatus> _donations = [];
     private bool _isActive = true;
     private int _skipped;
 
     public void OnActivity() => _isActive = true;
 
-    public bool ShouldSkip(int models, Func<ImmutableArray<DonatedFolderStatus>> readDonations)
+    public bool ShouldSkip(int models, Func<ImmutableArray<DonationStatus>> readDonations)
     {
         var period = Math.Min(models / ModelsPerPoll, MaxPeriod);
         if (period <= 1) return false;
         // Other programs change a volume's free space all the time. It matters at once only below the reserve.
-        ImmutableArray<DonatedFolderStatus> donations =
+        ImmutableArray<DonationStatus> donations =
         [
             .. readDonations().Select(status => status.VolumeFreeBytes < status.Donation.ReserveBytes
                 ? status : status with { VolumeFreeBytes = 0, AvailableBytes = 0, MetadataAvailableBytes = 0 }),

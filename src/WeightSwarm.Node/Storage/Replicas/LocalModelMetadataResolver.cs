@@ -8,7 +8,7 @@ namespace WeightSwarm.Node.Storage.Replicas;
 
 /// <summary>Chooses the catalogue entry, manifest and .torrent to use for a locally stored model.</summary>
 internal sealed partial class LocalModelMetadataResolver(
-    NodeStore store, ReplicaTable table, ReplicaWorkQueue queue, ModelMetadataProvider contents,
+    NodeStore store, ReplicaTable table, ReplicaWorkQueue queue, ModelContentProvider contents,
     ILogger<LocalModelMetadataResolver> log)
 {
     private readonly ConcurrentDictionary<Hash256, bool> _fetching = [];
@@ -18,8 +18,8 @@ internal sealed partial class LocalModelMetadataResolver(
     /// other uses the entry in the database. While missing metadata is fetched in the background, <c>IsFinal</c> is
     /// false and <c>Content</c> is an older version or null.
     /// </summary>
-    public (ValidatedModelMetadata? Content, bool IsFinal) Resolve(
-        Hash256 model, ModelCatalogueStatus listing, CancellationToken stopping)
+    public (ModelContent? Content, bool IsFinal) Resolve(
+        Hash256 model, ModelListing listing, CancellationToken stopping)
     {
         var stored = store.Entries.Get(model);
         if ((listing.IsSeeded ? listing.Entry : stored ?? listing.Entry) is not { } wanted)
@@ -43,14 +43,14 @@ internal sealed partial class LocalModelMetadataResolver(
         return (Read(provisional).Content ?? Read(stored).Content, false);
     }
 
-    private (ValidatedModelMetadata? Content, string Problem) Read(CatalogueEntry entry) =>
+    private (ModelContent? Content, string Problem) Read(CatalogueEntry entry) =>
         table.GetContent(entry.ModelId) is { } loaded && loaded.Entry.MetainfoHash == entry.MetainfoHash
         && CatalogueEntryValidator.Validate(entry, loaded.Metainfo, loaded.Manifest) is null
             ? (LocalCatalogueEntryStore.AreEqual(loaded.Entry, entry) ? loaded : loaded with { Entry = entry }, "")
             : store.Entries.Get(entry.ModelId)?.MetainfoHash is not { } known || known == entry.MetainfoHash
-                ? ModelMetadataProvider.ReadKnown(store.Content, entry)
+                ? ModelContentProvider.ReadKnown(store.Content, entry)
                 // A replacement is checked in full before the model gives up a .torrent that works.
-                : ModelMetadataProvider.Read(store.Content, entry);
+                : ModelContentProvider.Read(store.Content, entry);
 
     private async Task FetchAsync(CatalogueEntry entry, CancellationToken stopping)
     {

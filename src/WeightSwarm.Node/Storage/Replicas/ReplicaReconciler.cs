@@ -13,13 +13,13 @@ namespace WeightSwarm.Node.Storage.Replicas;
 
 /// <summary>
 /// Keeps local replicas consistent with the database and the current network: every local model with a known catalogue
-/// entry is loaded, and is shared only while its catalogue status (<see cref="ModelCatalogueStatus"/>) allows. A pass
+/// entry is loaded, and is shared only while its catalogue status (<see cref="ModelListing"/>) allows. A pass
 /// that finds no change reads no files.
 /// </summary>
 internal sealed partial class ReplicaReconciler(
-    NodeStore store, DonationLedger ledger, ModelCatalogueStatusLookup listings, ReplicaTable table,
+    NodeStore store, DonationLedger ledger, ListingLookup listings, ReplicaTable table,
     ReplicaReporter reporter, CapacityReporter capacity, LocalModelMetadataResolver resolver,
-    InPlaceModelSeeder inPlace, DonatedReplicaLoader donated, WebSeedFallbackManager origins, StartupProgress startup,
+    InPlaceModelSeeder inPlace, DonatedReplicaLoader donated, OriginFallbackManager origins, StartupProgress startup,
     Clock clock, ILogger<ReplicaReconciler> log)
 {
     private const long FirstRetryMs = 1_000, MaxRetryMs = 600_000;
@@ -30,7 +30,7 @@ internal sealed partial class ReplicaReconciler(
     /// A model's catalogue and database state at the last pass, and when to retry a failure (monotonic ms).
     /// </summary>
     private readonly record struct LastReconciledState(
-        ModelCatalogueStatus Listing, CatalogueEntry? Stored, bool WasAccountedFor, long RetryAtMs, long BackoffMs);
+        ModelListing Listing, CatalogueEntry? Stored, bool WasAccountedFor, long RetryAtMs, long BackoffMs);
 
     /// <summary>Reconciles every local model with the database and the catalogue.</summary>
     public async Task RunAsync(CancellationToken stopping)
@@ -108,7 +108,7 @@ internal sealed partial class ReplicaReconciler(
             }
     }
 
-    private async Task ReconcileAsync(Hash256 model, ModelCatalogueStatus listing, CancellationToken stopping)
+    private async Task ReconcileAsync(Hash256 model, ModelListing listing, CancellationToken stopping)
     {
         var stored = store.Entries.Get(model);
         var isSame = _applied.TryGetValue(model, out var last) && ReferenceEquals(last.Stored, stored)
@@ -133,7 +133,7 @@ internal sealed partial class ReplicaReconciler(
         table.Models.ContainsKey(model) || table.Unavailable.ContainsKey(model);
 
     /// <summary>Loads a replica and shares it if its catalogue status allows. False means retry later.</summary>
-    private async Task<bool> ApplyAsync(Hash256 model, ModelCatalogueStatus listing, CancellationToken stopping)
+    private async Task<bool> ApplyAsync(Hash256 model, ModelListing listing, CancellationToken stopping)
     {
         var replica = table.Models.GetValueOrDefault(model);
         var (content, isFinal) = resolver.Resolve(model, listing, stopping);
@@ -166,7 +166,7 @@ internal sealed partial class ReplicaReconciler(
     /// folders taken together. Ties go to the location with the fewest changed files. Returns false after an error that
     /// is worth retrying.
     /// </summary>
-    private async Task<bool> LoadAsync(ValidatedModelMetadata content, CancellationToken stopping)
+    private async Task<bool> LoadAsync(ModelContent content, CancellationToken stopping)
     {
         var failed = false;
         var all = store.Models.ListFolders(content.Entry.ModelId);
@@ -199,7 +199,7 @@ internal sealed partial class ReplicaReconciler(
     private partial void LogTorrentLost(string model);
 
     [LoggerMessage(2034, LogLevel.Information, "{Model} is no longer seeded ({State}); its files are kept")]
-    private partial void LogNotShared(string model, ModelCatalogueState state);
+    private partial void LogNotShared(string model, ListingState state);
 
     [LoggerMessage(2031, LogLevel.Error, "{Model} cannot be served at the moment: {Problem}")]
     private partial void LogNotLoaded(string model, string problem);

@@ -18,8 +18,8 @@ namespace WeightSwarm.Node.Storage.Replicas;
 internal sealed class ReplicaStatePoller(
     SwarmHandle swarm, DonationLedger ledger, ReplicaWorkQueue queue, ReplicaTable table, ReplicaWarnings warnings,
     CapacityReporter capacity, ReplicaSynchroniser synchroniser, DonatedVolumeMonitor volumes,
-    LostDiskReporter lostDisks, DonatedSpaceReclaimer reclaimer, DonatedFolderRetirer retirer,
-    DonatedFolderCleaner cleaner, FileDeduplicator deduplicator, ReplicaReconciler reconciler,
+    LostDiskReporter lostDisks, DonatedSpaceReclaimer reclaimer, DonationRetirer retirer,
+    DonationCleaner cleaner, FileDeduplicator deduplicator, ReplicaReconciler reconciler,
     UnrecordedSliceScanner scanner, Clock clock)
 {
     // Disk usage is measured again after this many planning intervals: hourly in production. With many models it is
@@ -98,7 +98,7 @@ internal sealed class ReplicaStatePoller(
             queue.Watch(RecountAsync(donations));
     }
 
-    private async Task RecountAsync(IEnumerable<DonatedFolderStatus> donations)
+    private async Task RecountAsync(IEnumerable<DonationStatus> donations)
     {
         foreach (var status in donations) await ledger.RecountAsync(status.Donation.Id, CancellationToken.None);
     }

@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Storage.Replicas;
 /// </summary>
 internal sealed class ReplicaSynchroniser(
     ReplicaTable table, TorrentSynchroniser torrents, ReplicaReporter reporter, CapacityReporter capacity,
-    WebSeedFallbackManager origins)
+    OriginFallbackManager origins)
 {
     public async Task SyncAsync(CancellationToken stopping)
     {

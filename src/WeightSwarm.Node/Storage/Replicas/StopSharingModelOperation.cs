@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Storage.Replicas;
 /// in donated folders are deleted once peers prove that they have replicas, or at once if the user requests deletion.
 /// </summary>
 internal sealed class StopSharingModelOperation(
-    ReplicaTable table, ReplicaWarnings warnings, InPlaceModelSeeder inPlace, DonatedFolderCleaner cleaner,
+    ReplicaTable table, ReplicaWarnings warnings, InPlaceModelSeeder inPlace, DonationCleaner cleaner,
     DeleteModelOperation deletion, ReplicaReconciler reconciler)
 {
     /// <summary>

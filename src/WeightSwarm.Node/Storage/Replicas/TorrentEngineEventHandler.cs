@@ -8,7 +8,7 @@ namespace WeightSwarm.Node.Storage.Replicas;
 /// <summary>Handles torrent engine events: verified pieces, failed pieces and file errors.</summary>
 internal sealed class TorrentEngineEventHandler(
     TorrentEngineHost host, ReplicaWorkQueue queue, ReplicaTable table, StoredSliceTracker tracker,
-    BenignFaultDetector causes, DiskErrorHandler diskErrors)
+    BenignFaultDetector benignFaults, DiskErrorHandler diskErrors)
 {
     /// <summary>Queues the engine's events for the replica loop until the daemon stops.</summary>
     public async Task PumpAsync(CancellationToken stopping)
@@ -72,7 +72,7 @@ internal sealed class TorrentEngineEventHandler(
         if (await host.Engine.GetPiecesAsync(replica.Key, stopping) is not { } pieces) return;
         replica.Pieces.ApplyScan(pieces);
         if ((replica.InPlace || !replica.Held.Slices.All(replica.Pieces.IsComplete))
-            && await causes.IsBenignAsync(replica, file: null, mayBeDenied: false, stopping)) return;
+            && await benignFaults.IsBenignAsync(replica, file: null, mayBeDenied: false, stopping)) return;
         foreach (var slice in replica.Held.Slices.Where(slice => !replica.Pieces.IsComplete(slice)))
             tracker.MarkSuspect(replica, slice, $"data is missing from {replica.GetFolder(slice).Key.Folder}");
         // The engine raises no event for the pieces that it was given as verified.

@@ -18,24 +18,24 @@ internal sealed class UncataloguedModelEvictor(ReplicaTable table, ReplicaReport
 
     /// <summary>
     /// Selects the uncatalogued slices that each request needs. If its deadline has passed, they go to the trash;
-    /// otherwise they become a <see cref="BlockedSliceDeletion"/>. <paramref name="demands"/> must be all current
+    /// otherwise they become a <see cref="BlockedRelease"/>. <paramref name="demands"/> must be all current
     /// requests; <paramref name="nowMs"/> is Unix time, or null if the clock may be wrong.
     /// </summary>
     public void Update(IEnumerable<FreeUpSpaceRequest> demands, long? nowMs)
     {
-        Dictionary<LocalReplica, BlockedSliceDeletion> blocked = [];
+        Dictionary<LocalReplica, BlockedRelease> blocked = [];
         foreach (var demand in demands.Where(demand => demand.From.Keys.Any(IsUnlisted)))
         {
             // A low-space deadline is automatic, not set by the user.
-            var isOverdue = demand.Reason != SliceDeletionReason.LowSpace && nowMs >= demand.DeadlineUnixMs;
+            var isOverdue = demand.Reason != ReleaseReason.LowSpace && nowMs >= demand.DeadlineUnixMs;
             foreach (var slices in Choose(demand).GroupBy(chosen => chosen.Replica, chosen => chosen.Slice))
                 if (isOverdue) Release(slices.Key, slices, demand.Reason);
-                else blocked.TryAdd(slices.Key, new BlockedSliceDeletion(demand.Reason, SliceSet.Create(slices)));
+                else blocked.TryAdd(slices.Key, new BlockedRelease(demand.Reason, SliceSet.Create(slices)));
         }
         foreach (var (_, replica) in table.Models) replica.BlockedDeletion = blocked.GetValueOrDefault(replica);
     }
 
-    private bool IsUnlisted(Hash256 model) => table.Models[model].Listing != ModelCatalogueState.Catalogued;
+    private bool IsUnlisted(Hash256 model) => table.Models[model].Listing != ListingState.Catalogued;
 
     /// <summary>
     /// Selects uncatalogued slices only as far as removing all catalogued ones would not free enough.
@@ -52,7 +52,7 @@ internal sealed class UncataloguedModelEvictor(ReplicaTable table, ReplicaReport
             }
     }
 
-    private void Release(LocalReplica replica, IEnumerable<int> slices, SliceDeletionReason reason)
+    private void Release(LocalReplica replica, IEnumerable<int> slices, ReleaseReason reason)
     {
         var model = replica.Entry.ModelId;
         reporter.Drop(model);

@@ -16,8 +16,8 @@ namespace WeightSwarm.Node.Storage.Replicas;
 /// known catalogue entry are queued for verification; the rest are left alone.
 /// </summary>
 internal sealed partial class UnrecordedReplicaFinder(
-    NodeStore store, DonationLedger ledger, StateFolder state, SwarmHandle swarm, ModelCatalogueStatusLookup listings,
-    ModelMetadataProvider contents, ReplicaWorkQueue queue, ReplicaTable table, ReplicaReconciler reconciler,
+    NodeStore store, DonationLedger ledger, StateFolder state, SwarmHandle swarm, ListingLookup listings,
+    ModelContentProvider contents, ReplicaWorkQueue queue, ReplicaTable table, ReplicaReconciler reconciler,
     Clock clock, ILogger<UnrecordedReplicaFinder> log) : PeriodicLoop(clock)
 {
     private DiskSearchInputs? _inputs;
@@ -58,8 +58,8 @@ internal sealed partial class UnrecordedReplicaFinder(
         }
     }
 
-    private static bool IsSearched(DonatedFolderStatus status) =>
-        status.State is DonatedFolderState.Present or DonatedFolderState.Draining;
+    private static bool IsSearched(DonationStatus status) =>
+        status.State is DonationState.Present or DonationState.Draining;
 
     private async Task RebuildAsync(CancellationToken cancellation)
     {
@@ -67,13 +67,13 @@ internal sealed partial class UnrecordedReplicaFinder(
         var inPlace = known.Where(m => m.InPlace).Select(m => m.Key.Model).ToHashSet();
         var folders = known.Select(m => m.Key).ToHashSet();
         var links = Path.Combine(state.FolderPath, "in-place");
-        foreach (var (model, saveFolder) in DonatedFolderStructure.ListModelFolders(links))
+        foreach (var (model, saveFolder) in DonationStructure.ListModelFolders(links))
             if (!inPlace.Contains(model) && HungFolderGuard.RunOr(
                     null, saveFolder, () => InPlaceModelFiles.FindOwnerFolder(saveFolder)) is { } ownerFolder)
                 await RebuildAsync(new LocalModelKey(model, ownerFolder), donation: null, cancellation);
         foreach (var donation in ledger.GetStatus().Where(IsSearched).Select(d => d.Donation))
             foreach (var (model, folder) in HungFolderGuard.RunOr(
-                    [], donation.Path, () => DonatedFolderStructure.ListModels(donation.Path).ToList()))
+                    [], donation.Path, () => DonationStructure.ListModels(donation.Path).ToList()))
                 if (!folders.Contains(new LocalModelKey(model, folder)))
                     await RebuildAsync(new LocalModelKey(model, folder), donation.Id, cancellation);
     }
@@ -89,10 +89,10 @@ internal sealed partial class UnrecordedReplicaFinder(
         queue.Post(stopping => reconciler.RebuildAsync(local, content.Entry, stopping));
     }
 
-    private async Task<ValidatedModelMetadata?> FindContentAsync(Hash256 model, CancellationToken cancellation)
+    private async Task<ModelContent?> FindContentAsync(Hash256 model, CancellationToken cancellation)
     {
         var stored = store.Entries.Get(model);
-        if (stored is not null && ModelMetadataProvider.ReadKnown(store.Content, stored).Content is { } content)
+        if (stored is not null && ModelContentProvider.ReadKnown(store.Content, stored).Content is { } content)
             return content;
         // A deleted model's folder remains if someone put other files in it.
         if (stored is null && store.Unshared.List().Contains(model)) return null;

@@ -51,7 +51,7 @@ internal sealed record SliceVerificationResult(
     LocalModelKey Key, int Slice, ImmutableArray<BadPiece> Bad, bool IsComplete)
 {
     /// <summary>
-    /// The model's repair count (<see cref="StoredModelSnapshot.Repairs"/>) before the read started, used to detect a
+    /// The model's repair count (<see cref="StoredModel.Repairs"/>) before the read started, used to detect a
     /// stale result; null if the result is known to be current.
     /// </summary>
     public int? Repairs { get; init; }

@@ -16,11 +16,11 @@ internal sealed partial class CorruptPieceQuarantine(
     /// Copies the bad pieces' bytes to the quarantine folder. If a folder, link or device has taken the place of a
     /// model file, moves it there instead.
     /// </summary>
-    public void Add(StoredModelSnapshot model, IEnumerable<BadPiece> bad)
+    public void Add(StoredModel model, IEnumerable<BadPiece> bad)
     {
-        if (model.Donation is not { } id || ledger.GetStatus(id) is not { State: not DonatedFolderState.Away } status)
+        if (model.Donation is not { } id || ledger.GetStatus(id) is not { State: not DonationState.Away } status)
             return;
-        var folder = DonatedFolderStructure.GetQuarantineFolder(status.Donation.Path);
+        var folder = DonationStructure.GetQuarantineFolder(status.Donation.Path);
         foreach (var piece in bad)
             try
             {
@@ -32,7 +32,7 @@ internal sealed partial class CorruptPieceQuarantine(
             }
     }
 
-    private void Add(StoredModelSnapshot model, BadPiece bad, DonatedFolderStatus status, string folder)
+    private void Add(StoredModel model, BadPiece bad, DonationStatus status, string folder)
     {
         var path = Path.Combine(model.Root, bad.Path);
         var stamp = time.GetUtcNow().ToUnixTimeMilliseconds();
@@ -58,7 +58,7 @@ internal sealed partial class CorruptPieceQuarantine(
         ledger.AddUsed(status.Donation.Id, bytes);
     }
 
-    private bool FreeSpace(string folder, long bytes, DonatedFolderStatus status)
+    private bool FreeSpace(string folder, long bytes, DonationStatus status)
     {
         var max = Math.Min(MaxBytes, status.Donation.QuotaBytes / 10);
         var kept = new Queue<FileInfo>(new DirectoryInfo(folder).EnumerateFiles()
@@ -78,7 +78,7 @@ internal sealed partial class CorruptPieceQuarantine(
     }
 
     // All blocks share one buffer.
-    private static IEnumerable<Memory<byte>> ReadBlocks(StoredModelSnapshot model, int piece, long bytes)
+    private static IEnumerable<Memory<byte>> ReadBlocks(StoredModel model, int piece, long bytes)
     {
         var buffer = new byte[Math.Min(bytes, 1 << 20)];
         for (var offset = 0L; offset < bytes; offset += buffer.Length)

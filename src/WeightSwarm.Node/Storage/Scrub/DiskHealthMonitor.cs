@@ -22,7 +22,7 @@ internal sealed partial class DiskHealthMonitor(
     /// mismatches count against the disk only once the whole slice has been read, because only then can they be told
     /// from a file that someone replaced.
     /// </summary>
-    public bool RecordFinding(StoredModelSnapshot model, SliceVerificationResult finding, TimingProfile timings)
+    public bool RecordFinding(StoredModel model, SliceVerificationResult finding, TimingProfile timings)
     {
         var folder = model.Donation is { } id ? ledger.GetStatus(id)?.Donation.Path ?? model.Root : model.Root;
         var today = store.GetFaultsSince(clock.Now.UnixMs - ScrubSchedule.GetSuspectPeriodMs(timings.ScrubMs))
@@ -63,7 +63,7 @@ internal sealed partial class DiskHealthMonitor(
     /// Returns how many of a file's corrupt pieces in one slice count as signs of a failing disk. A file that appears
     /// to have been replaced counts only once.
     /// </summary>
-    private static int CountBadPieces(StoredModelSnapshot model, IEnumerable<BadPiece> inFile, List<DiskFault> today)
+    private static int CountBadPieces(StoredModel model, IEnumerable<BadPiece> inFile, List<DiskFault> today)
     {
         var pieces = inFile.Where(bad => bad.Fault == PieceFault.HashMismatch).ToList();
         if (pieces is not [var first, ..]) return 0;
@@ -75,7 +75,7 @@ internal sealed partial class DiskHealthMonitor(
         return today.Any(f => f.BadPieces > 0 && f.Description.StartsWith(path, StringComparison.Ordinal)) ? 0 : 1;
     }
 
-    private static int CountPiecesInSlice(StoredModelSnapshot model, StoredModelFile file, int piece)
+    private static int CountPiecesInSlice(StoredModel model, StoredModelFile file, int piece)
     {
         var (first, count) = model.Content.Entry.GetPieceRange(model.Content.Entry.GetSliceIndex(piece));
         return Math.Min(first + count, file.FirstPiece + file.Pieces) - Math.Max(first, file.FirstPiece);

@@ -18,7 +18,7 @@ internal sealed class DiskReadSpeedTracker
         _read.Where(read => read.Value.Bytes >= MinTotalBytes)
         .Select(read => (read.Key, read.Value.Bytes * 1000 / Math.Max(1, read.Value.Ms)));
 
-    public void Add(StoredModelSnapshot model, long bytes, long ms)
+    public void Add(StoredModel model, long bytes, long ms)
     {
         // A model's folder is two levels below its donated folder.
         var donation = model.InPlace ? null : Path.GetDirectoryName(Path.GetDirectoryName(model.Key.Folder));

@@ -15,8 +15,8 @@ internal static class FileSizeCheck
     /// Samples up to <see cref="MaxFrequentFiles"/> stored files, round-robin across donated folders and models. The
     /// same models always yield the same files, which keeps their inodes cached.
     /// </summary>
-    public static List<(StoredModelSnapshot Model, StoredModelFile File)> SelectSample(
-        IEnumerable<StoredModelSnapshot> models) =>
+    public static List<(StoredModel Model, StoredModelFile File)> SelectSample(
+        IEnumerable<StoredModel> models) =>
     [
         .. models.OrderBy(model => model.Key.Model).ThenBy(model => model.Key.Folder, StringComparer.Ordinal)
             .GroupBy(model => model.Donation)
@@ -29,11 +29,11 @@ internal static class FileSizeCheck
     ];
 
     /// <summary>Whether the file is missing, or too short for the slices that this node advertises in it.</summary>
-    public static bool IsAbsent(StoredModelSnapshot model, StoredModelFile file, IScrubReader reader) =>
+    public static bool IsAbsent(StoredModel model, StoredModelFile file, IScrubReader reader) =>
         FindAbsent(model, file, reader).Any();
 
     /// <summary>Returns a result for each slice that overlaps a missing or truncated file, in slice order.</summary>
-    public static IReadOnlyList<SliceVerificationResult> FindAbsent(StoredModelSnapshot model, IScrubReader reader)
+    public static IReadOnlyList<SliceVerificationResult> FindAbsent(StoredModel model, IScrubReader reader)
     {
         var entry = model.Content.Entry;
         return
@@ -48,14 +48,14 @@ internal static class FileSizeCheck
         ];
     }
 
-    private static bool IsHeld(StoredModelSnapshot model, StoredModelFile file) =>
+    private static bool IsHeld(StoredModel model, StoredModelFile file) =>
         ListHeldSlices(model, file).Any();
 
-    private static IEnumerable<int> ListHeldSlices(StoredModelSnapshot model, StoredModelFile file) =>
+    private static IEnumerable<int> ListHeldSlices(StoredModel model, StoredModelFile file) =>
         model.Content.Entry.GetSlices(file.FirstPiece, file.Pieces).Where(model.Held.Contains);
 
     private static IEnumerable<BadPiece> FindAbsent(
-        StoredModelSnapshot model, StoredModelFile file, IScrubReader reader)
+        StoredModel model, StoredModelFile file, IScrubReader reader)
     {
         var (entry, pieceLength) = (model.Content.Entry, model.Content.Metainfo.PieceLength);
         var path = Path.Combine(model.Root, file.Path);

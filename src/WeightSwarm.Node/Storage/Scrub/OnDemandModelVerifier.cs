@@ -4,7 +4,7 @@ using WeightSwarm.Node.Storage.Donations;
 namespace WeightSwarm.Node.Storage.Scrub;
 
 /// <summary>The result of verifying a model: its state, the bytes read and every bad piece.</summary>
-internal sealed record ModelVerificationResult(StoredModelSnapshot Model, long Bytes, IReadOnlyList<BadPiece> Bad);
+internal sealed record ModelVerificationResult(StoredModel Model, long Bytes, IReadOnlyList<BadPiece> Bad);
 
 /// <summary>Progress of a verification: the current model's name, the bytes read and the total to read.</summary>
 internal sealed record VerificationProgress(string Model, long Bytes, long TotalBytes);
@@ -70,11 +70,11 @@ internal sealed class OnDemandModelVerifier(
         return results;
     }
 
-    private static IEnumerable<int> ListSlices(StoredModelSnapshot model) =>
+    private static IEnumerable<int> ListSlices(StoredModel model) =>
         model.Held.Slices.Concat(model.Suspect.Slices).Order();
 
     /// <summary>Whether a slice has moved to another folder since <paramref name="model"/> was captured.</summary>
-    private bool HasMoved(StoredModelSnapshot model, int slice) =>
+    private bool HasMoved(StoredModel model, int slice) =>
         source.List().Any(now => now.Key.Model == model.Key.Model && now.Key != model.Key && now.Held.Contains(slice));
 
     private async Task RepairAsync(Queue<SliceVerificationResult> damaged)
@@ -82,8 +82,8 @@ internal sealed class OnDemandModelVerifier(
         while (damaged.TryDequeue(out var finding)) await source.ReportFindingAsync(finding);
     }
 
-    private bool IsAvailable(StoredModelSnapshot model) => model.Donation is { } id
-        ? ledger.GetStatus(id) is { State: not DonatedFolderState.Away } : !HungFolderGuard.IsHung(model.Disk);
+    private bool IsAvailable(StoredModel model) => model.Donation is { } id
+        ? ledger.GetStatus(id) is { State: not DonationState.Away } : !HungFolderGuard.IsHung(model.Disk);
 
     private async Task<long> ReadNextPieceAsync(DiskReaderThread thread, SliceVerifier verifier)
     {

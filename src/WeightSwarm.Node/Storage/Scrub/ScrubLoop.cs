@@ -26,11 +26,11 @@ internal sealed partial class ScrubLoop(
 
     private readonly Dictionary<string, VolumeScrubState> _lanes = [];
     private readonly Dictionary<string, string> _volumes = [];
-    private Dictionary<LocalModelKey, StoredModelSnapshot> _surveyed = [];
+    private Dictionary<LocalModelKey, StoredModel> _surveyed = [];
     private long? _surveyedMs, _runMs;
     private long _urgentRequests;
     private IScrubReader _reader = readers();
-    private List<(StoredModelSnapshot Model, StoredModelFile File)>? _sample;
+    private List<(StoredModel Model, StoredModelFile File)>? _sample;
 
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {
@@ -112,13 +112,13 @@ internal sealed partial class ScrubLoop(
     /// Whether a model's files were opened or reopened since the scrubber last listed them. Each opening creates a new
     /// file layout object, so the references are compared.
     /// </summary>
-    private bool IsNew(StoredModelSnapshot model) =>
+    private bool IsNew(StoredModel model) =>
         !ReferenceEquals(_surveyed.GetValueOrDefault(model.Key)?.Files, model.Files);
 
-    private bool IsUnchanged(StoredModelSnapshot model) => !IsNew(model) && _surveyed[model.Key] is var before
+    private bool IsUnchanged(StoredModel model) => !IsNew(model) && _surveyed[model.Key] is var before
         && before.Held.Equals(model.Held) && before.Suspect.Equals(model.Suspect) && before.Repairs == model.Repairs;
 
-    private async Task<bool> ReportAbsentAsync(DiskReaderThread thread, List<StoredModelSnapshot> models)
+    private async Task<bool> ReportAbsentAsync(DiskReaderThread thread, List<StoredModel> models)
     {
         var (absent, reader) = (new List<SliceVerificationResult>(), _reader);
         foreach (var model in models)
@@ -131,11 +131,11 @@ internal sealed partial class ScrubLoop(
         return absent.Count > 0;
     }
 
-    private List<(StoredModelSnapshot Model, string Folder)> ListAvailableModels()
+    private List<(StoredModel Model, string Folder)> ListAvailableModels()
     {
-        var donations = ledger.GetStatus().Where(d => d.State != DonatedFolderState.Away)
+        var donations = ledger.GetStatus().Where(d => d.State != DonationState.Away)
             .ToDictionary(d => d.Donation.Id, d => d.Donation.Path);
-        var models = new List<(StoredModelSnapshot, string)>();
+        var models = new List<(StoredModel, string)>();
         foreach (var model in source.List().Where(model => !HungFolderGuard.IsHung(model.Disk)))
         {
             var folder = model.Root;
@@ -150,7 +150,7 @@ internal sealed partial class ScrubLoop(
         ?? folder;
 
     private void RebuildLanes(
-        List<(StoredModelSnapshot Model, string Folder, string Volume)> models, long runMs, TimingProfile timings)
+        List<(StoredModel Model, string Folder, string Volume)> models, long runMs, TimingProfile timings)
     {
         foreach (var lane in _lanes.Values) lane.StartListing();
         var reads = progress.GetReadTimes().ToDictionary(read => (read.Key, read.Slice));
@@ -180,7 +180,7 @@ internal sealed partial class ScrubLoop(
     /// requested since it was last read.
     /// </summary>
     private IEnumerable<SliceToScrub> ListItems(
-        StoredModelSnapshot model, Dictionary<(LocalModelKey, int), SliceScrubTime> reads)
+        StoredModel model, Dictionary<(LocalModelKey, int), SliceScrubTime> reads)
     {
         var rereadMs = store.GetRereadMs(model.Donation, model.Key.Model);
         foreach (var slice in model.Held.Slices.Concat(model.Suspect.Slices))

@@ -16,7 +16,7 @@ internal sealed class SliceVerifier
     private readonly byte[] _leaves;
 
     /// <summary>Starts at <paramref name="firstPiece"/>, which must be in the slice.</summary>
-    public SliceVerifier(StoredModelSnapshot model, int slice, int firstPiece, IScrubReader reader, long startedMs)
+    public SliceVerifier(StoredModel model, int slice, int firstPiece, IScrubReader reader, long startedMs)
     {
         (Model, Slice, Piece, _reader, StartedMs) = (model, slice, firstPiece, reader, startedMs);
         var (first, count) = model.Content.Entry.GetPieceRange(slice);
@@ -30,7 +30,7 @@ internal sealed class SliceVerifier
     /// Starts at <paramref name="cursor"/> if that is inside the slice, otherwise at its first piece.
     /// </summary>
     public static SliceVerifier Resume(
-        StoredModelSnapshot model, int slice, ScrubCursor? cursor, IScrubReader reader, long nowMs)
+        StoredModel model, int slice, ScrubCursor? cursor, IScrubReader reader, long nowMs)
     {
         var (first, count) = model.Content.Entry.GetPieceRange(slice);
         return cursor is not null && cursor.Piece > first && cursor.Piece < first + count
@@ -39,11 +39,11 @@ internal sealed class SliceVerifier
     }
 
     /// <summary>Verifies a single piece; null if it is intact.</summary>
-    public static BadPiece? Verify(StoredModelSnapshot model, int piece, IScrubReader reader) =>
+    public static BadPiece? Verify(StoredModel model, int piece, IScrubReader reader) =>
         new SliceVerifier(model, model.Content.Entry.GetSliceIndex(piece), piece, reader, startedMs: 0)
             .VerifyNextPiece().Bad;
 
-    public StoredModelSnapshot Model { get; }
+    public StoredModel Model { get; }
     public int Slice { get; }
     public int Piece { get; private set; }
     /// <summary>The time of the first read, in Unix milliseconds.</summary>

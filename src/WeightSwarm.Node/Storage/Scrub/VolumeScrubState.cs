@@ -5,7 +5,7 @@ namespace WeightSwarm.Node.Storage.Scrub;
 /// </summary>
 internal sealed class VolumeScrubState
 {
-    private PriorityQueue<(StoredModelSnapshot Model, SliceToScrub Item), long> _ready = new();
+    private PriorityQueue<(StoredModel Model, SliceToScrub Item), long> _ready = new();
     private bool _keepsReading;
 
     /// <summary>The size of all slices on the volume, whether due or not.</summary>
@@ -34,7 +34,7 @@ internal sealed class VolumeScrubState
     public void StartListing() => (_ready, _keepsReading, Bytes, IsSuspect) = (new(), false, 0, false);
 
     /// <summary>Adds a slice's size to <see cref="Bytes"/>, and queues the slice if it has a due time.</summary>
-    public void Add(StoredModelSnapshot model, SliceToScrub item, long? dueMs)
+    public void Add(StoredModel model, SliceToScrub item, long? dueMs)
     {
         Bytes += item.Bytes;
         if (Reading is { } at && at.Slice == item.Slice && at.Model.Key == model.Key)
@@ -57,6 +57,6 @@ internal sealed class VolumeScrubState
     }
 
     /// <summary>Removes and returns the slice that was due first; null if none is left.</summary>
-    public (StoredModelSnapshot Model, SliceToScrub Item, long DueMs)? TakeNext() =>
+    public (StoredModel Model, SliceToScrub Item, long DueMs)? TakeNext() =>
         _ready.TryDequeue(out var next, out var dueMs) ? (next.Model, next.Item, dueMs) : null;
 }

@@ -47,13 +47,13 @@ public sealed class IdleModelTests
         using var resume = new ManualResetEventSlim();
         var lookups = 0;
         // The first lookup is for the list of models, and the second is part of loading the first of them.
-        ModelCatalogueStatus Find(SwarmCore? core, Hash256 model)
+        ModelListing Find(SwarmCore? core, Hash256 model)
         {
             if (Interlocked.Increment(ref lookups) == 2) resume.Wait(_timeout);
-            return ModelCatalogueStatus.Find(core, model);
+            return ModelListing.Find(core, model);
         }
         await using var holder = InProcessDaemon.Launch(swarm.At("holder"), replace: services => services.AddSingleton(
-            provider => new ModelCatalogueStatusLookup(provider.GetRequiredService<SwarmHandle>(), Find)));
+            provider => new ListingLookup(provider.GetRequiredService<SwarmHandle>(), Find)));
         await Eventually.True(() => Volatile.Read(ref lookups) == 2, _timeout, () => holder.Log);
 
         var (status, doctor) = (await holder.RunAsync("status"), await holder.RunAsync("doctor"));

@@ -119,7 +119,7 @@ internal sealed class CrashRound : IAsyncDisposable
         var model = _models[slice.Model];
         _corrupted.Add(slice);
         model.Flip(
-            Node.Storage.Donations.DonatedFolderStructure.GetModelFolder(Swarm.GetDonation(1), model.Id), slice.Slice,
+            Node.Storage.Donations.DonationStructure.GetModelFolder(Swarm.GetDonation(1), model.Id), slice.Slice,
             _random);
     }
 

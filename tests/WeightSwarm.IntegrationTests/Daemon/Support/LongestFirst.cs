@@ -20,7 +20,7 @@ public sealed class LongestFirst : ITestCollectionOrderer
         typeof(DoctorTests), typeof(Notices.NotifyTests), typeof(IPv6Tests), typeof(RestartTests),
         typeof(Donations.HangingVolumeTests), typeof(Torrents.BandwidthLimiterTests), typeof(Web.PagesTests),
         typeof(OriginTests), typeof(CurationTests), typeof(UnavailableVolumeTests), typeof(CrashTests),
-        typeof(BadLinkTests), typeof(FullVolumeTests), typeof(Hubs.DownloadOriginMonitorTests),
+        typeof(BadLinkTests), typeof(FullVolumeTests), typeof(Hubs.OriginMonitorTests),
         typeof(InPlaceChangeTests), typeof(Golden.GoldenTests),
         typeof(AddExistingModelTests), typeof(CloneTests), typeof(Hubs.AddFromHubTests), typeof(SliceTests),
     ];

@@ -53,7 +53,7 @@ internal sealed class NodeOnDisk
 
     /// <inheritdoc cref="IsIntact(SliceName)"/>
     public static bool IsIntact(string donation, CrashModel model, int slice) =>
-        model.IsSliceIntact(DonatedFolderStructure.GetModelFolder(donation, model.Id), slice);
+        model.IsSliceIntact(DonationStructure.GetModelFolder(donation, model.Id), slice);
 
     /// <summary>Returns the intact bytes of each slice not recorded as complete, such as interrupted fetches.</summary>
     public IReadOnlyDictionary<SliceName, long> GetIntactBytesOfIncomplete()
@@ -61,7 +61,7 @@ internal sealed class NodeOnDisk
         var complete = Complete;
         return _models.Values.SelectMany(model => model.All).Where(slice => !complete.Contains(slice)).ToDictionary(
             slice => slice, slice => _models[slice.Model].GetIntactBytes(
-                DonatedFolderStructure.GetModelFolder(_donation, _models[slice.Model].Id), slice.Slice));
+                DonationStructure.GetModelFolder(_donation, _models[slice.Model].Id), slice.Slice));
     }
 }
 

@@ -17,7 +17,7 @@ internal sealed class CoreRig
     private long _lastSession;
 
     public CoreRig(
-        bool drill = true, CatalogueShardingRules? buckets = null, SimDisk? disk = null, long clockOffsetMs = 0,
+        bool drill = true, BucketRules? buckets = null, SimDisk? disk = null, long clockOffsetMs = 0,
         IEnumerable<CoreOutput>? earlierRun = null)
     {
         Now = TestRecords.Now with { UnixMs = TestRecords.Now.UnixMs + clockOffsetMs };
@@ -25,7 +25,7 @@ internal sealed class CoreRig
             TestRecords.Network, TestRecords.Alice, TestRecords.Alice, disk ?? new SimDisk(1L << 40), 1,
             new byte[32])
         {
-            Buckets = buckets ?? CatalogueShardingRules.Default,
+            Buckets = buckets ?? BucketRules.Default,
             SurplusTimers = (earlierRun ?? []).OfType<CoreOutput.SaveSurplusTimersRequest>()
                 .GroupBy(save => save.Model).ToDictionary(saves => saves.Key, saves => saves.Last().SinceMs),
         }, Now);

@@ -96,7 +96,7 @@ public sealed class FetchTimingTests
         _bench.Handle(new CoreInput.RecordPublishRequested(
             TestRecords.Charter(TestRecords.Founder, seq: 2, _bench.Core.Charter!.Policy with { Copies = 1 })));
         _bench.Handle(new CoreInput.FreeUpSpaceRequestsChanged([new FreeUpSpaceRequest(
-            "/donation", SliceDeletionReason.Drain, long.MaxValue, null, _bench.Core.Held)]));
+            "/donation", ReleaseReason.Drain, long.MaxValue, null, _bench.Core.Held)]));
         Advance(2 * _timings.PlanMs);
 
         Assert.Contains("just started", Assert.Single(_bench.Core.Releases).StatusText, StringComparison.Ordinal);

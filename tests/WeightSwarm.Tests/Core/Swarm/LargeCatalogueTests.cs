@@ -42,7 +42,7 @@ public sealed class LargeCatalogueTests
     [Fact]
     public void OriginScheduler_ParsesEachAddressOnce()
     {
-        var (bench, scheduler) = (Start(CreateEntries(Large)), new UpstreamCheckScheduler());
+        var (bench, scheduler) = (Start(CreateEntries(Large)), new OriginCheckScheduler());
         var first = CountBytes(() => scheduler.TakeNextTask(bench.Core.View!, bench.Now));
         var later = bench.Now.Plus(TimingProfile.Real.OriginStepMs);
         Assert.InRange(CountBytes(() => Assert.NotNull(scheduler.TakeNextTask(bench.Core.View!, later))), 0, first / 5);

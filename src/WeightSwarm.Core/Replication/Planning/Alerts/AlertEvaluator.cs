@@ -41,7 +41,7 @@ public sealed class AlertEvaluator(PeerReachability reach)
     public AlertState Lasting => IsWaking && !reach.Connectivity.HasPeers ? AlertState.Deferred : AlertState.Due;
 
     /// <summary>Whether a member has been offline for longer than both a night and its usual absence.</summary>
-    public bool IsOverdue(NetworkMemberSnapshot node) =>
+    public bool IsOverdue(NodeView node) =>
         !IsWaking && node.GetAbsentMs(reach.Now) > Math.Max(reach.View.Policy.Timings.NightMs, node.UsualAbsenceMs);
 
     /// <summary>
@@ -101,7 +101,7 @@ public sealed class AlertEvaluator(PeerReachability reach)
     /// Whether a copy has failed: its holder is overdue but still counted, reports its disk as unavailable, or failed
     /// an audit.
     /// </summary>
-    public bool HasFailedCopy(ModelReplicationSnapshot model) => model.Holders.Any(holder =>
+    public bool HasFailedCopy(ModelView model) => model.Holders.Any(holder =>
         !holder.Verified.IsEmpty && (!holder.Unavailable.IsEmpty
             || reach.View.Nodes.TryGetValue(holder.Node, out var node) && IsOverdue(node)
                 && node.GetAbsentMs(reach.Now) <= reach.View.Policy.Timings.GraceMs

@@ -17,7 +17,7 @@ internal sealed class RepairProgressChecker(PeerReachability reach, bool accepts
     private readonly UnplaceableSliceFinder _placement = new(reach.View, reach.Now, reach.Connectivity);
     private readonly NextReplicaTimeEstimator _next = new(reach.View, reach.Now);
 
-    public (RepairProgress Progress, PlacementFailure? Obstacle) Check(ModelReplicationSnapshot model)
+    public (RepairProgress Progress, PlacementFailure? Obstacle) Check(ModelView model)
     {
         var counter = new ModelReplicaCounter(_nodes, model);
         var needed = Math.Min(2, model.GetTarget(reach.View.Policy));

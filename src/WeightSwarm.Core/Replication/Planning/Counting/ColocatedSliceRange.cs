@@ -16,7 +16,7 @@ public readonly record struct ColocatedSliceRange(int First, int Count)
     /// Splits a model into ranges of consecutive slices that have the same size and are on the same nodes, in order.
     /// While any node is fetching the model, each slice is a range of its own.
     /// </summary>
-    public static IEnumerable<ColocatedSliceRange> Split(ModelReplicationSnapshot model, SwarmView view)
+    public static IEnumerable<ColocatedSliceRange> Split(ModelView model, SwarmView view)
     {
         for (int first = 0, end = 1; first < model.Entry.Slices; first = end++)
         {
@@ -25,7 +25,7 @@ public readonly record struct ColocatedSliceRange(int First, int Count)
         }
     }
 
-    private static bool IsLikePrevious(ModelReplicationSnapshot model, int slice, SwarmView view)
+    private static bool IsLikePrevious(ModelView model, int slice, SwarmView view)
     {
         if (model.Entry.SliceLeaves[slice] != model.Entry.SliceLeaves[slice - 1]) return false;
         foreach (var holder in model.Holders)

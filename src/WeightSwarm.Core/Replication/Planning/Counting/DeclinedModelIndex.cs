@@ -13,7 +13,7 @@ internal sealed class DeclinedModelIndex
     private readonly ModelDeclineRule?[] _matches;
     private CatalogueEntry? _model;
 
-    public DeclinedModelIndex(NetworkMemberSnapshot[] nodes)
+    public DeclinedModelIndex(NodeView[] nodes)
     {
         _nodesWithRules = [.. nodes.Select((node, at) => (at, node.Declines)).Where(n => !n.Declines.IsEmpty)];
         _matches = _nodesWithRules.Length == 0 ? [] : new ModelDeclineRule?[nodes.Length];

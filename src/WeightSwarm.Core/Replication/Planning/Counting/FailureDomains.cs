@@ -10,7 +10,7 @@ public static class FailureDomains
     /// Returns a node's failure domain labels, such as "operator acme", "site attic" and "subnet 203.0.113.0/24". They
     /// are ignored in a network that treats every node as its own failure domain.
     /// </summary>
-    public static ImmutableArray<string> FromNode(NetworkMemberSnapshot node)
+    public static ImmutableArray<string> FromNode(NodeView node)
     {
         var domains = ImmutableArray.CreateBuilder<string>(2 + node.Subnets.Length);
         if (node.Operator.Length > 0) domains.Add($"operator {node.Operator}");
@@ -20,7 +20,7 @@ public static class FailureDomains
     }
 
     /// <summary>Returns the labels that apply under the network's rules; none if each node is its own domain.</summary>
-    internal static ImmutableArray<string> FromNode(NetworkMemberSnapshot node, ReplicationPolicy policy) =>
+    internal static ImmutableArray<string> FromNode(NodeView node, ReplicationPolicy policy) =>
         policy.Domains == FailureDomainRule.Subnet ? FromNode(node) : [];
 
     /// <summary>Adds a node's domains to those that have a replica. Returns false instead if one already has.</summary>
@@ -32,8 +32,8 @@ public static class FailureDomains
     }
 
     /// <summary>Picks at most one of the nodes from each failure domain, preferring those that come first.</summary>
-    public static IEnumerable<NetworkMemberSnapshot> PickIndependent(
-        SwarmView view, IEnumerable<NetworkMemberSnapshot> nodes)
+    public static IEnumerable<NodeView> PickIndependent(
+        SwarmView view, IEnumerable<NodeView> nodes)
     {
         var taken = new SortedSet<string>(StringComparer.Ordinal);
         foreach (var node in nodes)

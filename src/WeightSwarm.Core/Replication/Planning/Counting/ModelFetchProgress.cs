@@ -17,7 +17,7 @@ internal readonly record struct ModelFetchProgress(int Slices, long Bytes, int C
     public long? StartedMs { get; init; }
 
     /// <summary>Returns how much of a model each known node stores or is fetching, by node index.</summary>
-    public static SortedList<int, ModelFetchProgress> Collect(PlannerNodeTable nodes, ModelReplicationSnapshot model)
+    public static SortedList<int, ModelFetchProgress> Collect(PlannerNodeTable nodes, ModelView model)
     {
         var byNode = new SortedList<int, ModelFetchProgress>();
         var verified = new SortedList<int, SliceSet>();

@@ -99,7 +99,7 @@ public sealed record ModelHealthReport(ImmutableArray<ModelHealth> Models)
         : ModelLossRisk.Thin;
 
     private static ModelHealth ComputeModelHealth(
-        PeerReachability reach, PlannerNodeTable nodes, ModelReplicationSnapshot model)
+        PeerReachability reach, PlannerNodeTable nodes, ModelView model)
     {
         var most = model.Entry.Slices == 0 ? 0 : int.MaxValue;
         int counted = most, fetching = most, online = most, expected = most, usable = most, worst = 0, below = 0;
@@ -133,7 +133,7 @@ public sealed record ModelHealthReport(ImmutableArray<ModelHealth> Models)
     /// Counts the complete copies of a model, at most one per failure domain. Partial copies are left out first, so
     /// that none takes the failure domain of a complete one.
     /// </summary>
-    private static int CountWhole(PlannerNodeTable nodes, ModelReplicationSnapshot model)
+    private static int CountWhole(PlannerNodeTable nodes, ModelView model)
     {
         var complete = model.Holders.RemoveAll(holder => holder.Verified.Count < model.Entry.Slices);
         if (complete.IsEmpty) return 0;

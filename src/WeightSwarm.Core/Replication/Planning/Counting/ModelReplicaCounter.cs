@@ -45,7 +45,7 @@ internal sealed class ModelReplicaCounter
 {
     private readonly PlannerNodeTable _nodes;
     private readonly int _target;
-    private readonly UntrustedNodeReplicaLimit _probation;
+    private readonly UntrustedNodeReplicaLimit _limit;
     private readonly int[] _nodeIndexes;
     private readonly ReplicaCountingDecision[] _statuses;
     private readonly int[] _order;
@@ -54,14 +54,14 @@ internal sealed class ModelReplicaCounter
     private int _physical, _holders, _sources;
     private long _shortestAbsence;
 
-    public ModelReplicaCounter(PlannerNodeTable nodes, ModelReplicationSnapshot model)
+    public ModelReplicaCounter(PlannerNodeTable nodes, ModelView model)
     {
         _nodes = nodes;
         _doesNotFit = DoesNotFit;
         _isOnProbation = claim => _nodes.OnProbation[claim.Node];
         Model = model;
         _target = model.GetTarget(nodes.View.Policy);
-        _probation = new UntrustedNodeReplicaLimit(nodes, model, _target);
+        _limit = new UntrustedNodeReplicaLimit(nodes, model, _target);
         _nodeIndexes = new int[model.Holders.Length];
         _statuses = new ReplicaCountingDecision[model.Holders.Length];
         _order = new int[model.Holders.Length];
@@ -74,15 +74,15 @@ internal sealed class ModelReplicaCounter
         Array.Sort(_order, (a, b) => GetSortKey(a).CompareTo(GetSortKey(b)));
     }
 
-    public ModelReplicationSnapshot Model { get; }
+    public ModelView Model { get; }
 
     /// <summary>
     /// How many more replicas on untrusted nodes (on probation) may count towards the replica target.
     /// </summary>
-    public int ProbationLeft => _probation.Remaining;
+    public int ProbationLeft => _limit.Remaining;
 
     /// <summary>The slice's <see cref="UntrustedNodeReplicaLimit"/>, which includes replicas in progress.</summary>
-    public int ProbationMax => _probation.GetMax();
+    public int ProbationMax => _limit.GetMax();
 
     /// <summary>For each of the model's holders, whether its replica counts towards the target.</summary>
     public ReadOnlySpan<ReplicaCountingDecision> Statuses => _statuses;
@@ -100,7 +100,7 @@ internal sealed class ModelReplicaCounter
     public SliceReplicaTally Count(int slice, bool withOwnClaim)
     {
         _nodes.ClearMarks(_target);
-        _probation.StartSlice(slice);
+        _limit.StartSlice(slice);
         var counts = CountHolders(slice);
         CountClaims(slice, ReplicaDeficitCalculator.GetClass(counts), withOwnClaim);
         var claimed = counts with { Claims = _valid.Count };
@@ -182,7 +182,7 @@ internal sealed class ModelReplicaCounter
             else if (presence == NodeOnlineStatus.Recent && _nodes.InCorrelatedFailure[node]) correlated++;
             else if (presence == NodeOnlineStatus.Recent && _nodes.Nodes[node].IsAwayAsUsual(_nodes.Now)
                 && !IsAway(holder, slice)) sleeping++;
-            if (stays > 0 && !_nodes.OnProbation[node]) _probation.AddEstablished(online + sleeping > expected);
+            if (stays > 0 && !_nodes.OnProbation[node]) _limit.AddEstablished(online + sleeping > expected);
         }
     }
 
@@ -270,10 +270,10 @@ internal sealed class ModelReplicaCounter
     {
         if (presence == NodeOnlineStatus.Lost) return ReplicaCountingDecision.Lost;
         if (presence == NodeOnlineStatus.OverGrace) return ReplicaCountingDecision.OverGrace;
-        if (_nodes.OnProbation[node] && _probation.Remaining <= 0) return ReplicaCountingDecision.Probation;
+        if (_nodes.OnProbation[node] && _limit.Remaining <= 0) return ReplicaCountingDecision.Probation;
         if (!isLeaving) _physical++;
         if (_nodes.FindCountedConflict(node, out _) >= 0) return ReplicaCountingDecision.Duplicate;
-        if (_nodes.OnProbation[node]) _probation.Add();
+        if (_nodes.OnProbation[node]) _limit.Add();
         _nodes.MarkCounted(node);
         // A departing replica leaves its failure domain open for the replacement.
         if (!isLeaving) _nodes.MarkOccupied(node);
@@ -295,7 +295,7 @@ internal sealed class ModelReplicaCounter
         }
         if (_valid.Count > 1) _valid.Sort(static (a, b) => a.Claim.IsBetterThan(b.Claim) ? -1 : a == b ? 0 : 1);
         // Compute the limit before the claims of established nodes mark them as occupied.
-        if (_valid.Exists(_isOnProbation)) _probation.GetMax();
+        if (_valid.Exists(_isOnProbation)) _limit.GetMax();
         _valid.RemoveAll(_doesNotFit);
     }
 
@@ -308,8 +308,8 @@ internal sealed class ModelReplicaCounter
         if (_nodes.FindOccupiedConflict(claim.Node, out _) >= 0) return true;
         if (_nodes.OnProbation[claim.Node])
         {
-            var isOneTooMany = _probation.Remaining <= 0;
-            _probation.Add();
+            var isOneTooMany = _limit.Remaining <= 0;
+            _limit.Add();
             if (isOneTooMany) return true;
         }
         _nodes.MarkOccupied(claim.Node);

@@ -42,13 +42,13 @@ public static class OtherHolderLookup
 
     /// <summary>Lists the other nodes that have at least one of the slices with the given availability.</summary>
     public static IEnumerable<ModelSlicesOnNode> GetOtherHolders(
-        this SwarmView view, ModelReplicationSnapshot model, IEnumerable<int> slices, ReplicaAvailability atLeast) =>
+        this SwarmView view, ModelView model, IEnumerable<int> slices, ReplicaAvailability atLeast) =>
         model.Holders.Where(holder => holder.Node != view.Self
             && slices.Any(slice => view.GetAvailability(model.Entry.ModelId, holder, slice) >= atLeast));
 
     /// <summary>Returns the slices that fewer than <paramref name="holders"/> other nodes have.</summary>
     public static SliceSet GetSlicesWithFewerHolders(
-        this SwarmView view, ModelReplicationSnapshot model, int holders, ReplicaAvailability atLeast) =>
+        this SwarmView view, ModelView model, int holders, ReplicaAvailability atLeast) =>
         SliceSet.Create(ColocatedSliceRange.Split(model, view)
             .Where(run => view.GetOtherHolders(model, [run.First], atLeast).Take(holders).Count() < holders)
             .SelectMany(run => Enumerable.Range(run.First, run.Count)));

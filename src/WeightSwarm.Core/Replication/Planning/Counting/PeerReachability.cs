@@ -44,7 +44,7 @@ public sealed class PeerReachability(SwarmView view, NodeConnectivity connectivi
     public bool IsRelayAvailable => connectivity.GetPaths(view.Self).HasFlag(ConnectivityFlags.Relayed);
 
     /// <summary>The members other than this node.</summary>
-    public IEnumerable<NetworkMemberSnapshot> Others => view.Nodes.Values.Where(node => node.Id != view.Self);
+    public IEnumerable<NodeView> Others => view.Nodes.Values.Where(node => node.Id != view.Self);
 
     /// <summary>Assumes that this node can connect to every node that is online.</summary>
     public static PeerReachability FromView(SwarmView view, Instant now) =>
@@ -54,7 +54,7 @@ public sealed class PeerReachability(SwarmView view, NodeConnectivity connectivi
     public PeerReachability WithView(SwarmView amended) => new(amended, connectivity, now) { AwakeMs = AwakeMs };
 
     /// <summary>Returns the snapshot as it would be if some of the offline nodes were back.</summary>
-    public PeerReachability WithReturned(Func<NetworkMemberSnapshot, bool> isBack)
+    public PeerReachability WithReturned(Func<NodeView, bool> isBack)
     {
         var back = Others.Where(node => node.AbsentSinceMs is not null && isBack(node))
             .ToImmutableSortedDictionary(node => node.Id, node => node with { AbsentSinceMs = null });
@@ -78,7 +78,7 @@ public sealed class PeerReachability(SwarmView view, NodeConnectivity connectivi
         : connectivity.CanConnect(view.Self, node) ? null : UnreachableReason.NoPath;
 
     /// <summary>Finds a model's holders that this node cannot read from, and the slices that only they have.</summary>
-    public UnreachableModelReplicas Check(ModelReplicationSnapshot model)
+    public UnreachableModelReplicas Check(ModelView model)
     {
         List<(NodeId Node, UnreachableReason Reason)> holders = [];
         foreach (var holder in model.Holders.Where(holder => !holder.Verified.IsEmpty))

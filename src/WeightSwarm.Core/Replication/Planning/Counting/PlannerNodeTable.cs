@@ -54,7 +54,7 @@ internal sealed class PlannerNodeTable
         Now = now;
         var count = view.Nodes.Count;
         Ids = new NodeId[count];
-        Nodes = new NetworkMemberSnapshot[count];
+        Nodes = new NodeView[count];
         AbsentMs = new long[count];
         Presences = new NodeOnlineStatus[count];
         Domains = new int[count][];
@@ -85,7 +85,7 @@ internal sealed class PlannerNodeTable
     /// <summary>This node's index, or -1 if it has no record yet.</summary>
     public int Self { get; }
     public NodeId[] Ids { get; }
-    public NetworkMemberSnapshot[] Nodes { get; }
+    public NodeView[] Nodes { get; }
     public long[] AbsentMs { get; }
     public NodeOnlineStatus[] Presences { get; }
     /// <summary>The ids of each node's failure domains; empty if every node is its own failure domain.</summary>
@@ -113,16 +113,16 @@ internal sealed class PlannerNodeTable
 
     public bool IsSharded { get; private set; }
 
-    /// <summary>Returns a model's catalogue shard, or <see cref="CatalogueShard.None"/> without sharding.</summary>
+    /// <summary>Returns a model's bucket, or <see cref="CatalogueBucket.None"/> without sharding.</summary>
     public int GetBucket(CatalogueEntry model) =>
-        IsSharded ? CatalogueShard.Compute(model.ModelId, View.BucketBits) : CatalogueShard.None;
+        IsSharded ? CatalogueBucket.Compute(model.ModelId, View.BucketBits) : CatalogueBucket.None;
 
     /// <summary>Whether a model was catalogued recently. Such models are replicated after older ones.</summary>
-    public bool IsAddition(ModelReplicationSnapshot model) => Now.UnixMs - model.AddedMs < Timings.CuratorSettleMs;
+    public bool IsAddition(ModelView model) => Now.UnixMs - model.AddedMs < Timings.CuratorSettleMs;
 
-    /// <summary>Whether a node subscribes to a catalogue shard. It stores no models from other shards.</summary>
+    /// <summary>Whether a node subscribes to a bucket. It stores no models from other buckets.</summary>
     public bool FollowsBucket(int node, int bucket) =>
-        bucket == CatalogueShard.None || Nodes[node].Buckets.IsEmpty
+        bucket == CatalogueBucket.None || Nodes[node].Buckets.IsEmpty
         || Nodes[node].Buckets.AsSpan().BinarySearch(bucket) >= 0;
 
     /// <summary>Returns a node's index, or -1.</summary>

@@ -37,13 +37,13 @@ public sealed class SliceReplicaCounter(SwarmView view, Instant now)
     private ModelReplicaCounter? _counter;
 
     /// <summary>Counts the replicas of one model slice, without the per-node explanations.</summary>
-    public SliceReplicaCount Count(ModelReplicationSnapshot model, int slice) => ToCount(TallySlice(model, slice), []);
+    public SliceReplicaCount Count(ModelView model, int slice) => ToCount(TallySlice(model, slice), []);
 
     /// <summary>
     /// Counts the replicas of one model slice and explains, in node id order, whether each node that stores or fetches
     /// it counts.
     /// </summary>
-    public SliceReplicaCount Explain(ModelReplicationSnapshot model, int slice)
+    public SliceReplicaCount Explain(ModelView model, int slice)
     {
         var counter = GetCounter(model);
         var tally = counter.Count(slice, withOwnClaim: true);
@@ -52,10 +52,10 @@ public sealed class SliceReplicaCounter(SwarmView view, Instant now)
 
     internal PlannerNodeTable Nodes { get; } = new(view, now);
 
-    internal SliceReplicaTally TallySlice(ModelReplicationSnapshot model, int slice) =>
+    internal SliceReplicaTally TallySlice(ModelView model, int slice) =>
         GetCounter(model).Count(slice, withOwnClaim: true);
 
-    private ModelReplicaCounter GetCounter(ModelReplicationSnapshot model)
+    private ModelReplicaCounter GetCounter(ModelView model)
     {
         if (_counter is null || !ReferenceEquals(_counter.Model, model))
             _counter = new ModelReplicaCounter(Nodes, model);

@@ -12,7 +12,7 @@ namespace WeightSwarm.Core.Replication.Planning.Counting;
 /// are counted first, so their replicas are never displaced. The limit also applies to fetch claims, so these cannot
 /// keep a trusted node from fetching the slice.</para>
 /// </summary>
-internal sealed class UntrustedNodeReplicaLimit(PlannerNodeTable nodes, ModelReplicationSnapshot model, int target)
+internal sealed class UntrustedNodeReplicaLimit(PlannerNodeTable nodes, ModelView model, int target)
 {
     private int _slice, _counted, _established, _expected;
     private int? _max;

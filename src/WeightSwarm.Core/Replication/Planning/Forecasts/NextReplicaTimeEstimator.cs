@@ -27,10 +27,10 @@ public sealed record NextReplicaTimeEstimate(
 public sealed class NextReplicaTimeEstimator(SwarmView view, Instant now)
 {
     private readonly SliceReplicaCounter _counter = new(view, now);
-    private List<NetworkMemberSnapshot>? _busy;
+    private List<NodeView>? _busy;
 
     /// <summary>Estimates when a model gains a replica; null if it has enough, or none to copy from.</summary>
-    public NextReplicaTimeEstimate? Estimate(ModelReplicationSnapshot model)
+    public NextReplicaTimeEstimate? Estimate(ModelView model)
     {
         var counts = ColocatedSliceRange.Split(model, view)
             .SelectMany(run => Enumerable.Repeat(_counter.Count(model, run.First), run.Count)).ToList();
@@ -48,7 +48,7 @@ public sealed class NextReplicaTimeEstimator(SwarmView view, Instant now)
     }
 
     /// <summary>Whether a node that could take a model slice is working through other fetches.</summary>
-    internal bool IsQueued(ModelReplicationSnapshot model, int slice) => (_busy ??= FindBusyNodes()).Exists(node =>
+    internal bool IsQueued(ModelView model, int slice) => (_busy ??= FindBusyNodes()).Exists(node =>
         node.FreeBytes >= model.Entry.GetSliceBytes(slice) && node.Declines.FindMatchingRule(model.Entry) is null
         && !model.IsStoredOn(node.Id, slice));
 
@@ -56,13 +56,13 @@ public sealed class NextReplicaTimeEstimator(SwarmView view, Instant now)
     /// Lists the nodes that have recently started or advanced a fetch. "Recently" means within the shortest timeout
     /// after which a fetch counts as stalled.
     /// </summary>
-    private List<NetworkMemberSnapshot> FindBusyNodes() =>
+    private List<NodeView> FindBusyNodes() =>
     [
         .. view.Watched.SelectMany(model => model.Claims)
             .Where(claim => !claim.IsDisproved
                 && now.MonotonicMs - claim.ProgressAtMs <= view.Policy.Timings.U0.ClaimTtlMs)
             .Select(claim => claim.Node).Distinct().Select(id => view.Nodes.GetValueOrDefault(id))
-            .OfType<NetworkMemberSnapshot>()
+            .OfType<NodeView>()
             .Where(node => node is { AbsentSinceMs: null, Draining: false, AcceptsNothingNew: false })
             .Where(node => !node.BreaksClaims),
     ];
@@ -76,7 +76,7 @@ public sealed class NextReplicaTimeEstimator(SwarmView view, Instant now)
     }
 
     /// <summary>Estimates when a fetch will start, given that nodes wait after startup and before a repair.</summary>
-    private NextReplicaTimeEstimate EstimateStart(ModelReplicationSnapshot model, SliceReplicaCount count, long bytes)
+    private NextReplicaTimeEstimate EstimateStart(ModelView model, SliceReplicaCount count, long bytes)
     {
         var timings = view.Policy.Timings;
         var waits = timings.GetFetchDelays(count.Urgency);

@@ -47,9 +47,9 @@ internal sealed class RepairForecast(PlannerNodeTable nodes)
         public List<int> Placed { get; } = [];
     }
 
-    private sealed class ModelTotals(ModelReplicationSnapshot model)
+    private sealed class ModelTotals(ModelView model)
     {
-        public ModelReplicationSnapshot Model => model;
+        public ModelView Model => model;
         public int[] Before { get; } = new int[model.Entry.Slices];
         public int[] After { get; } = new int[model.Entry.Slices];
         public long Copied { get; set; }
@@ -72,7 +72,7 @@ internal sealed class RepairForecast(PlannerNodeTable nodes)
         return [.. allTotals.Select(ToForecast)];
     }
 
-    private ModelTotals CollectNeeds(ModelReplicationSnapshot model, List<(SliceAwaitingReplicas, ModelTotals)> needs)
+    private ModelTotals CollectNeeds(ModelView model, List<(SliceAwaitingReplicas, ModelTotals)> needs)
     {
         var counter = new ModelReplicaCounter(nodes, model);
         var totals = new ModelTotals(model);

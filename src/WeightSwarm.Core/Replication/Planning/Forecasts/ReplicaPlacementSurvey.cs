@@ -17,7 +17,7 @@ public sealed class ReplicaPlacementSurvey(SwarmView view, Instant now, NodeConn
     /// Splits a model into ranges of consecutive slices, and returns for each range whether each of the model's holders
     /// has a replica of it that counts.
     /// </summary>
-    public IEnumerable<bool[]> ListRanges(ModelReplicationSnapshot model)
+    public IEnumerable<bool[]> ListRanges(ModelView model)
     {
         var counter = new ModelReplicaCounter(_nodes, model);
         foreach (var (slice, _) in ColocatedSliceRange.Split(model, view))
@@ -31,7 +31,7 @@ public sealed class ReplicaPlacementSurvey(SwarmView view, Instant now, NodeConn
     /// Counts the copies of a model that independent nodes hold or have room for, up to <paramref name="max"/>. The
     /// result does not fall when a node fetches a slice, or is offline within the grace period.
     /// </summary>
-    public int CountPossibleCopies(ModelReplicationSnapshot model, int max)
+    public int CountPossibleCopies(ModelView model, int max)
     {
         var (size, paths) = (Math.Max(1, model.Entry.Bytes), ConnectivityFlags.None);
         var stored = new SortedDictionary<NodeId, long>();
@@ -49,7 +49,7 @@ public sealed class ReplicaPlacementSurvey(SwarmView view, Instant now, NodeConn
                 return max;
         return (int)(bytes / size);
 
-        long GetRoom(NetworkMemberSnapshot node)
+        long GetRoom(NodeView node)
         {
             if (node.Draining || node.GetAbsentMs(now) > view.Policy.Timings.GraceMs) return 0;
             var held = stored.GetValueOrDefault(node.Id);

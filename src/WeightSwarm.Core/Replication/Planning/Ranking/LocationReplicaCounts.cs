@@ -47,7 +47,7 @@ internal sealed class LocationReplicaCounts
     private readonly int[] _copies, _marks;
     private int _mark, _target, _maxInSystem, _maxInCountry;
 
-    private LocationReplicaCounts(NetworkMemberSnapshot[] nodes)
+    private LocationReplicaCounts(NodeView[] nodes)
     {
         var numbers = new SortedDictionary<string, int>(StringComparer.Ordinal);
         _systems = [.. nodes.Select(n => GetOrAddNumber(n.Asn == 0 ? "" : FormatAsn(n.Asn), numbers))];
@@ -57,7 +57,7 @@ internal sealed class LocationReplicaCounts
     }
 
     /// <summary>Creates empty counts for the nodes' locations; null if no node reports a location.</summary>
-    public static LocationReplicaCounts? FromNodes(NetworkMemberSnapshot[] nodes) =>
+    public static LocationReplicaCounts? FromNodes(NodeView[] nodes) =>
         Array.Exists(nodes, n => n.Asn > 0 || n.Country.Length > 0) ? new LocationReplicaCounts(nodes) : null;
 
     public static string FormatAsn(uint asn) => string.Create(CultureInfo.InvariantCulture, $"AS{asn}");

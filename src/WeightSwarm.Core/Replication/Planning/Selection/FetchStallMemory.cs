@@ -34,7 +34,7 @@ internal sealed class FetchStallMemory
         _models.RemoveWhere((_, atMs) => atMs < oldestMs);
         _holders.RemoveWhere((_, atMs) => atMs < oldestMs);
         if (!own.TrustsView) return;
-        foreach (var model in own.Stalled.Select(view.Find).OfType<ModelReplicationSnapshot>())
+        foreach (var model in own.Stalled.Select(view.Find).OfType<ModelView>())
         {
             _models[model.Entry.ModelId] = now.MonotonicMs;
             foreach (var holder in view.GetOtherHolders(
@@ -43,7 +43,7 @@ internal sealed class FetchStallMemory
         }
     }
 
-    public FetchStall Get(SwarmView view, LocalPlannerInput own, ModelReplicationSnapshot model, int slice) =>
+    public FetchStall Get(SwarmView view, LocalPlannerInput own, ModelView model, int slice) =>
         _models.Count == 0 ? default : new FetchStall(
             !own.Origins.Contains(model.Entry.ModelId) && view
                 .GetOtherHolders(model, [slice], ReplicaAvailability.Fetchable).All(h => _holders.ContainsKey(h.Node)),

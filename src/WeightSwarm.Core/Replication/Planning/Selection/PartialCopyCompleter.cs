@@ -10,7 +10,7 @@ namespace WeightSwarm.Core.Replication.Planning.Selection;
 /// <param name="Slice">The next slice to fetch.</param>
 /// <param name="Score">This node's rendezvous score for the slice, which decides between competing fetches.</param>
 /// <param name="MissingBytes">Size of all the slices that this node lacks.</param>
-internal sealed record PartialCopy(ModelReplicationSnapshot Model, int Slice, ulong Score, long MissingBytes);
+internal sealed record PartialCopy(ModelView Model, int Slice, ulong Score, long MissingBytes);
 
 /// <summary>
 /// Gathers a model that is spread over several nodes into a complete copy on this one, if

@@ -8,7 +8,7 @@ namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
 /// Predicts which node will fetch a model slice, by finding the best-ranked eligible node. Established nodes rank
-/// before new, untrusted ones. Next, it prefers nodes subscribed to the model's catalogue shard, and then nodes in
+/// before new, untrusted ones. Next, it prefers nodes subscribed to the model's bucket, and then nodes in
 /// locations with few replicas (<see cref="LocationReplicaCounts"/>).
 /// </summary>
 internal sealed class ReplicaPlacementPredictor(PlannerNodeTable nodes)
@@ -16,7 +16,7 @@ internal sealed class ReplicaPlacementPredictor(PlannerNodeTable nodes)
     private readonly int[] _candidates = [.. Enumerable.Range(0, nodes.Count).Where(n => nodes.FreeBytes[n] >= 0)];
     private readonly ulong[] _keys = new ulong[nodes.Count];
     private (Hash256 Model, int Slice)? _last;
-    private int _bucket = CatalogueShard.None;
+    private int _bucket = CatalogueBucket.None;
 
     /// <summary>Returns the index of the node expected to fetch the model slice, or -1.</summary>
     public int FindFirst(CatalogueEntry model, int slice, long bytes, bool withProbation)

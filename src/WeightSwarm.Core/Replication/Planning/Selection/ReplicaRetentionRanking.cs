@@ -19,9 +19,9 @@ internal sealed class ReplicaRetentionRanking
     private readonly SortedSet<NodeId> _whole = [];
     private readonly int _keepers;
 
-    private sealed record RankedNode(ModelSlicesOnNode Holding, NetworkMemberSnapshot Node, int Slices, ulong Score);
+    private sealed record RankedNode(ModelSlicesOnNode Holding, NodeView Node, int Slices, ulong Score);
 
-    public ReplicaRetentionRanking(SwarmView view, ModelReplicationSnapshot model, Instant now)
+    public ReplicaRetentionRanking(SwarmView view, ModelView model, Instant now)
     {
         var target = model.GetTarget(view.Policy);
         var domains = new SortedSet<string>(StringComparer.Ordinal);
@@ -59,7 +59,7 @@ internal sealed class ReplicaRetentionRanking
     /// </summary>
     public int GetRank(NodeId node) => _order.IndexOf(node) is >= 0 and var rank ? rank : _order.Count;
 
-    private static IEnumerable<RankedNode> Sort(SwarmView view, ModelReplicationSnapshot model, Instant now)
+    private static IEnumerable<RankedNode> Sort(SwarmView view, ModelView model, Instant now)
     {
         var digest = PlacementOrder.ComputeDigest(view.EpochSalt, model.Entry);
         List<RankedNode> holders = [];
@@ -74,7 +74,7 @@ internal sealed class ReplicaRetentionRanking
             .ThenBy(h => h.Node.Id);
     }
 
-    private static bool MayKeepAll(RankedNode holder, SwarmView view, ModelReplicationSnapshot model)
+    private static bool MayKeepAll(RankedNode holder, SwarmView view, ModelView model)
     {
         if (!holder.Holding.Releasing.IsEmpty) return false;
         if (holder.Slices == model.Entry.Slices) return true;

@@ -26,7 +26,7 @@ public sealed class UnplaceableSliceFinder(SwarmView view, Instant now, NodeConn
     private PlannerNodeTable Nodes => _counter.Nodes;
 
     /// <summary>Finds a model's first slice that no node can store, and returns why; null if there is none.</summary>
-    public PlacementFailure? Find(ModelReplicationSnapshot model)
+    public PlacementFailure? Find(ModelView model)
     {
         foreach (var run in ColocatedSliceRange.Split(model, Nodes.View))
             if (Find(model, run.First) is { } why)
@@ -39,7 +39,7 @@ public sealed class UnplaceableSliceFinder(SwarmView view, Instant now, NodeConn
     /// replicas, has no source to copy from, or can be stored by some node. An announced fetch is not counted as a
     /// future replica if the fetching node cannot connect to any node that has the slice.
     /// </summary>
-    public PlacementFailure? Find(ModelReplicationSnapshot model, int slice)
+    public PlacementFailure? Find(ModelView model, int slice)
     {
         var tally = _counter.TallySlice(model, slice);
         var hasSource = tally.Sources > 0 || (Nodes.Self >= 0 && Nodes.IsHolding(Nodes.Self));
@@ -56,7 +56,7 @@ public sealed class UnplaceableSliceFinder(SwarmView view, Instant now, NodeConn
     }
 
     /// <summary>Whether another node could store one more replica of a model slice if it were needed.</summary>
-    public bool HasCandidate(ModelReplicationSnapshot model, int slice)
+    public bool HasCandidate(ModelView model, int slice)
     {
         _counter.TallySlice(model, slice);
         return HasCandidate(model.Entry, slice, new(_connectivity, GetSourcePaths(model, slice)));
@@ -72,7 +72,7 @@ public sealed class UnplaceableSliceFinder(SwarmView view, Instant now, NodeConn
     }
 
     /// <summary>Returns the ways to connect to a slice's online holders, or to all of them if none is online.</summary>
-    private ConnectivityFlags GetSourcePaths(ModelReplicationSnapshot model, int slice)
+    private ConnectivityFlags GetSourcePaths(ModelView model, int slice)
     {
         var (online, all) = (ConnectivityFlags.None, ConnectivityFlags.None);
         foreach (var holder in model.Holders)

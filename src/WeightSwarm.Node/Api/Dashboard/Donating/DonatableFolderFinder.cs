@@ -36,7 +36,7 @@ internal sealed class DonatableFolderFinder(DonationLedger ledger, StateFolder s
         var points = SelectMountPoints(
             await File.ReadAllLinesAsync("/proc/self/mountinfo"),
             [.. taken, SymlinkPathResolver.Resolve(state.FolderPath)]);
-        var quotas = donations.Where(status => status.State == DonatedFolderState.Present)
+        var quotas = donations.Where(status => status.State == DonationState.Present)
             .ToDictionary(status => status.Donation.Path, status => status.Donation.QuotaBytes);
         IEnumerable<string> paths =
         [
@@ -56,9 +56,9 @@ internal sealed class DonatableFolderFinder(DonationLedger ledger, StateFolder s
         // A later mount hides an earlier one at the same point.
         mountTable.Select(MountEntry.Parse).Reverse().DistinctBy(mount => mount.Point)
             .Where(mount => !_unsuitableTypes.Contains(mount.Type)).Select(mount => mount.Point)
-            .Where(point => DonatedFolderPaths.IsWithin(point, "/run/media")
-                || point != "/" && !_systemFolders.Any(folder => DonatedFolderPaths.IsWithin(point, folder)))
-            .Where(point => !inUse.Any(folder => DonatedFolderPaths.IsWithin(point, folder)))
+            .Where(point => DonationPaths.IsWithin(point, "/run/media")
+                || point != "/" && !_systemFolders.Any(folder => DonationPaths.IsWithin(point, folder)))
+            .Where(point => !inUse.Any(folder => DonationPaths.IsWithin(point, folder)))
             .Except(inUse.Select(folder => MountEntry.Find(folder, mountTable)?.Point ?? ""))
             .Order(StringComparer.Ordinal);
 
@@ -74,7 +74,7 @@ internal sealed class DonatableFolderFinder(DonationLedger ledger, StateFolder s
         if (new FileInfo(subfolder).LinkTarget is not null) return null;
         if (Directory.Exists(subfolder)) return Libc.Access(subfolder, CanWrite) == 0 ? subfolder : null;
         if (Libc.Access(point, CanWrite) != 0) return null;
-        return DonatedFolderStructure.IsDonation(point)
+        return DonationStructure.IsDonation(point)
             || Directory.EnumerateFileSystemEntries(point).All(entry => Path.GetFileName(entry) == "lost+found")
             ? point : subfolder;
     }

@@ -33,7 +33,7 @@ internal sealed record FailureDomainNodeGroup(string Name, ImmutableArray<NodeId
     {
         var isByMachine = view.Policy.Domains != FailureDomainRule.Subnet;
         if (nodes.Contains(view.Self)) return isByMachine ? "This machine" : "Your location";
-        var known = nodes.Select(node => view.Nodes.GetValueOrDefault(node)).OfType<NetworkMemberSnapshot>().ToList();
+        var known = nodes.Select(node => view.Nodes.GetValueOrDefault(node)).OfType<NodeView>().ToList();
         var labels = known.SelectMany(node => new[] { node.Operator, node.Site, node.Country })
             .Where(label => label.Length > 0).Distinct(StringComparer.Ordinal).ToList();
         return labels.Count > 0 ? string.Join(", ", labels)

@@ -17,7 +17,7 @@ namespace WeightSwarm.Node.Api.Dashboard.Models;
 /// is verified before it is sent, and those that this node lacks are fetched on demand.
 /// </summary>
 internal sealed class ModelDownloadEndpoint(
-    SwarmHandle swarm, ModelMetadataProvider metadata, ModelFileRequestHandler files,
+    SwarmHandle swarm, ModelContentProvider metadata, ModelFileRequestHandler files,
     VerifiedFileStreamer streamer) : IHttpRouteProvider
 {
     public static string GetArchiveUrl(string model) => $"/models/{model}/zip";

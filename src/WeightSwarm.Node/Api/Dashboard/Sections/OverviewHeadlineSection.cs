@@ -1,7 +1,7 @@
-using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.Api.Control;
 using WeightSwarm.Node.Api.Dashboard.Markup;
 using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Dashboard.Sections;

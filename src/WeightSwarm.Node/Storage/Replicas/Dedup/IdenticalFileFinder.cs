@@ -26,7 +26,7 @@ internal sealed class IdenticalFileFinder(ReplicaTable table)
     /// <summary>
     /// Returns the donated folders that already have at least half of a model's bytes in identical files.
     /// </summary>
-    internal IReadOnlyCollection<Guid> FindDonationsWithSharedFiles(ValidatedModelMetadata content)
+    internal IReadOnlyCollection<Guid> FindDonationsWithSharedFiles(ModelContent content)
     {
         var roots = content.Metainfo.Files.Select(file => file.PiecesRoot).ToHashSet();
         return

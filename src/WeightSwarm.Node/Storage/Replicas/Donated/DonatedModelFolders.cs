@@ -18,11 +18,11 @@ internal sealed class DonatedModelFolders(
     /// error.
     /// </summary>
     public async Task<ReplicaFolder?> CreateFolderAsync(
-        ValidatedModelMetadata content, Guid donation, CancellationToken stopping)
+        ModelContent content, Guid donation, CancellationToken stopping)
     {
         if (ledger.GetStatus(donation) is not { IsWritable: true } status) return null;
         var model = content.Entry.ModelId;
-        var key = new LocalModelKey(model, DonatedFolderStructure.GetModelFolder(status.Donation.Path, model));
+        var key = new LocalModelKey(model, DonationStructure.GetModelFolder(status.Donation.Path, model));
         try
         {
             // Files that the database does not list may be complete slices.
@@ -51,10 +51,10 @@ internal sealed class DonatedModelFolders(
     /// <summary>Makes a complete, hashed and flushed download the model's subfolder. It must not be loaded.</summary>
     /// <exception cref="IOException">A disk operation failed.</exception>
     public async Task ImportAsync(
-        ValidatedModelMetadata content, string source, Donation donation, CancellationToken stopping)
+        ModelContent content, string source, Donation donation, CancellationToken stopping)
     {
         var entry = content.Entry;
-        var folder = DonatedFolderStructure.GetModelFolder(donation.Path, entry.ModelId);
+        var folder = DonationStructure.GetModelFolder(donation.Path, entry.ModelId);
         var key = new LocalModelKey(entry.ModelId, folder);
         // Existing data is replaced with identical bytes, and is not trusted until they are in place.
         foreach (var slice in store.Scrubs.ListSuspect(key)) tracker.ClearSuspect(key, slice);
@@ -77,7 +77,7 @@ internal sealed class DonatedModelFolders(
     /// size has since changed, also saves the slice size that those files were written with.
     /// </summary>
     /// <exception cref="IOException">The disk failed.</exception>
-    public ReplicaFolder OpenFolder(ValidatedModelMetadata content, LocalModelKey key, DonatedFolderStatus status)
+    public ReplicaFolder OpenFolder(ModelContent content, LocalModelKey key, DonationStatus status)
     {
         var (flags, areCut) = (store.Models.Flags, ledger.UsesSliceFiles(status.Donation.Id));
         var cut = areCut ? (int?)flags.GetNumber(key, ModelFolderStateKey.Cut) : null;
@@ -101,7 +101,7 @@ internal sealed class DonatedModelFolders(
     }
 
     private async Task OnCreatedAsync(
-        ValidatedModelMetadata content, Guid donation, string folder, CancellationToken stopping)
+        ModelContent content, Guid donation, string folder, CancellationToken stopping)
     {
         foreach (var observer in observers) await observer.OnCreatedAsync(content, donation, folder, stopping);
     }

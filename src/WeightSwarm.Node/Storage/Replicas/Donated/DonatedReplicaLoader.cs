@@ -17,7 +17,7 @@ internal sealed partial class DonatedReplicaLoader(
     /// <summary>Loads a model, unless it is already loaded or is in no donated folder.</summary>
     /// <exception cref="TorrentEngineException">The engine rejected the model.</exception>
     /// <exception cref="IOException">A folder cannot be read.</exception>
-    public async Task LoadAsync(ValidatedModelMetadata content, CancellationToken stopping)
+    public async Task LoadAsync(ModelContent content, CancellationToken stopping)
     {
         if (table.Models.ContainsKey(content.Entry.ModelId)
             || await opener.OpenAsync(content) is not var (replica, away)) return;
@@ -79,10 +79,10 @@ internal sealed partial class DonatedReplicaLoader(
     /// Calls <see cref="LoadAsync"/>, reading the metadata from the database if <paramref name="content"/> is null. On
     /// failure, logs why and stops advertising the model.
     /// </summary>
-    public async Task TryLoadAsync(Hash256 model, ValidatedModelMetadata? content, CancellationToken stopping)
+    public async Task TryLoadAsync(Hash256 model, ModelContent? content, CancellationToken stopping)
     {
         content ??= store.Entries.Get(model) is { } entry
-            ? ModelMetadataProvider.ReadKnown(store.Content, entry).Content : null;
+            ? ModelContentProvider.ReadKnown(store.Content, entry).Content : null;
         try
         {
             if (content is not null) await LoadAsync(content, stopping);

@@ -24,7 +24,7 @@ internal sealed partial class DonatedReplicaOpener(
     /// the model is in no donated folder, and was not waiting for one.
     /// </summary>
     /// <exception cref="IOException">A folder cannot be read.</exception>
-    public async Task<(LocalReplica? Replica, SliceSet Away)?> OpenAsync(ValidatedModelMetadata content)
+    public async Task<(LocalReplica? Replica, SliceSet Away)?> OpenAsync(ModelContent content)
     {
         var model = content.Entry.ModelId;
         var recorded = store.Models.ListFolders(model)
@@ -50,7 +50,7 @@ internal sealed partial class DonatedReplicaOpener(
     }
 
     /// <summary>Returns the path of a file in a folder that this process may not read; null if there is none.</summary>
-    public static Task<string?> FindUnreadableAsync(ValidatedModelMetadata content, ReplicaFolder folder) => Task.Run(
+    public static Task<string?> FindUnreadableAsync(ModelContent content, ReplicaFolder folder) => Task.Run(
         () => HungFolderGuard.RunOr(null, folder.Disk, () => folder.Files.All.Where(file => file.Pieces > 0)
             .Select(file => Path.Combine(folder.SaveFolder, content.Metainfo.Name, file.Path))
             .FirstOrDefault(FileAccessCheck.IsReadDenied)));
@@ -58,10 +58,10 @@ internal sealed partial class DonatedReplicaOpener(
     private void AddUnavailable(UnavailableFolder folder) => table.Unavailable[folder.Key.Model] =
         table.Unavailable.GetValueOrDefault(folder.Key.Model, []).Add(folder);
 
-    private async Task<LoadedReplicaFolder?> TryOpenAsync(ValidatedModelMetadata content, LocalModelFolder local)
+    private async Task<LoadedReplicaFolder?> TryOpenAsync(ModelContent content, LocalModelFolder local)
     {
         var (key, donation) = (local.Key, local.Donation!.Value);
-        if (ledger.GetStatus(donation) is not { State: not DonatedFolderState.Away } status
+        if (ledger.GetStatus(donation) is not { State: not DonationState.Away } status
             || ledger.Rollbacks.Compare(status) != FolderVersionComparison.InStep
             || TryOpen(content, key, status) is not { } folder)
         {
@@ -76,12 +76,12 @@ internal sealed partial class DonatedReplicaOpener(
         warnings.Set(new Diagnostic(
             DiagnosticKinds.FilesRefused, key.Folder,
             $"{content.Entry.Model} is not served from {status.Donation.Path}: the daemon may not read {path}",
-            $"To serve it again, {DonatedFolderStructure.SuggestAccess(key.Folder, path)}"),
+            $"To serve it again, {DonationStructure.SuggestAccess(key.Folder, path)}"),
             key.Model);
         return null;
     }
 
-    private ReplicaFolder? TryOpen(ValidatedModelMetadata content, LocalModelKey key, DonatedFolderStatus status) =>
+    private ReplicaFolder? TryOpen(ModelContent content, LocalModelKey key, DonationStatus status) =>
         HungFolderGuard.RunOr(null, status.Donation.Path, () =>
             // The engine creates a missing folder, which it cannot do on a read-only disk.
             status.IsWritable || Directory.Exists(key.Folder) ? folders.OpenFolder(content, key, status) : null);
@@ -90,7 +90,7 @@ internal sealed partial class DonatedReplicaOpener(
     /// Assigns each slice to the folder that has it in the best state: verified, else in the trash, else suspect, else
     /// incomplete.
     /// </summary>
-    private LocalReplica CreateReplica(ValidatedModelMetadata content, List<LoadedReplicaFolder> opened)
+    private LocalReplica CreateReplica(ModelContent content, List<LoadedReplicaFolder> opened)
     {
         // Among equals, prefer a folder that can take more data: missing slices are fetched into the first.
         var available = (opened.Count == 1 ? [] : ledger.GetStatus())

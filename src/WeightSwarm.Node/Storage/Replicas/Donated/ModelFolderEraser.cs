@@ -103,9 +103,9 @@ internal sealed partial class ModelFolderEraser(
     public void RecordAllFolders(Hash256 model)
     {
         // The store does not list a second copy on a disk that was taken over.
-        foreach (var donation in ledger.GetStatus().Where(d => d.State != DonatedFolderState.Away)
+        foreach (var donation in ledger.GetStatus().Where(d => d.State != DonationState.Away)
             .Select(d => d.Donation))
-            if (DonatedFolderStructure.GetModelFolder(donation.Path, model) is var folder
+            if (DonationStructure.GetModelFolder(donation.Path, model) is var folder
                 && HungFolderGuard.Run(donation.Path, () => Directory.Exists(folder)))
                 store.Models.Add(new LocalModelKey(model, folder), donation.Id, []);
     }
@@ -122,7 +122,7 @@ internal sealed partial class ModelFolderEraser(
     /// <summary>Deletes a folder that is flagged for deletion, if its disk is available.</summary>
     public async Task EraseAsync(LocalModelFolder local, CancellationToken stopping)
     {
-        if (local.Donation is not { } id || ledger.GetStatus(id) is not { State: not DonatedFolderState.Away } status)
+        if (local.Donation is not { } id || ledger.GetStatus(id) is not { State: not DonationState.Away } status)
             return;
         var key = local.Key;
         try
@@ -145,21 +145,21 @@ internal sealed partial class ModelFolderEraser(
         await ledger.RecountAsync(id, stopping);
     }
 
-    private void EraseFiles(LocalModelFolder local, DonatedFolderStatus status)
+    private void EraseFiles(LocalModelFolder local, DonationStatus status)
     {
         var donation = status.Donation.Path;
         var (model, folder) = local.Key;
-        var quarantine = DonatedFolderStructure.GetQuarantineFolder(donation);
+        var quarantine = DonationStructure.GetQuarantineFolder(donation);
         if (Directory.Exists(quarantine))
             foreach (var piece in Directory.GetFiles(quarantine, $"*-{model.ToString()[..16]}-*"))
                 File.Delete(piece);
         if (!Directory.Exists(folder)) return;
         if (store.Entries.Get(model) is { } entry
-            && ModelMetadataProvider.Read(store.Content, entry).Content is { } content)
+            && ModelContentProvider.Read(store.Content, entry).Content is { } content)
             SliceEraser.EraseAll(content, folders.OpenFolder(content, local.Key, status).Files, folder);
         else
             Directory.Delete(folder, recursive: true);
-        FileFlusher.FlushFolder(DonatedFolderStructure.GetModelsFolder(donation));
+        FileFlusher.FlushFolder(DonationStructure.GetModelsFolder(donation));
     }
 
     private void OnFailed(LocalReplica replica, ReplicaFolder folder, string problem, Exception error)

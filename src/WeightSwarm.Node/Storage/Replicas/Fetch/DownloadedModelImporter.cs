@@ -19,14 +19,14 @@ internal sealed class DownloadedModelImporter(
     {
         var (entry, content) = (request.Content.Entry, request.Content);
         reporter.ReportAdded(entry.ModelId);
-        if (ledger.GetStatus(request.Donation) is not { State: not DonatedFolderState.Away } status)
+        if (ledger.GetStatus(request.Donation) is not { State: not DonationState.Away } status)
             throw new IOException($"the donated folder that contains '{request.Folder}' is unavailable");
         if (table.Models.TryGetValue(entry.ModelId, out var known))
         {
             if (known.Held.Count == entry.Slices)
             {
                 // This may be the save folder itself, if an earlier run stopped before reporting success.
-                if (!known.Folders.Any(each => DonatedFolderPaths.IsWithin(request.Folder, each.SaveFolder)))
+                if (!known.Folders.Any(each => DonationPaths.IsWithin(request.Folder, each.SaveFolder)))
                     await HungFolderGuard.RunAsync(
                         status.Donation.Path, () => Directory.Delete(request.Folder, recursive: true),
                         HungFolderGuard.SlowSeconds);

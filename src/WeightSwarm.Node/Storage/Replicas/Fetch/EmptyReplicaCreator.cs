@@ -9,11 +9,11 @@ namespace WeightSwarm.Node.Storage.Replicas.Fetch;
 /// then creates its folder in donated storage.
 /// </summary>
 internal sealed partial class EmptyReplicaCreator(
-    SwarmHandle swarm, ModelMetadataProvider contents, ModelCatalogueStatusLookup listings,
+    SwarmHandle swarm, ModelContentProvider contents, ListingLookup listings,
     SliceFolderSelector selector, DonatedReplicaLoader loader, ILogger<EmptyReplicaCreator> log)
 {
     /// <summary>Gets a model's manifest and .torrent; null if they are unavailable. Thread-safe.</summary>
-    public async Task<ValidatedModelMetadata?> FetchMetadataAsync(Hash256 model, CancellationToken stopping)
+    public async Task<ModelContent?> FetchMetadataAsync(Hash256 model, CancellationToken stopping)
     {
         try
         {
@@ -35,7 +35,7 @@ internal sealed partial class EmptyReplicaCreator(
     /// Creates and loads a replica in the donated folder with the most space. Does nothing if none has
     /// <paramref name="sliceBytes"/> (the largest wanted slice) free, or the folder is unusable.
     /// </summary>
-    public async Task CreateAsync(ValidatedModelMetadata content, long sliceBytes, CancellationToken stopping)
+    public async Task CreateAsync(ModelContent content, long sliceBytes, CancellationToken stopping)
     {
         if ((await listings.FindAsync(content.Entry.ModelId, stopping)).CanSeed(content.Entry)
             && await selector.TryCreateAsync(content, sliceBytes, stopping))

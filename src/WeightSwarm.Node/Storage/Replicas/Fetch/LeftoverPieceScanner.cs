@@ -33,7 +33,7 @@ internal sealed partial class LeftoverPieceScanner(
     }
 
     private static SliceVerificationResult Scan(
-        StoredModelSnapshot model, int slice, IScrubReader reader, CancellationToken stopping)
+        StoredModel model, int slice, IScrubReader reader, CancellationToken stopping)
     {
         var verifier = SliceVerifier.Resume(model, slice, cursor: null, reader, nowMs: 0);
         while (!verifier.IsDone)

@@ -30,7 +30,7 @@ internal sealed class SliceFetcher(
             replica.CancelFetch(slice);
     }
 
-    private async Task OnMetadataAsync(Hash256 model, ValidatedModelMetadata? content, CancellationToken stopping)
+    private async Task OnMetadataAsync(Hash256 model, ModelContent? content, CancellationToken stopping)
     {
         reporter.AwaitingMetadata.Remove(model);
         table.Dirty.Add(model);

@@ -16,7 +16,7 @@ internal sealed class SliceFolderSelector(
     IdenticalFileFinder identical, DonatedModelFolders folders)
 {
     /// <summary>Creates a new model's first folder, where <paramref name="bytes"/> fit; false on failure.</summary>
-    public async Task<bool> TryCreateAsync(ValidatedModelMetadata content, long bytes, CancellationToken stopping) =>
+    public async Task<bool> TryCreateAsync(ModelContent content, long bytes, CancellationToken stopping) =>
         await ChooseDonationAsync(content, bytes, stopping) is { } donation
         && await folders.CreateFolderAsync(content, donation, stopping) is not null;
 
@@ -70,7 +70,7 @@ internal sealed class SliceFolderSelector(
     /// is unloaded, which can happen to this model too.
     /// </summary>
     private async Task<Guid?> ChooseDonationAsync(
-        ValidatedModelMetadata content, long bytes, CancellationToken stopping)
+        ModelContent content, long bytes, CancellationToken stopping)
     {
         var model = content.Entry.ModelId;
         var excluded = table.ListUnavailableDonations(model);

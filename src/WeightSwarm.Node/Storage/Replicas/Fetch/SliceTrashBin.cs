@@ -17,7 +17,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Fetch;
 /// donated folder.
 /// </summary>
 internal sealed partial class SliceTrashBin(
-    NodeStore store, DonationLedger ledger, SwarmHandle swarm, ReplicaTable table, DonatedFolderCleaner cleaner,
+    NodeStore store, DonationLedger ledger, SwarmHandle swarm, ReplicaTable table, DonationCleaner cleaner,
     ILogger<SliceTrashBin> log)
 {
     /// <summary>Moves a slice to the trash. Peers have already been told that this node no longer keeps it.</summary>
@@ -44,7 +44,7 @@ internal sealed partial class SliceTrashBin(
             || replica.Moving.Contains(slice)) return;
         var folder = replica.GetFolder(slice);
         if (!cleaner.CanErase(folder)
-            || !store.Trash.Put(folder.Key, slice, SliceDeletionReason.Trim, copiesLeft: 1, unproven: false)) return;
+            || !store.Trash.Put(folder.Key, slice, ReleaseReason.Trim, copiesLeft: 1, unproven: false)) return;
         replica.SetState(slice, SliceState.Trash);
         LogEvicted(replica.Entry.Model, slice);
         await cleaner.EraseAsync(replica, folder, SliceSet.Create([slice]), stopping);
@@ -66,7 +66,7 @@ internal sealed partial class SliceTrashBin(
     {
         var (unshared, restored) = (store.Unshared.List(), 0);
         foreach (var item in store.Trash.List())
-            if (item.Reason == SliceDeletionReason.Drain && !unshared.Contains(item.Key.Model)
+            if (item.Reason == ReleaseReason.Drain && !unshared.Contains(item.Key.Model)
                 && table.Find(item.Key) is var (replica, folder) && replica[item.Slice] == SliceState.Trash
                 && IsPresent(folder) && RestoreInPlace(replica, item.Slice)) restored++;
         return restored;
@@ -77,7 +77,7 @@ internal sealed partial class SliceTrashBin(
     /// interrupted.
     /// </summary>
     public async Task UpdateAsync(
-        IEnumerable<DonatedFolderStatus> donations, TimingProfile timings, CancellationToken stopping)
+        IEnumerable<DonationStatus> donations, TimingProfile timings, CancellationToken stopping)
     {
         var now = store.Deadlines.Read();
         var shortage = donations.ToDictionary(s => s.Donation.Id, SpaceToFreeCalculator.GetExcessBytes);
@@ -128,7 +128,7 @@ internal sealed partial class SliceTrashBin(
     }
 
     private bool IsPresent(ReplicaFolder folder) =>
-        folder.Donation is { } donation && ledger.GetStatus(donation) is { State: DonatedFolderState.Present };
+        folder.Donation is { } donation && ledger.GetStatus(donation) is { State: DonationState.Present };
 
     private bool RestoreInPlace(LocalReplica replica, int slice)
     {
@@ -144,7 +144,7 @@ internal sealed partial class SliceTrashBin(
     /// </summary>
     private async Task<SliceSet> FindLastCopiesAsync(
         LocalReplica replica, bool knowsPeers, CancellationToken stopping) =>
-        replica.Listing != ModelCatalogueState.Catalogued ? SliceSet.Empty
+        replica.Listing != ListingState.Catalogued ? SliceSet.Empty
             : !knowsPeers ? SliceSet.All(replica.Entry.Slices)
             : await swarm.GetSlicesNotHeldByPeersAsync(replica.Entry, stopping);
 
@@ -170,7 +170,7 @@ internal sealed partial class SliceTrashBin(
 
     [LoggerMessage(2067, LogLevel.Information,
         "{Model}: moved slice {Slice} to the trash ({Reason}): {Copies} audited replicas exist elsewhere")]
-    private partial void LogReleased(string model, int slice, SliceDeletionReason reason, int copies);
+    private partial void LogReleased(string model, int slice, ReleaseReason reason, int copies);
 
     [LoggerMessage(2068, LogLevel.Warning,
         "{Model}: moved slice {Slice} to the trash because the deadline for freeing space passed: " +

@@ -11,7 +11,7 @@ internal interface IModelFolderObserver
     /// <summary>
     /// Called when a model's folder has been created, before any slice in it is fetched or advertised.
     /// </summary>
-    Task OnCreatedAsync(ValidatedModelMetadata content, Guid donation, string saveFolder, CancellationToken stopping);
+    Task OnCreatedAsync(ModelContent content, Guid donation, string saveFolder, CancellationToken stopping);
 
     /// <summary>
     /// Called after a model has been removed from the <see cref="ReplicaTable"/> and before its folder is deleted.

@@ -14,14 +14,14 @@ namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 /// Slices that must leave this disk to free space, but belong to a model that is not in the catalogue. No peer will
 /// take a copy, so only an explicit command deletes them.
 /// </summary>
-internal sealed record BlockedSliceDeletion(SliceDeletionReason Reason, SliceSet Slices);
+internal sealed record BlockedRelease(ReleaseReason Reason, SliceSet Slices);
 
 /// <summary>
 /// This node's data for one loaded model: its folders, its slices and which pieces are present. A change marks the
 /// model dirty, and <c>ReplicaSynchroniser</c> then brings the torrent engine and the planner up to date.
 /// </summary>
 internal sealed class LocalReplica(
-    ValidatedModelMetadata content, ImmutableArray<ReplicaFolder> folders, ImmutableArray<LocalSlice> slices)
+    ModelContent content, ImmutableArray<ReplicaFolder> folders, ImmutableArray<LocalSlice> slices)
 {
     // The slices in each state, so that readers need not visit every slice.
     private readonly SliceSet[] _byState =
@@ -34,7 +34,7 @@ internal sealed class LocalReplica(
     /// <summary>
     /// The catalogue entry, manifest and .torrent. Replaced when the entry changes, but never with another slice size.
     /// </summary>
-    public ValidatedModelMetadata Content { get; set; } = content;
+    public ModelContent Content { get; set; } = content;
 
     public CatalogueEntry Entry => Content.Entry;
 
@@ -73,7 +73,7 @@ internal sealed class LocalReplica(
     public bool Stopped => RestartAtMs is not null;
 
     /// <summary>The model's status in the catalogue of the network that this node now belongs to.</summary>
-    public ModelCatalogueState Listing { get; set; }
+    public ListingState Listing { get; set; }
 
     /// <summary>
     /// Whether the model is in the torrent engine and reported to the protocol state machine. Assigned once, when the
@@ -81,7 +81,7 @@ internal sealed class LocalReplica(
     /// </summary>
     public bool IsShared { get; set; }
 
-    public BlockedSliceDeletion? BlockedDeletion { get; set; }
+    public BlockedRelease? BlockedDeletion { get; set; }
 
     /// <summary>The torrent's key in the engine; empty unless <see cref="IsShared"/>.</summary>
     public string Key { get; set; } = "";
@@ -281,7 +281,7 @@ internal sealed class LocalReplica(
     public void MarkDirty() => Table?.Dirty.Add(Entry.ModelId);
 
     /// <summary>Returns the on-disk state of one of the model's folders. Thread-safe.</summary>
-    public StoredModelSnapshot GetSnapshot(ReplicaFolder folder) => new(
+    public StoredModel GetSnapshot(ReplicaFolder folder) => new(
         folder.Key, Content, folder.Donation, folder.Files, GetRoot(folder), GetSlicesIn(folder, Held),
         GetSlicesIn(folder, Suspect), GetSlicesIn(folder, Repairing))
     {

@@ -78,14 +78,14 @@ internal sealed class ReplicaFolder(LocalModelKey key, Guid? donation, string sa
     public FolderScanState Scan { get; } = new();
 
     /// <summary>Whether the donated folder is available, with its path, volume and writability unchanged.</summary>
-    public bool Matches(DonatedFolderStatus? status) => status is { State: not DonatedFolderState.Away }
+    public bool Matches(DonationStatus? status) => status is { State: not DonationState.Away }
         && (status.Volume, status.IsWritable) == (Volume, IsWritable)
         && IsIn(status.Donation.Path);
 
     private bool IsIn(string donationPath)
     {
         if (ReferenceEquals(donationPath, _donationPath)) return true;
-        if (key.Folder != DonatedFolderStructure.GetModelFolder(donationPath, key.Model)) return false;
+        if (key.Folder != DonationStructure.GetModelFolder(donationPath, key.Model)) return false;
         _donationPath = donationPath;
         return true;
     }

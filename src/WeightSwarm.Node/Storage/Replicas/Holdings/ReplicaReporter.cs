@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 /// another step.
 /// </summary>
 internal sealed class ReplicaReporter(
-    SwarmHandle swarm, ReplicaTable table, ReplicaWorkQueue queue, ModelCatalogueStatusLookup listings)
+    SwarmHandle swarm, ReplicaTable table, ReplicaWorkQueue queue, ListingLookup listings)
 {
     private readonly Dictionary<Hash256, Holding> _holdings = [];
 

@@ -83,7 +83,7 @@ internal sealed class ReplicaTable
     public long BytesProved => Interlocked.Read(ref _bytesProved);
 
     /// <summary>Returns a model's catalogue entry, manifest and .torrent; null if the model is not loaded.</summary>
-    public ValidatedModelMetadata? GetContent(Hash256 model) => Models.GetValueOrDefault(model)?.Content;
+    public ModelContent? GetContent(Hash256 model) => Models.GetValueOrDefault(model)?.Content;
 
     public (bool Held, bool Trash) GetSliceState(Hash256 model, int slice)
     {

@@ -51,7 +51,7 @@ internal sealed class ReplicaWarnings(TimeProvider time) : IDiagnosticSource
         if (DiskErrorClassifier.IsOutOfDescriptors(error)) SetTooManyOpenFiles(text);
         else if (DiskErrorClassifier.IsAccessDenied(error)
             && (file ?? FileAccessCheck.FindUnwritable(folder)) is { } path
-            && FileAccessCheck.IsWriteDenied(path) && DonatedFolderStructure.SuggestAccess(folder, path) is { } fix)
+            && FileAccessCheck.IsWriteDenied(path) && DonationStructure.SuggestAccess(folder, path) is { } fix)
             Set(new(kind, folder, text, $"To fix this, {fix}"), isResolved: () => !FileAccessCheck.IsWriteDenied(path));
         else
             Set(new(kind, folder, text,
@@ -78,7 +78,7 @@ internal sealed class ReplicaWarnings(TimeProvider time) : IDiagnosticSource
     /// <summary>Clears the warnings about a donated folder's space and models.</summary>
     internal void ClearDonation(string path)
     {
-        ClearFolder(DonatedFolderStructure.GetModelsFolder(path) + "/");
+        ClearFolder(DonationStructure.GetModelsFolder(path) + "/");
         Clear(DiagnosticKinds.DiskFull, path);
     }
 

@@ -31,10 +31,10 @@ internal sealed class ReplicaWorkQueue
     internal sealed record PlannerRequest(CoreOutput Output, long Sequence) : WorkItem;
 
     internal sealed record SeedUserFilesRequest(
-        ValidatedModelMetadata Content, string SourceFolder, ImmutableArray<UserFileFingerprint> Files, SliceSet Slices)
+        ModelContent Content, string SourceFolder, ImmutableArray<UserFileFingerprint> Files, SliceSet Slices)
         : WorkItem;
 
-    internal sealed record ImportDownloadedFilesRequest(ValidatedModelMetadata Content, Guid Donation, string Folder)
+    internal sealed record ImportDownloadedFilesRequest(ModelContent Content, Guid Donation, string Folder)
         : WorkItem;
 
     internal sealed record ReconcileReplicasRequest : WorkItem;
@@ -77,7 +77,7 @@ internal sealed class ReplicaWorkQueue
     /// when the files were hashed, and <paramref name="slices"/> are those that they cover completely (null: all).
     /// </summary>
     public Task AdoptAsync(
-        ValidatedModelMetadata content, string folder, ImmutableArray<UserFileFingerprint> files,
+        ModelContent content, string folder, ImmutableArray<UserFileFingerprint> files,
         SliceSet? slices = null) => RunAsync(
         new SeedUserFilesRequest(content, folder, files, slices ?? SliceSet.All(content.Entry.Slices)));
 
@@ -86,7 +86,7 @@ internal sealed class ReplicaWorkQueue
     /// <paramref name="folder"/> must have been hashed and flushed. Completes once the model is loaded into the
     /// torrent engine and recorded in the database.
     /// </summary>
-    public Task IngestAsync(ValidatedModelMetadata content, Guid donation, string folder) =>
+    public Task IngestAsync(ModelContent content, Guid donation, string folder) =>
         RunAsync(new ImportDownloadedFilesRequest(content, donation, folder));
 
     /// <summary>

@@ -27,7 +27,7 @@ internal static class SliceEraser
     /// <returns>Bytes left on disk because the volume cannot punch holes or the file has other hard links.</returns>
     /// <exception cref="IOException">The deletion failed.</exception>
     public static long Erase(
-        ValidatedModelMetadata content, ModelDiskLayout files, string saveFolder, SliceSet slices, SliceSet kept)
+        ModelContent content, ModelDiskLayout files, string saveFolder, SliceSet slices, SliceSet kept)
     {
         var (metainfo, entry) = (content.Metainfo, content.Entry);
         var root = Path.Combine(saveFolder, metainfo.Name);
@@ -47,7 +47,7 @@ internal static class SliceEraser
 
     /// <summary>Deletes all of a model's files and any folders left empty. Other files are kept.</summary>
     /// <returns>Whether the save folder was removed.</returns>
-    public static bool EraseAll(ValidatedModelMetadata content, ModelDiskLayout files, string saveFolder)
+    public static bool EraseAll(ModelContent content, ModelDiskLayout files, string saveFolder)
     {
         var root = Path.Combine(saveFolder, content.Metainfo.Name);
         if (!Directory.Exists(saveFolder)) return true;
@@ -56,7 +56,7 @@ internal static class SliceEraser
             if (Directory.Exists(Path.GetDirectoryName(path)))
                 File.Delete(path);
         File.Delete(Path.Combine(saveFolder, ModelDiskLayout.SliceSizeFileName));
-        var recovery = DonatedFolderStructure.GetMetadataFolder(saveFolder, content.Metainfo.Name);
+        var recovery = DonationStructure.GetMetadataFolder(saveFolder, content.Metainfo.Name);
         if (Directory.Exists(recovery)) Directory.Delete(recovery, recursive: true);
         File.Delete(GetScratchPath(saveFolder));
         // The engine's part files, which hold incomplete pieces.

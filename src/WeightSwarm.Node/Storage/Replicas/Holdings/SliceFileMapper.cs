@@ -10,7 +10,7 @@ internal static class SliceFileMapper
 {
     /// <summary>Flushes a slice's files and their parent folders, so that writes survive a power failure.</summary>
     /// <exception cref="IOException">A file is missing, or the disk is faulty.</exception>
-    public static void Sync(StoredModelSnapshot model, int slice)
+    public static void Sync(StoredModel model, int slice)
     {
         var root = model.Root;
         var folders = new SortedSet<string>(StringComparer.Ordinal) { Path.GetDirectoryName(root)!, root };

@@ -38,7 +38,7 @@ internal sealed partial class ChangedFileVerifier(
     /// Folders are read one at a time. <paramref name="onVerified"/> runs on the loop, with whether any file is intact.
     /// </summary>
     public void Start(
-        ValidatedModelMetadata content, LocalModelKey key, IEnumerable<FileChange> changes, Func<bool, Task> onVerified,
+        ModelContent content, LocalModelKey key, IEnumerable<FileChange> changes, Func<bool, Task> onVerified,
         CancellationToken stopping)
     {
         var stamps = changes.Where(change => IsUndecided(key, change)).Select(change => change.SameSizeStamp!).ToList();
@@ -77,7 +77,7 @@ internal sealed partial class ChangedFileVerifier(
     /// after 5 s, which delays the next attempt.
     /// </summary>
     private List<UserFileFingerprint>? FindSame(
-        ValidatedModelMetadata content, LocalModelKey key, List<UserFileFingerprint> stamps, CancellationToken stopping)
+        ModelContent content, LocalModelKey key, List<UserFileFingerprint> stamps, CancellationToken stopping)
     {
         try
         {
@@ -88,7 +88,7 @@ internal sealed partial class ChangedFileVerifier(
             stopping.WaitHandle.WaitOne(_retryDelay);
             return null;
         }
-        var model = StoredModelSnapshot.ForUserFiles(key, content);
+        var model = StoredModel.ForUserFiles(key, content);
         var (reader, files) = (readers(), model.Files.All.ToDictionary(file => file.Path));
         return stamps.FindAll(stamp => files.TryGetValue(stamp.Path, out var file)
             && Enumerable.Range(file.FirstPiece, file.Pieces).All(IsIntact));

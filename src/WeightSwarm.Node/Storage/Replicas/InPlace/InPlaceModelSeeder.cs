@@ -24,7 +24,7 @@ internal sealed partial class InPlaceModelSeeder(
     private const int MaxListed = 5;
 
     // In-place models of which nothing is currently served because their files changed.
-    private readonly SortedDictionary<Hash256, ValidatedModelMetadata> _changed = [];
+    private readonly SortedDictionary<Hash256, ModelContent> _changed = [];
 
     /// <summary>Starts serving files that the user has just added and hashed: all of a model, or part of it.</summary>
     /// <exception cref="IOException">They are incomplete, and the model is already in a donated folder.</exception>
@@ -84,7 +84,7 @@ internal sealed partial class InPlaceModelSeeder(
     }
 
     /// <summary>Resumes serving a model from the user's own files, as an earlier run of the daemon did.</summary>
-    public async Task ResumeAsync(ValidatedModelMetadata content, LocalModelFolder local, CancellationToken stopping)
+    public async Task ResumeAsync(ModelContent content, LocalModelFolder local, CancellationToken stopping)
     {
         if (table.Models.ContainsKey(local.Key.Model) || HasNothingToLoad(local.Verified, local.Key)) return;
         local = await detector.RecogniseAsync(content, local, stopping);
@@ -154,7 +154,7 @@ internal sealed partial class InPlaceModelSeeder(
     }
 
     private async Task SyncWithFilesAsync(
-        ValidatedModelMetadata content, LocalModelFolder local, bool rereadsDamaged, CancellationToken stopping)
+        ModelContent content, LocalModelFolder local, bool rereadsDamaged, CancellationToken stopping)
     {
         var key = local.Key;
         var known = table.Models.GetValueOrDefault(key.Model);
@@ -192,7 +192,7 @@ internal sealed partial class InPlaceModelSeeder(
     /// result or a hung disk, which are reported to peers as temporarily unavailable, not lost.
     /// </summary>
     private async Task<SliceSet> ReportChangesAsync(
-        ValidatedModelMetadata content, LocalModelFolder local, ImmutableArray<FileChange> changes, SliceSet served,
+        ModelContent content, LocalModelFolder local, ImmutableArray<FileChange> changes, SliceSet served,
         CancellationToken stopping)
     {
         var certain = changes.RemoveAll(change => verifier.IsUndecided(local.Key, change));
@@ -229,7 +229,7 @@ internal sealed partial class InPlaceModelSeeder(
     }
 
     private async Task ServeUnchangedAsync(
-        ValidatedModelMetadata content, LocalModelFolder local, ImmutableArray<FileChange> changes, SliceSet served,
+        ModelContent content, LocalModelFolder local, ImmutableArray<FileChange> changes, SliceSet served,
         CancellationToken stopping)
     {
         var model = content.Entry.ModelId;
@@ -254,7 +254,7 @@ internal sealed partial class InPlaceModelSeeder(
     /// </summary>
     /// <exception cref="TorrentEngineException">The engine rejected the model.</exception>
     private Task LoadAsync(
-        ValidatedModelMetadata content, LocalModelFolder local, bool isComplete, CancellationToken stopping)
+        ModelContent content, LocalModelFolder local, bool isComplete, CancellationToken stopping)
     {
         var key = local.Key;
         var saveFolder = InPlaceModelFiles.GetSaveFolder(state, key.Model);
@@ -283,7 +283,7 @@ internal sealed partial class InPlaceModelSeeder(
         && !store.Models.Flags.Has(key, ModelFolderStateKey.Scan);
 
     private static SliceSet GetUnchangedSlices(
-        ValidatedModelMetadata content, SliceSet verified, ImmutableArray<FileChange> changes) =>
+        ModelContent content, SliceSet verified, ImmutableArray<FileChange> changes) =>
         SliceSet.Create(verified.Slices.Except(changes.SelectMany(
             change => SliceFileMapper.GetSlices(content.Metainfo, content.Entry, change.Path))));
 

@@ -21,7 +21,7 @@ internal sealed partial class UnchangedContentDetector(
     /// folder record. Other files keep their old values.
     /// </summary>
     public async Task<LocalModelFolder> RecogniseAsync(
-        ValidatedModelMetadata content, LocalModelFolder local, CancellationToken stopping)
+        ModelContent content, LocalModelFolder local, CancellationToken stopping)
     {
         var folder = local.Key.Folder;
         var disk = InPlaceModelFiles.GetDisk(folder, local.Files);
@@ -45,9 +45,9 @@ internal sealed partial class UnchangedContentDetector(
         return known;
     }
 
-    private HashSet<string> FindChanged(ValidatedModelMetadata content, LocalModelFolder local, HashSet<string> paths)
+    private HashSet<string> FindChanged(ModelContent content, LocalModelFolder local, HashSet<string> paths)
     {
-        var model = StoredModelSnapshot.ForUserFiles(local.Key, content);
+        var model = StoredModel.ForUserFiles(local.Key, content);
         var reader = readers();
         return model.Files.All.Where(file => file.Pieces > 0 && paths.Contains(file.Path) && !IsSampleIntact(file))
             .Select(file => file.Path).ToHashSet(StringComparer.Ordinal);

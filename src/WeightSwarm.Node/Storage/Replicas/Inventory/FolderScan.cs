@@ -20,7 +20,7 @@ internal sealed record FolderScanFindings(SliceSet Intact, SliceSet Incomplete, 
 /// </summary>
 internal sealed class FolderScan
 {
-    private readonly StoredModelSnapshot _model;
+    private readonly StoredModel _model;
     private readonly SliceSet _includeLinked;
 
     public FolderScan(LocalReplica replica, ReplicaFolder folder, NodeStore store)

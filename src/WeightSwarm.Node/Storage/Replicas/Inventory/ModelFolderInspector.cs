@@ -13,7 +13,7 @@ internal static class ModelFolderInspector
 {
     /// <summary>Returns a value that changes when any of the model's files appears, disappears or changes.</summary>
     /// <exception cref="IOException">The metadata cannot be read.</exception>
-    public static long GetFingerprint(StoredModelSnapshot model)
+    public static long GetFingerprint(StoredModel model)
     {
         var mixed = 0UL;
         foreach (var file in model.Files.All.Where(file => file.Pieces > 0))
@@ -25,7 +25,7 @@ internal static class ModelFolderInspector
         return (long)mixed;
     }
 
-    public static IEnumerable<SliceFileRange> ListRanges(StoredModelSnapshot model, int slice)
+    public static IEnumerable<SliceFileRange> ListRanges(StoredModel model, int slice)
     {
         var (first, count) = model.Content.Entry.GetPieceRange(slice);
         return model.Files.GetFiles(first, count).Select(file => GetRange(model, file, slice));
@@ -37,7 +37,7 @@ internal static class ModelFolderInspector
     /// </summary>
     /// <exception cref="IOException">A file cannot be opened.</exception>
     /// <exception cref="UnauthorizedAccessException">Read access is denied.</exception>
-    public static SliceSet FindSlicesWithData(StoredModelSnapshot model, SliceSet slices, SliceSet includeLinked)
+    public static SliceSet FindSlicesWithData(StoredModel model, SliceSet slices, SliceSet includeLinked)
     {
         var (entry, found) = (model.Content.Entry, new HashSet<int>());
         foreach (var file in model.Files.All.Where(file => file.Pieces > 0))
@@ -58,7 +58,7 @@ internal static class ModelFolderInspector
     /// <summary>Returns how many of a slice's bytes are allocated on disk, as opposed to sparse holes.</summary>
     /// <exception cref="IOException">A file cannot be opened.</exception>
     /// <exception cref="UnauthorizedAccessException">Read access is denied.</exception>
-    public static long CountDataBytes(StoredModelSnapshot model, int slice)
+    public static long CountDataBytes(StoredModel model, int slice)
     {
         var total = 0L;
         foreach (var range in ListRanges(model, slice).Where(range => File.Exists(range.Path)))
@@ -75,7 +75,7 @@ internal static class ModelFolderInspector
         return total;
     }
 
-    private static SliceFileRange GetRange(StoredModelSnapshot model, StoredModelFile file, int slice)
+    private static SliceFileRange GetRange(StoredModel model, StoredModelFile file, int slice)
     {
         var (first, count) = model.Content.Entry.GetPieceRange(slice);
         return new SliceFileRange(

@@ -37,7 +37,7 @@ internal sealed class SharedDataFilter(ReplicaTable table, UnfreedSpaceTracker u
     /// </summary>
     public FreeUpSpaceRequest? Apply(Guid donation, FreeUpSpaceRequest? demand, long nowMs, long intervalMs)
     {
-        if (demand is not { Reason: SliceDeletionReason.LowSpace, From.IsEmpty: false })
+        if (demand is not { Reason: ReleaseReason.LowSpace, From.IsEmpty: false })
         {
             _surveys.Remove(donation);
             unfreed.SharedBytes.TryRemove(donation, out _);
@@ -64,7 +64,7 @@ internal sealed class SharedDataFilter(ReplicaTable table, UnfreedSpaceTracker u
     }
 
     /// <summary>Returns how each held slice mostly shares its bytes; null if the disk hangs.</summary>
-    private static async Task<Dictionary<(Hash256, int), Sharing>?> RunAsync(List<StoredModelSnapshot> models)
+    private static async Task<Dictionary<(Hash256, int), Sharing>?> RunAsync(List<StoredModel> models)
     {
         List<StoredRange> ranges = [];
         try

@@ -12,7 +12,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Moves;
 /// <param name="writeLock">Held during each write.</param>
 /// <param name="isWanted">Checked before each piece, and under the lock before each write.</param>
 internal sealed class SliceCopier(
-    StoredModelSnapshot source, StoredModelSnapshot target, Lock writeLock, Func<bool> isWanted)
+    StoredModel source, StoredModel target, Lock writeLock, Func<bool> isWanted)
 {
     private readonly byte[] _buffer = new byte[source.Content.Metainfo.PieceLength];
 
@@ -56,7 +56,7 @@ internal sealed class SliceCopier(
         return null;
     }
 
-    private static T Use<T>(StoredModelSnapshot folder, Func<T> operation) => HungFolderGuard.Run(
+    private static T Use<T>(StoredModel folder, Func<T> operation) => HungFolderGuard.Run(
         folder.Disk, () => DiskReaderThread.RunAtPriority(ScrubSyscalls.LowestBestEffort, operation),
         HungFolderGuard.SlowSeconds);
 

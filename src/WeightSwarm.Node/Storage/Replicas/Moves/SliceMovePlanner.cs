@@ -17,7 +17,7 @@ internal sealed record SliceMove(LocalReplica Replica, ReplicaFolder Source, Gui
 /// fit. Use one instance for a whole planning round, so that no free space is allocated twice.
 /// </summary>
 internal sealed class SliceMovePlanner(
-    ReplicaTable table, ImmutableArray<DonatedFolderStatus> donations, long nowMs, Func<Guid, bool> usesSliceFiles)
+    ReplicaTable table, ImmutableArray<DonationStatus> donations, long nowMs, Func<Guid, bool> usesSliceFiles)
 {
     // For each target, the files that it has or will have in full. Identical files become hard links to them.
     private readonly Dictionary<Guid, HashSet<(Hash256 Root, long Bytes)>> _wholeFiles = [];
@@ -36,7 +36,7 @@ internal sealed class SliceMovePlanner(
     /// (<see cref="ReplicaFolder.Duplicates"/>) are dealt with first, and never appear in that request.
     /// <paramref name="useOtherDonations"/> is false if the whole node is being emptied.
     /// </summary>
-    public FreeUpSpaceRequest Plan(DonatedFolderStatus source, FreeUpSpaceRequest demand, bool useOtherDonations)
+    public FreeUpSpaceRequest Plan(DonationStatus source, FreeUpSpaceRequest demand, bool useOtherDonations)
     {
         var folders = table.ListFolders(source.Donation.Id).OrderBy(each => each.Folder.Key.Model).ToList();
         var usable = folders.Where(each => nowMs >= each.Folder.RetryAtMs).ToList();
@@ -53,7 +53,7 @@ internal sealed class SliceMovePlanner(
             each => each.Folder.Key.Model, each => each.Replica.GetSlicesIn(each.Folder, each.Replica.Held));
         // Another folder on the same volume does not relieve that volume.
         var targets = donations.Where(d => useOtherDonations && d.AcceptsSlices && d != source
-            && (demand.Reason != SliceDeletionReason.LowSpace || d.Volume != source.Volume)).ToList();
+            && (demand.Reason != ReleaseReason.LowSpace || d.Volume != source.Volume)).ToList();
         foreach (var (replica, folder) in usable.Where(_ => targets.Count > 0))
             wanted = PlanModel(replica, folder, targets, left, wanted);
         return demand with
@@ -79,7 +79,7 @@ internal sealed class SliceMovePlanner(
         select new SliceMove(replica, source, target.Donation!.Value, [slice]);
 
     private long PlanModel(
-        LocalReplica replica, ReplicaFolder folder, List<DonatedFolderStatus> targets,
+        LocalReplica replica, ReplicaFolder folder, List<DonationStatus> targets,
         Dictionary<Hash256, SliceSet> left, long wanted)
     {
         var (model, moved) = (folder.Key.Model, new Dictionary<int, Guid>());
@@ -133,7 +133,7 @@ internal sealed class SliceMovePlanner(
     }
 
     private bool IsHealthy(Guid donation) =>
-        donations.Any(d => d.Donation.Id == donation && d.State == DonatedFolderState.Present);
+        donations.Any(d => d.Donation.Id == donation && d.State == DonationState.Present);
 
     /// <summary>Adds a slice to the plan, and returns its size in bytes.</summary>
     private long Add(LocalReplica replica, ReplicaFolder source, Guid target, int slice)

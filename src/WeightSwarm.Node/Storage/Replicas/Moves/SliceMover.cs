@@ -20,7 +20,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Moves;
 /// </summary>
 internal sealed partial class SliceMover(
     DonationLedger ledger, ReplicaWorkQueue queue, ReplicaWarnings warnings, StoredSliceTracker tracker,
-    ReplicaReporter reporter, ModelTorrentManager torrents, SliceFolderSelector selector, DonatedFolderCleaner cleaner,
+    ReplicaReporter reporter, ModelTorrentManager torrents, SliceFolderSelector selector, DonationCleaner cleaner,
     Func<IScrubReader> readers, Clock clock, ILogger<SliceMover> log)
 {
     // Each batch ends with a reload of the model in the torrent engine, which disconnects its peers.

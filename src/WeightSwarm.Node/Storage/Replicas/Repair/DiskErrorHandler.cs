@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Repair;
 /// delay new fetches.
 /// </summary>
 internal sealed partial class DiskErrorHandler(
-    StoredSliceTracker tracker, ReplicaWarnings warnings, BenignFaultDetector causes, DiskFaultRecorder faults,
+    StoredSliceTracker tracker, ReplicaWarnings warnings, BenignFaultDetector benignFaults, DiskFaultRecorder faults,
     Clock clock, ILogger<DiskErrorHandler> log)
 {
     private const long FirstRestartMs = 5_000, MaxRestartMs = 300_000;
@@ -22,7 +22,7 @@ internal sealed partial class DiskErrorHandler(
         var model = replica.Entry.Model;
         LogFileError(model, error.File, error.Message);
         var isDenied = DiskErrorClassifier.IsAccessDenied(error.Errno);
-        if (await causes.IsBenignAsync(replica, error.File, isDenied, stopping)) return;
+        if (await benignFaults.IsBenignAsync(replica, error.File, isDenied, stopping)) return;
         var slices = SliceFileMapper.GetSlices(
             replica.Content.Metainfo, replica.Entry, error.File, replica.Folders[0].SaveFolder).ToList();
         var isTemporary = DiskErrorClassifier.IsOutOfDescriptors(error.Errno);
@@ -48,7 +48,7 @@ internal sealed partial class DiskErrorHandler(
         // The kernel discards data that it failed to flush, and the next flush succeeds. Only reading the disk shows
         // what was written, so the slice is scanned before it is fetched again.
         replica.SetState(slice, SliceState.Missing);
-        if (replica.InPlace || !await causes.IsBenignAsync(replica, file: null, mayBeDenied: false, stopping))
+        if (replica.InPlace || !await benignFaults.IsBenignAsync(replica, file: null, mayBeDenied: false, stopping))
             faults.RecordFailedFlush(replica, replica.Slices[slice], problem);
     }
 
@@ -57,7 +57,7 @@ internal sealed partial class DiskErrorHandler(
     {
         // A read also fails while the model is being reloaded.
         if (!replica.IsLoaded || replica[slice] != SliceState.Held
-            || await causes.IsBenignAsync(replica, file: null, mayBeDenied: true, stopping)) return;
+            || await benignFaults.IsBenignAsync(replica, file: null, mayBeDenied: true, stopping)) return;
         tracker.MarkSuspect(replica, slice, "it failed a peer's audit");
         faults.RecordFailedAudit(replica.GetFolder(slice));
     }

@@ -28,7 +28,7 @@ internal sealed partial class DonatedVolumeMonitor(
         foreach (var status in donations.Values)
         {
             TrackAvailability(status);
-            if (status.State != DonatedFolderState.Away && ledger.Rollbacks.Compare(status) is var age
+            if (status.State != DonationState.Away && ledger.Rollbacks.Compare(status) is var age
                 && age != FolderVersionComparison.InStep) await ReverifyAsync(status, age, stopping);
         }
         var changed = table
@@ -41,21 +41,21 @@ internal sealed partial class DonatedVolumeMonitor(
         foreach (var status in donations.Values) ledger.Rollbacks.Update(status);
     }
 
-    private static bool HasChanged(UnavailableFolder folder, DonatedFolderStatus? status)
+    private static bool HasChanged(UnavailableFolder folder, DonationStatus? status)
     {
         var key = folder.Key;
-        if (status is null || key.Folder != DonatedFolderStructure.GetModelFolder(status.Donation.Path, key.Model))
+        if (status is null || key.Folder != DonationStructure.GetModelFolder(status.Donation.Path, key.Model))
             return true;
-        if (status.State == DonatedFolderState.Away) return folder.UnreadablePath is not null;
+        if (status.State == DonationState.Away) return folder.UnreadablePath is not null;
         return folder.UnreadablePath is null && status.IsWritable || HungFolderGuard.RunOr(
             false, status.Donation.Path, () => folder.UnreadablePath is { } path
                 ? !FileAccessCheck.IsReadDenied(path) : Directory.Exists(key.Folder));
     }
 
-    private void TrackAvailability(DonatedFolderStatus status)
+    private void TrackAvailability(DonationStatus status)
     {
         var donation = status.Donation;
-        if (status.State == DonatedFolderState.Away)
+        if (status.State == DonationState.Away)
         {
             if (_away.Add(donation.Id)) LogAway(donation.Path, status.Reason);
         }
@@ -75,7 +75,7 @@ internal sealed partial class DonatedVolumeMonitor(
     /// the trash may be the last copy.
     /// </summary>
     private async Task ReverifyAsync(
-        DonatedFolderStatus status, FolderVersionComparison age, CancellationToken stopping)
+        DonationStatus status, FolderVersionComparison age, CancellationToken stopping)
     {
         var (donation, recorded) = (status.Donation, store.ListFolders(status.Donation.Id));
         var reason = age == FolderVersionComparison.NewerThanDatabase

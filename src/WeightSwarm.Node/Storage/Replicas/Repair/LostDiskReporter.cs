@@ -20,7 +20,7 @@ internal sealed class LostDiskReporter(
     /// Marks overdue slices as lost, but only those that a peer can supply and that fit on other disks.
     /// </summary>
     public async Task UpdateAsync(
-        ImmutableArray<DonatedFolderStatus> donations, TimingProfile timings, CancellationToken stopping)
+        ImmutableArray<DonationStatus> donations, TimingProfile timings, CancellationToken stopping)
     {
         var freeBytes = donations.Sum(status => status.AvailableBytes);
         foreach (var key in table.Unavailable.Values.SelectMany(folders => folders).Select(folder => folder.Key))

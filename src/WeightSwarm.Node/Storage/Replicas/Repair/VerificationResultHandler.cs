@@ -6,7 +6,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Repair;
 
 /// <summary>Decides whether the result of verifying a slice is current and shows corruption, and acts on it.</summary>
 internal sealed partial class VerificationResultHandler(
-    ReplicaTable table, ReplicaWarnings warnings, BenignFaultDetector causes, CorruptSliceIsolator isolator,
+    ReplicaTable table, ReplicaWarnings warnings, BenignFaultDetector benignFaults, CorruptSliceIsolator isolator,
     SliceRepair repair, ILogger<VerificationResultHandler> log)
 {
     /// <summary>
@@ -57,7 +57,7 @@ internal sealed partial class VerificationResultHandler(
         if (finding.Bad.Any(bad => bad.IsInconclusive)) return true;
         var isDenied = finding.Bad.Any(bad => bad.Fault == PieceFault.AccessDenied);
         var path = Path.Combine(finding.Key.Folder, finding.Bad[0].Path);
-        if (!await causes.IsBenignAsync(replica, path, isDenied, stopping)) return false;
+        if (!await benignFaults.IsBenignAsync(replica, path, isDenied, stopping)) return false;
         if (replica[finding.Slice] == SliceState.Suspect) replica.SetState(finding.Slice, SliceState.Missing);
         return true;
     }

@@ -14,7 +14,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Seeding;
 /// </summary>
 internal sealed partial class ModelTorrentManager(
     TorrentEngineHost host, NodeStore store, ReplicaTable table, ReplicaReporter reporter,
-    ModelCatalogueStatusLookup listings, ILogger<ModelTorrentManager> log)
+    ListingLookup listings, ILogger<ModelTorrentManager> log)
 {
     private static readonly TimeSpan _flushTimeout = TimeSpan.FromSeconds(5);
 

@@ -21,8 +21,8 @@ public sealed class EntryOriginTests
     public void IsWellFormed_OriginBeyondItsLimits_IsFalse()
     {
         Assert.True(RecordBodyCodec.IsWellFormed(CreateRecord("")));
-        Assert.True(RecordBodyCodec.IsWellFormed(CreateRecord(Url.PadRight(WebSeedUrl.MaxUrlLength, 'a'))));
-        Assert.False(RecordBodyCodec.IsWellFormed(CreateRecord(Url.PadRight(WebSeedUrl.MaxUrlLength + 1, 'a'))));
+        Assert.True(RecordBodyCodec.IsWellFormed(CreateRecord(Url.PadRight(OriginUrl.MaxUrlLength, 'a'))));
+        Assert.False(RecordBodyCodec.IsWellFormed(CreateRecord(Url.PadRight(OriginUrl.MaxUrlLength + 1, 'a'))));
         Assert.False(RecordBodyCodec.IsWellFormed(CreateRecord("https://h.example/\u001b[31m/")));
     }
 

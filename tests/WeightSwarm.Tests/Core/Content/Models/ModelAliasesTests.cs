@@ -174,7 +174,7 @@ public sealed class ModelAliasesTests
     private static string? Serve(string name, string revision, params CatalogueEntry[] entries) =>
         CataloguedModelRevision.Find(
         CataloguedModelRevision.FindAll(
-            name, [.. entries.Select((entry, at) => new ModelReplicationSnapshot(entry, [], []) { AddedMs = at })]),
+            name, [.. entries.Select((entry, at) => new ModelView(entry, [], []) { AddedMs = at })]),
         revision)?.Commit;
 
     private static string GetCommit(int number) => new((char)('0' + number), 40);

@@ -14,15 +14,15 @@ namespace WeightSwarm.Tests.Core.Gossip.Buckets;
 public sealed class ShardedCoreTests
 {
     private const int Bits = 3;
-    private readonly CoreRig _bench = new(buckets: new CatalogueShardingRules(4, 3, Bits));
+    private readonly CoreRig _bench = new(buckets: new BucketRules(4, 3, Bits));
 
-    private static int AssignedBucket => CatalogueShard.GetAssigned(TestRecords.Alice.Id, Bits);
+    private static int AssignedBucket => CatalogueBucket.GetAssigned(TestRecords.Alice.Id, Bits);
 
     private static int OtherBucket => (AssignedBucket + 1) % 8;
 
     private static Hash256 FindModelInBucket(int bucket) =>
         Enumerable.Range(0, 200).Select(n => Hash256.Compute([(byte)n])).First(
-        m => CatalogueShard.Compute(m, Bits) == bucket);
+        m => CatalogueBucket.Compute(m, Bits) == bucket);
 
     private static Record CreateHolding(int bucket, int key, ulong seq = 1) => TestRecords.CreateSigned(
         new SimKey(7, key), RecordKind.Holding, FindModelInBucket(bucket).ToArray(),
@@ -39,7 +39,7 @@ public sealed class ShardedCoreTests
     private Record[] CreateSixMembers(ulong seq = 1) =>
         [.. Enumerable.Range(20, 6).Select(key => _bench.NodeRecord(key, seq))];
 
-    /// <summary>Announces six members and ticks once, which makes the core shard.</summary>
+    /// <summary>Announces six members and ticks once, which makes the core bucket.</summary>
     private List<CoreOutput> Shard(SessionId session)
     {
         _bench.Frame(session, Push(CreateSixMembers()));
@@ -213,7 +213,7 @@ public sealed class ShardedCoreTests
         var session = _bench.OpenLink(2);
         Record[] records = [_bench.NodeRecord(9), CreateHolding(0, 9), CreateHolding(1, 9)];
         _bench.Frame(session, Push(records));
-        var all = _bench.Core.Records.Where(r => CatalogueShard.Compute(r, Bits) == (int)scope - 2).ToList();
+        var all = _bench.Core.Records.Where(r => CatalogueBucket.Compute(r, Bits) == (int)scope - 2).ToList();
         var frames = GetFramesTo(
             _bench.Frame(session, new V1.Frame { Reconcile = CreateOpening(scope, new RecordReconciliationIndex()) }),
             session);

@@ -22,7 +22,7 @@ public sealed class AuditCostTests(ITestOutputHelper output)
         SwarmFixture.NowMs, AuditTimeWindows.GetRoundStartMs(SwarmFixture.Id(2), SwarmFixture.Now.UnixMs, _timings));
 
     private readonly AuditRunner _runner = new(
-        SwarmFixture.Id(1), new CoreOutputCollector(), new byte[32],
+        SwarmFixture.Id(1), new CoreOutbox(), new byte[32],
         new GossipRecordSet(TestRecords.Network, TestRecords.Alice));
 
     [Fact]

@@ -29,7 +29,7 @@ internal sealed class AuditedNetwork
     private static readonly TimingProfile _timings = TimingProfile.Real;
 
     private readonly Member[] _members;
-    private readonly ImmutableArray<ModelReplicationSnapshot> _models;
+    private readonly ImmutableArray<ModelView> _models;
     private readonly GossipRecordSet _reports = new(TestRecords.Network, TestRecords.Alice);
     private readonly Dictionary<ReplicaKey, long> _auditedMs = [];
     private readonly FakeTimeProvider _time = new();
@@ -113,7 +113,7 @@ internal sealed class AuditedNetwork
         }
     }
 
-    private ModelReplicationSnapshot CreateModel(int number, int slices, int copies) => new(
+    private ModelView CreateModel(int number, int slices, int copies) => new(
         SwarmFixture.Model(number, slices, SliceBytes),
         [.. Enumerable.Range(0, copies).Select(n => n == 0 ? 0 : 1 + (number + n) % (_members.Length - 1))
             .Select(n => new ModelSlicesOnNode(_members[n].Key.Id, SliceSet.All(slices), SliceSet.Empty, false))
@@ -137,7 +137,7 @@ internal sealed class AuditedNetwork
 
     private void UpdateViews()
     {
-        var nodes = _members.ToImmutableSortedDictionary(m => m.Key.Id, m => new NetworkMemberSnapshot
+        var nodes = _members.ToImmutableSortedDictionary(m => m.Key.Id, m => new NodeView
         {
             Id = m.Key.Id,
             DonatedBytes = 0,
@@ -218,7 +218,7 @@ internal sealed class AuditedNetwork
     private sealed class Member(SimKey key)
     {
         public SimKey Key => key;
-        public CoreOutputCollector Outbox { get; } = new();
+        public CoreOutbox Outbox { get; } = new();
         public Dictionary<ReplicaKey, ReplicaAuditHistory> Saved { get; } = [];
         public AuditRunner Runner { get; set; } = null!;
         public TimedAuditScheduler Timed { get; set; } = null!;

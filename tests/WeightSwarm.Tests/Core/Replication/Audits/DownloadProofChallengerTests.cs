@@ -26,7 +26,7 @@ public sealed class DownloadProofChallengerTests
     private static readonly long _ttl = _timings.U0.ClaimTtlMs;
 
     private readonly SwarmViewBuilder _views = new(Founder.Id);
-    private readonly CoreOutputCollector _outbox = new();
+    private readonly CoreOutbox _outbox = new();
     private readonly DownloadProofChallenger _state;
     private Instant _now = Now;
     private ulong _seq;

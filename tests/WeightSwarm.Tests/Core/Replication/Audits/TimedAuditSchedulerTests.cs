@@ -14,7 +14,7 @@ public sealed class TimedAuditSchedulerTests
     private static readonly TimingProfile _timings = TimingProfile.Drill;
     private static readonly CatalogueEntry _model = SwarmFixture.Model(0, 4);
 
-    private readonly CoreOutputCollector _outbox = new();
+    private readonly CoreOutbox _outbox = new();
     private readonly TimedAuditScheduler _state;
     private long _elapsedMs;
 

@@ -214,7 +214,7 @@ public sealed class ReadThroughCacheTests
         var from = new[] { _a, _b }.ToImmutableSortedDictionary(entry => entry.ModelId, _ => SliceSet.Create([0]));
 
         var challenges = Handle(new CoreInput.FreeUpSpaceRequestsChanged(
-            [new FreeUpSpaceRequest("/donation", SliceDeletionReason.Shrink, SliceBytes, DeadlineUnixMs: null, from)]));
+            [new FreeUpSpaceRequest("/donation", ReleaseReason.Shrink, SliceBytes, DeadlineUnixMs: null, from)]));
         Advance(1_500);
         Assert.Empty(_bench.Core.Releases);
         Answer(challenges, outcome);

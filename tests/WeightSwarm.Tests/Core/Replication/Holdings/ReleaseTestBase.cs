@@ -89,7 +89,7 @@ public abstract class ReleaseTestBase
 
     private protected void Demand(long bytes = long.MaxValue, long? deadlineUnixMs = null) =>
         Bench.Handle(new CoreInput.FreeUpSpaceRequestsChanged([new FreeUpSpaceRequest(
-            "/donation", SliceDeletionReason.Drain, bytes, deadlineUnixMs,
+            "/donation", ReleaseReason.Drain, bytes, deadlineUnixMs,
             ImmutableSortedDictionary<Hash256, SliceSet>.Empty.Add(Model, SliceSet.All(4)))]));
 
     private protected List<CoreOutput> Answer(IEnumerable<CoreOutput> outputs, StorageChallengeOutcome outcome) =>

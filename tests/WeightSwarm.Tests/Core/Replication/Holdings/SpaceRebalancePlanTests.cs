@@ -25,7 +25,7 @@ public sealed class SpaceRebalancePlanTests
     [InlineData(9, 1, 5)]
     public void Floor_IsHalfOfTheHigherTarget_AndAtLeastThree(int networkCopies, int modelCopies, int floor) =>
         Assert.Equal(floor, SpaceRebalancePlan.GetFloor(
-            new ModelReplicationSnapshot(SwarmFixture.Model(1, slices: 1, copies: modelCopies), [], []),
+            new ModelView(SwarmFixture.Model(1, slices: 1, copies: modelCopies), [], []),
             ReplicationPolicy.Default with { Copies = networkCopies }));
 
     [Theory]
@@ -73,7 +73,7 @@ public sealed class SpaceRebalancePlanTests
     [InlineData(2, 2)]
     [InlineData(3, 4)]
     public void Rescue_CountsNoHolderOnProbation(int copiesToLeave, int counted) => Assert.Equal(
-        counted, ReplicaDeletionProcedure.CountAvailable(new ReplicaDeletionInput
+        counted, ReleaseProcedure.CountAvailable(new ReleaseInput
         {
             Target = 9,
             CopiesToLeave = copiesToLeave,

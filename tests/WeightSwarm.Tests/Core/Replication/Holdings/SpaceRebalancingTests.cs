@@ -32,7 +32,7 @@ public sealed class SpaceRebalancingTests : ReleaseTestBase
         Bench.Handle(new CoreInput.CapacityChanged(Entry.Bytes, Entry.Bytes, Entry.Bytes));
 
         Assert.Equal(
-            4, outputs.OfType<CoreOutput.TrashSliceRequest>().Count(t => t.Reason == SliceDeletionReason.MakeRoom));
+            4, outputs.OfType<CoreOutput.TrashSliceRequest>().Count(t => t.Reason == ReleaseReason.MakeRoom));
         Assert.All(
             GetOwnPersisted(outputs, RecordKind.ReleaseIntent),
             intent => Assert.Equal(added.ModelId.ToArray(), RecordBodyCodec.ReadReleaseIntent(intent).Beneficiary));
@@ -90,8 +90,8 @@ public sealed class SpaceRebalancingTests : ReleaseTestBase
         Assert.NotEqual(0, Bench.Core.GetReleaseTicketMs(Model, 0));
 
         if (change == "origin")
-            Bench.Handle(new CoreInput.DownloadOriginChecked(
-                Model, new UpstreamCheckResult(DownloadOriginState.Gone, "", 1, 1)));
+            Bench.Handle(new CoreInput.OriginChecked(
+                Model, new OriginCheckResult(OriginStatus.Gone, "", 1, 1)));
         else if (change == "rules")
             Bench.Handle(new CoreInput.RecordPublishRequested(TestRecords.Charter(
                 TestRecords.Founder, seq: 3, Bench.Core.Charter!.Policy with { RescuesSingleCopies = false })));

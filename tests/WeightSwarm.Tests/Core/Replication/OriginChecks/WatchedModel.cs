@@ -19,14 +19,14 @@ internal sealed class WatchedModel
 
     private readonly GossipRecordSet _records = new(TestRecords.Network, TestRecords.Founder);
     private readonly SwarmViewBuilder _views = new(TestRecords.Founder.Id);
-    private readonly UpstreamCheckScheduler[] _schedulers;
+    private readonly OriginCheckScheduler[] _schedulers;
     private ulong _seq;
 
     public WatchedModel(int holders, int copies = 5)
     {
         Holders = [.. Enumerable.Range(1, holders).Select(number => new SimKey(7, number))
             .OrderBy(key => OriginAvailabilityVerdict.ComputeScore(_entry.ModelId, key.Id))];
-        _schedulers = [.. Holders.Select(_ => new UpstreamCheckScheduler())];
+        _schedulers = [.. Holders.Select(_ => new OriginCheckScheduler())];
         Offer(TestRecords.Charter(
             TestRecords.Founder, new ReplicationPolicy(copies, TimingProfile.Real, FailureDomainRule.Node, 1 << 30)));
         Offer(TestRecords.CreateSigned(
@@ -48,20 +48,20 @@ internal sealed class WatchedModel
     /// The origin state that a holder observes, by its index. Null if the holder is offline or does not support origin
     /// checks.
     /// </summary>
-    public Func<int, DownloadOriginState?> ObservedState { get; set; } = _ => DownloadOriginState.There;
+    public Func<int, OriginStatus?> ObservedState { get; set; } = _ => OriginStatus.There;
 
     /// <summary>The checks made so far, with their times in Unix milliseconds.</summary>
     public List<(int Holder, long AtMs)> Checks { get; } = [];
 
     public SwarmView View => _views.Build(_ => null, [])!;
 
-    public DownloadOriginState? Verdict => View.Models[0].Origin.Verdict?.State;
+    public OriginStatus? Verdict => View.Models[0].Origin.Verdict?.State;
 
     public int Target => View.Models[0].GetTarget(View.Policy);
 
     private static long Day => TestRecords.Day;
 
-    public void Restart(int holder) => _schedulers[holder] = new UpstreamCheckScheduler();
+    public void Restart(int holder) => _schedulers[holder] = new OriginCheckScheduler();
 
     /// <summary>Publishes a report; fails unless it is accepted.</summary>
     public void Report(SimKey author, byte[] subject, IMessage body) => Offer(
@@ -69,9 +69,9 @@ internal sealed class WatchedModel
             author, RecordKind.OriginReport, subject, body, TimingProfile.Real.LeaseTtlMs, ++_seq, Now.UnixMs));
 
     /// <summary>Advances time and returns the sequence of verdicts.</summary>
-    public List<DownloadOriginState?> Advance(long ms)
+    public List<OriginStatus?> Advance(long ms)
     {
-        List<DownloadOriginState?> verdicts = [Verdict];
+        List<OriginStatus?> verdicts = [Verdict];
         for (var end = Now.UnixMs + ms; Now.UnixMs < end; Now = Now.Plus(10 * TestRecords.Minute))
         {
             foreach (var record in _records.Expire(Now)) _views.OnExpired(record, Now);

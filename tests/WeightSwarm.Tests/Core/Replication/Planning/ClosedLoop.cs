@@ -187,7 +187,7 @@ internal sealed class ClosedLoop
         Nodes = member.Nodes ??= BuildNodes(member),
         Models =
         [
-            new ModelReplicationSnapshot(
+            new ModelView(
                 _entry,
                 [.. member.KnownHeld.GroupBy(h => h.Node).Select(g => new ModelSlicesOnNode(
                     SwarmFixture.Id(g.Key), SliceSet.Create(g.Select(h => h.Slice)), SliceSet.Empty, false))],
@@ -195,8 +195,8 @@ internal sealed class ClosedLoop
         ],
     };
 
-    private ImmutableSortedDictionary<NodeId, NetworkMemberSnapshot> BuildNodes(Member member) =>
-        _members.ToImmutableSortedDictionary(m => SwarmFixture.Id(m.Number), m => new NetworkMemberSnapshot
+    private ImmutableSortedDictionary<NodeId, NodeView> BuildNodes(Member member) =>
+        _members.ToImmutableSortedDictionary(m => SwarmFixture.Id(m.Number), m => new NodeView
         {
             Id = SwarmFixture.Id(m.Number),
             DonatedBytes = _options.CapacityBytes,
@@ -242,7 +242,7 @@ internal sealed class ClosedLoop
         public SortedSet<(int Node, int Slice)> KnownHeld { get; } = [];
         public SortedDictionary<(int Slice, int Node), FetchClaim> KnownClaims { get; } = [];
         public long[] KnownFreeBytes { get; }
-        public ImmutableSortedDictionary<NodeId, NetworkMemberSnapshot>? Nodes { get; set; }
+        public ImmutableSortedDictionary<NodeId, NodeView>? Nodes { get; set; }
         public long[] LastDeliveryMs { get; }
     }
 }

@@ -149,7 +149,7 @@ public sealed class ConsolidationTests(ITestOutputHelper output)
                         .Holds(other, [.. held[other]]);
                 var view = swarm.SeenBy(node);
                 var surplus = node >= olderDaemons ? FindSurplus(view) : [.. held[node].Where(
-                    slice => held.Count(h => h.Contains(slice)) > Copies + ReplicaDeletionProcedure.TrimMargin)];
+                    slice => held.Count(h => h.Contains(slice)) > Copies + ReleaseProcedure.TrimMargin)];
                 if (surplus.Count > 0) return held[node].Remove(surplus[0]) && released.Add((node, surplus[0]));
                 var own = GetSituation(view, (quota[node] - held[node].Count) * GiB);
                 if (node < olderDaemons || TakeAfterAnHour(view, own) is not [var taken]) return false;

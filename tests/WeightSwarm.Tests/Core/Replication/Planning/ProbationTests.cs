@@ -102,8 +102,8 @@ public sealed class ProbationTests
             .Select(i => new PeerReplica(SwarmFixture.Id(i), [], true, OnProbation: true))
             .Concat(Enumerable.Range(100, established).Select(i => new PeerReplica(SwarmFixture.Id(i), [], true)));
         Assert.Equal(
-            relied, ReplicaDeletionProcedure.CountSeen(
-                new ReplicaDeletionInput { Target = 5, Holders = [.. holders] }));
+            relied, ReleaseProcedure.CountSeen(
+                new ReleaseInput { Target = 5, Holders = [.. holders] }));
     }
 
     /// <summary>

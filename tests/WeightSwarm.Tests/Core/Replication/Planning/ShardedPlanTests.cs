@@ -14,7 +14,7 @@ namespace WeightSwarm.Tests.Core.Replication.Planning;
 public sealed class ShardedPlanTests
 {
     private const int Bits = 3;
-    private static readonly int _bucket = CatalogueShard.Compute(SwarmFixture.Model(0, 1).ModelId, Bits);
+    private static readonly int _bucket = CatalogueBucket.Compute(SwarmFixture.Model(0, 1).ModelId, Bits);
 
     private static SwarmView CreateView(SwarmFixture swarm, Func<int, int[]> buckets, bool watched = true)
     {
@@ -95,7 +95,7 @@ public sealed class ShardedPlanTests
     [Fact]
     public void UndersubscribedBucket_GainsTheTopRankedNodes()
     {
-        static int[] GetBuckets(int node) => [CatalogueShard.GetAssigned(SwarmFixture.Id(node), Bits)];
+        static int[] GetBuckets(int node) => [CatalogueBucket.GetAssigned(SwarmFixture.Id(node), Bits)];
         var nodes = Enumerable.Range(1, 60).ToList();
         var candidates = nodes.Count(n => GetBuckets(n).Contains(_bucket));
         var copies = (candidates + 3) / 2;
@@ -103,17 +103,17 @@ public sealed class ShardedPlanTests
         List<int> joined = [];
         foreach (var node in nodes.Where(n => !GetBuckets(n).Contains(_bucket)))
         {
-            var own = new LocalShardSubscriptions(
-                SwarmFixture.Id(node), new CatalogueShardingRules(1, 0, Bits), 0);
+            var own = new LocalBucketSubscriptions(
+                SwarmFixture.Id(node), new BucketRules(1, 0, Bits), 0);
             own.Shard([], TimingProfile.Real, SwarmFixture.Now);
             var view = CreateView(swarm, GetBuckets) with { Self = SwarmFixture.Id(node) };
-            if (UndersubscribedShardSelector.SelectBuckets(view, own, SwarmFixture.Now).Contains(_bucket))
+            if (UndersubscribedBucketSelector.SelectBuckets(view, own, SwarmFixture.Now).Contains(_bucket))
                 joined.Add(node);
         }
         Assert.InRange(joined.Count, 2, 3);
         Assert.Equal(
             nodes.Where(n => !GetBuckets(n).Contains(_bucket))
-                .OrderBy(n => CatalogueShard.Score(SwarmFixture.Id(n), _bucket))
+                .OrderBy(n => CatalogueBucket.Score(SwarmFixture.Id(n), _bucket))
             .Take(2 * copies - candidates).Order(), joined);
     }
 
@@ -123,18 +123,18 @@ public sealed class ShardedPlanTests
     public void UndersubscribedBucket_KeepsASubscriberWhileNeeded(int candidates, bool stays)
     {
         var view = CreateView(CreateSwarm(20), n => n <= candidates ? [_bucket] : [(_bucket + 1) % 8]);
-        var own = new LocalShardSubscriptions(SwarmFixture.Id(1), new CatalogueShardingRules(1, 0, Bits), 0);
+        var own = new LocalBucketSubscriptions(SwarmFixture.Id(1), new BucketRules(1, 0, Bits), 0);
         own.Shard([_bucket], TimingProfile.Real, SwarmFixture.Now);
-        Assert.Equal(stays, UndersubscribedShardSelector.SelectBuckets(view, own, SwarmFixture.Now).Contains(_bucket));
+        Assert.Equal(stays, UndersubscribedBucketSelector.SelectBuckets(view, own, SwarmFixture.Now).Contains(_bucket));
     }
 
     [Fact]
     public void UndersubscribedBucket_DoesNotGainAFullNode()
     {
         var swarm = CreateSwarm(20).Node(1, free: 1);
-        var own = new LocalShardSubscriptions(SwarmFixture.Id(1), new CatalogueShardingRules(1, 0, Bits), 0);
+        var own = new LocalBucketSubscriptions(SwarmFixture.Id(1), new BucketRules(1, 0, Bits), 0);
         own.Shard([_bucket], TimingProfile.Real, SwarmFixture.Now);
-        Assert.Empty(UndersubscribedShardSelector.SelectBuckets(
+        Assert.Empty(UndersubscribedBucketSelector.SelectBuckets(
             CreateView(swarm, _ => [(_bucket + 1) % 8]), own, SwarmFixture.Now));
     }
 }

@@ -19,7 +19,7 @@ internal sealed class SwarmFixture
     public const long NowMs = 10_000_000;
     public const long Gigabyte = 1_000_000_000;
 
-    private readonly SortedDictionary<NodeId, NetworkMemberSnapshot> _nodes = [];
+    private readonly SortedDictionary<NodeId, NodeView> _nodes = [];
     private readonly List<(int Model, ModelSlicesOnNode Holder)> _holders = [];
     private readonly List<(int Model, FetchClaim Claim)> _claims = [];
     private readonly List<CatalogueEntry> _entries = [];
@@ -71,7 +71,7 @@ internal sealed class SwarmFixture
         int number, long absentMs = 0, long free = 100 * Gigabyte, string subnet = "", string site = "",
         string op = "", bool draining = false, bool closed = false)
     {
-        _nodes[Id(number)] = new NetworkMemberSnapshot
+        _nodes[Id(number)] = new NodeView
         {
             Id = Id(number),
             DonatedBytes = 200 * Gigabyte,
@@ -180,7 +180,7 @@ internal sealed class SwarmFixture
         Policy = _policy,
         EpochSalt = Hash256.Compute("a salt"u8),
         Nodes = _nodes.ToImmutableSortedDictionary(),
-        Models = [.. _entries.Select((entry, at) => new ModelReplicationSnapshot(
+        Models = [.. _entries.Select((entry, at) => new ModelView(
             entry,
             [.. _holders.Where(h => h.Model == at).Select(h => h.Holder).OrderBy(h => h.Node)],
             [.. _claims.Where(c => c.Model == at).Select(c => c.Claim).OrderBy(c => c.Slice).ThenBy(c => c.Node)]))],

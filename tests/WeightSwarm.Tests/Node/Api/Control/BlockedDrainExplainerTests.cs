@@ -66,8 +66,8 @@ public sealed class BlockedDrainExplainerTests
     public void Shrink_SuggestsADeadlineForItsFolder(string state, string command)
     {
         var view = CreateSwarm(1).SeenBy(1);
-        ReplicaDeletionStatus release = new(
-            view.Models[0].Entry.ModelId, 0, SliceDeletionReason.Shrink, ReplicaDeletionPhase.Waiting, 0, 0, 1, "");
+        ReleaseStatus release = new(
+            view.Models[0].Entry.ModelId, 0, ReleaseReason.Shrink, ReleasePhase.Waiting, 0, 0, 1, "");
         DonationInfo[] donations =
         [
             new() { Path = "/my disk", State = state, QuotaBytes = 1000, UsedBytes = 2000 },

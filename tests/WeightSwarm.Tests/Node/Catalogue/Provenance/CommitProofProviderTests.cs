@@ -81,7 +81,7 @@ public sealed class CommitProofProviderTests : IDisposable
             default);
     }
 
-    private ValidatedModelMetadata CreateContent(Hash256? proof, string model = "model")
+    private ModelContent CreateContent(Hash256? proof, string model = "model")
     {
         var manifest = _repository.BuildManifest();
         var entry = new CatalogueEntry
@@ -102,6 +102,6 @@ public sealed class CommitProofProviderTests : IDisposable
             SliceLeaves = [1],
             ProofHash = proof,
         };
-        return new ValidatedModelMetadata(entry, manifest, null!);
+        return new ModelContent(entry, manifest, null!);
     }
 }

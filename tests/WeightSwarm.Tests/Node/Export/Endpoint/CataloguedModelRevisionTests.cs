@@ -10,7 +10,7 @@ public class CataloguedModelRevisionTests
 {
     private static readonly string _old = new('a', 40), _new = new('b', 40);
 
-    private readonly ImmutableArray<ModelReplicationSnapshot> _catalogue =
+    private readonly ImmutableArray<ModelView> _catalogue =
     [
         CreateView("org/Model", _old, id: 1, addedMs: 10), CreateView("org/Model", _new, id: 2, addedMs: 30),
         CreateView("org/Model", $"{_old}+q4", id: 3, addedMs: 20), CreateView("org/Model", "v1.0", id: 4, addedMs: 0),
@@ -48,7 +48,7 @@ public class CataloguedModelRevisionTests
     public void FindAll_MatchesOnlyUnambiguousNames(string name, int revisions) =>
         Assert.Equal(revisions, CataloguedModelRevision.FindAll(name, _catalogue).Count);
 
-    private static ModelReplicationSnapshot CreateView(string model, string revision, byte id, long addedMs) => new(
+    private static ModelView CreateView(string model, string revision, byte id, long addedMs) => new(
         new CatalogueEntry
         {
             ModelId = new Hash256([.. Enumerable.Repeat(id, 32)]),

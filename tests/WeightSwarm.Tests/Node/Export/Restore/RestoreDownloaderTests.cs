@@ -13,7 +13,7 @@ public sealed class RestoreDownloaderTests : EngineContract<LibtorrentTestFactor
 {
     private static readonly TimeSpan _timeout = TimeSpan.FromMinutes(1);
 
-    private readonly ValidatedModelMetadata _content = ScrubbedModel.CreateHeld("/").Content;
+    private readonly ModelContent _content = ScrubbedModel.CreateHeld("/").Content;
 
     [Fact]
     public async Task Restore_OnlyHolderRepairsCorruptPiece_Completes()

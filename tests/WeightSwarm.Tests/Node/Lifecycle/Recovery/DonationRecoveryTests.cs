@@ -47,14 +47,14 @@ public sealed class DonationRecoveryTests : IDisposable
         var used = _ledger.GetStatus(id)!.UsedBytes;
         _ledger.Donate(used, Donation);
         var missing = _writer.Write(Content, id, folder, null);
-        Assert.Equal(used, DonatedFolderStructure.CountBytes(Donation, default));
+        Assert.Equal(used, DonationStructure.CountBytes(Donation, default));
         _ledger.SetMetadataBacklog(id, missing);
         _ledger.Donate(used + missing, Donation);
         Assert.Null(_ledger.TryReserve(id, 1));
 
         Assert.Equal(0, _writer.Write(Content, id, folder, null));
         Assert.NotNull(new RecoverableModel(Content.Entry.ModelId, [folder]).Load().Content);
-        Assert.Equal(DonatedFolderStructure.CountBytes(Donation, default), _ledger.GetStatus(id)!.UsedBytes);
+        Assert.Equal(DonationStructure.CountBytes(Donation, default), _ledger.GetStatus(id)!.UsedBytes);
     }
 
     [Fact]
@@ -110,7 +110,7 @@ public sealed class DonationRecoveryTests : IDisposable
         Assert.Equal(0, CountSecrets());
         File.Delete(Path.Combine(folder, "recovery", RecoveryMetadataFiles.Entry));
         Assert.Empty(new RecoveryMetadataImporter(_store).Import(Donation, default));
-        Assert.Equal(CatalogueSubmissionRestriction.Private, _store.Offers.GetRestrictions()[Content.Entry.ModelId]);
+        Assert.Equal(OfferRestriction.Private, _store.Offers.GetRestrictions()[Content.Entry.ModelId]);
     }
 
     [Fact]
@@ -118,7 +118,7 @@ public sealed class DonationRecoveryTests : IDisposable
     {
         var entry = Content.Entry with { Source = "a\nb\u001b" };
         Assert.Contains("a?b?\n", RecoveryInstructions.DescribeModel(Content with { Entry = entry }));
-        Assert.Equal("/m/recovery-metadata", DonatedFolderStructure.GetMetadataFolder("/m", "Recovery"));
+        Assert.Equal("/m/recovery-metadata", DonationStructure.GetMetadataFolder("/m", "Recovery"));
     }
 
     [Theory]
@@ -128,7 +128,7 @@ public sealed class DonationRecoveryTests : IDisposable
     public void TakeOver_WithoutAUsableMarker_DetectsPerSliceFiles(string? marker)
     {
         var folder = Write(Donation, ..6, cut: 3);
-        if (marker is not null) File.WriteAllText(DonatedFolderMarkerFile.GetPath(Donation), marker);
+        if (marker is not null) File.WriteAllText(DonationMarkerFile.GetPath(Donation), marker);
         var error = _ledger.Donate(Quota, Donation).Message;
         Assert.Contains($"donate 10MB {Donation} --take-over", error);
         Assert.DoesNotContain("delete", error);
@@ -143,7 +143,7 @@ public sealed class DonationRecoveryTests : IDisposable
     public void TakeOver_OfOwnDonationWithoutMarker_TreatsTheDatabaseAsStale()
     {
         var (id, _) = DonateWithoutMetadata();
-        File.Delete(DonatedFolderMarkerFile.GetPath(Donation));
+        File.Delete(DonationMarkerFile.GetPath(Donation));
         Assert.Contains("--take-over", _ledger.GetStatus(id)!.Reason);
         Assert.Equal(id, TakeOver(Quota).Donation!.Id);
         Assert.Equal(
@@ -155,7 +155,7 @@ public sealed class DonationRecoveryTests : IDisposable
     public void TakeOver_OfAnotherDiskAtAKnownPath_IsRejected()
     {
         DonateWithoutMetadata();
-        DonatedFolderMarkerFile.Create(NodeId.FromPublicKey("other"u8), Guid.NewGuid()).Write(Donation);
+        DonationMarkerFile.Create(NodeId.FromPublicKey("other"u8), Guid.NewGuid()).Write(Donation);
         Assert.Equal(DonateOutcome.Overlaps, TakeOver(Quota).Outcome);
     }
 
@@ -167,7 +167,7 @@ public sealed class DonationRecoveryTests : IDisposable
     }
 
     private DonateResult TakeOver(long quota) =>
-        _ledger.TakeOver(quota, ExistingDonatedFolder.Inspect(_disk.Root, default));
+        _ledger.TakeOver(quota, ExistingDonation.Inspect(_disk.Root, default));
 
     private (Guid Id, string Folder) DonateWithoutMetadata()
     {

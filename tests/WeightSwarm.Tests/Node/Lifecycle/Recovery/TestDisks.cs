@@ -23,7 +23,7 @@ internal static class TestDisks
 
     public static byte[] Torrent { get; } = NaiveTorrent.Build(TorrentName, Piece, Files).Bytes;
 
-    public static ValidatedModelMetadata Content { get; } = CreateContent(2);
+    public static ModelContent Content { get; } = CreateContent(2);
 
     /// <summary>
     /// Writes the given pieces and returns the save folder. A non-zero <paramref name="cut"/> splits files into slices
@@ -33,7 +33,7 @@ internal static class TestDisks
     {
         var content = cut == 0 ? Content : CreateContent(cut);
         var (metainfo, layout) = (content.Metainfo, ModelDiskLayout.Create(content, cut > 0));
-        var folder = DonatedFolderStructure.GetModelFolder(donation, content.Entry.ModelId);
+        var folder = DonationStructure.GetModelFolder(donation, content.Entry.ModelId);
         foreach (var piece in Enumerable.Range(0, metainfo.Pieces).Take(pieces))
         {
             var (stored, index) = (layout.GetFile(piece), metainfo.GetFileIndex(piece));
@@ -64,7 +64,7 @@ internal static class TestDisks
         Assert.All(Files, file => Assert.Equal(file.Content, File.ReadAllBytes(Path.Combine(folder, file.Path))));
     }
 
-    private static ValidatedModelMetadata CreateContent(int slicePieces)
+    private static ModelContent CreateContent(int slicePieces)
     {
         var metainfo = MetainfoTests.AssertValid(NaiveTorrent.Build(TorrentName, Piece, Files));
         var manifest = Manifest.Create(metainfo, [.. Files.Select(file => Hash256.Compute(file.Content))]);
@@ -80,7 +80,7 @@ internal static class TestDisks
             Bytes = metainfo.Bytes,
             SliceLeaves = SliceLayout.Compute(metainfo, slicePieces * Piece).SliceLeaves,
         };
-        return new ValidatedModelMetadata(entry, manifest, metainfo);
+        return new ModelContent(entry, manifest, metainfo);
     }
 
     private static byte[] Generate(int count)

@@ -1,8 +1,8 @@
-using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Formats;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Tests.Core.Replication.Planning;
 
 namespace WeightSwarm.Tests.Node.Monitoring.Diagnostics;

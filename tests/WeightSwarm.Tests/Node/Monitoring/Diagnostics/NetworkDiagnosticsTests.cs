@@ -1,9 +1,9 @@
-using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Tests.Core.Replication.Planning;
 
 namespace WeightSwarm.Tests.Node.Monitoring.Diagnostics;

@@ -1,7 +1,7 @@
-using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Tests.Core.Replication.Planning;
 using static WeightSwarm.Tests.Core.Replication.Planning.SwarmFixture;
 

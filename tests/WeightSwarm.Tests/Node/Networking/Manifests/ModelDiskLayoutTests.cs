@@ -16,7 +16,7 @@ public sealed class ModelDiskLayoutTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    private ValidatedModelMetadata Content => new(_model.Entry, _model.Manifest, _model.Metainfo);
+    private ModelContent Content => new(_model.Entry, _model.Manifest, _model.Metainfo);
 
     private ModelDiskLayout Cut => ModelDiskLayout.CreatePerSlice(_model.Metainfo, _model.Entry);
 

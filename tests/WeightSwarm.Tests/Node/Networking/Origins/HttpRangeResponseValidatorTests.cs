@@ -45,14 +45,14 @@ public sealed class HttpRangeResponseValidatorTests
     public void DifferentRange_IsWrongContent(long from, long to, long total)
     {
         using var part = CreatePartialResponse(from, to, total);
-        Assert.Equal(WebSeedErrorKind.WrongContent, Validate(part)!.Kind);
+        Assert.Equal(OriginErrorKind.WrongContent, Validate(part)!.Kind);
     }
 
     [Fact]
     public void MissingContentRange_IsWrongContent()
     {
         using var part = CreateResponse(HttpStatusCode.PartialContent, 100);
-        Assert.Equal(WebSeedErrorKind.WrongContent, Validate(part)!.Kind);
+        Assert.Equal(OriginErrorKind.WrongContent, Validate(part)!.Kind);
     }
 
     [Fact]
@@ -61,8 +61,8 @@ public sealed class HttpRangeResponseValidatorTests
         using var part = CreatePartialResponse(100, 199);
         part.Content.Headers.ContentLength = 99;
         using var full = CreateFullResponse(FileBytes - 1);
-        Assert.Equal(WebSeedErrorKind.WrongContent, Validate(part)!.Kind);
-        Assert.Equal(WebSeedErrorKind.WrongContent, Validate(full)!.Kind);
+        Assert.Equal(OriginErrorKind.WrongContent, Validate(part)!.Kind);
+        Assert.Equal(OriginErrorKind.WrongContent, Validate(full)!.Kind);
     }
 
     [Fact]
@@ -70,7 +70,7 @@ public sealed class HttpRangeResponseValidatorTests
     {
         using var part = CreatePartialResponse(100, 199);
         part.Content.Headers.ContentEncoding.Add("gzip");
-        Assert.Equal(WebSeedErrorKind.WrongContent, Validate(part)!.Kind);
+        Assert.Equal(OriginErrorKind.WrongContent, Validate(part)!.Kind);
         part.Content.Headers.ContentEncoding.Clear();
         part.Content.Headers.ContentEncoding.Add("identity");
         Assert.Null(Validate(part));
@@ -81,30 +81,30 @@ public sealed class HttpRangeResponseValidatorTests
     {
         using var part = CreatePartialResponse(100, 199);
         part.Content.Headers.ContentType = MediaTypeHeaderValue.Parse("text/html; charset=utf-8");
-        Assert.Equal(WebSeedErrorKind.WrongContent, Validate(part)!.Kind);
+        Assert.Equal(OriginErrorKind.WrongContent, Validate(part)!.Kind);
         Assert.Null(HttpRangeResponseValidator.Validate(part, _range, "docs/index.HTML", FileBytes, default));
     }
 
     [Theory]
-    [InlineData(401, WebSeedErrorKind.Refused)]
-    [InlineData(403, WebSeedErrorKind.Refused)]
-    [InlineData(404, WebSeedErrorKind.Gone)]
-    [InlineData(410, WebSeedErrorKind.Gone)]
-    [InlineData(408, WebSeedErrorKind.Failing)]
-    [InlineData(416, WebSeedErrorKind.WrongContent)]
-    [InlineData(429, WebSeedErrorKind.Busy)]
-    [InlineData(500, WebSeedErrorKind.Failing)]
-    [InlineData(503, WebSeedErrorKind.Failing)]
-    [InlineData(599, WebSeedErrorKind.Failing)]
-    [InlineData(204, WebSeedErrorKind.WrongContent)]
-    [InlineData(418, WebSeedErrorKind.WrongContent)]
+    [InlineData(401, OriginErrorKind.Refused)]
+    [InlineData(403, OriginErrorKind.Refused)]
+    [InlineData(404, OriginErrorKind.Gone)]
+    [InlineData(410, OriginErrorKind.Gone)]
+    [InlineData(408, OriginErrorKind.Failing)]
+    [InlineData(416, OriginErrorKind.WrongContent)]
+    [InlineData(429, OriginErrorKind.Busy)]
+    [InlineData(500, OriginErrorKind.Failing)]
+    [InlineData(503, OriginErrorKind.Failing)]
+    [InlineData(599, OriginErrorKind.Failing)]
+    [InlineData(204, OriginErrorKind.WrongContent)]
+    [InlineData(418, OriginErrorKind.WrongContent)]
     public void StatusCode_MapsToFault(int status, object fault)
     {
         using var response = CreateResponse((HttpStatusCode)status, 0);
-        Assert.Equal((WebSeedErrorKind)fault, Validate(response)!.Kind);
+        Assert.Equal((OriginErrorKind)fault, Validate(response)!.Kind);
     }
 
-    private static WebSeedError? Validate(HttpResponseMessage response) =>
+    private static OriginError? Validate(HttpResponseMessage response) =>
         HttpRangeResponseValidator.Validate(response, _range, "w.bin", FileBytes, default);
 
     private static HttpResponseMessage CreatePartialResponse(long from, long to, long? total = FileBytes)

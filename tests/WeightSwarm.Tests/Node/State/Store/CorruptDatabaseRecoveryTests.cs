@@ -295,7 +295,7 @@ public sealed class CorruptDatabaseRecoveryTests : IDisposable
             before.Unshared.AddWithLocalRule(_inPlace.Model);
             before.Values.TrafficCap.Save(1_000);
             before.Notifications.Add(recipient);
-            before.Offers.Restrict(_donated.Model, CatalogueSubmissionRestriction.Private);
+            before.Offers.Restrict(_donated.Model, OfferRestriction.Private);
             before.Values.Drain.Save(new NodeDrainRequest(Now, Now + 1));
         }
         Fill(withBackup: false);
@@ -308,7 +308,7 @@ public sealed class CorruptDatabaseRecoveryTests : IDisposable
         Assert.Equal([_inPlace.Model], store.Unshared.List());
         Assert.Equal(1_000, store.Values.TrafficCap.Get());
         Assert.Equal([recipient], store.Notifications.ListRecipients());
-        Assert.Equal(CatalogueSubmissionRestriction.Private, store.Offers.GetRestrictions()[_donated.Model]);
+        Assert.Equal(OfferRestriction.Private, store.Offers.GetRestrictions()[_donated.Model]);
         Assert.Null(store.Values.Drain.Get());
     }
 

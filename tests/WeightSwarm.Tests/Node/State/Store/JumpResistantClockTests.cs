@@ -47,7 +47,7 @@ public sealed class JumpResistantClockTests : IDisposable
         _time.UnixMs += errorMs;
         _store.Models.Add(key, donation: null, []);
         _store.Models.MarkSliceVerified(key, 0);
-        _store.Trash.Put(key, 0, SliceDeletionReason.Drain, copiesLeft: 0, unproven: true);
+        _store.Trash.Put(key, 0, ReleaseReason.Drain, copiesLeft: 0, unproven: true);
         DrainWithinAWeek();
         Restart(-errorMs);
         Confirm();

@@ -23,7 +23,7 @@ public sealed class NetworkMembershipChangeTests : IDisposable
             TestRecords.Entry(TestRecords.Founder, "a/b"),
             TestRecords.NodeRecord(TestRecords.Bob, 1, 1),
         ],
-        Offers = [new PendingCatalogueSubmission(CatalogueRig.CreateEntry(0), 1)],
+        Offers = [new PendingOffer(CatalogueRig.CreateEntry(0), 1)],
     };
 
     private readonly TempFolder _folder = new();
@@ -55,7 +55,7 @@ public sealed class NetworkMembershipChangeTests : IDisposable
     {
         using var store = StoreFiles.Open(_folder);
         store.Membership.Replace(_creation);
-        var invalid = new PendingCatalogueSubmission(CatalogueRig.CreateEntry(1) with { Model = null! }, 1);
+        var invalid = new PendingOffer(CatalogueRig.CreateEntry(1) with { Model = null! }, 1);
 
         Assert.Throws<ArgumentNullException>(
             () => store.Membership.Replace(new NetworkMembershipChange(_other) { Offers = [invalid] }));

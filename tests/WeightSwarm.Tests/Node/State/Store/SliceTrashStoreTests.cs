@@ -27,12 +27,12 @@ public sealed class SliceTrashStoreTests : IDisposable
     public void Put_VerifiedSlice_MovesItAndRecordsReason()
     {
         using (var store = OpenWithSlices(1, 2))
-            Assert.True(store.Trash.Put(_key, 2, SliceDeletionReason.Shrink, copiesLeft: 4, unproven: true));
+            Assert.True(store.Trash.Put(_key, 2, ReleaseReason.Shrink, copiesLeft: 4, unproven: true));
         using var reopened = Open();
         Assert.Equal(SliceSet.Create([1]), Assert.Single(reopened.Models.List()).Verified);
         Assert.Equal(SliceSet.Create([2]), reopened.Trash.GetRestorable(_key));
         var item = Assert.Single(reopened.Trash.List());
-        Assert.Equal((SliceDeletionReason.Shrink, 4, true, false),
+        Assert.Equal((ReleaseReason.Shrink, 4, true, false),
             (item.Reason, item.CopiesLeft, item.Unproven, item.Emptying));
     }
 
@@ -40,7 +40,7 @@ public sealed class SliceTrashStoreTests : IDisposable
     public void Put_UnverifiedSlice_DoesNothing()
     {
         using var store = OpenWithSlices(1);
-        Assert.False(store.Trash.Put(_key, 2, SliceDeletionReason.Drain, 2, unproven: false));
+        Assert.False(store.Trash.Put(_key, 2, ReleaseReason.Drain, 2, unproven: false));
         Assert.Empty(store.Trash.List());
     }
 
@@ -48,7 +48,7 @@ public sealed class SliceTrashStoreTests : IDisposable
     public void Restore_IntactSlice_IsVerifiedAgain()
     {
         using var store = OpenWithSlices(1);
-        store.Trash.Put(_key, 1, SliceDeletionReason.Trim, 5, unproven: false);
+        store.Trash.Put(_key, 1, ReleaseReason.Trim, 5, unproven: false);
         Assert.True(store.Trash.Restore(_key, 1));
         Assert.Equal(SliceSet.Create([1]), Assert.Single(store.Models.List()).Verified);
         Assert.False(store.Trash.Restore(_key, 1));
@@ -58,7 +58,7 @@ public sealed class SliceTrashStoreTests : IDisposable
     public void Restore_SliceBeingEmptied_Fails_AndItStaysListedUntilEmptied()
     {
         using var store = OpenWithSlices(1, 2);
-        store.Trash.Put(_key, 1, SliceDeletionReason.Trim, 5, unproven: false);
+        store.Trash.Put(_key, 1, ReleaseReason.Trim, 5, unproven: false);
         store.Trash.MarkEmptying(_key, [1]);
         Assert.False(store.Trash.Restore(_key, 1));
         Assert.True(store.Trash.GetRestorable(_key).IsEmpty);
@@ -71,7 +71,7 @@ public sealed class SliceTrashStoreTests : IDisposable
     public void RemoveEmptied_IntactSlice_StaysInTrash()
     {
         using var store = OpenWithSlices(1);
-        store.Trash.Put(_key, 1, SliceDeletionReason.Trim, 5, unproven: false);
+        store.Trash.Put(_key, 1, ReleaseReason.Trim, 5, unproven: false);
         store.Trash.RemoveEmptied(_key, [1]);
         Assert.Equal(SliceSet.Create([1]), store.Trash.GetRestorable(_key));
     }

@@ -25,9 +25,9 @@ public sealed class BackupRollbackDetectorTests : IDisposable
         _counter.Update(Status);
     }
 
-    private DonatedFolderStatus Status => _ledger.GetStatus(_id)!;
+    private DonationStatus Status => _ledger.GetStatus(_id)!;
 
-    private string Marker => DonatedFolderMarkerFile.GetPath(_disk.Root);
+    private string Marker => DonationMarkerFile.GetPath(_disk.Root);
 
     public void Dispose()
     {

@@ -60,7 +60,7 @@ public sealed class DonationLedgerTests : IDisposable
         _ledger = CreateLedger();
         var status = Assert.Single(_ledger.GetStatus());
         Assert.Equal(result.Donation, status.Donation);
-        Assert.Equal((DonatedFolderState.Present, ""), (status.State, status.Reason));
+        Assert.Equal((DonationState.Present, ""), (status.State, status.Reason));
         Assert.Equal(2 * Giga, status.Donation.ReserveBytes);
         Assert.Equal(10 * Giga - status.UsedBytes, status.AvailableBytes);
         Assert.InRange(status.UsedBytes, 0, 64 * 1024);
@@ -252,13 +252,13 @@ public sealed class DonationLedgerTests : IDisposable
         var result = _ledger.Donate(0, _disk.At("a"));
         Assert.Equal(DonateOutcome.ReturnStarted, result.Outcome);
         _ledger = CreateLedger();
-        Assert.Equal(DonatedFolderState.Returning, _ledger.GetStatus(donation.Id)!.State);
+        Assert.Equal(DonationState.Returning, _ledger.GetStatus(donation.Id)!.State);
         Assert.Equal(0, _ledger.GetStatus().Max(status => status.AvailableBytes));
         Assert.Equal(0, _ledger.DonatedBytes);
         Assert.Null(_ledger.TryReserve(donation.Id, 1));
 
         Assert.Equal(donation, Donate(10 * Giga, _disk.At("a")));
-        Assert.Equal(DonatedFolderState.Present, _ledger.GetStatus(donation.Id)!.State);
+        Assert.Equal(DonationState.Present, _ledger.GetStatus(donation.Id)!.State);
         AssertRejected(DonateOutcome.NotFound, _ledger.Donate(0, _disk.At("b")), _disk.At("b"));
     }
 

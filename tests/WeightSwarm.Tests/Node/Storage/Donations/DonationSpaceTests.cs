@@ -72,7 +72,7 @@ public sealed class DonationSpaceTests : IDisposable
             time.Advance(1000 * (seconds - 1));
             var suspended = ledger.GetStatus(donation.Id)!;
             Assert.True(suspended.IsSuspended, $"{end - 1} s");
-            Assert.Equal((0, DonatedFolderState.Present), (suspended.AvailableBytes, suspended.State));
+            Assert.Equal((0, DonationState.Present), (suspended.AvailableBytes, suspended.State));
             Assert.Contains("a write to its volume failed", suspended.Reason, StringComparison.Ordinal);
             Assert.Null(ledger.TryReserve(donation.Id, 1));
             Assert.Null(ledger.Choose(1));
@@ -196,7 +196,7 @@ public sealed class DonationSpaceTests : IDisposable
     {
         var donation = Donate(10 * Giga, _disk.At("a"));
         var empty = GetUsedBytes(donation);
-        var folder = DonatedFolderStructure.GetModelFolder(donation.Path, Hash256.Compute("m"u8));
+        var folder = DonationStructure.GetModelFolder(donation.Path, Hash256.Compute("m"u8));
         Directory.CreateDirectory(folder);
         File.WriteAllBytes(Path.Combine(folder, "full"), new byte[1 << 20]);
         using (var sparse = File.Create(Path.Combine(folder, "sparse"))) sparse.SetLength(5 * Giga);

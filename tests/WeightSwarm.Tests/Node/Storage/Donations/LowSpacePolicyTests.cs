@@ -61,14 +61,14 @@ public sealed class LowSpacePolicyTests : IDisposable
     {
         AdvanceAndApply(0);
         Assert.NotNull(AdvanceAndApply(8 * Day)!.DeadlineUnixMs);
-        var demand = CreateDemand(SliceDeletionReason.LowSpace);
+        var demand = CreateDemand(ReleaseReason.LowSpace);
         Assert.Equal(demand, _policy.Apply(_donation, demand, TimingProfile.Real, unfreedBytes: 1));
     }
 
     [Fact]
     public void OtherReleaseReasons_AreNotDelayed()
     {
-        var drain = CreateDemand(SliceDeletionReason.Drain);
+        var drain = CreateDemand(ReleaseReason.Drain);
         Assert.Same(drain, _policy.Apply(_donation, drain, TimingProfile.Real));
     }
 
@@ -81,9 +81,9 @@ public sealed class LowSpacePolicyTests : IDisposable
     private FreeUpSpaceRequest? AdvanceAndApply(long ms)
     {
         _time.Advance(TimeSpan.FromMilliseconds(ms));
-        return _policy.Apply(_donation, CreateDemand(SliceDeletionReason.LowSpace), TimingProfile.Real);
+        return _policy.Apply(_donation, CreateDemand(ReleaseReason.LowSpace), TimingProfile.Real);
     }
 
-    private static FreeUpSpaceRequest CreateDemand(SliceDeletionReason reason) =>
+    private static FreeUpSpaceRequest CreateDemand(ReleaseReason reason) =>
         new("/disk", reason, 1, null, ImmutableSortedDictionary<Hash256, SliceSet>.Empty);
 }

@@ -15,13 +15,13 @@ public sealed class SpaceToFreeCalculatorTests
     private static readonly ImmutableSortedDictionary<Hash256, SliceSet> _held =
         ImmutableSortedDictionary<Hash256, SliceSet>.Empty.Add(Hash256.Compute("model"u8), SliceSet.All(3));
 
-    private static DonatedFolderStatus CreateStatus(
+    private static DonationStatus CreateStatus(
         long used = 900, long free = 500, Donation? donation = null,
-        DonatedFolderState state = DonatedFolderState.Present) =>
+        DonationState state = DonationState.Present) =>
         new(donation ?? _donation, state, null, used, 0, free, 0);
 
     private static FreeUpSpaceRequest? ComputeDemand(
-        DonatedFolderStatus status, long trash = 0, NodeDrainRequest? drain = null) =>
+        DonationStatus status, long trash = 0, NodeDrainRequest? drain = null) =>
         SpaceToFreeCalculator.Compute(status, trash, drain, _ => _held);
 
     [Fact]
@@ -33,7 +33,7 @@ public sealed class SpaceToFreeCalculatorTests
     {
         var donation = _donation with { DeadlineMs = 77 };
         var demand = ComputeDemand(CreateStatus(used: 1300, donation: donation), trash: 100);
-        Assert.Equal((SliceDeletionReason.Shrink, 200L, 77L), (demand!.Reason, demand.Bytes, demand.DeadlineUnixMs));
+        Assert.Equal((ReleaseReason.Shrink, 200L, 77L), (demand!.Reason, demand.Bytes, demand.DeadlineUnixMs));
         Assert.Same(_held, demand.From);
         Assert.Null(ComputeDemand(CreateStatus(used: 1300), trash: 300));
     }
@@ -42,7 +42,7 @@ public sealed class SpaceToFreeCalculatorTests
     public void VolumeBelowReserve_DemandsShortfallMinusTrash()
     {
         var demand = ComputeDemand(CreateStatus(free: 20), trash: 10);
-        Assert.Equal((SliceDeletionReason.LowSpace, 20L, null), (demand!.Reason, demand.Bytes, demand.DeadlineUnixMs));
+        Assert.Equal((ReleaseReason.LowSpace, 20L, null), (demand!.Reason, demand.Bytes, demand.DeadlineUnixMs));
         Assert.Null(ComputeDemand(CreateStatus(free: 20), trash: 30));
         Assert.Null(ComputeDemand(CreateStatus(free: 50)));
     }
@@ -51,30 +51,30 @@ public sealed class SpaceToFreeCalculatorTests
     public void ReturningDonation_DemandsEverythingByEarlierDeadline()
     {
         var returning = CreateStatus(
-            donation: _donation with { Returning = true, DeadlineMs = 50 }, state: DonatedFolderState.Returning);
-        Assert.Equal((SliceDeletionReason.Drain, long.MaxValue, 50L), ToTuple(ComputeDemand(returning)));
+            donation: _donation with { Returning = true, DeadlineMs = 50 }, state: DonationState.Returning);
+        Assert.Equal((ReleaseReason.Drain, long.MaxValue, 50L), ToTuple(ComputeDemand(returning)));
         Assert.Equal(40, ComputeDemand(returning, drain: new NodeDrainRequest(1, 40))!.DeadlineUnixMs);
         Assert.Equal(50, ComputeDemand(returning, drain: new NodeDrainRequest(1, null))!.DeadlineUnixMs);
     }
 
     [Fact]
     public void DrainingNode_DemandsEverything() => Assert.Equal(
-        (SliceDeletionReason.Drain, long.MaxValue, null),
+        (ReleaseReason.Drain, long.MaxValue, null),
         ToTuple(ComputeDemand(CreateStatus(), drain: new NodeDrainRequest(1, null))));
 
     [Fact]
     public void FailedDisk_DemandsEverythingWithoutDeadline()
     {
         var failed = _donation with { Drain = new DiskEvacuationState(1, "it cannot be read"), DeadlineMs = 9 };
-        Assert.Equal((SliceDeletionReason.DiskFault, long.MaxValue, null),
-            ToTuple(ComputeDemand(CreateStatus(donation: failed, state: DonatedFolderState.Draining))));
+        Assert.Equal((ReleaseReason.DiskFault, long.MaxValue, null),
+            ToTuple(ComputeDemand(CreateStatus(donation: failed, state: DonationState.Draining))));
     }
 
     [Fact]
     public void UnavailableOrEmptyDonation_DemandsNothing()
     {
         var drain = new NodeDrainRequest(1, null);
-        Assert.Null(ComputeDemand(CreateStatus(state: DonatedFolderState.Away), drain: drain));
+        Assert.Null(ComputeDemand(CreateStatus(state: DonationState.Away), drain: drain));
         Assert.Null(
             SpaceToFreeCalculator.Compute(
                 CreateStatus(), 0, drain, _ => ImmutableSortedDictionary<Hash256, SliceSet>.Empty));
@@ -89,9 +89,9 @@ public sealed class SpaceToFreeCalculatorTests
         Assert.Equal(
             0, SpaceToFreeCalculator.GetExcessBytes(
                 CreateStatus(used: 9999, donation: _donation with { Returning = true })));
-        Assert.Equal(0, SpaceToFreeCalculator.GetExcessBytes(CreateStatus(used: 9999, state: DonatedFolderState.Away)));
+        Assert.Equal(0, SpaceToFreeCalculator.GetExcessBytes(CreateStatus(used: 9999, state: DonationState.Away)));
     }
 
-    private static (SliceDeletionReason, long, long?) ToTuple(FreeUpSpaceRequest? demand) =>
+    private static (ReleaseReason, long, long?) ToTuple(FreeUpSpaceRequest? demand) =>
         (demand!.Reason, demand.Bytes, demand.DeadlineUnixMs);
 }

@@ -38,7 +38,7 @@ public sealed class UnavailableDonationTests : IDisposable
     private void AssertAway(params string[] fragments)
     {
         var status = _ledger.GetStatus(_donation.Id)!;
-        Assert.Equal((DonatedFolderState.Away, 0), (status.State, status.AvailableBytes));
+        Assert.Equal((DonationState.Away, 0), (status.State, status.AvailableBytes));
         foreach (var fragment in fragments) Assert.Contains(fragment, status.Reason, StringComparison.Ordinal);
         Assert.Null(_ledger.TryReserve(_donation.Id, 0));
         Assert.Null(_ledger.Choose(0));
@@ -46,7 +46,7 @@ public sealed class UnavailableDonationTests : IDisposable
     }
 
     private void AssertPresent() => Assert.Equal(
-        (DonatedFolderState.Present, ""),
+        (DonationState.Present, ""),
         (_ledger.GetStatus(_donation.Id)!.State, _ledger.GetStatus(_donation.Id)!.Reason));
 
     [Fact]
@@ -91,9 +91,9 @@ public sealed class UnavailableDonationTests : IDisposable
     }
 
     [Theory]
-    [InlineData(true, DonatedFolderState.Draining)]
-    [InlineData(false, DonatedFolderState.Present)]
-    internal void UnwritableFolder_IsAvailable_ButGetsNoData(bool isReadOnly, DonatedFolderState expected)
+    [InlineData(true, DonationState.Draining)]
+    [InlineData(false, DonationState.Present)]
+    internal void UnwritableFolder_IsAvailable_ButGetsNoData(bool isReadOnly, DonationState expected)
     {
         _volumes.Change(1, v => v with { NotWritableReason = "no writing", IsReadOnly = isReadOnly });
         var status = _ledger.GetStatus(_donation.Id)!;
@@ -113,7 +113,7 @@ public sealed class UnavailableDonationTests : IDisposable
         Directory.Move(_disk.At("spare"), _disk.At("b"));
         Assert.Equal(other.Id, _ledger.Donate(Giga, _disk.At("a")).Donation!.Id);
         Assert.Equal(_donation.Id, _ledger.Donate(Giga, _disk.At("b")).Donation!.Id);
-        Assert.All(CreateLedger().GetStatus(), status => Assert.Equal(DonatedFolderState.Present, status.State));
+        Assert.All(CreateLedger().GetStatus(), status => Assert.Equal(DonationState.Present, status.State));
     }
 
     /// <summary>

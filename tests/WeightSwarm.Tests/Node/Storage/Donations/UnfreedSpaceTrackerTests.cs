@@ -59,7 +59,7 @@ public sealed class UnfreedSpaceTrackerTests : IDisposable
     private DonationLedger CreateLedger() =>
         new(_store.Donations, NodeId.FromPublicKey("self"u8), _folder.At("state"), _volumes, TimeProvider.System);
 
-    private DonatedFolderStatus SetFree(long bytes)
+    private DonationStatus SetFree(long bytes)
     {
         _volumes.Change(1, volume => volume with { FreeBytes = bytes });
         _ledger.Unfreed.Update(_ledger.GetStatus(_first)!);

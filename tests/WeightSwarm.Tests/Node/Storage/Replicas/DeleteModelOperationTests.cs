@@ -77,9 +77,9 @@ public sealed class DeleteModelOperationTests : IAsyncLifetime, IAsyncDisposable
     }
 
     [Theory]
-    [InlineData(0, SliceDeletionReason.Drain)]
-    [InlineData(1, SliceDeletionReason.Shrink)]
-    public async Task SmallerQuota_BeforeAWithdrawal_WaitsForTheOwnersDeadline(long quota, SliceDeletionReason reason)
+    [InlineData(0, ReleaseReason.Drain)]
+    [InlineData(1, ReleaseReason.Shrink)]
+    public async Task SmallerQuota_BeforeAWithdrawal_WaitsForTheOwnersDeadline(long quota, ReleaseReason reason)
     {
         await _rig.HoldAsync(0, 1);
         var ledger = _rig.Get<DonationLedger>();
@@ -98,14 +98,14 @@ public sealed class DeleteModelOperationTests : IAsyncLifetime, IAsyncDisposable
         await _rig.HoldAsync(0, 1);
         ((FakeVolumes)_rig.Get<IVolumeInspector>()).Change(99, volume => volume with { FreeBytes = 0 });
         await WithdrawAndWaitAsync();
-        AssertBlocked(SliceDeletionReason.LowSpace);
+        AssertBlocked(ReleaseReason.LowSpace);
     }
 
     private async Task WithdrawAndWaitAsync()
     {
-        await _rig.SetListingAsync(ModelCatalogueState.WithdrawnByCurator);
+        await _rig.SetListingAsync(ListingState.WithdrawnByCurator);
         await WaitMonthsAsync();
-        await _rig.SetListingAsync(ModelCatalogueState.WithdrawnByFounder);
+        await _rig.SetListingAsync(ListingState.WithdrawnByFounder);
         await WaitMonthsAsync();
     }
 
@@ -114,10 +114,10 @@ public sealed class DeleteModelOperationTests : IAsyncLifetime, IAsyncDisposable
         for (var month = 0; month < 3; month++) await _rig.TickAsync(MonthMs);
     }
 
-    private void AssertBlocked(SliceDeletionReason reason)
+    private void AssertBlocked(ReleaseReason reason)
     {
         _rig.AssertIntact();
-        Assert.Equal(new BlockedSliceDeletion(reason, SliceSet.All(2)), _rig.Loaded.BlockedDeletion);
+        Assert.Equal(new BlockedRelease(reason, SliceSet.All(2)), _rig.Loaded.BlockedDeletion);
     }
 
     private void AssertDeleted()

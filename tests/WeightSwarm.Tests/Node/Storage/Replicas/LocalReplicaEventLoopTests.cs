@@ -199,7 +199,7 @@ public sealed class LocalReplicaEventLoopTests : IAsyncLifetime, IAsyncDisposabl
     public async Task EndDrain_RestoresOnlyDrainedSlices()
     {
         await _rig.HoldAsync(0, 1);
-        _rig.Release(0, SliceDeletionReason.Drain);
+        _rig.Release(0, ReleaseReason.Drain);
         _rig.Release(1);
         await _rig.WaitUntilAsync(() => _rig.GetSliceState(1) == (false, true), "slice 1 in the trash");
         Assert.Equal(1, await _rig.Queue.EndDrainAsync());
@@ -212,7 +212,7 @@ public sealed class LocalReplicaEventLoopTests : IAsyncLifetime, IAsyncDisposabl
     public async Task EndDrain_LeavesUnsharedModelInTrash()
     {
         await _rig.HoldAsync(0, 1);
-        _rig.Release(0, SliceDeletionReason.Drain);
+        _rig.Release(0, ReleaseReason.Drain);
         _rig.Store.Unshared.Add(_rig.Content.Entry.ModelId, rule: 1);
         Assert.Equal(0, await _rig.Queue.EndDrainAsync());
         Assert.Equal((false, true), _rig.GetSliceState(0));
@@ -226,8 +226,8 @@ public sealed class LocalReplicaEventLoopTests : IAsyncLifetime, IAsyncDisposabl
     public async Task Resume_FromStaleStore_VerifiesBeforeAdvertisingOrDeleting()
     {
         await _rig.RecordAsync(0, 1);
-        Assert.True(_rig.Store.Trash.Put(_rig.Key, 1, SliceDeletionReason.Trim, copiesLeft: 5, unproven: false));
-        var marker = DonatedFolderMarkerFile.Read(_rig.Donation.Path)!;
+        Assert.True(_rig.Store.Trash.Put(_rig.Key, 1, ReleaseReason.Trim, copiesLeft: 5, unproven: false));
+        var marker = DonationMarkerFile.Read(_rig.Donation.Path)!;
         (marker with { Generation = marker.Generation + 9 }).Write(_rig.Donation.Path);
         await _rig.ResumeAsync();
         Assert.Equal([0, 1], _rig.Store.Scrubs.ListSuspect(_rig.Key));
@@ -302,7 +302,7 @@ public sealed class ReplicaSpaceTests : IAsyncLifetime, IAsyncDisposable
     {
         const int LeftoverBytes = 100_000;
         await using var rig = new ReplicaRig();
-        DonatedFolderStatus GetStatus() => rig.Get<DonationLedger>().GetStatus(rig.Donation.Id)!;
+        DonationStatus GetStatus() => rig.Get<DonationLedger>().GetStatus(rig.Donation.Id)!;
         await rig.RecordAsync(1);
         using (var file = SharedFile.OpenWrite(rig.GetFilePath("a"))) file.WriteByte(0);
         await rig.ResumeAsync();

@@ -19,7 +19,7 @@ public sealed class LowSpaceDeletionTests
         await using var rig = new ReplicaRig();
         await rig.HoldAsync(0, 1);
         ((FakeVolumes)rig.Get<IVolumeInspector>()).Change(99, volume => volume with { FreeBytes = 1 << 20 });
-        rig.Release(0, SliceDeletionReason.LowSpace);
+        rig.Release(0, ReleaseReason.LowSpace);
         await rig.TickUntilAsync(() => rig.Store.Donations.GetUnfreed(rig.Donation.Id).Bytes > 0, "the deletion");
         Assert.Equal(
             (rig.Content.Entry.GetSliceBytes(0), 1L << 20), rig.Store.Donations.GetUnfreed(rig.Donation.Id));
@@ -35,7 +35,7 @@ public sealed class LowSpaceDeletionTests
         var unfreed = new UnfreedSpaceTracker(rig.Store.Donations);
         var filter = new SharedDataFilter(rig.Get<ReplicaTable>(), unfreed);
         var demand = new FreeUpSpaceRequest(
-            rig.Donation.Path, SliceDeletionReason.LowSpace, 1, DeadlineUnixMs: 1,
+            rig.Donation.Path, ReleaseReason.LowSpace, 1, DeadlineUnixMs: 1,
             ImmutableSortedDictionary<Hash256, SliceSet>.Empty.Add(rig.Key.Model, SliceSet.All(2)));
         FreeUpSpaceRequest? Apply(long nowMs) => filter.Apply(rig.Donation.Id, demand, nowMs, intervalMs: 10);
 

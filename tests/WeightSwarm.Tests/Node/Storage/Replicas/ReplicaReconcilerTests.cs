@@ -23,7 +23,7 @@ public sealed class ReplicaReconcilerTests : IAsyncLifetime, IAsyncDisposable
     public async Task StoredEntry_LoadsTheModel_ButSharesItOnlyOnceListed()
     {
         await _rig.RecordAsync(0, 1);
-        await _rig.SetListingAsync(ModelCatalogueState.Local);
+        await _rig.SetListingAsync(ListingState.Local);
         Assert.Empty(_rig.Get<IStoredModelSource>().List());
 
         _rig.Store.Entries.Save(_rig.Content.Entry);
@@ -32,7 +32,7 @@ public sealed class ReplicaReconcilerTests : IAsyncLifetime, IAsyncDisposable
         Assert.All(await _rig.GetStepsAsync(), step => Assert.Equal("core: dropped", step));
         Assert.Equal((false, false), _rig.GetSliceState(0));
 
-        await _rig.SetListingAsync(ModelCatalogueState.Proposed);
+        await _rig.SetListingAsync(ListingState.Proposed);
         await _rig.WaitForStepAsync("core: held [0 1]");
         Assert.Equal((true, false), _rig.GetSliceState(0));
     }
@@ -41,10 +41,10 @@ public sealed class ReplicaReconcilerTests : IAsyncLifetime, IAsyncDisposable
     public async Task Withdrawal_StopsSeeding_OnlyIfByFounder()
     {
         await _rig.HoldAsync(0, 1);
-        await _rig.SetListingAsync(ModelCatalogueState.WithdrawnByCurator);
+        await _rig.SetListingAsync(ListingState.WithdrawnByCurator);
         Assert.DoesNotContain("engine: Remove", await _rig.GetStepsAsync());
 
-        await _rig.SetListingAsync(ModelCatalogueState.WithdrawnByFounder);
+        await _rig.SetListingAsync(ListingState.WithdrawnByFounder);
         await _rig.TickAsync();
         await _rig.GetStepsAsync();
         _rig.AssertOrder("core: dropped", "engine: Remove");
@@ -62,7 +62,7 @@ public sealed class ReplicaReconcilerTests : IAsyncLifetime, IAsyncDisposable
             MetainfoHash = Hash256.Compute(torrent),
             MetainfoBytes = torrent.Length,
         };
-        await _rig.SetListingAsync(ModelCatalogueState.Catalogued, entry);
+        await _rig.SetListingAsync(ListingState.Catalogued, entry);
         var stored = _rig.Store.Entries.Get(entry.ModelId)!;
         Assert.Equal(("other/name", _rig.Content.Entry.MetainfoHash), (stored.Model, stored.MetainfoHash));
 
@@ -83,14 +83,14 @@ public sealed class ReplicaReconcilerTests : IAsyncLifetime, IAsyncDisposable
             file.Write(new byte[4 * ScrubbedModel.Piece]);
         await _rig.ResumeAsync();
 
-        await _rig.SetListingAsync(ModelCatalogueState.Catalogued, Reslice(piecesPerSlice));
+        await _rig.SetListingAsync(ListingState.Catalogued, Reslice(piecesPerSlice));
         await _rig.TickUntilAsync(() => !_rig.Loaded.Folders[0].Scan.IsPending, "the scan");
         await _rig.GetStepsAsync();
         _rig.AssertOrder("core: held [1]", "core: dropped", $"core: held [{held}]");
         // Unsharing immediately deletes a folder that has no slices; a new entry must not make this one appear empty.
         await _rig.Queue.UnshareAsync(_rig.Key.Model, deleteFiles: false);
 
-        await _rig.SetListingAsync(ModelCatalogueState.Catalogued);
+        await _rig.SetListingAsync(ListingState.Catalogued);
         await _rig.WaitUntilAsync(() => _rig.GetSliceState(1).Held, "the original slice");
         Assert.Equal([1], _rig.Store.Models.Find(_rig.Key)!.Verified.Slices);
     }
@@ -135,7 +135,7 @@ public sealed class ReplicaReconcilerTests : IAsyncLifetime, IAsyncDisposable
         File.Delete(_rig.GetFilePath("b"));
         _rig.Store.Models.Flags.Set(_rig.Key, ModelFolderStateKey.Scan);
         _rig.Store.Entries.Save(_rig.Content.Entry);
-        await _rig.SetListingAsync(ModelCatalogueState.Local);
+        await _rig.SetListingAsync(ListingState.Local);
         await _rig.WaitUntilAsync(() => !_rig.Loaded.Held.IsEmpty, "the scan");
         await _rig.TickAsync();
         Assert.Equal([0], _rig.Store.Models.Find(_rig.Key)!.Verified.Slices);

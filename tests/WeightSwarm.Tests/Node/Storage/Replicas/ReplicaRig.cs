@@ -60,7 +60,7 @@ internal sealed class ReplicaRig : IAsyncDisposable
             .AddSingleton<IVolumeInspector>(new FakeVolumes())
             .AddSingleton(engines ?? new RecordingEngineFactory(this))
             .AddSingleton(
-                provider => new ModelCatalogueStatusLookup(
+                provider => new ListingLookup(
                     provider.GetRequiredService<SwarmHandle>(),
                     (_, model) => _others.TryGetValue(model, out var entry) ? Listing with { Entry = entry } : Listing))
             .BuildServiceProvider();
@@ -73,14 +73,14 @@ internal sealed class ReplicaRig : IAsyncDisposable
         {
             Entry = content.Entry with { MetainfoHash = Store.Content.Put(torrent), MetainfoBytes = torrent.Length },
         };
-        Listing = new ModelCatalogueStatus(ModelCatalogueState.Catalogued, Content.Entry, IsPrivate: true);
+        Listing = new ModelListing(ListingState.Catalogued, Content.Entry, IsPrivate: true);
         Key = new LocalModelKey(
-            Content.Entry.ModelId, DonatedFolderStructure.GetModelFolder(Donation.Path, Content.Entry.ModelId));
+            Content.Entry.ModelId, DonationStructure.GetModelFolder(Donation.Path, Content.Entry.ModelId));
         _loop = Get<LocalReplicaEventLoop>();
     }
 
     /// <summary>The listing returned for the model; initially catalogued.</summary>
-    public ModelCatalogueStatus Listing { get; set; }
+    public ModelListing Listing { get; set; }
 
     /// <summary>The core that answers queries; initially none.</summary>
     public SwarmCore? Core { get; set; }
@@ -88,7 +88,7 @@ internal sealed class ReplicaRig : IAsyncDisposable
     public Donation Donation { get; }
 
     /// <summary>The model, which has <see cref="ScrubbedModel.Slices"/> slices.</summary>
-    public ValidatedModelMetadata Content { get; }
+    public ModelContent Content { get; }
 
     /// <summary>The model's location in the donation.</summary>
     public LocalModelKey Key { get; }
@@ -148,7 +148,7 @@ internal sealed class ReplicaRig : IAsyncDisposable
             var (entry, manifest, metainfo) = ScrubbedModel.Describe([("a", bytes), ("b", [1])]);
             var torrent = metainfo.ToEngineBytes();
             var key = new LocalModelKey(
-                entry.ModelId, DonatedFolderStructure.GetModelFolder(Donation.Path, entry.ModelId));
+                entry.ModelId, DonationStructure.GetModelFolder(Donation.Path, entry.ModelId));
             _others[key.Model] = entry with { MetainfoHash = Hash256.Compute(torrent), MetainfoBytes = torrent.Length };
             // Written directly, because the store would sync each file.
             Write(GetContentPath(Hash256.Compute(torrent)), torrent);
@@ -197,7 +197,7 @@ internal sealed class ReplicaRig : IAsyncDisposable
     }
 
     /// <summary>Releases a slice, as the planner does when enough other nodes hold it.</summary>
-    public void Release(int slice, SliceDeletionReason reason = SliceDeletionReason.Trim) => Queue.MoveToTrash(
+    public void Release(int slice, ReleaseReason reason = ReleaseReason.Trim) => Queue.MoveToTrash(
         new CoreOutput.TrashSliceRequest(Content.Entry.ModelId, slice, reason, CopiesLeft: 5, Unproven: false));
 
     /// <summary>Returns a slice's state as seen by the rest of the daemon.</summary>
@@ -230,10 +230,10 @@ internal sealed class ReplicaRig : IAsyncDisposable
     }
 
     /// <summary>Changes the model's listing and waits until the replica loop has applied it.</summary>
-    public Task SetListingAsync(ModelCatalogueState state, CatalogueEntry? entry = null)
+    public Task SetListingAsync(ListingState state, CatalogueEntry? entry = null)
     {
-        Listing = new ModelCatalogueStatus(
-            state, state == ModelCatalogueState.Local ? null : entry ?? Content.Entry, IsPrivate: true);
+        Listing = new ModelListing(
+            state, state == ListingState.Local ? null : entry ?? Content.Entry, IsPrivate: true);
         return ResumeAsync();
     }
 

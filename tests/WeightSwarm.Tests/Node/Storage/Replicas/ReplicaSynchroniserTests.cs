@@ -148,7 +148,7 @@ public sealed class ReplicaSynchroniserTests : IAsyncLifetime, IAsyncDisposable
     public async Task Rollback_FoundAtStartup_WithdrawsSlicesBeforeAnyModelIsLoaded()
     {
         await _rig.RecordAsync(0, 1);
-        var marker = DonatedFolderMarkerFile.Read(_rig.Donation.Path)!;
+        var marker = DonationMarkerFile.Read(_rig.Donation.Path)!;
         (marker with { Generation = marker.Generation + 9 }).Write(_rig.Donation.Path);
 
         await _rig.ResumeAsync();

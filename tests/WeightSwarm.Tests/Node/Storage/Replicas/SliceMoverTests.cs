@@ -22,7 +22,7 @@ public sealed class SliceMoverTests : IAsyncLifetime, IAsyncDisposable
     public SliceMoverTests()
     {
         _second = Ledger.Donate(Quota, _rig.At("second")).Donation!;
-        _target = _rig.Key with { Folder = DonatedFolderStructure.GetModelFolder(_second.Path, _rig.Key.Model) };
+        _target = _rig.Key with { Folder = DonationStructure.GetModelFolder(_second.Path, _rig.Key.Model) };
     }
 
     private DonationLedger Ledger => _rig.Get<DonationLedger>();
@@ -128,7 +128,7 @@ public sealed class SliceMoverTests : IAsyncLifetime, IAsyncDisposable
         await _rig.TickUntilAsync(() => Ledger.GetStatus(_rig.Donation.Id)!.UsedBytes <= quota, "the move");
         var layout = SliceLayout.Compute(_rig.Content.Metainfo, ScrubbedModel.Pieces * ScrubbedModel.Piece);
         await _rig.SetListingAsync(
-            ModelCatalogueState.Catalogued,
+            ListingState.Catalogued,
             _rig.Content.Entry with { PiecesPerSlice = layout.PiecesPerSlice, SliceLeaves = layout.SliceLeaves });
         await _rig.TickUntilAsync(() => _rig.GetSliceState(0).Held, "the single slice");
         Assert.Equal(1, _rig.Loaded.Entry.Slices);

@@ -39,7 +39,7 @@ public sealed class StoredHashesTests : IAsyncLifetime, IAsyncDisposable
     public async Task LostTorrent_StopsTheModelCountingAsACopy_WithoutBlamingItsFiles()
     {
         await _rig.RecordAsync(0, 1);
-        await _rig.SetListingAsync(ModelCatalogueState.WithdrawnByFounder);
+        await _rig.SetListingAsync(ListingState.WithdrawnByFounder);
         var torrent = await File.ReadAllBytesAsync(TorrentPath);
         File.Delete(TorrentPath);
 

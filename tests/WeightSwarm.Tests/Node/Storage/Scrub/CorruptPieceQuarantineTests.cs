@@ -18,7 +18,7 @@ public sealed class CorruptPieceQuarantineTests : IDisposable
     private readonly NodeStore _store;
     private readonly DonationLedger _ledger;
     private readonly CorruptPieceQuarantine _quarantine;
-    private readonly StoredModelSnapshot _model;
+    private readonly StoredModel _model;
     private readonly string _folder;
 
     public CorruptPieceQuarantineTests()
@@ -29,7 +29,7 @@ public sealed class CorruptPieceQuarantineTests : IDisposable
         var donation = _ledger.Donate(3 * 10 * Piece, _disk.At("d")).Donation!;
         _quarantine = new CorruptPieceQuarantine(_ledger, _time, NullLogger<CorruptPieceQuarantine>.Instance);
         _model = ScrubbedModel.CreateHeld(_disk.At("d", "models", "m", "n"), donation.Id);
-        _folder = DonatedFolderStructure.GetQuarantineFolder(donation.Path);
+        _folder = DonationStructure.GetQuarantineFolder(donation.Path);
         ScrubbedModel.Write(_model.Root);
     }
 

@@ -22,7 +22,7 @@ public sealed class DiskHealthMonitorTests : IDisposable
     private readonly NodeStore _store;
     private readonly DonationLedger _ledger;
     private readonly DiskHealthMonitor _monitor;
-    private readonly StoredModelSnapshot _model;
+    private readonly StoredModel _model;
 
     public DiskHealthMonitorTests()
     {

@@ -322,14 +322,14 @@ public sealed class ScrubLoopTests : IDisposable
 
     private sealed class FakeHolder : IStoredModelSource
     {
-        public List<StoredModelSnapshot> Models { get; } = [];
+        public List<StoredModel> Models { get; } = [];
         public List<SliceVerificationResult> Findings { get; } = [];
         public List<int> ReadsBefore { get; } = [];
         public Func<int> Reads { get; set; } = () => 0;
         public Action<SliceVerificationResult>? OnFinding { get; set; }
         public Action? OnList { get; set; }
 
-        public IReadOnlyList<StoredModelSnapshot> List()
+        public IReadOnlyList<StoredModel> List()
         {
             OnList?.Invoke();
             return [.. Models];

@@ -29,17 +29,17 @@ internal static class ScrubbedModel
     }
 
     /// <summary>Describes the model as fully held in <paramref name="root"/>.</summary>
-    public static StoredModelSnapshot CreateHeld(string root, Guid? donation = null)
+    public static StoredModel CreateHeld(string root, Guid? donation = null)
     {
         var content = Describe(Files);
         Assert.Equal(Pieces, content.Metainfo.Pieces);
-        return new StoredModelSnapshot(
+        return new StoredModel(
             new LocalModelKey(content.Entry.ModelId, root), content, donation,
             ModelDiskLayout.CreateWhole(content.Metainfo), root, SliceSet.All(Slices), SliceSet.Empty, SliceSet.Empty);
     }
 
     /// <summary>Returns the metadata of a model with these files. Its entry names no stored .torrent.</summary>
-    public static ValidatedModelMetadata Describe((string Path, byte[] Content)[] files)
+    public static ModelContent Describe((string Path, byte[] Content)[] files)
     {
         var metainfo = MetainfoTests.AssertValid(NaiveTorrent.Build("n", Piece, files));
         var manifest = Manifest.Create(metainfo, [.. files.Select(f => new Hash256(SHA256.HashData(f.Content)))]);
@@ -61,7 +61,7 @@ internal static class ScrubbedModel
             Licence = "MIT",
             SliceLeaves = layout.SliceLeaves,
         };
-        return new ValidatedModelMetadata(entry, manifest, metainfo);
+        return new ModelContent(entry, manifest, metainfo);
     }
 
     private static byte[] Bytes(int count, int seed)

@@ -11,7 +11,7 @@ public sealed class SliceVerifierTests : IDisposable
 
     private readonly TempFolder _folder = new();
     private readonly FaultyReader _reader = new(new UncachedDiskReader());
-    private readonly StoredModelSnapshot _model;
+    private readonly StoredModel _model;
 
     public SliceVerifierTests()
     {
@@ -133,7 +133,7 @@ public sealed class SliceVerifierTests : IDisposable
         Assert.Empty(_reader.Reads);
     }
 
-    private List<(int, PieceFault)> ReadAll(StoredModelSnapshot? model = null)
+    private List<(int, PieceFault)> ReadAll(StoredModel? model = null)
     {
         var found = new List<(int, PieceFault)>();
         foreach (var slice in Enumerable.Range(0, ScrubbedModel.Slices))

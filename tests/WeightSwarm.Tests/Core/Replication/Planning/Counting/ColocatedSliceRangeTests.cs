@@ -10,7 +10,7 @@ namespace WeightSwarm.Tests.Core.Replication.Planning.Counting;
 public sealed class ColocatedSliceRangeTests
 {
     private static readonly ModelSlicesOnNode _whole = new(TestRecords.Bob.Id, SliceSet.All(4), SliceSet.Empty, false);
-    private static readonly ModelReplicationSnapshot _model = new(TestRecords.EntryValue("org/model"), [_whole], []);
+    private static readonly ModelView _model = new(TestRecords.EntryValue("org/model"), [_whole], []);
 
     private readonly SwarmView _view = new CoreRig().Core.View!;
 

@@ -55,7 +55,7 @@ public sealed class RepeatedAuditFailureFinderTests
         Assert.Equal(
             4, CountRelied(CreateSwarm(candidates: 3).SeenBy(9).WithFailedAudits([.. Failed(1, 2), .. Failed(2, 2)])));
 
-        static int CountRelied(SwarmView view) => ReplicaDeletionProcedure.CountSeen(
+        static int CountRelied(SwarmView view) => ReleaseProcedure.CountSeen(
             new PeerReplicaFinder(view, SwarmFixture.Id(9), SwarmFixture.Now)
                 .Read(view.Models[0].Entry.ModelId, Slice)!);
     }

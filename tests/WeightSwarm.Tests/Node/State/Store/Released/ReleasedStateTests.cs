@@ -49,7 +49,7 @@ public sealed class ReleasedStateTests : IDisposable
         using var store = NodeStore.Open(_state, StoreFiles.Time);
         var ledger = new DonationLedger(store.Donations, key.Id, _state, new LinuxVolumeInspector(), StoreFiles.Time);
         var donation = Assert.Single(ledger.GetStatus());
-        Assert.Equal(DonatedFolderState.Present, donation.State);
+        Assert.Equal(DonationState.Present, donation.State);
         Assert.Equal(
             (Path.Combine(_state, "donation"), 50_000_000L, false),
             (donation.Donation.Path, donation.Donation.QuotaBytes, donation.Donation.Returning));

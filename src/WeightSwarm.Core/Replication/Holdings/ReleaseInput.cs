@@ -1,0 +1,61 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Protocol.Messages;
+
+namespace WeightSwarm.Core.Replication.Holdings;
+
+/// <summary>Another node that advertises the model slice that this node wants to delete.</summary>
+/// <param name="Node">The holder's id.</param>
+/// <param name="Domains">The holder's failure domains. Two holders that share one count once.</param>
+/// <param name="Counts">Whether the replica is online, has not failed an audit and is not being given up.</param>
+/// <param name="OnProbation">Whether the holder is new or has failed too many audits.</param>
+internal sealed record PeerReplica(
+    NodeId Node, ImmutableArray<string> Domains, bool Counts, bool OnProbation = false)
+{
+    /// <summary>The monotonic time at which <see cref="OnProbation"/> ends by itself; null if it does not.</summary>
+    public long? ProbationEndMs { get; init; }
+}
+
+/// <summary>The inputs from which this node decides whether it may delete its replica of a model slice.</summary>
+internal sealed record ReleaseInput
+{
+    public required int Target { get; init; }
+    /// <summary>Other nodes that advertise the model slice, ordered by node id.</summary>
+    public required ImmutableArray<PeerReplica> Holders { get; init; }
+    /// <summary>Other nodes' announced plans to delete their replicas of the model slice.</summary>
+    public ImmutableArray<AnnouncedRelease> Intents { get; init; } = [];
+    /// <summary>Whether this node stores part of the model, will not fetch the rest, and needs the space.</summary>
+    public bool IsFragment { get; init; }
+    /// <summary>Whether this node still wants to delete its replica of the model slice.</summary>
+    public bool Wanted { get; init; } = true;
+    /// <summary>
+    /// Whether the owner's deadline for freeing space has passed, so that the model slice is deleted without proof of
+    /// other replicas.
+    /// </summary>
+    public bool DeadlinePassed { get; init; }
+    /// <summary>
+    /// The number of replicas that must remain on other nodes if this one is deleted to make space for another model;
+    /// null to require the model's target number.
+    /// </summary>
+    public int? CopiesToLeave { get; init; }
+    /// <summary>
+    /// The number of which a third may be on nodes on probation. That is none of the two replicas that a rescue leaves.
+    /// </summary>
+    public int ProbationBasis => CopiesToLeave is SpaceRebalancePlan.RescueFloor ? CopiesToLeave.Value : Target;
+    /// <summary>The reason why this node may not delete any model slice now, or null if it may.</summary>
+    public string? BlockedReason { get; init; }
+    /// <summary>Whether fewer than half of the nodes that monitor this node are reachable.</summary>
+    public bool MonitorsUnreachable { get; init; }
+    public int Neighbours { get; init; }
+    /// <summary>Whether this node has few enough deletions in progress to start another.</summary>
+    public bool MayAnnounce { get; init; } = true;
+
+    /// <summary>
+    /// Returns how many replicas must exist elsewhere before this one is deleted; normally the target. Deleting a
+    /// surplus replica requires <see cref="ReleaseProcedure.TrimMargin"/> more, unless this node has only a
+    /// fragment of the model. When making space for another model, <see cref="CopiesToLeave"/> overrides the target.
+    /// </summary>
+    public int GetRequiredReplicas(ReleaseReason reason) =>
+        reason == ReleaseReason.MakeRoom ? CopiesToLeave ?? Target
+        : Target + (reason == ReleaseReason.Trim && !IsFragment ? ReleaseProcedure.TrimMargin : 0);
+}

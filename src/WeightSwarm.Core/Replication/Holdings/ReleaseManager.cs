@@ -1,0 +1,275 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Gossip.Publishing;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Proofs;
+using WeightSwarm.Core.Protocol.Records;
+
+namespace WeightSwarm.Core.Replication.Holdings;
+
+/// <summary>The state of this node that determines whether it may delete replicas.</summary>
+/// <param name="BlockedReason">Why this node may delete nothing now, or null if it may.</param>
+/// <param name="ClockSuspect">Whether the wall clock is unreliable. If so, deadlines to free space are ignored.</param>
+/// <param name="MonitorsUnreachable">Whether fewer than half of the peers that probe this node are reachable.</param>
+/// <param name="Neighbours">Number of neighbours in the gossip overlay.</param>
+internal readonly record struct ReleaseConditions(
+    string? BlockedReason, bool ClockSuspect, bool MonitorsUnreachable, int Neighbours);
+
+/// <summary>
+/// The status of one deletion of a local replica, for display. <c>DueInMs</c> is the time until the current phase may
+/// end, and <c>StatusText</c> says what the deletion is waiting for. <c>Copies</c> is the number of known replicas on
+/// other nodes, and <c>Needed</c> the number required.
+/// </summary>
+public sealed record ReleaseStatus(
+    Hash256 Model, int Slice, ReleaseReason Reason, ReleasePhase Phase, long DueInMs, int Copies,
+    int Needed, string StatusText);
+
+/// <summary>
+/// Manages the deletion of this node's replicas. Starts a deletion when the owner wants space back or a replica is
+/// surplus, advances it with <see cref="ReleaseProcedure"/>, and performs the resulting actions.
+/// </summary>
+internal sealed class ReleaseManager(
+    CoreOutbox outbox, ReplicationState replication, ReadOnlyMemory<byte> secret,
+    SplitMix64 random, OwnRecordPublisher publisher, SurplusTimers surplus)
+{
+    /// <summary>Maximum number of replica deletions announced at a time, to limit the damage of a mistake.</summary>
+    public const int MaxPending = 32;
+
+    /// <summary>How many of the <see cref="MaxPending"/> announced deletions may be of surplus replicas.</summary>
+    public const int MaxTrims = 8;
+
+    private readonly SortedDictionary<(Hash256 Model, int Slice), ReleaseAttempt> _releases = [];
+    private readonly SortedSet<(Hash256 Model, int Slice)> _staleIntents = [];
+    private readonly ReleaseSelector _selector =
+        new(replication, new SpaceRebalancer(outbox, replication, secret, random), surplus, random);
+    private ImmutableArray<FreeUpSpaceRequest> _demands = [];
+    private int _pending, _pendingTrims;
+
+    /// <summary>Whether there is work between planner passes. Deletions that are not announced yet have none.</summary>
+    public bool IsBusy => _pending > 0 || _staleIntents.Count > 0;
+
+    /// <summary>Whether time alone can change the outcome of <see cref="Plan"/>.</summary>
+    public bool NeedsPlanning => IsBusy || _releases.Count > 0 || _demands.Length > 0 || _selector.IsWaiting;
+
+    public void SetDemands(ImmutableArray<FreeUpSpaceRequest> demands) => _demands = demands;
+
+    /// <summary>Schedules the withdrawal of a deletion intent that the previous run published.</summary>
+    public void WithdrawStaleIntent(Hash256 model, int slice) => _staleIntents.Add((model, slice));
+
+    /// <summary>Returns when this node announced that it will delete a slice (Unix ms); 0 if it has not.</summary>
+    public long GetTicketMs(Hash256 model, int slice) =>
+        _releases.TryGetValue((model, slice), out var attempt) && attempt.IsPending ? attempt.Ticket.IssuedMs : 0;
+
+    /// <summary>
+    /// Returns the status of every pending deletion, ordered by model and slice. It includes those that the owner has
+    /// requested since the last planner pass, so that the reply to the request can show them.
+    /// </summary>
+    public ImmutableArray<ReleaseStatus> GetStatuses(SwarmView? view, Instant now)
+    {
+        if (view is null) return [];
+        var finder = _selector.CreateFinder(view, now);
+        var requested = _demands.SelectMany(demand => _selector.Preview(demand, finder).Select(key =>
+            new ReleaseAttempt
+            {
+                Model = key.Model,
+                Slice = key.Slice,
+                Reason = demand.Reason,
+                DueMs = 0,
+                StatusText = "just requested",
+            }));
+        return
+        [
+            .. _releases.Values.UnionBy(requested, attempt => (attempt.Model, attempt.Slice))
+                .OrderBy(attempt => (attempt.Model, attempt.Slice))
+                .Select(attempt => GetStatus(attempt, ReadInput(finder, attempt), now)),
+        ];
+    }
+
+    private static ReleaseStatus GetStatus(
+        ReleaseAttempt attempt, ReleaseInput? input, Instant now)
+    {
+        var (copies, needed) = input is null ? (0, 0)
+            : (ReleaseProcedure.CountAvailable(input), input.GetRequiredReplicas(attempt.Reason));
+        var probationEndMs = input is null || attempt.IsPending ? null
+            : ReleaseProcedure.GetProbationEndMs(
+                input.Holders.RemoveAll(holder => !holder.Counts), input.ProbationBasis, needed);
+        return new ReleaseStatus(
+            attempt.Model, attempt.Slice, attempt.Reason, attempt.Phase,
+            Math.Max(0, Math.Max(attempt.DueMs, probationEndMs ?? 0) - now.MonotonicMs), copies, needed,
+            probationEndMs is null ? attempt.StatusText : "waiting for the probation of new members to end");
+    }
+
+    /// <summary>Re-evaluates which model slices to delete. Runs about as often as the planner.</summary>
+    public void Plan(SwarmView view, ReleaseConditions conditions, Instant now)
+    {
+        _selector.Choose(view, _demands, conditions, now);
+        foreach (var (key, candidate) in _selector.All)
+        {
+            if (_releases.TryGetValue(key, out var known))
+            {
+                if (known.Reason == candidate.Reason || known.IsPending) continue;
+                _releases[key] = known with { Reason = candidate.Reason };
+            }
+            else
+                _releases[key] = new ReleaseAttempt
+                {
+                    Model = key.Model,
+                    Slice = key.Slice,
+                    Reason = candidate.Reason,
+                    DueMs = now.MonotonicMs + candidate.DelayMs,
+                };
+        }
+        replication.SetReleasing(_selector.GetOwnerRequested());
+    }
+
+    /// <summary>
+    /// Advances replica deletions, safest first, because only a limited number may be announced at a time. Between
+    /// planner passes, only announced deletions advance, so that thousands of waiting ones are not examined every
+    /// second.
+    /// </summary>
+    public void Update(SwarmView view, ReleaseConditions conditions, bool planned, Instant now)
+    {
+        PublishWithdrawals(view.Policy.Timings);
+        if (_releases.Count == 0 || !planned && _pending == 0) return;
+        var finder = _selector.CreateFinder(view, now);
+        var order = _releases.Values.Where(r => planned || r.IsPending)
+            .Select(r => (Release: r, Input: ReadInput(finder, r)))
+            .OrderByDescending(r => r.Input is { } input
+                ? ReleaseProcedure.CountAvailable(input) - input.GetRequiredReplicas(r.Release.Reason)
+                : int.MinValue);
+        foreach (var (attempt, input) in order.ToList())
+            Advance(attempt, CompleteInput(attempt, input, conditions, now), view, now);
+    }
+
+    /// <summary>
+    /// Records whether another node proved that it stores a slice. Proofs expire quickly, so this also advances the
+    /// deletion that asked for it.
+    /// </summary>
+    public void OnProofReceived(
+        CoreInput.PossessionChallengeEnded proof, SwarmView? view, ReleaseConditions conditions, Instant now)
+    {
+        var key = (proof.Model, proof.Slice);
+        if (view is null) return;
+        _selector.Rebalancer.OnProofReceived(proof, view.Policy.Timings, now);
+        if (!_releases.TryGetValue(key, out var attempt)) return;
+        if (attempt.Phase != ReleasePhase.Collecting || proof.Nonce != DeriveNonce(attempt, proof.Holder))
+            return;
+        var received = ReleaseProcedure.RecordProof(attempt, proof.Holder, proof.Outcome, proof.TicketMs);
+        _releases[key] = received;
+        var input = ReadInput(_selector.CreateFinder(view, now), received);
+        Advance(received, CompleteInput(received, input, conditions, now), view, now);
+    }
+
+    private const string UnknownModelReason =
+        "the model is not in the catalogue, or this node has only just started to track it";
+
+    private ReleaseInput? ReadInput(PeerReplicaFinder finder, ReleaseAttempt attempt) =>
+        finder.Read(attempt.Model, attempt.Slice) is { } input
+            ? input with { CopiesToLeave = _selector.Find(attempt.Model, attempt.Slice)?.CopiesToLeave } : null;
+
+    /// <summary>
+    /// Adds this node's own state to the inputs of a deletion. If this node does not track the model, it knows no
+    /// holders to ask for proof, and deletes the slice only once the deadline to free space has passed.
+    /// </summary>
+    private ReleaseInput CompleteInput(
+        ReleaseAttempt attempt, ReleaseInput? input, ReleaseConditions conditions, Instant now)
+    {
+        var candidate = _selector.Find(attempt.Model, attempt.Slice);
+        var known = input ?? new ReleaseInput { Target = 1, Holders = [] };
+        return known with
+        {
+            // A pin takes effect at once, not at the next planner pass.
+            Wanted = candidate is not null && replication.GetReleasable(attempt.Model).Contains(attempt.Slice)
+                && (candidate.IsOwnerRequested || !replication.Pinned.Contains(attempt.Model)),
+            DeadlinePassed = !conditions.ClockSuspect && candidate?.DeadlineUnixMs is { } deadline
+            && now.UnixMs >= deadline,
+            BlockedReason = conditions.BlockedReason ?? (input is null ? UnknownModelReason : candidate?.BlockedReason),
+            MonitorsUnreachable = conditions.MonitorsUnreachable,
+            Neighbours = conditions.Neighbours,
+            MayAnnounce = _pending < MaxPending &&
+                (attempt.Reason != ReleaseReason.Trim || _pendingTrims < MaxTrims),
+        };
+    }
+
+    private void Advance(ReleaseAttempt attempt, ReleaseInput input, SwarmView view, Instant now)
+    {
+        var (key, timings) = ((attempt.Model, attempt.Slice), view.Policy.Timings);
+        var (next, action) = new ReleaseProcedure(view.Self, timings, random).Advance(attempt, input, now);
+        AdjustPendingCounts(attempt, -1);
+        AdjustPendingCounts(next, 1);
+        _releases[key] = next;
+        switch (action)
+        {
+            case ReleaseAction.Announce: PublishIntent(next, timings, new V1.ReleaseIntent()); break;
+            case ReleaseAction.Withdraw:
+                PublishIntent(next, timings, new V1.ReleaseIntent { Cancelled = true });
+                break;
+            case ReleaseAction.Challenge: SendChallenges(next, timings); break;
+            case ReleaseAction.Drop: _releases.Remove(key); break;
+            case ReleaseAction.Complete:
+                CompleteRelease(next, ReleaseProcedure.CountProven(next, input), unproven: false, timings, now);
+                break;
+            case ReleaseAction.CompleteUnproven:
+                var left = ReleaseProcedure.CountAvailable(input);
+                PublishIntent(next with { Ticket = new ReleaseTicket(now.UnixMs, view.Self) }, timings,
+                    new V1.ReleaseIntent { Unproven = true, CopiesLeft = (uint)left });
+                CompleteRelease(next, left, unproven: true, timings, now);
+                break;
+        }
+    }
+
+    private void AdjustPendingCounts(ReleaseAttempt attempt, int by)
+    {
+        if (!attempt.IsPending) return;
+        _pending += by;
+        if (attempt.Reason == ReleaseReason.Trim) _pendingTrims += by;
+    }
+
+    private void SendChallenges(ReleaseAttempt attempt, TimingProfile timings)
+    {
+        foreach (var holder in attempt.Challenged)
+            outbox.Add(new CoreOutput.PossessionChallengeRequest(
+                holder, attempt.Model, attempt.Slice, DeriveNonce(attempt, holder), timings.ProofValidityMs));
+    }
+
+    /// <summary>
+    /// Announces that this node no longer stores the slice, then moves its data to the trash. The deletion intent is
+    /// left to expire, since it only makes other nodes more cautious.
+    /// </summary>
+    private void CompleteRelease(
+        ReleaseAttempt attempt, int copiesLeft, bool unproven, TimingProfile timings, Instant now)
+    {
+        AdjustPendingCounts(attempt, -1);
+        _releases.Remove((attempt.Model, attempt.Slice));
+        if (attempt.Reason == ReleaseReason.MakeRoom) _selector.Rebalancer.OnReleased();
+        replication.ReleaseSlice(attempt.Model, attempt.Slice, timings, now);
+        outbox.Add(
+            new CoreOutput.TrashSliceRequest(attempt.Model, attempt.Slice, attempt.Reason, copiesLeft, unproven));
+    }
+
+    private void PublishIntent(ReleaseAttempt attempt, TimingProfile timings, V1.ReleaseIntent body)
+    {
+        body.TicketMs = (ulong)attempt.Ticket.IssuedMs;
+        body.Reason = ReleaseSelector.FormatReason(attempt.Reason);
+        if (attempt.Reason == ReleaseReason.MakeRoom && _selector.Rebalancer.Beneficiary is { } beneficiary)
+            body.Beneficiary = Google.Protobuf.ByteString.CopyFrom(beneficiary.ToArray());
+        publisher.Publish(
+            RecordKind.ReleaseIntent, RecordBodyCodec.CreateSliceSubject(attempt.Model, attempt.Slice), body,
+            timings.IntentTtlMs);
+    }
+
+    private void PublishWithdrawals(TimingProfile timings)
+    {
+        foreach (var (model, slice) in _staleIntents)
+            if (GetTicketMs(model, slice) == 0)
+                publisher.Publish(RecordKind.ReleaseIntent, RecordBodyCodec.CreateSliceSubject(model, slice),
+                    new V1.ReleaseIntent { Cancelled = true }, timings.IntentTtlMs);
+        _staleIntents.Clear();
+    }
+
+    // The nonce is unpredictable to the holder, stable within an attempt, and different for each attempt.
+    private Nonce DeriveNonce(ReleaseAttempt attempt, NodeId holder) => Nonce.Derive(
+        secret.Span, attempt.Ticket.IssuedMs, attempt.Model, attempt.Slice, holder);
+}

@@ -1,0 +1,187 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Messages;
+
+namespace WeightSwarm.Core.Replication.Holdings;
+
+/// <summary>A model slice that this node has selected for deletion.</summary>
+/// <param name="Reason">Why it is deleted.</param>
+/// <param name="DelayMs">Delay before the deletion may be announced.</param>
+/// <param name="DeadlineUnixMs">When it is deleted even without proof of other replicas; null for never.</param>
+/// <param name="BlockedReason">Why it may not be deleted now, or null if it may.</param>
+internal sealed record ReleaseCandidate(
+    ReleaseReason Reason, long DelayMs, long? DeadlineUnixMs, string? BlockedReason)
+{
+    /// <summary>
+    /// The number of replicas that must remain on other nodes if the slice is deleted to make space for another model.
+    /// Null if it is deleted for any other reason.
+    /// </summary>
+    public int? CopiesToLeave { get; init; }
+
+    /// <summary>Whether the cause is local: a drain, a reduced quota, or a full or failing disk.</summary>
+    public bool IsOwnerRequested => Reason is not (ReleaseReason.Trim or ReleaseReason.MakeRoom);
+}
+
+/// <summary>
+/// Selects the slices to delete from this node. When the owner wants space back, the best-replicated slices go first. A
+/// replica that has been surplus for a week is also selected, unless the URL that its model came from no longer serves
+/// the same files.
+/// </summary>
+internal sealed class ReleaseSelector(
+    ReplicationState replication, SpaceRebalancer rebalancer, SurplusTimers surplus, SplitMix64 random)
+{
+    private SortedDictionary<(Hash256 Model, int Slice), ReleaseCandidate> _candidates = [];
+    private ReplicationPolicy? _policy;
+    private bool _awaitsSurplus;
+
+    /// <summary>
+    /// Whether deletions are pending: a model slice is selected for deletion, a surplus slice is in its waiting period,
+    /// or space is being freed for another model.
+    /// </summary>
+    public bool IsWaiting => _candidates.Count > 0 || _awaitsSurplus || rebalancer.IsActive;
+
+    public SpaceRebalancer Rebalancer => rebalancer;
+
+    public IReadOnlyDictionary<(Hash256 Model, int Slice), ReleaseCandidate> All => _candidates;
+
+    public PeerReplicaFinder CreateFinder(SwarmView view, Instant now) =>
+        new(view, view.Self, now) { NeedsSpace = !replication.Plan.Shortages.IsEmpty };
+
+    public ReleaseCandidate? Find(Hash256 model, int slice) => _candidates.GetValueOrDefault((model, slice));
+
+    /// <summary>Returns the model slices whose disk space the owner wants back, by model.</summary>
+    public SortedDictionary<Hash256, SliceSet> GetOwnerRequested() => new(_candidates
+        .Where(w => w.Value.IsOwnerRequested).GroupBy(w => w.Key.Model)
+        .ToImmutableSortedDictionary(g => g.Key, g => SliceSet.Create(g.Select(w => w.Key.Slice))));
+
+    /// <summary>Returns the name under which a reason for deleting a replica is published to other nodes.</summary>
+    public static string FormatReason(ReleaseReason reason) => reason switch
+    {
+        ReleaseReason.Trim => "trim",
+        ReleaseReason.MakeRoom => "make-room",
+        ReleaseReason.LowSpace => "low-space",
+        ReleaseReason.DiskFault => "disk-fault",
+        ReleaseReason.Shrink => "shrink",
+        _ => "drain",
+    };
+
+    /// <summary>
+    /// Recomputes which slices to delete. For each request to free space, prefers the slices that were selected for it
+    /// before.
+    /// </summary>
+    public void Choose(
+        SwarmView view, ImmutableArray<FreeUpSpaceRequest> demands, ReleaseConditions conditions, Instant now)
+    {
+        var finder = CreateFinder(view, now);
+        var before = _candidates;
+        _candidates = [];
+        foreach (var demand in demands)
+            foreach (var key in Select(demand, before, finder))
+                _candidates[key] = new ReleaseCandidate(
+                    demand.Reason,
+                    before.GetValueOrDefault(key)?.DelayMs ?? random.NextBelow(view.Policy.Timings.ReleaseStepMs),
+                    demand.DeadlineUnixMs, BlockedReason: null);
+        rebalancer.Update(view, isAllowed: demands.IsEmpty && conditions.BlockedReason is null, now);
+        foreach (var (slice, copiesToLeave) in rebalancer.GetReleases(view))
+            _candidates.TryAdd(
+                (slice.Model, slice.Slice),
+                new ReleaseCandidate(ReleaseReason.MakeRoom, 0, DeadlineUnixMs: null, BlockedReason: null)
+                {
+                    CopiesToLeave = copiesToLeave,
+                });
+        ChooseTrims(view, before, finder, conditions, now);
+    }
+
+    /// <summary>Returns the slices that the next <see cref="Choose"/> would select for a request.</summary>
+    public IEnumerable<(Hash256 Model, int Slice)> Preview(FreeUpSpaceRequest demand, PeerReplicaFinder finder) =>
+        Select(demand, _candidates, finder);
+
+    private IEnumerable<(Hash256 Model, int Slice)> Select(
+        FreeUpSpaceRequest demand, SortedDictionary<(Hash256 Model, int Slice), ReleaseCandidate> before,
+        PeerReplicaFinder finder)
+    {
+        var candidates = demand.From
+            .SelectMany(held => held.Value.Slices.Select(slice => (Model: held.Key, Slice: slice)))
+            .Where(key => replication.GetReleasable(key.Model).Contains(key.Slice))
+            // The owner did not set this deadline, so it must not delete a model withdrawn from the catalogue.
+            .Where(key => demand.Reason != ReleaseReason.LowSpace || finder.FindModel(key.Model) is not null)
+            .Select(key => (Key: key, Input: finder.Read(key.Model, key.Slice)))
+            .Select(c => (c.Key, c.Input,
+                Spare: c.Input is { } input ? ReleaseProcedure.CountSeen(input) - input.Target : int.MinValue))
+            // A deadline needs no proofs, so even a pinned slice goes before the only copy of another.
+            .OrderBy(c => demand.DeadlineUnixMs is not null && c.Input is not { Holders.IsEmpty: false })
+            .ThenBy(c => replication.Pinned.Contains(c.Key.Model))
+            // An earlier choice may never find a home, so it must not hold up a slice that can go now.
+            .ThenByDescending(c => c.Spare >= 0)
+            .ThenByDescending(c => before.TryGetValue(c.Key, out var candidate) && candidate.Reason == demand.Reason)
+            .ThenByDescending(c => c.Spare).ThenBy(c => c.Key.Model).ThenBy(c => c.Key.Slice);
+        var wanted = demand.Bytes - GetCachedBytes(demand, finder);
+        foreach (var (key, _, _) in candidates)
+        {
+            if (wanted <= 0) yield break;
+            var bytes = finder.FindModel(key.Model)?.Entry is { } entry && key.Slice < entry.Slices
+                ? entry.GetSliceBytes(key.Slice) : 1;
+            wanted -= Math.Min(bytes, wanted);
+            yield return key;
+        }
+    }
+
+    /// <summary>Returns the bytes that cache evictions can contribute to a request to free space.</summary>
+    private long GetCachedBytes(FreeUpSpaceRequest demand, PeerReplicaFinder finder)
+    {
+        var (cache, bytes) = (replication.Cache, 0L);
+        foreach (var (model, slices) in demand.From)
+            if (finder.FindModel(model)?.Entry is { } entry)
+                bytes += slices.Slices.Where(slice => slice < entry.Slices
+                        && (cache.GetStored(model).Contains(slice) || cache.Erasing.ContainsKey((model, slice))))
+                    .Sum(entry.GetSliceBytes);
+        return bytes;
+    }
+
+    private void ChooseTrims(
+        SwarmView view, SortedDictionary<(Hash256 Model, int Slice), ReleaseCandidate> before,
+        PeerReplicaFinder finder, ReleaseConditions conditions, Instant now)
+    {
+        // A change of policy restarts the wait, so that a mistake can be undone before anything is trimmed.
+        if ((_policy ??= view.Policy) != view.Policy) surplus.Update([], now.UnixMs);
+        _policy = view.Policy;
+        _awaitsSurplus = !surplus.IsEmpty;
+        // The view is incomplete after every start and every sleep, which must not restart the wait.
+        if (conditions.BlockedReason is not null) return;
+        // Nor must a holder's night: the planner does not replace its replica, so it would not refetch this one.
+        // A fragment waits in advance, so that it can go as soon as its space is needed.
+        var awake = PeerReplicaFinder.AssumeSleepersOnline(view, now);
+        var expected = new PeerReplicaFinder(awake, view.Self, now) { NeedsSpace = true };
+        var slices = view.Models.Where(model => MayBeSurplus(model, view))
+            .SelectMany(model => replication.GetReleasable(model.Entry.ModelId).Slices
+                .Select(slice => (Model: model.Entry.ModelId, Slice: slice)))
+            .Where(key => !_candidates.ContainsKey(key) && expected.IsSurplus(key.Model, key.Slice)).ToList();
+        surplus.Update(slices, now.UnixMs);
+        var timings = view.Policy.Timings;
+        _awaitsSurplus = false;
+        foreach (var key in slices)
+            if (now.UnixMs - surplus.GetSinceMs(key.Model, key.Slice) < timings.SurplusMs) _awaitsSurplus = true;
+            else if (finder.IsSurplus(key.Model, key.Slice))
+                _candidates[key] = new ReleaseCandidate(
+                    ReleaseReason.Trim,
+                    before.GetValueOrDefault(key)?.DelayMs ?? random.NextBelow(timings.ReleaseJitterMs),
+                    DeadlineUnixMs: null, CheckEntrySettled(view.Find(key.Model)!, timings, now));
+    }
+
+    /// <summary>
+    /// Cheaply rules out models that cannot have surplus replicas. These include pinned models, and models that may be
+    /// impossible to download again from their original URL.
+    /// </summary>
+    private bool MayBeSurplus(ModelView model, SwarmView view) =>
+        model.Holders.Count(holder => holder.Node != view.Self) >= model.GetCataloguedTarget(view.Policy)
+        && !model.Origin.HasChanged && !replication.Pinned.Contains(model.Entry.ModelId);
+
+    private static string? CheckEntrySettled(ModelView model, TimingProfile timings, Instant now)
+    {
+        var settle = model.IsFounderEntry ? timings.EntrySettleMs : timings.CuratorSettleMs;
+        return now.UnixMs - model.ChangedMs < settle
+            ? $"the model's catalogue entry changed less than {DurationFormatter.FormatCompact(settle)} ago" : null;
+    }
+}

@@ -1,0 +1,42 @@
+using WeightSwarm.Core.Common.Names;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Content.Models;
+
+namespace WeightSwarm.Core.Replication.OriginChecks;
+
+/// <summary>A revision of a repository on Hugging Face or a compatible server.</summary>
+/// <param name="Root">The server's base address; its path ends with a slash.</param>
+/// <param name="Model">ORG/MODEL.</param>
+/// <param name="Revision">A commit, a branch or a tag.</param>
+public sealed record HuggingFaceRevisionLocation(Uri Root, string Model, string Revision);
+
+/// <summary>The address at which nodes check whether a model can still be downloaded from its origin.</summary>
+/// <param name="Files">The base address of the model's files.</param>
+/// <param name="Hub">The repository, if the address has the Hugging Face form; otherwise null.</param>
+public sealed record OriginLocation(OriginUrl Files, HuggingFaceRevisionLocation? Hub)
+{
+    /// <summary>Returns the URL that a catalogued model came from, or null if it is unknown.</summary>
+    public static OriginLocation? FromEntry(CatalogueEntry entry, ReplicationPolicy policy)
+    {
+        var address = entry.Origin.Length > 0 ? entry.Origin : InferAddress(entry, policy);
+        if (address is null || OriginUrl.Parse(address, out _) is not { } files) return null;
+        return new OriginLocation(files, files.ToString().Split('/') switch
+        {
+            [.. { Length: >= 3 } root, var org, var model, "resolve", var revision, ""] =>
+                new HuggingFaceRevisionLocation(
+                new Uri(string.Join('/', root) + "/"), $"{org}/{model}", Uri.UnescapeDataString(revision)),
+            _ => null,
+        });
+    }
+
+    /// <summary>
+    /// Infers the Hugging Face URL of a model that has a Git commit but no source URL, as when it was added from a
+    /// local cache or clone. Returns null in private networks, whose model names must not leak, and in test networks,
+    /// whose names are fictitious.
+    /// </summary>
+    private static string? InferAddress(CatalogueEntry entry, ReplicationPolicy policy) =>
+        !policy.IsPrivate && policy.Timings == TimingProfile.Real && entry.Source.Length == 0
+        && entry.Revision.Split('+')[0] is var commit && ModelName.IsCommit(commit)
+        && ModelName.Parse(entry.Model, out _) is { } name
+            ? $"https://huggingface.co/{name}/resolve/{commit}/" : null;
+}

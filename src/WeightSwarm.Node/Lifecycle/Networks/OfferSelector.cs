@@ -1,0 +1,98 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using OfferSelection = WeightSwarm.V1.OfferSelection;
+
+namespace WeightSwarm.Node.Lifecycle.Networks;
+
+/// <summary>
+/// A local model that the user may offer to a network's catalogue. <c>Slices</c> counts its verified slices on this
+/// node. A model with a <c>Restriction</c> is offered only if the user names it on the command line. <c>IsUnshared</c>
+/// means that the user ran <c>unshare</c> on it.
+/// </summary>
+internal sealed record OfferCandidate(
+    CatalogueEntry Entry, int Slices, OfferRestriction Restriction, bool IsUnshared);
+
+/// <summary>Selects the local models that the user asked to offer to a network's catalogue.</summary>
+internal static class OfferSelector
+{
+    /// <summary>Lists all local models, ordered by name.</summary>
+    public static IReadOnlyList<OfferCandidate> Load(NodeStore store, ReplicaTable table)
+    {
+        var (restrictions, unshared) = (store.Offers.GetRestrictions(), store.Unshared.List());
+        return [.. store.Entries.List().OrderBy(entry => entry.Model, StringComparer.Ordinal).Select(entry =>
+            new OfferCandidate(
+                entry, table.Models.GetValueOrDefault(entry.ModelId)?.Held.Count ?? 0,
+                restrictions.GetValueOrDefault(entry.ModelId), unshared.Contains(entry.ModelId)))];
+    }
+
+    /// <summary>
+    /// Marks the local models that the next network must not be offered by default, when this node leaves its current
+    /// one: those that the current network has withdrawn, and those that come from it if it is private.
+    /// </summary>
+    public static IReadOnlyList<OfferCandidate> ApplyDeparture(
+        IReadOnlyList<OfferCandidate> models, SwarmCore? core)
+    {
+        if (core?.View is not { } view) return models;
+        var inherited = view.Policy.IsPrivate ? OfferRestriction.Private
+            : OfferRestriction.None;
+        return [.. models.Select(model => model with
+        {
+            Restriction = core.FindWithdrawal(model.Entry.ModelId) is not null
+                ? OfferRestriction.Withdrawn
+                : view.Find(model.Entry.ModelId) is not null || model.Restriction == OfferRestriction.None
+                    ? inherited
+                : model.Restriction,
+        })];
+    }
+
+    /// <summary>
+    /// Returns the catalogue entries of the models that the user named. A named model may be submitted even if it is
+    /// private or withdrawn.
+    /// </summary>
+    /// <exception cref="CommandException">A name is unknown or ambiguous, or its model cannot be offered.</exception>
+    public static IReadOnlyList<CatalogueEntry> SelectNamed(
+        IReadOnlyList<OfferCandidate> models, OfferSelection selection) =>
+        [.. selection.Models.Select(name => Find(models, name).Entry).Distinct()];
+
+    /// <summary>
+    /// Returns the entries to submit for "all local models". Withdrawn and unshared models are always skipped. Models
+    /// from a private network are skipped unless the user included them.
+    /// </summary>
+    public static IEnumerable<CatalogueEntry> SelectAll(
+        IReadOnlyList<OfferCandidate> models, OfferSelection selection) => models
+        .Where(model => selection.All && model is { Slices: > 0, IsUnshared: false }
+            && (model.Restriction == OfferRestriction.None
+                || model.Restriction == OfferRestriction.Private && selection.IncludePrivate))
+        .Select(model => model.Entry);
+
+    private static OfferCandidate Find(IReadOnlyList<OfferCandidate> models, string name)
+    {
+        var entries = models.Select(model => model.Entry).ToList();
+        var found = ModelReferenceResolver.Find(name, entries);
+        if (found.IsEmpty)
+            throw new CommandException(
+                CommandExitCode.NotFound, "no-such-model",
+                $"this node holds no model '{name}'; " +
+                $"{NameSuggestions.FormatQuestion(ModelReferenceResolver.Suggest(name, entries))}"
+                    + "`weightswarm ls` lists its models");
+        if (found.Length > 1)
+            throw CommandException.Usage(
+                "ambiguous",
+                $"'{name}' is ambiguous and matches " +
+                $"{string.Join(", ", ModelReferenceResolver.FormatDistinctNames(found))}; name one of these");
+        return models.First(model => model.Entry.ModelId == found[0].ModelId) switch
+        {
+            { IsUnshared: true } => throw new CommandException(
+                CommandExitCode.Refused, "unshared",
+                $"{found[0].Model} was unshared, so a rule now declines it; find the rule's number with "
+                    + "`weightswarm declined`, and remove the rule with `weightswarm accept N`"),
+            { Slices: 0 } => throw new CommandException(
+                CommandExitCode.Incomplete, "not-held",
+                $"this node has no verified part of {found[0].Model}; try again once `weightswarm ls` shows one"),
+            var model => model,
+        };
+    }
+}

@@ -1,0 +1,98 @@
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.State.Diagnostics;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Donations;
+
+namespace WeightSwarm.Node.Monitoring.Diagnostics;
+
+/// <summary>
+/// Reports donated folders that cannot be used normally, and whether the node is draining (handing over all its
+/// replicas).
+/// </summary>
+internal sealed class DonationDiagnostics(DonationLedger ledger, NodeStore store) : IDiagnosticSource
+{
+    public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot) =>
+        [.. ledger.GetRecentStatus().Select(CheckDonation).OfType<Diagnostic>(), .. CheckDrain()];
+
+    private IEnumerable<Diagnostic> CheckDrain()
+    {
+        if (store.Values.Drain.Get() is { } order)
+            yield return new Diagnostic(
+                DiagnosticKinds.Draining, "", "This node is handing its copies over to others and takes no new ones",
+                "`weightswarm drain show` shows the progress, and `weightswarm drain cancel` stops it")
+            {
+                SinceMs = order.SinceMs,
+            };
+    }
+
+    private Diagnostic? CheckDonation(DonationStatus status) =>
+        (status.Fault is { } fault ? CheckDonation(status, fault) : null) ?? CheckUnfreed(status)
+        ?? (status is { Fault: null, State: DonationState.Present }
+            ? CheckFreeSpace(status) ?? CheckBacklog(status) : null);
+
+    /// <summary>Reports a nearly full volume on which deleting copies frees nothing.</summary>
+    private Diagnostic? CheckUnfreed(DonationStatus status)
+    {
+        var (path, shared) = (status.Donation.Path, ledger.Unfreed.SharedBytes.GetValueOrDefault(status.Donation.Id));
+        if (!status.IsLowOnSpace || status.UnfreedBytes == 0 && shared == 0) return null;
+        var reason = status.UnfreedBytes > 0
+            ? $"deleting {ByteSize.Format(status.UnfreedBytes)} has freed nothing so far, probably because " +
+              "snapshots keep the data"
+            : $"deleting would free nothing, because snapshots or links share its {ByteSize.Format(shared)}";
+        return new Diagnostic(
+            DiagnosticKinds.DiskFull, path,
+            $"The volume of the donated folder {path} has only {ByteSize.Format(status.VolumeFreeBytes)} free, but " +
+            $"this node has stopped deleting copies there: {reason}",
+            "Delete the snapshots or links that keep the folder's files, or free " +
+            $"{ByteSize.Format(status.Donation.ReserveBytes - status.VolumeFreeBytes)} elsewhere on that volume");
+    }
+
+    private static Diagnostic? CheckBacklog(DonationStatus status)
+    {
+        const long Megabyte = 1_000_000;
+        if (status.MetadataBacklogBytes <= status.MetadataAvailableBytes) return null;
+        var path = status.Donation.Path;
+        var needed = status.UsedBytes + status.ReservedBytes + status.MetadataBacklogBytes;
+        return new Diagnostic(
+            DiagnosticKinds.DiskFull, path,
+            $"The donated folder {path} has no space for {ByteSize.Format(status.MetadataBacklogBytes)} of recovery " +
+            "metadata, without which its models cannot be restored from the folder alone",
+            needed <= status.Donation.QuotaBytes ? "Free some space on its volume, outside the donated folder"
+                : $"Increase its size: `weightswarm donate {needed / Megabyte + 1}MB {ShellQuoting.Quote(path)}`");
+    }
+
+    private static Diagnostic? CheckDonation(DonationStatus status, DonationFault fault)
+    {
+        var path = status.Donation.Path;
+        var (kind, condition) = fault.Cause switch
+        {
+            DonationFaultCause.Away => (DiagnosticKinds.DonationUnavailable, "unavailable"),
+            DonationFaultCause.ReadOnly => (DiagnosticKinds.DiskReadOnly, "read-only, but still served"),
+            DonationFaultCause.NotPermitted => (DiagnosticKinds.WrongOwner,
+                status.State == DonationState.Away ? "unavailable" : "still served, but cannot take new copies"),
+            DonationFaultCause.TooManyOpenFiles => (DiagnosticKinds.TooManyOpenFiles, "unavailable"),
+            DonationFaultCause.Unreadable => (DiagnosticKinds.DiskFails, "unavailable"),
+            DonationFaultCause.Failing => (DiagnosticKinds.DiskFails, "being drained"),
+            DonationFaultCause.NoSparseFiles => (DiagnosticKinds.DiskUnsuited, "unusable"),
+            // Failed writes are reported by the writer.
+            _ => (null, ""),
+        };
+        return kind is null ? null
+            : new Diagnostic(kind, path, $"The donated folder {path} is {condition}: {fault.Description}",
+                SentenceFormatter.Capitalise(fault.Remedy))
+            {
+                SinceMs = status.Donation.Drain?.SinceMs ?? 0,
+            };
+    }
+
+    /// <summary>Reports a donated folder that is below its quota but whose volume is low on free space.</summary>
+    private static Diagnostic? CheckFreeSpace(DonationStatus status)
+    {
+        var (path, reserve) = (status.Donation.Path, status.Donation.ReserveBytes);
+        return status.VolumeFreeBytes > reserve || status.UsedBytes >= status.Donation.QuotaBytes ? null
+            : new Diagnostic(
+                DiagnosticKinds.DiskFull, path, $"The donated folder {path} takes no new copies: its volume has " +
+                $"{ByteSize.Format(status.VolumeFreeBytes)} free, and {ByteSize.Format(reserve)} is reserved for you",
+                $"Free some space there, or donate less with `weightswarm donate SIZE {ShellQuoting.Quote(path)}`");
+    }
+}

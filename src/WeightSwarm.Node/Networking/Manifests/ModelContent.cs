@@ -1,0 +1,73 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+
+namespace WeightSwarm.Node.Networking.Manifests;
+
+/// <summary>The metadata a node needs to store or restore a model, already checked for consistency.</summary>
+internal sealed record ModelContent(CatalogueEntry Entry, Manifest Manifest, Metainfo Metainfo)
+{
+    /// <summary>Returns a copy for long-term use, which leaves the piece hashes on disk to save memory.</summary>
+    public ModelContent Detach(ContentAddressedStore store) =>
+        Metainfo.HasHashes ? this with { Metainfo = store.Metainfos.Detach(Metainfo, Entry.MetainfoHash) } : this;
+}
+
+/// <summary>Gets a catalogue entry's manifest and .torrent, locally or from peers, and cross-checks them.</summary>
+internal sealed class ModelContentProvider(PeerMetadataFetcher fetcher, SwarmHandle swarm)
+{
+    private const long MaxManifestBytes = 64L << 20;
+
+    /// <summary>Gets a model's metadata from this node or its online holders; null and the reason on failure.</summary>
+    public async Task<(ModelContent? Content, string Problem)> GetAsync(
+        CatalogueEntry entry, CancellationToken cancellation) =>
+        await GetAsync(entry, await swarm.GetHoldersAsync(entry.ModelId, cancellation), cancellation);
+
+    /// <summary>Returns a model's validated manifest and .torrent, or null and the reason for the failure.</summary>
+    public async Task<(ModelContent? Content, string Problem)> GetAsync(
+        CatalogueEntry entry, IReadOnlyList<NodeId> holders, CancellationToken cancellation)
+    {
+        var manifestBytes = await fetcher.GetAsync(entry.ManifestHash, MaxManifestBytes, holders, cancellation);
+        if (manifestBytes is null) return (null, $"no reachable peer has the manifest {entry.ManifestHash}");
+        var torrentBytes = await fetcher.GetAsync(entry.MetainfoHash, entry.MetainfoBytes, holders, cancellation);
+        if (torrentBytes is null) return (null, $"no reachable peer has the .torrent {entry.MetainfoHash}");
+        return Check(entry, manifestBytes, torrentBytes);
+    }
+
+    /// <summary>Reads a model's manifest and .torrent locally only; returns null and the reason on failure.</summary>
+    internal static (ModelContent? Content, string Problem) Read(
+        ContentAddressedStore store, CatalogueEntry entry) =>
+        store.Read(entry.ManifestHash).Bytes is { } manifest && store.Read(entry.MetainfoHash).Bytes is { } torrent
+            ? Check(entry, manifest, torrent) : (null, "its manifest or .torrent is not on this node");
+
+    /// <summary>
+    /// Reads the manifest and .torrent of a model that this node already uses. Much faster than <see cref="Read"/>, and
+    /// does not keep the piece hashes in memory.
+    /// </summary>
+    internal static (ModelContent? Content, string Problem) ReadKnown(
+        ContentAddressedStore store, CatalogueEntry entry) =>
+        store.Metainfos.ReadDetached(entry.MetainfoHash) is { } metainfo
+        && store.Read(entry.ManifestHash).Bytes is { } manifest
+            ? Check(entry, manifest, metainfo) : Read(store, entry);
+
+    /// <summary>Parses and cross-checks the metadata; returns null and the reason on any mismatch.</summary>
+    public static (ModelContent? Content, string Problem) Check(
+        CatalogueEntry entry, byte[] manifestBytes, byte[] torrentBytes)
+    {
+        var parsed = Metainfo.Parse(torrentBytes);
+        return parsed.Metainfo is { } metainfo ? Check(entry, manifestBytes, metainfo)
+            : (null, $"the .torrent of {entry.Model} is invalid: {parsed.Reason}");
+    }
+
+    private static (ModelContent? Content, string Problem) Check(
+        CatalogueEntry entry, byte[] manifestBytes, Metainfo metainfo)
+    {
+        var read = Manifest.Parse(manifestBytes);
+        if (read.Manifest is not { } manifest)
+            return (null, $"the manifest of {entry.Model} is invalid: {read.Reason}");
+        return CatalogueEntryValidator.Validate(entry, metainfo, manifest) is { } fault
+            ? (null, $"the metadata fetched for {entry.Model} is invalid: {fault}")
+            : (new ModelContent(entry, manifest, metainfo), "");
+    }
+}

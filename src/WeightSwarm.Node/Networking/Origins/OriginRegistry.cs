@@ -1,0 +1,148 @@
+using System.Collections.Concurrent;
+using System.Security.Cryptography;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Diagnostics;
+
+namespace WeightSwarm.Node.Networking.Origins;
+
+/// <summary>
+/// Tracks the health of download origins (the URLs that models came from). Also issues the secret tokens with which
+/// torrent engines reach them through <see cref="WebSeedProxyServer"/>. An origin is not contacted until an engine
+/// requests data. Thread-safe.
+/// </summary>
+internal sealed class OriginRegistry : IDiagnosticSource, IDisposable
+{
+    private const int TokenBytes = 16;
+
+    private readonly ConcurrentDictionary<string, ModelOriginState> _modelsByToken = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<(Hash256 Model, string Origin), ModelOriginState> _models = new();
+    private readonly ConcurrentDictionary<string, OriginThrottle> _servers = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<(string Server, ProxyEndpoint Proxy), OriginThrottle> _proxied = new();
+    private readonly RestrictedHttpClient _client;
+    private readonly DaemonOptions _options;
+    private readonly Clock _clock;
+    private volatile TimingProfile _timings = TimingProfile.Real;
+
+    public OriginRegistry(DaemonOptions options, Clock clock, ILogger<OriginRegistry> log)
+    {
+        (_options, _clock) = (options, clock);
+        _client = CreateClient();
+        Relay = new WebSeedRangeProxy(_client, () => _timings, clock, log);
+    }
+
+    internal WebSeedRangeProxy Relay { get; }
+
+    /// <summary>The rule that decides which IP addresses the daemon may currently download from.</summary>
+    private OutboundAddressPolicy Rule =>
+        OutboundAddressPolicy.Create(_options.Listen, _timings.IsDrill, _options.LocalOrigins);
+
+    /// <summary>The network's timing profile; defaults to the normal, real-time profile.</summary>
+    public TimingProfile Timings { get => _timings; set => _timings = value; }
+
+    /// <summary>The model URLs that are currently failing.</summary>
+    public IEnumerable<Diagnostic> Warnings =>
+        _models.Values.Select(Diagnose).OfType<Diagnostic>().OrderBy(one => one.Text, StringComparer.Ordinal);
+
+    /// <summary>
+    /// Whether downloads from any server or model URL are backing off after a failure. If so, the result of
+    /// <see cref="IsUsable"/> can change just because time passes.
+    /// </summary>
+    public bool HasBackoff => _servers.Select(server => server.Value.Health)
+        .Concat(_models.Select(model => model.Value.Health))
+        .Any(breaker => breaker.GetRemainingBackoffMs(_clock.Now.MonotonicMs) > 0);
+
+    /// <summary>Creates a client for servers that the owner did not choose. It never uses a proxy.</summary>
+    public RestrictedHttpClient CreateClient() =>
+        new(new OutboundHttpConnector(() => Rule, new InterfaceBoundConnector(_options)));
+
+    /// <summary>
+    /// Returns why a catalogue entry should not name this download origin (most nodes would not connect to it), as a
+    /// phrase to print after the URL; null if the origin is acceptable.
+    /// </summary>
+    public string? GetRejectionReason(OriginUrl origin)
+    {
+        var rule = Rule with { Public = true };
+        var isLocalhost = origin.Host.Equals("localhost", StringComparison.OrdinalIgnoreCase);
+        var address = isLocalhost ? IPAddress.Loopback
+            : IPAddress.TryParse(origin.Host, out var literal) ? literal : null;
+        return address is null || rule.Allows(address) ? null
+            : "is a local or private address, which nodes do not fetch from unless started with --local-origins";
+    }
+
+    /// <summary>Whether the catalogue entry has a download origin that is believed to be usable now.</summary>
+    public bool IsUsable(CatalogueEntry entry)
+    {
+        if (entry.Origin.Length == 0 || OriginUrl.Parse(entry.Origin, out _) is not { } origin) return false;
+        var now = _clock.Now.MonotonicMs;
+        if (_servers.TryGetValue(origin.Server, out var server)
+            && server.Health.GetRemainingBackoffMs(now) > _timings.OriginWaitMs)
+            return false;
+        return !_models.TryGetValue((entry.ModelId, origin.ToString()), out var model)
+            || model.Health.GetRemainingBackoffMs(now) == 0;
+    }
+
+    /// <summary>Returns the origin's status, worded to follow "the origin is"; empty if there is none.</summary>
+    public string Describe(CatalogueEntry entry)
+    {
+        if (entry.Origin.Length == 0) return "";
+        if (OriginUrl.Parse(entry.Origin, out var fault) is not { } origin) return $"not used: it {fault}";
+        return DescribeBackoff(_models.GetValueOrDefault((entry.ModelId, origin.ToString()))?.Health)
+            ?? DescribeBackoff(_servers.GetValueOrDefault(origin.Server)?.Health)
+            ?? "available: nodes download from it while too few copies are online, but it never counts as a copy";
+    }
+
+    /// <summary>Creates the secret token for a model's web seed URL; null if it has no valid download origin.</summary>
+    internal string? IssueToken(ModelContent metadata)
+    {
+        if (metadata.Entry.Origin.Length == 0 || OriginUrl.Parse(metadata.Entry.Origin, out _) is not { } origin)
+            return null;
+        var model = _models.GetOrAdd((metadata.Entry.ModelId, origin.ToString()), _ => new ModelOriginState(
+            metadata, origin, GetServer(origin)));
+        var token = RandomNumberGenerator.GetHexString(2 * TokenBytes, lowercase: true);
+        _modelsByToken[token] = model;
+        return token;
+    }
+
+    /// <summary>Revokes a web seed token, so that its URL stops working.</summary>
+    internal void RevokeToken(string token)
+    {
+        // A model's state holds its metadata, and is worth keeping only while it records a failure.
+        if (_modelsByToken.TryRemove(token, out var model) && model.Health.LastError is null
+            && !_modelsByToken.Values.Contains(model))
+            _models.TryRemove(KeyValuePair.Create((model.ModelId, model.Origin.ToString()), model));
+    }
+
+    /// <summary>
+    /// Returns the circuit breaker and concurrency limit for a download origin's server. They are kept per proxy,
+    /// because a server may be unreachable directly but reachable through a proxy.
+    /// </summary>
+    internal OriginThrottle GetServer(OriginUrl origin, ProxyEndpoint? proxy = null) => proxy is null
+        ? _servers.GetOrAdd(origin.Server, _ => new OriginThrottle())
+        : _proxied.GetOrAdd((origin.Server, proxy), _ => new OriginThrottle());
+
+    /// <summary>Returns the model that a web seed token was issued for; null for an unknown token.</summary>
+    internal ModelOriginState? FindByToken(string token) => _modelsByToken.GetValueOrDefault(token);
+
+    public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot) => Warnings;
+
+    public void Dispose()
+    {
+        _client.Dispose();
+        foreach (var server in _servers.Values.Concat(_proxied.Values)) server.Dispose();
+    }
+
+    /// <summary>Returns a problem if a model's download origin is faulty; null if it is only slow or busy.</summary>
+    private Diagnostic? Diagnose(ModelOriginState model) => DescribeBackoff(model.Health) is { } backoff
+        ? new Diagnostic(
+            DiagnosticKinds.OriginUnusable, $"{model.Origin}", $"{model.Name}: its origin {model.Origin} is {backoff}",
+            "No action is needed: the model is downloaded from other sources")
+        : null;
+
+    private string? DescribeBackoff(OriginCircuitBreaker? breaker) =>
+        breaker?.GetRemainingBackoffMs(_clock.Now.MonotonicMs) is > 0 and var remainingMs
+            ? $"not used for the next {DurationFormatter.FormatCompact(remainingMs)}: {breaker.LastError?.Detail}"
+            : null;
+}

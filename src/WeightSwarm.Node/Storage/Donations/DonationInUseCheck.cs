@@ -1,0 +1,49 @@
+namespace WeightSwarm.Node.Storage.Donations;
+
+/// <summary>
+/// Detects whether a running daemon uses a donated folder: the caller creates a test file, and that daemon deletes the
+/// file at its next check. A lock would need an open file, which would keep an idle disk from being unmounted.
+/// </summary>
+internal static class DonationInUseCheck
+{
+    private const string FileName = ".weightswarm-probe";
+
+    // A daemon probes its donated folders every second.
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(5), _interval = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>
+    /// Whether a daemon uses the folder: creates a test file, and waits up to 5 s for it to be deleted.
+    /// </summary>
+    /// <exception cref="IOException">The folder is not writable.</exception>
+    public static async Task<bool> IsAnsweredAsync(string donation, TimeProvider time, CancellationToken cancellation)
+    {
+        var path = Path.Combine(donation, FileName);
+        File.Delete(path);
+        File.OpenHandle(path, FileMode.CreateNew, FileAccess.Write).Dispose();
+        try
+        {
+            var started = time.GetTimestamp();
+            while (File.Exists(path) && time.GetElapsedTime(started) < _timeout)
+                await Task.Delay(_interval, time, cancellation);
+            return !File.Exists(path);
+        }
+        finally
+        {
+            File.Delete(path);
+        }
+    }
+
+    /// <summary>Shows that this daemon uses the folder, by deleting any test file that another has put there.</summary>
+    public static void Respond(string donation)
+    {
+        var path = Path.Combine(donation, FileName);
+        try
+        {
+            if (File.Exists(path)) File.Delete(path);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // If the folder is then taken over, the new marker makes this daemon stop using it.
+        }
+    }
+}

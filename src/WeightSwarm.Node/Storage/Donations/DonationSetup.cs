@@ -1,0 +1,51 @@
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.State.Store;
+
+namespace WeightSwarm.Node.Storage.Donations;
+
+/// <summary>Creates and removes the marker file and subfolders of a donated folder.</summary>
+internal static class DonationSetup
+{
+    /// <summary>Durably prepares a folder. Returns null on success, otherwise why it is not writable.</summary>
+    public static string? Create(Donation donation, NodeId self, IVolumeInspector volumes)
+    {
+        try
+        {
+            Directory.CreateDirectory(donation.Path);
+            var existing = DonationMarkerFile.Read(donation.Path);
+            // This node's own folder is served even if it is read-only.
+            if (volumes.GetVolume(donation.Path) is { NotWritableReason: { } reason })
+                return existing is null ? reason : null;
+            var isCut = existing?.CutFiles ?? !volumes.SupportsSparseFiles(donation.Path);
+            (DonationMarkerFile.Create(self, donation.Id) with { CutFiles = isCut }).Write(donation.Path);
+            Directory.CreateDirectory(DonationStructure.GetModelsFolder(donation.Path));
+            Directory.CreateDirectory(DonationStructure.GetTrashFolder(donation.Path));
+            FileFlusher.FlushFolder(donation.Path);
+            return null;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or InvalidDataException)
+        {
+            return e.Message;
+        }
+    }
+
+    /// <summary>
+    /// Deletes <c>quarantine/</c>, and <c>models/</c> and <c>trash/</c> if they are empty. If no models remain, also
+    /// deletes the marker file and the README.
+    /// </summary>
+    /// <exception cref="IOException">The disk failed.</exception>
+    /// <exception cref="UnauthorizedAccessException">A subfolder belongs to another user.</exception>
+    public static void Remove(string path)
+    {
+        var (models, quarantine) =
+            (DonationStructure.GetModelsFolder(path), DonationStructure.GetQuarantineFolder(path));
+        if (Directory.Exists(quarantine)) Directory.Delete(quarantine, recursive: true);
+        foreach (var folder in new[] { models, DonationStructure.GetTrashFolder(path) })
+            if (Directory.Exists(folder) && !Directory.EnumerateFileSystemEntries(folder).Any())
+                Directory.Delete(folder);
+        // Keep the marker so that this node can donate the remaining files again without a take-over.
+        if (Directory.Exists(models)) return;
+        File.Delete(DonationStructure.GetReadmePath(path));
+        File.Delete(DonationMarkerFile.GetPath(path));
+    }
+}

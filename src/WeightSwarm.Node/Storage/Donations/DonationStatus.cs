@@ -1,0 +1,72 @@
+using WeightSwarm.Node.State.Store;
+
+namespace WeightSwarm.Node.Storage.Donations;
+
+/// <summary>Whether a donated folder can be used now.</summary>
+internal enum DonationState
+{
+    /// <summary>The folder exists and belongs to this node.</summary>
+    Present,
+    /// <summary>The folder is unreachable or has been replaced. Its data may still be intact.</summary>
+    Away,
+    /// <summary>The folder is available, and is being emptied because the user has stopped donating it.</summary>
+    Returning,
+    /// <summary>The folder is available, and is being emptied because its disk failed or is read-only.</summary>
+    Draining,
+}
+
+/// <summary>
+/// The current status of a donated folder. <c>Fault</c> is null unless something prevents normal use. <c>UsedBytes</c>
+/// counts allocated blocks, and <c>ReservedBytes</c> what fetches have yet to write. While the folder is unavailable,
+/// <c>UsedBytes</c> is the last measurement and <c>VolumeFreeBytes</c> (free for this process) is 0.
+/// <c>AvailableBytes</c> is the space for new slices; 0 unless <see cref="AcceptsSlices"/>.
+/// </summary>
+internal sealed record DonationStatus(
+    Donation Donation, DonationState State, DonationFault? Fault, long UsedBytes, long ReservedBytes,
+    long VolumeFreeBytes, long AvailableBytes)
+{
+    /// <summary>The fault and its remedy as text; empty if there is none.</summary>
+    public string Reason => Fault?.ToString() ?? "";
+
+    /// <summary>
+    /// Whether the folder is available but accepts no new slices, because it is not writable, a write failed recently,
+    /// or its volume does not support sparse files.
+    /// </summary>
+    public bool IsSuspended { get; init; }
+
+    /// <summary>
+    /// Bytes of recovery metadata (the files needed to restore models from this disk alone) that are unwritten for lack
+    /// of space. Space that becomes free goes to them before any model slice.
+    /// </summary>
+    public long MetadataBacklogBytes { get; init; }
+
+    /// <summary>
+    /// Bytes that recovery metadata may still use without exceeding the quota or touching the volume's free-space
+    /// reserve. May be positive even if the folder accepts no slices.
+    /// </summary>
+    public long MetadataAvailableBytes { get; init; }
+
+    /// <summary>
+    /// Bytes deleted from the volume's donated folders that have not appeared as free space: see
+    /// <see cref="UnfreedSpaceTracker"/>.
+    /// </summary>
+    public long UnfreedBytes { get; init; }
+
+    /// <summary>Whether the folder is available, and its volume has less free space than the reserve.</summary>
+    public bool IsLowOnSpace => State != DonationState.Away && VolumeFreeBytes < Donation.ReserveBytes;
+
+    /// <summary>The folder's <see cref="VolumeInfo.Device"/>; 0 while it is unavailable.</summary>
+    public ulong Volume { get; init; }
+
+    /// <summary>Whether the folder is available and this process may write to it.</summary>
+    public bool IsWritable { get; init; }
+
+    /// <summary>The marker file's counter for <see cref="BackupRollbackDetector"/>; 0 while unavailable.</summary>
+    public long Generation { get; init; }
+
+    /// <summary>Whether <see cref="UsedBytes"/> may be too high, and should be measured again.</summary>
+    public bool NeedsRecount { get; init; }
+
+    /// <summary>Whether new slices may be stored there, space permitting.</summary>
+    public bool AcceptsSlices => State == DonationState.Present && !IsSuspended;
+}

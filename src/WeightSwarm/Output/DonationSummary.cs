@@ -1,0 +1,39 @@
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Cli.Output;
+
+/// <summary>Prints donated folders for <c>donate</c>, <c>donations</c> and <c>status</c>.</summary>
+internal static class DonationSummary
+{
+    /// <summary>Prints the donated folders, the replicas being handed over before deletion, and the trash.</summary>
+    public static void Write(TextOutput text, DonationsReply reply)
+    {
+        WriteText(text, reply.Donations);
+        NodeDrainReport.WriteText(text, reply.Releases, reply.Trash);
+        foreach (var warning in reply.Warnings) text.Field("Warning", warning);
+        text.Notes(reply.Advice.Concat(reply.Notes));
+    }
+
+    public static void WriteText(TextOutput text, IReadOnlyCollection<DonationInfo> donations)
+    {
+        if (donations.Count == 0)
+        {
+            text.Line("No disk space donated yet. To donate some: `weightswarm donate SIZE`");
+            return;
+        }
+        var table = new Table(
+            "FOLDER", ">GIVEN", ">USED", "?>PARTS", "?>TRASH", "?>STAYS FREE", "?>DISK FREE", "STATE");
+        foreach (var donation in donations)
+        {
+            table.Add(
+                donation.Path, ByteSize.FormatCompact(donation.QuotaBytes), ByteSize.FormatCompact(donation.UsedBytes),
+                TableCell.FromNumber(donation.SlicesHeld), ByteSize.FormatCompact(donation.TrashBytes),
+                ByteSize.FormatCompact(donation.ReserveBytes), ByteSize.FormatCompact(donation.VolumeFreeBytes),
+                donation.Reason.Length == 0 ? donation.State : $"{donation.State}: {donation.Reason}");
+        }
+        text.Table(table);
+        if (donations.Sum(donation => (long)donation.CachedBytes) is > 0 and var cached)
+            text.Field("Cached",
+                $"{ByteSize.Format(cached)} fetched on demand for programs that load models; not counted as copies");
+    }
+}
