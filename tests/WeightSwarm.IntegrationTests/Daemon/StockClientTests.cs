@@ -92,29 +92,27 @@ public sealed class StockClientTests(StockClientTests.Fixture fixture) : IClassF
     }
 
     [Fact]
-    public async Task Node_WithoutAnyOtherSource_FetchesFromAStockClient()
+    public async Task Node_WithoutAnotherUsableSource_FetchesFromAStockClient()
     {
-        // A node fetches only while a holder seems to be online. After a kill, that is three seconds at the drill pace.
-        await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2, timings: "real");
+        await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2);
         var folder = ModelFolder.Create(swarm.At("model"), seed: 2, shards: 3, 3 * ModelFolder.MiB);
         var added = await swarm.AddAsync(0, folder, "org/other");
         var torrent = swarm.At("other.torrent");
         await swarm.UntilAsync(
             async () =>
                 (await swarm[1].RunAsync("show", "org/other", "--torrent", torrent)).ExitCode == 0, "the .torrent");
-        await swarm.DonateAsync(1, "3MB");
-        await swarm.UntilAsync(async () => await Swarm.CountSlicesAsync(swarm[1]) > 0, "fetches to start", "org/other");
-        // The only holder is killed before there is space for a second copy.
-        await swarm[0].KillAsync();
+        // A node fetches only while a holder is online. This one would need eight minutes, far beyond the timeout.
+        await swarm[0].AskAsync("limits", "set", "--up", "20kB");
         await swarm.DonateAsync(1, "50MB");
         var seeds = Directory.CreateDirectory(swarm.At("seeds")).FullName;
-        Directory.Move(folder, Path.Combine(seeds, GetTorrentName(torrent)));
+        ModelFolder.Create(Path.Combine(seeds, GetTorrentName(torrent)), seed: 2, shards: 3, 3 * ModelFolder.MiB);
         await using var seeder = await StockClient.SeedAsync(torrent, seeds, swarm[1].TorrentPort);
 
         var slices = added.GetProperty("model").GetProperty("slices").GetInt32();
         await swarm.UntilAsync(
             async () =>
                 await Swarm.CountSlicesAsync(swarm[1]) == slices, "every slice from the stock client", "org/other");
+        await swarm[0].KillAsync();
         await swarm[1].AskAsync("restore", "org/other", swarm.At("restored"));
         ModelFolder.AssertSame(Path.Combine(seeds, GetTorrentName(torrent)), swarm.At("restored"));
     }
