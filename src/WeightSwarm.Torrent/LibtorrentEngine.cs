@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net;
+using System.Runtime.InteropServices;
 using System.Threading.Channels;
 using WeightSwarm.Torrent.Engine;
 using WeightSwarm.Torrent.Interop;
@@ -40,6 +41,9 @@ public sealed class LibtorrentEngine : ITorrentEngine
         _reader = new LibtorrentAlertReader(_session, _torrents, _alerts, _scheduler, _events);
         _reader.Start();
     }
+
+    /// <summary>The version of the loaded libtorrent, such as 2.0.11.0.</summary>
+    public static string Version => Marshal.PtrToStringUTF8(NativeMethods.ws_libtorrent_version())!;
 
     /// <inheritdoc />
     public int ListenPort { get; private set; }

@@ -13,6 +13,9 @@ internal static unsafe partial class NativeMethods
     public static partial int ws_abi_version();
 
     [LibraryImport(Library)]
+    public static partial nint ws_libtorrent_version();
+
+    [LibraryImport(Library)]
     public static partial void ws_buffer_free(NativeBuffer* buffer);
 
     [LibraryImport(Library)]

@@ -111,6 +111,10 @@ ws_buffer to_buffer(void const* data, std::size_t length);
 ws_endpoint to_endpoint(lt::tcp::endpoint const& endpoint) noexcept;
 lt::tcp::endpoint from_endpoint(ws_endpoint const& endpoint);
 
+// Must be called before a session is created. Afterwards, libtorrent's time points have no relation to the wall clock,
+// and must not be compared with lt::clock_type::now() in this library.
+void install_overrides();
+
 lt::settings_pack parse_settings(std::string_view lines);
 
 // Adds a torrent under a tag. May be called on the network thread.

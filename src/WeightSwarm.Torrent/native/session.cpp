@@ -10,6 +10,7 @@
 #include <libtorrent/portmap.hpp>
 #include <libtorrent/session_params.hpp>
 #include <libtorrent/session_stats.hpp>
+#include <libtorrent/version.hpp>
 
 namespace {
 
@@ -60,10 +61,16 @@ lt::session_params make_params(ws_span settings, ws_span state)
 
 extern "C" {
 
+char const* ws_libtorrent_version() noexcept
+{
+    return lt::version();
+}
+
 int32_t ws_session_create(ws_span settings, ws_span state, int32_t plain_peers, ws_session** out,
     ws_error* error) noexcept
 {
     return ws::guarded(error, [&] {
+        ws::install_overrides();
         auto session = std::make_unique<ws_session>();
         auto params = make_params(settings, state);
         params.disk_io_constructor =

@@ -170,6 +170,8 @@ typedef struct ws_new_file {
 } ws_new_file;
 
 WS_API int32_t ws_abi_version(void) WS_NOEXCEPT;
+/* The version of the loaded libtorrent, such as "2.0.11.0", in static storage. */
+WS_API char const* ws_libtorrent_version(void) WS_NOEXCEPT;
 WS_API void ws_buffer_free(ws_buffer* buffer) WS_NOEXCEPT;
 
 /* Session. settings: lines of name=value, with libtorrent's names. state: from ws_session_save_state; ignored if

@@ -73,6 +73,25 @@ public sealed class WrongClockTests
         Assert.Equal(1, health.GetProperty("copies").GetProperty("counted").GetInt32());
     }
 
+    [Fact]
+    public async Task RateLimitedDownload_AfterClockIsSetBack_Finishes()
+    {
+        using var calendar = new ShiftedWallClock(days: 1);
+        await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2);
+        await swarm[1].StopAsync();
+        await swarm[1].RestartAsync(calendar.Start);
+        calendar.Shift(0);
+        var model = ModelFolder.Create(swarm.At("model"), seed: 1, shards: 1, ModelFolder.MiB);
+        await swarm.AddAsync(0, model, "org/model");
+        await swarm[1].AskAsync("limits", "set", "--down", "500kB");
+        await swarm.WaitForCopyCountAsync(swarm[1], "org/model", 1);
+
+        // Not a restore, which would start an engine of its own.
+        await swarm.DonateAsync(1, "100MB");
+
+        await swarm.WaitForCopyCountAsync(swarm[1], "org/model", 2);
+    }
+
     private static async Task<string?> GetMainAsync(DaemonProcess node)
     {
         using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{node.HttpPort}") };

@@ -52,6 +52,7 @@ internal sealed partial class TorrentEngineHost : IAsyncDisposable
         {
             throw new DaemonSetupException($"{e.Message}; choose another port with --torrent-port", e);
         }
+        if (Engine is LibtorrentEngine) LogVersion(LibtorrentEngine.Version);
     }
 
     public ITorrentEngine Engine { get; }
@@ -96,4 +97,7 @@ internal sealed partial class TorrentEngineHost : IAsyncDisposable
     [LoggerMessage(3090, LogLevel.Warning,
         "A disk is not responding; stopping without waiting for pending BitTorrent disk operations")]
     private partial void LogNotClosed();
+
+    [LoggerMessage(3091, LogLevel.Information, "Using libtorrent {Version}")]
+    private partial void LogVersion(string version);
 }

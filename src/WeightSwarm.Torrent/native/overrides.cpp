@@ -1,0 +1,92 @@
+// Replaces functions that libtorrent calls, where no setting or plugin can correct it. See
+// docs/internals/libtorrent.md.
+#include "internal.hpp"
+
+#include <ctime>
+#include <random>
+
+#include <dlfcn.h>
+#include <link.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include <libtorrent/version.hpp>
+
+namespace {
+
+// libtorrent's timers use the wall clock, so setting it back would stop them all for that long. The boot clock is never
+// set, and also counts sleep. The offset keeps time zero, which libtorrent uses for "never", in the distant past.
+std::chrono::system_clock::time_point read_boot_clock() noexcept
+{
+    using namespace std::chrono;
+    timespec now{};
+    clock_gettime(CLOCK_BOOTTIME, &now);
+    return system_clock::time_point(hours(365 * 24) + seconds(now.tv_sec) + nanoseconds(now.tv_nsec));
+}
+
+// Peers name files by their Merkle root. Padding, empty files and v1 files have no tree, but libtorrent before 2.0.14
+// finds them under a root of zeros and then uses the missing tree. They get a root that no peer can know.
+lt::sha256_hash get_file_root(lt::file_storage const* files, lt::file_index_t file)
+{
+    static auto const secret = [] {
+        std::random_device random;
+        lt::sha256_hash hash;
+        for (auto& byte : hash)
+            byte = static_cast<std::uint8_t>(random());
+        return hash;
+    }();
+    auto const* root = files->root_ptr(file);
+    return root == nullptr ? secret : lt::sha256_hash(root);
+}
+
+// Writes to the global offset table. If the loader has made the page read-only, it is read-only again afterwards.
+void write_slot(Dl_info const& library, Elf64_Addr offset, void* function)
+{
+    auto* const base = static_cast<char*>(library.dli_fbase);
+    auto const size = static_cast<Elf64_Addr>(getpagesize()), page = offset / size * size;
+    if (mprotect(base + page, size, PROT_READ | PROT_WRITE) != 0)
+        throw std::system_error(errno, std::generic_category(), "cannot override a function of libtorrent");
+    std::memcpy(base + offset, &function, sizeof function);
+    auto const* header = reinterpret_cast<Elf64_Ehdr const*>(base);
+    for (auto& segment : lt::span<Elf64_Phdr>(reinterpret_cast<Elf64_Phdr*>(base + header->e_phoff), header->e_phnum)) {
+        if (segment.p_type == PT_GNU_RELRO && page + size <= segment.p_vaddr + segment.p_memsz)
+            mprotect(base + page, size, PROT_READ);
+    }
+}
+
+// Redirects libtorrent's calls to a symbol, and nobody else's. Exporting the symbol from this library would have no
+// effect in a process that has already loaded libstdc++.
+void redirect(std::string_view symbol, void* function)
+{
+    Dl_info library{};
+    void* map = nullptr;
+    if (dladdr1(lt::version(), &library, &map, RTLD_DL_LINKMAP) == 0)
+        throw ws::failure("cannot find libtorrent among the loaded libraries");
+    std::map<Elf64_Sxword, Elf64_Addr> dynamic;
+    for (auto const* entry = static_cast<link_map*>(map)->l_ld; entry->d_tag != DT_NULL; ++entry)
+        dynamic[entry->d_tag] = entry->d_un.d_ptr;
+    auto const* symbols = reinterpret_cast<Elf64_Sym const*>(dynamic[DT_SYMTAB]);
+    auto const* names = reinterpret_cast<char const*>(dynamic[DT_STRTAB]);
+    for (auto const& [table, bytes] : {std::pair{DT_JMPREL, DT_PLTRELSZ}, {DT_RELA, DT_RELASZ}}) {
+        auto const* relocations = reinterpret_cast<Elf64_Rela const*>(dynamic[table]);
+        for (std::size_t i = 0; i < dynamic[bytes] / sizeof(Elf64_Rela); ++i) {
+            if (symbol == names + symbols[ELF64_R_SYM(relocations[i].r_info)].st_name)
+                write_slot(library, relocations[i].r_offset, function);
+        }
+    }
+}
+
+} // namespace
+
+void ws::install_overrides()
+{
+    static std::once_flag once;
+    std::call_once(once, [] {
+        // std::chrono::system_clock::now()
+        redirect("_ZNSt6chrono3_V212system_clock3nowEv", reinterpret_cast<void*>(&read_boot_clock));
+        // lt::file_storage::root(file_index_t) const
+        if (LIBTORRENT_VERSION_NUM < 20014)
+            redirect("_ZNK10libtorrent12file_storage4rootENS_3aux14strong_typedefIiNS1_14file_index_tagEvEE",
+                reinterpret_cast<void*>(&get_file_root));
+    });
+}
