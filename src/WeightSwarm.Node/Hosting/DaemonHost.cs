@@ -75,6 +75,7 @@ public static partial class DaemonHost
     private static void AddLogging(ILoggingBuilder logging, LogLevel level)
     {
         logging.SetMinimumLevel(level);
+        logging.Services.AddSingleton(typeof(ILogger<>), typeof(PlainTextLogger<>));
         logging.AddFilter("Microsoft", LogLevel.Warning);
         // The caller reports startup failures, so suppress the host's duplicate message.
         logging.AddFilter("Microsoft.Extensions.Hosting.Internal.Host", LogLevel.None);

@@ -1,5 +1,5 @@
 using WeightSwarm.Cli.Connection;
-using WeightSwarm.Cli.Output;
+using WeightSwarm.Core.Common.Names;
 
 namespace WeightSwarm.Cli.Commands;
 
@@ -56,7 +56,7 @@ internal static class WatchMode
                     when (!session.Cancellation.IsCancellationRequested && DaemonErrorMapper.TryFrom(e) is { } error)
                 {
                     // Keep polling: the daemon may be restarting.
-                    problem = $"{DisplayFormatter.ToPrintable(error.Message)}\nLast output:\n\n";
+                    problem = $"{PlainText.ToPrintable(error.Message)}\nLast output:\n\n";
                 }
             }
         }

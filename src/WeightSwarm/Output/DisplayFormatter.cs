@@ -3,10 +3,6 @@ namespace WeightSwarm.Cli.Output;
 /// <summary>Formats names, ids, times and ranges for the terminal.</summary>
 internal static class DisplayFormatter
 {
-    /// <summary>Replaces control characters, so that remote names cannot move the cursor or change colours.</summary>
-    public static string ToPrintable(string text) =>
-        text.Any(char.IsControl) ? string.Concat(text.Select(c => char.IsControl(c) ? '\uFFFD' : c)) : text;
-
     /// <summary>Shortens an id or hash to a prefix that users can pass back to commands.</summary>
     public static string Abbreviate(string id) => id.Length <= 12 ? id : id[..12];
 

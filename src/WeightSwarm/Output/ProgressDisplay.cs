@@ -1,5 +1,6 @@
 using Spectre.Console;
 using Spectre.Console.Rendering;
+using WeightSwarm.Core.Common.Names;
 
 namespace WeightSwarm.Cli.Output;
 
@@ -31,7 +32,7 @@ internal static class ProgressDisplay
 
     private static ProgressCallback CreateReporter(ProgressTask task) => (phase, done, total) =>
     {
-        task.Description = DisplayFormatter.ToPrintable(phase);
+        task.Description = PlainText.ToPrintable(phase);
         task.MaxValue = Math.Max(1, total);
         task.Value = done;
     };

@@ -1,3 +1,5 @@
+using WeightSwarm.Core.Common.Names;
+
 namespace WeightSwarm.Cli.Output;
 
 /// <summary>A borderless text table with upper-case headings, easy to read and to parse with awk.</summary>
@@ -14,7 +16,7 @@ internal sealed class Table(params string[] headings)
     public void Add(params TableCell[] cells)
     {
         ArgumentOutOfRangeException.ThrowIfNotEqual(cells.Length, Columns.Count);
-        _rows.Add([.. cells.Select(cell => cell with { Text = DisplayFormatter.ToPrintable(cell.Text) })]);
+        _rows.Add([.. cells.Select(cell => cell with { Text = PlainText.ToPrintable(cell.Text) })]);
     }
 }
 

@@ -1,4 +1,5 @@
 using Spectre.Console;
+using WeightSwarm.Core.Common.Names;
 
 namespace WeightSwarm.Cli.Output;
 
@@ -89,7 +90,7 @@ internal sealed class TextOutput(TextWriter destination, TimeProvider clock, boo
         var plain = new StringBuilder();
         foreach (var cell in cells)
         {
-            var text = DisplayFormatter.ToPrintable(cell.Text);
+            var text = PlainText.ToPrintable(cell.Text);
             if (!colour || cell.Style is null || text.Length == 0)
             {
                 plain.Append(text);

@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Common.Names;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Records;
 
@@ -24,5 +25,5 @@ internal static class CatalogueProposalListBuilder
     /// <summary>Returns why a proposal was last rejected. Rejections older than the proposal are ignored.</summary>
     private static string? FindRejection(IEnumerable<Record> refusals, CatalogueProposal proposal) => refusals
         .Where(r => r.IssuedMs > proposal.ProposedMs).OrderByDescending(r => r.IssuedMs)
-        .Select(r => RecordBodyCodec.ReadRefusal(r).Reason).FirstOrDefault();
+        .Select(r => PlainText.Sanitise(RecordBodyCodec.ReadRefusal(r).Reason)).FirstOrDefault();
 }

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using Google.Protobuf;
 using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Names;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
@@ -55,7 +56,7 @@ public static class RecordBodyCodec
         var body = V1.Charter.Parser.ParseFrom(record.Body);
         var curators = body.Curators.Select(
             c => new Curator([.. c.Key.Span], (long)c.ExpiresMs, c.Scope, (long)c.BudgetBytes));
-        return new Charter(body.Name, [.. curators], ReadPolicy(body.Policy));
+        return new Charter(PlainText.Sanitise(body.Name), [.. curators], ReadPolicy(body.Policy));
     }
 
     /// <summary>Encodes network rules that have no curators.</summary>
@@ -154,7 +155,8 @@ public static class RecordBodyCodec
     {
         var body = V1.Proposal.Parser.ParseFrom(record.Body);
         return new CatalogueProposal(
-            record.Author, CatalogueEntryCodec.Map(body.Entry), body.Note, record.IssuedMs, RejectionReason: null);
+            record.Author, CatalogueEntryCodec.Map(body.Entry), PlainText.Sanitise(body.Note), record.IssuedMs,
+            RejectionReason: null);
     }
 
     /// <summary>Encodes a request to add a model to the catalogue.</summary>
@@ -171,8 +173,17 @@ public static class RecordBodyCodec
     /// <summary>Returns the requesting node's id from a record that rejects a request to add a model.</summary>
     public static NodeId GetProposer(Record record) => new(new Hash256(record.Subject[32..]));
 
-    /// <summary>Parses the body of a node record.</summary>
-    public static V1.Node ReadNode(Record record) => record.GetBody(V1.Node.Parser);
+    /// <summary>Parses the body of a node record, with its labels and version as <see cref="PlainText"/>.</summary>
+    public static V1.Node ReadNode(Record record)
+    {
+        var body = record.GetBody(V1.Node.Parser);
+        var plain = (
+            PlainText.Sanitise(body.Operator), PlainText.Sanitise(body.Site), PlainText.Sanitise(body.Version));
+        if (plain == (body.Operator, body.Site, body.Version)) return body;
+        body = body.Clone();
+        (body.Operator, body.Site, body.Version) = plain;
+        return body;
+    }
 
     /// <summary>Parses the body of a record that lists the model slices that a node stores.</summary>
     public static V1.Holding ReadHolding(Record record) => record.GetBody(V1.Holding.Parser);

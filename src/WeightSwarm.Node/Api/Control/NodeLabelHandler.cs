@@ -41,9 +41,11 @@ internal sealed class NodeLabelHandler(SwarmHandle swarm, NodeStore store, NodeD
         if (snapshot is null) return reply;
         var others = snapshot.Nodes.Where(node => node.Key != snapshot.Self).ToList();
         reply.SameOperator.AddRange(others
-            .Where(n => labels.Operator.Length > 0 && n.Value.Operator == labels.Operator).Select(n => $"{n.Key}"));
+            .Where(n => labels.Operator.Length > 0 && n.Value.Operator == PlainText.Sanitise(labels.Operator))
+            .Select(n => $"{n.Key}"));
         reply.SameSite.AddRange(others
-            .Where(n => labels.Site.Length > 0 && n.Value.Site == labels.Site).Select(n => $"{n.Key}"));
+            .Where(n => labels.Site.Length > 0 && n.Value.Site == PlainText.Sanitise(labels.Site))
+            .Select(n => $"{n.Key}"));
         reply.OthersInAsn = (uint)others.Count(n => labels.Asn > 0 && n.Value.Asn == labels.Asn);
         reply.OthersInCountry =
             (uint)others.Count(n => labels.Country.Length > 0 && n.Value.Country == labels.Country);

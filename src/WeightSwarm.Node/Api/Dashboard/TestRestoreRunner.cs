@@ -35,6 +35,14 @@ internal sealed class TestRestoreRunner(TestRestoreService testRestores, ModelLo
     private async Task RunAsync(CancellationToken stopping)
     {
         var entry = testRestores.PickRandom(await lookup.ListCataloguedAsync(stopping), into: "");
-        await testRestores.RunAsync(entry, into: "", report: _ => { }, stopping);
+        try
+        {
+            await testRestores.RunAsync(entry, into: "", report: _ => { }, stopping);
+        }
+        catch (Exception e) when (ControlService.ToExpectedError(e) is { } error)
+        {
+            // The message may quote a file name, which whoever added the model chose.
+            throw new CommandException(error.Exit, error.Code, PlainText.Sanitise(error.Message));
+        }
     }
 }

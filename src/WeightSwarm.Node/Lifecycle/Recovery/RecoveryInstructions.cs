@@ -83,7 +83,5 @@ internal static class RecoveryInstructions
         """;
 
     // Entries are untrusted text: they must not add lines to the instructions or control a terminal.
-    private static string Sanitise(string text) => text.Length == 0 ? "-" : string.Concat(text.Select(c =>
-        char.GetUnicodeCategory(c) is UnicodeCategory.Control or UnicodeCategory.Format
-            or UnicodeCategory.LineSeparator or UnicodeCategory.ParagraphSeparator ? '?' : c));
+    private static string Sanitise(string text) => text.Length == 0 ? "-" : PlainText.ToPrintable(text, '?');
 }

@@ -47,7 +47,7 @@ internal sealed class OmittedFileDiagnostics(NodeStore store) : IDiagnosticSourc
     private static Diagnostic Describe(CatalogueEntry entry, Omission omission)
     {
         // The names in a proof are another member's text, and backticks would mark a command.
-        var paths = SentenceFormatter.JoinFirst([.. omission.Paths.Select(path => $"'{path.Replace('`', '?')}'")]);
+        var paths = SentenceFormatter.JoinFirst([.. omission.Paths.Select(path => $"'{PlainText.Sanitise(path)}'")]);
         return new Diagnostic(
             DiagnosticKinds.FilesOmitted, ModelReferenceResolver.FormatShortName(entry),
             $"{entry.Model} was catalogued without {paths}{(omission.IsOnlyJunk ? ", which it does not need" : "")}",

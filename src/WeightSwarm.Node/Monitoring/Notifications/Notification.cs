@@ -71,10 +71,7 @@ internal sealed record Notification(string Title, string Body, AlertChanges Chan
     /// <summary>Reduces untrusted text to one line, so that it cannot end a header or start a paragraph.</summary>
     private static string SanitiseLine(string text)
     {
-        var line = string.Concat(text.Select(c => IsPlain(c) ? c : '\uFFFD'));
+        var line = PlainText.ToPrintable(text);
         return line.Length <= MaxItemLength ? line : $"{line[..MaxItemLength]}…";
     }
-
-    private static bool IsPlain(char c) => char.GetUnicodeCategory(c) is not (UnicodeCategory.Control
-        or UnicodeCategory.Format or UnicodeCategory.LineSeparator or UnicodeCategory.ParagraphSeparator);
 }

@@ -53,7 +53,7 @@ internal static partial class NotificationJson
                 json.WriteStartObject();
                 json.WriteString("name", diagnostic.Name);
                 json.WriteString("about", diagnostic.About.Length == 0 ? null : diagnostic.About);
-                json.WriteString("text", diagnostic.Text);
+                json.WriteString("text", PlainText.ToPrintable(diagnostic.Text));
                 json.WriteEndObject();
             }
             json.WriteEndArray();
@@ -68,8 +68,8 @@ internal static partial class NotificationJson
         json.WriteString("name", diagnostic.Kind.Name);
         json.WriteString("gravity", SeverityText.Format(diagnostic.Kind.Severity));
         json.WriteString("about", diagnostic.About.Length == 0 ? null : diagnostic.About);
-        json.WriteString("text", diagnostic.Text);
-        json.WriteString("remedy", diagnostic.Remedy);
+        json.WriteString("text", PlainText.ToPrintable(diagnostic.Text));
+        json.WriteString("remedy", PlainText.ToPrintable(diagnostic.Remedy));
         json.WriteString("command", diagnostic.Command.Length == 0 ? null : diagnostic.Command);
         WriteTime(json, "since", diagnostic.SinceMs);
         json.WriteEndObject();

@@ -57,7 +57,7 @@ internal sealed class ModelContentProvider(PeerMetadataFetcher fetcher, SwarmHan
     {
         var parsed = Metainfo.Parse(torrentBytes);
         return parsed.Metainfo is { } metainfo ? Check(entry, manifestBytes, metainfo)
-            : (null, $"the .torrent of {entry.Model} is invalid: {parsed.Reason}");
+            : (null, $"the .torrent of {entry.Model} is invalid: {PlainText.Sanitise(parsed.Reason)}");
     }
 
     private static (ModelContent? Content, string Problem) Check(
@@ -65,9 +65,9 @@ internal sealed class ModelContentProvider(PeerMetadataFetcher fetcher, SwarmHan
     {
         var read = Manifest.Parse(manifestBytes);
         if (read.Manifest is not { } manifest)
-            return (null, $"the manifest of {entry.Model} is invalid: {read.Reason}");
+            return (null, $"the manifest of {entry.Model} is invalid: {PlainText.Sanitise(read.Reason)}");
         return CatalogueEntryValidator.Validate(entry, metainfo, manifest) is { } fault
-            ? (null, $"the metadata fetched for {entry.Model} is invalid: {fault}")
+            ? (null, $"the metadata fetched for {entry.Model} is invalid: {PlainText.Sanitise(fault)}")
             : (new ModelContent(entry, manifest, metainfo), "");
     }
 }

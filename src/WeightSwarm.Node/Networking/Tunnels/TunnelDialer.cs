@@ -94,7 +94,7 @@ internal sealed partial class TunnelDialer(
             await connection.Stream.WriteMessageAsync(request, cancellation);
             var reply = await connection.Stream.ReadMessageAsync(RelayReply.Parser, cancellation);
             return reply.Refusal.Length == 0 ? connection
-                : throw new IOException($"refused: {string.Concat(reply.Refusal.Where(c => !char.IsControl(c)))}");
+                : throw new IOException($"refused: {PlainText.Sanitise(reply.Refusal)}");
         }
         catch
         {

@@ -11,7 +11,7 @@ public static class ShellQuoting
     }
 
     // A backtick or a line break would end the command where it is displayed, and start another.
-    private static bool NeedsEscape(char c) => c == '`' || char.IsControl(c);
+    private static bool NeedsEscape(char c) => c == '`' || !PlainText.IsPrintable(c);
 
     private static string Escape(char c) => NeedsEscape(c) || c is '\'' or '\\'
         ? string.Concat(Encoding.UTF8.GetBytes([c]).Select(b => $"\\{Convert.ToString(b, 8).PadLeft(3, '0')}"))

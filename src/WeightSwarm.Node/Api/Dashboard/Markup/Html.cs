@@ -58,7 +58,7 @@ internal ref struct HtmlInterpolationHandler(int literalLength, int formattedCou
     public readonly void AppendFormatted(string? text)
     {
         if (_isUnquoted) throw new InvalidOperationException("attribute values must be quoted");
-        _page.Append(_encoder.Encode(ReplaceControlCharacters(text ?? "")));
+        _page.Append(_encoder.Encode(PlainText.ToPrintable(text ?? "")));
     }
 
     public readonly void AppendFormatted(long number) => _page.Append(CultureInfo.InvariantCulture, $"{number}");
@@ -68,8 +68,4 @@ internal ref struct HtmlInterpolationHandler(int literalLength, int formattedCou
     public readonly void AppendFormatted(double number) => _page.Append(CultureInfo.InvariantCulture, $"{number:0.##}");
 
     public readonly string GetMarkup() => _page.ToString();
-
-    /// <summary>Replaces control characters in untrusted text, as the terminal output does.</summary>
-    private static string ReplaceControlCharacters(string text) =>
-        text.Any(char.IsControl) ? string.Concat(text.Select(c => char.IsControl(c) ? '\uFFFD' : c)) : text;
 }

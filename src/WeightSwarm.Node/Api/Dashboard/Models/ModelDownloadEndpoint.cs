@@ -51,6 +51,8 @@ internal sealed class ModelDownloadEndpoint(
             else
             {
                 context.Response.Clear();
+                // The message may quote a file name, which whoever added the model chose.
+                if (isOwner) error = new CommandException(error.Exit, error.Code, PlainText.Sanitise(error.Message));
                 await DashboardPageSender.SendAsync(context, DashboardPage.FromError(error, isOwner));
             }
         }
