@@ -34,6 +34,7 @@ internal static class ApiServices
         .Add<LeaveNetworkHandler>()
         .Add<LocateModelFilesHandler>()
         .Add<ModelCommandHandler>()
+        .Add<ShowHandler>()
         .Add<ModelDeclineRuleHandler>()
         .Add<ModelDownloadHandler>()
         .Add<ModelFileLookup>()

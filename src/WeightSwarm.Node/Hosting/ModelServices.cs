@@ -21,6 +21,7 @@ internal static class ModelServices
         .AddSingleton<ModelAliasRecorder>()
         .AddSingleton<GitCommitProofBuilder>()
         .AddSingleton<CuratorPermissionService>()
+        .AddSingleton<ProposalReviews>()
         .AddSingleton<ModelProposalService>()
         .AddSingleton<ModelDeclineRuleService>()
         .AddSingleton<CommitProofProvider>();

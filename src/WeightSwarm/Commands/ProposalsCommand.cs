@@ -11,6 +11,7 @@ internal static class ProposalsCommand
     {
         var command = new Command("proposals", "List, accept or refuse proposed models")
         {
+            ShowModelCommand.Create(commandLine, "Show a proposal's files, hazards and effects", isProposal: true),
             CreateAccept(commandLine), CreateRefuse(commandLine),
         };
         return commandLine.BindCall(
@@ -81,5 +82,6 @@ internal static class ProposalsCommand
     private static string FormatState(ProposalInfo proposal) =>
         (proposal.Refusal.Length > 0 ? $"refused: {proposal.Refusal}"
             : proposal.Queued ? "queued on this node" : "waits for a curator")
-        + (proposal.Hazards.Count > 0 ? $" ({string.Join(", ", proposal.Hazards)})" : "");
+        + (proposal.Hazards.Count > 0 ? $" ({string.Join(", ", proposal.Hazards)})" : "")
+        + string.Concat(proposal.Effects.Where(_ => proposal.Refusal.Length == 0).Select(effect => $"; {effect}"));
 }

@@ -69,6 +69,7 @@ internal static class RestoreCommand
             Proof = GitCommitProofReport.GetIfValid(result.Proof),
             FromDisks = diskWarnings is not null,
             Warnings = { diskWarnings ?? [] },
+            Hazards = { result.Hazards },
         };
         session.Print(output, text =>
         {
@@ -76,6 +77,8 @@ internal static class RestoreCommand
                 $"{ByteSize.FormatCompact(result.Bytes)}, all verified, in "
                 + result.Folder + (result.FilesKept == 0 ? "" : $"; {result.FilesKept} already present"));
             if (GitCommitProofReport.FormatResult("They", result.Proof) is { Length: > 0 } proof) text.Line(proof);
+            if (result.Hazards.Count > 0) text.Line("No curator has accepted this proposal. Found in its files:");
+            foreach (var hazard in result.Hazards) text.Line($"  {hazard}");
         });
     }
 

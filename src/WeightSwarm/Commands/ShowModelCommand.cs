@@ -14,7 +14,10 @@ internal static class ShowModelCommand
 {
     private const int MaxRows = 20;
 
-    public static Command Create(CommandLine commandLine)
+    public static Command Create(CommandLine commandLine) =>
+        Create(commandLine, "Show a model's files, holders, magnet link or proof of origin", isProposal: false);
+
+    public static Command Create(CommandLine commandLine, string description, bool isProposal)
     {
         var model = CommonOptions.Model();
         var magnet = new Option<bool>("--magnet")
@@ -40,10 +43,7 @@ internal static class ShowModelCommand
             Description = "With --proof: write the proof to a new folder DIR that git can verify",
             HelpName = "DIR",
         };
-        var command = new Command("show", "Show a model's files, holders, magnet link or proof of origin")
-        {
-            model, magnet, torrent, version1, proof, objects,
-        };
+        var command = new Command("show", description) { model, magnet, torrent, version1, proof, objects };
         command.Validators.Add(result =>
         {
             if (result.GetResult(objects) is { Implicit: false } && !result.GetValue(proof))
@@ -56,6 +56,7 @@ internal static class ShowModelCommand
             var request = new ShowRequest
             {
                 Model = parsed.GetRequiredValue(model),
+                Proposal = isProposal,
                 WithMetainfo = torrentFile is not null,
                 Version1 = parsed.GetValue(version1),
                 WithProof = parsed.GetValue(proof),
@@ -69,6 +70,7 @@ internal static class ShowModelCommand
         ShowRequest request, bool magnetOnly, string? torrentFile, string? objectsFolder, CliSession session)
     {
         var reply = await session.CallAsync(daemon => daemon.Client.ShowAsync(request, daemon.Unary()));
+        if (request.Proposal && reply.Proposal is null) throw DaemonErrorMapper.NoResult("proposals show");
         if (torrentFile is { } file) await WriteTorrentAsync(file, reply, session);
         if (request.WithProof && reply.Proof is null) throw DaemonErrorMapper.NoResult("show --proof");
         if (objectsFolder is { } folder)
@@ -125,6 +127,13 @@ internal static class ShowModelCommand
         text.Field("Licence", DisplayFormatter.OrDash(model.Licence));
         text.Field("Source", DisplayFormatter.OrDash(model.Source));
         if (model.Origin.Length > 0) text.Field("Origin", $"{model.Origin} (not counted as a copy)");
+        text.Notes(reply.Notes);
+        if (model.State == "proposed" && reply.Proposal is not null)
+        {
+            WriteReview(text, reply);
+            return;
+        }
+
         text.Field("Copies", unlisted.Length > 0 ? "not tracked" : $"{model.TargetCopies} wanted");
         text.Field("Kept here", $"{model.SlicesHeld} of {Plural.Format(model.Slices, "part")}, " +
             $"{ByteSize.FormatCompact(model.BytesHeld)}{(model.InPlace ? ", in your own folder" : "")}" +
@@ -141,13 +150,28 @@ internal static class ShowModelCommand
         else text.Line(UncataloguedModelMessages.FormatWarning(model));
     }
 
+    private static void WriteReview(TextOutput text, ShowReply reply)
+    {
+        var id = ShellQuoting.Quote(reply.Model.InfoHashV2);
+        text.Field("Proposer", reply.Proposal.Proposer);
+        if (reply.Proposal.Refusal.Length > 0) text.Field("Refused", reply.Proposal.Refusal);
+        text.Field("Copies", $"{reply.Model.TargetCopies} if accepted");
+        foreach (var effect in reply.Proposal.Effects) text.Field("Effect", effect);
+        text.Line();
+        // The small files that a long list omits are the ones that a reviewer must see.
+        WriteFiles(text, reply.Files, int.MaxValue);
+        text.Line();
+        text.Line($"To download the files and check their contents for hazards: weightswarm restore {id} FOLDER");
+        text.Line($"To accept: weightswarm proposals accept {id}");
+    }
+
     /// <summary>
     /// Writes a table of the model's files in the given order. If the table must be truncated, shows the largest files
     /// instead.
     /// </summary>
-    private static void WriteFiles(TextOutput text, RepeatedField<V1.FileInfo> files)
+    private static void WriteFiles(TextOutput text, RepeatedField<V1.FileInfo> files, int maxRows = MaxRows)
     {
-        var shown = text.GetShownCount(files.Count, MaxRows);
+        var shown = text.GetShownCount(files.Count, maxRows);
         if (shown < files.Count) files = [.. files.OrderByDescending(file => file.Bytes)];
         var table = new Table(">SIZE", "?SHA-256", "FILE");
         foreach (var file in files.Take(shown))

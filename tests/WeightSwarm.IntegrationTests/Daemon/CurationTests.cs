@@ -1,3 +1,4 @@
+using System.Net;
 using System.Text.Json;
 using WeightSwarm.IntegrationTests.Daemon.Support;
 
@@ -40,6 +41,44 @@ public sealed class CurationTests
         Assert.Empty(await ListAsync(swarm[0], "proposals"));
         var curator = (await ListAsync(swarm[0], "curators"))[1];
         Assert.Equal((1, 0), (GetInt(curator, "models"), GetInt(curator, "over_budget")));
+    }
+
+    [Fact]
+    public async Task Proposal_IsReviewedWithoutBeingCatalogued_AndOnlyTheReviewedOneIsAccepted()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 3, copies: 2);
+        var folder = ModelFolder.Create(swarm.At("model"), seed: 1, shards: 2, ModelFolder.MiB);
+        await File.WriteAllTextAsync(Path.Combine(folder, "notes.txt"), "#!/bin/sh\n");
+        await swarm.AddAsync(1, folder, Model, "--copies", "64");
+        foreach (var node in new[] { 0, 2 }) await WaitForListAsync(swarm, node, "proposals", p => p.Count == 1);
+
+        var shown = await swarm[0].AskAsync("show", Model);
+        var id = shown.GetProperty("model").GetProperty("info_hash_v2").GetString()!;
+        Assert.Contains("notes.txt", $"{shown.GetProperty("files")}");
+        Assert.Contains("64 copies", $"{shown.GetProperty("proposal").GetProperty("effects")}");
+        var restored = await swarm[0].AskAsync("restore", Model, swarm.At("review"));
+        Assert.Contains("contains-code: 'notes.txt'", $"{restored.GetProperty("hazards")}");
+        ModelFolder.AssertSame(folder, swarm.At("review"));
+        Assert.Empty((await swarm[0].AskAsync("ls")).GetProperty("models").EnumerateArray());
+        using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{swarm[0].HttpPort}") };
+        using var served = await http.GetAsync(new Uri($"/{Model}/resolve/main/notes.txt", UriKind.Relative));
+        Assert.Equal(HttpStatusCode.NotFound, served.StatusCode);
+        (await swarm[2].RunAsync("restore", Model, swarm.At("member"))).Failed(3, "no-such-model");
+        await swarm[2].AskAsync("show", id);
+
+        await swarm[1].AskAsync("unshare", Model);
+        var swapped = ModelFolder.Create(swarm.At("swapped"), seed: 2, shards: 1, ModelFolder.MiB);
+        await swarm.AddAsync(1, swapped, Model, "--revision", "two");
+        await WaitForListAsync(swarm, 0, "proposals", p => p is [var one] && $"{one.GetProperty("revision")}" == "two");
+        (await swarm[0].RunAsync("proposals", "accept", Model)).Failed(5, "proposal-changed", "proposals show");
+
+        var own = ModelFolder.Create(swarm.At("own"), seed: 3, shards: 1, ModelFolder.MiB);
+        await swarm.AddAsync(0, own, Model);
+        await swarm[0].AskAsync("restore", Model, swarm.At("catalogued"));
+        ModelFolder.AssertSame(own, swarm.At("catalogued"));
+        (await swarm[0].RunAsync("restore", $"{Model}@two", swarm.At("two"))).Failed(3, "no-such-model", "proposed");
+        Assert.Contains("becomes main", $"{await swarm[0].AskAsync("proposals", "show", Model)}");
+        await swarm[0].AskAsync("proposals", "accept", Model);
     }
 
     [Fact]

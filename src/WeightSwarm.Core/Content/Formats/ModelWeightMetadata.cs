@@ -83,4 +83,23 @@ public static class ModelSafetyLabels
     public const string ContainsCode = "contains-code";
     /// <summary>The model contains unrecognised files, which may or may not be safe to load.</summary>
     public const string Unknown = "unknown";
+
+    /// <summary>Adds the labels that file names imply. Returns the same array if none is missing.</summary>
+    internal static ImmutableArray<string> AddImplied(ImmutableArray<string> declared, IEnumerable<string> paths)
+    {
+        var missing = paths.Select(GetImplied).OfType<string>().Except(declared)
+            .Except(declared.Contains(ContainsPickle) ? [Unknown] : []).ToList();
+        return missing.Count == 0 ? declared
+            : [.. declared.Intersect([ContainsPickle, DangerousPickle, ContainsCode, Unknown]).Concat(missing)
+                .Order(StringComparer.Ordinal)];
+    }
+
+    private static string? GetImplied(string path)
+    {
+        if (ModelFileClassifier.IsCodeName(path)) return ContainsCode;
+        if (!ModelFileClassifier.IsPickledName(path)) return null;
+        // Formats without pickles use these extensions too.
+        return ModelFileClassifier.GetExtension(path) is ".bin" or ".npz" or ".keras"
+            && !path.Contains("pytorch_model", StringComparison.Ordinal) ? Unknown : ContainsPickle;
+    }
 }

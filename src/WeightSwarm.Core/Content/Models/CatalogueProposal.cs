@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Content.Formats;
 
 namespace WeightSwarm.Core.Content.Models;
 
@@ -12,4 +13,18 @@ public sealed record CatalogueProposal(
 {
     /// <summary>Maximum number of models that one node may have proposed at a time. Older ones are ignored.</summary>
     public const int MaxPerProposer = 16;
+
+    /// <summary>
+    /// Returns the entry that accepting at a Unix time would sign. With a manifest, its hazards include those that the
+    /// file names imply, whatever the proposer declared.
+    /// </summary>
+    public CatalogueEntry ToAcceptedEntry(long nowMs, Manifest? manifest = null)
+    {
+        // The curator reviews only the model's own name, and a time in the future would fix a branch for ever.
+        var seen = Entry.Aliases.WithTimes(one => Math.Min(one.SeenMs, nowMs));
+        var entry = Entry with { Aliases = ModelAliases.Create(seen.Refs, [], seen.IsOffMain, [], seen.Torrents) };
+        var facts = entry.WeightMetadata ?? new ModelWeightMetadata();
+        var hazards = ModelSafetyLabels.AddImplied(facts.Hazards, manifest?.Files.Select(file => file.Path) ?? []);
+        return hazards == facts.Hazards ? entry : entry with { WeightMetadata = facts with { Hazards = hazards } };
+    }
 }

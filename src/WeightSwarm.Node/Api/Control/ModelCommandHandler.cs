@@ -1,20 +1,23 @@
 using Google.Protobuf;
 using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>Handles <c>ls</c> and <c>show</c>.</summary>
+/// <summary>Handles <c>ls</c>, and describes a model for <c>show</c> and the dashboard.</summary>
 internal sealed class ModelCommandHandler(
     ModelLookup lookup, ModelFileLookup files, ModelReportReader reports, ScrubStatusMapper scrubs,
     TorrentLinkBuilder links, CommitProofMapper proofs) : IControlHandler
 {
-    public IEnumerable<Rpc> Rpcs => [new("List", lookup.ListAsync), new("Show", ShowAsync)];
+    public IEnumerable<Rpc> Rpcs => [new("List", lookup.ListAsync)];
 
-    public async Task<ShowReply> ShowAsync(ShowRequest request, CancellationToken cancellation)
+    public async Task<ShowReply> ShowAsync(ShowRequest request, CancellationToken cancellation) =>
+        await ShowAsync(request, (await files.FindAsync(request.Model, [], cancellation)).Entry, cancellation);
+
+    public async Task<ShowReply> ShowAsync(ShowRequest request, CatalogueEntry entry, CancellationToken cancellation)
     {
-        var (entry, _) = await files.FindAsync(request.Model, [], cancellation);
         var reply = new ShowReply { Model = await lookup.DescribeAsync(entry, cancellation) };
         var report = await reports.ReadAsync(entry.ModelId, cancellation);
         if (report?.View.Find(entry.ModelId) is { } catalogued) AddNetworkState(reply, report, catalogued);

@@ -2,6 +2,7 @@ using WeightSwarm.Core.Content.Formats;
 using WeightSwarm.Core.Content.Metadata;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Export.Endpoint;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Linux;
@@ -17,7 +18,8 @@ namespace WeightSwarm.Node.Api.Control;
 /// which does not guess.
 /// </summary>
 internal sealed class ModelFileLookup(
-    SwarmHandle swarm, NodeStore store, ModelContentProvider metadata, ServedModelLibrary library)
+    SwarmHandle swarm, NodeStore store, ModelContentProvider metadata, ServedModelLibrary library,
+    ProposalReviews reviews)
 {
     /// <summary>
     /// Returns the model's catalogue entry and the globs of the files to read (empty for all). Without
@@ -55,6 +57,32 @@ internal sealed class ModelFileLookup(
         var (entries, paths) = await FindRevisionAsync(
             name, [.. sources], tag, globs, revision => ReadPathsAsync(revision, cancellation));
         return Choose(name, entries, paths, tag, globs);
+    }
+
+    /// <summary>Like <see cref="FindAsync"/>, but falls back on a proposal if no model matches.</summary>
+    public async Task<(CatalogueEntry Entry, ImmutableArray<FileGlob> Globs, CatalogueProposal? Proposal)>
+        FindOrProposedAsync(string name, IReadOnlyList<string> patterns, CancellationToken cancellation)
+    {
+        try
+        {
+            var (entry, globs) = await FindAsync(name, patterns, cancellation);
+            return (entry, globs, null);
+        }
+        catch (CommandException e) when (e.Code == "no-such-model")
+        {
+            if (!await reviews.MayResolveAsync(name, cancellation)) throw;
+        }
+
+        var proposal = (await reviews.FindAsync(name, cancellation))[0];
+        // A proposal must not supply a branch or commit that a catalogued name lacks.
+        var snapshot = await swarm.GetSnapshotAsync(cancellation);
+        if (!ModelLookup.FindAll(snapshot, store, ModelReference.Parse(name).Name).IsEmpty)
+            throw new CommandException(
+                CommandExitCode.NotFound, "no-such-model",
+                $"'{name}' is only proposed; to review it, use its ID instead: {proposal.Entry.ModelId}");
+        // Only `show` displays a change, so only it replaces an earlier review.
+        if (!reviews.HasChanged(proposal.Entry)) reviews.SetReviewed(proposal.Entry, isReviewed: true);
+        return (proposal.Entry, [.. patterns.Select(pattern => new FileGlob(pattern))], proposal);
     }
 
     /// <summary>Returns a model's manifest and torrent, from its holders if need be, or else why it cannot.</summary>

@@ -13,10 +13,13 @@ internal static class ModelReplyMapper
     /// <summary>The <c>State</c> of a model in the catalogue.</summary>
     public const string Catalogued = "active";
 
+    /// <summary>The <c>State</c> of a model that waits for a curator.</summary>
+    public const string Proposed = "proposed";
+
     public static string FormatState(ListingState state) => state switch
     {
         ListingState.Catalogued => Catalogued,
-        ListingState.Proposed => "proposed",
+        ListingState.Proposed => Proposed,
         ListingState.Local => "local",
         _ => "withdrawn",
     };

@@ -2,6 +2,7 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Core.Swarm.Migration;
 using WeightSwarm.Node.Catalogue.Curation;
+using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
@@ -11,7 +12,8 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>proposals</c> and <c>withdraw</c>, which decide what is in the catalogue.</summary>
 internal sealed class ProposalHandler(
-    SwarmHandle swarm, CatalogueService catalogue, ModelProposalService proposals, NodeStore store) : IControlHandler
+    SwarmHandle swarm, CatalogueService catalogue, ModelProposalService proposals, ProposalReviews reviews,
+    NodeStore store) : IControlHandler
 {
     public IEnumerable<Rpc> Rpcs =>
     [
@@ -21,16 +23,36 @@ internal sealed class ProposalHandler(
         new("Withdraw", WithdrawAsync),
     ];
 
-    public Task<ProposalsReply> ListProposalsAsync(CancellationToken cancellation)
+    public async Task<ProposalsReply> ListProposalsAsync(CancellationToken cancellation)
     {
         var offers = store.Offers.List();
-        return swarm.QueryNetworkAsync(
-            core => new ProposalsReply { Proposals = { ListProposals(core, offers) } }, cancellation);
+        var listed = await swarm.QueryNetworkAsync(core => ListProposals(core, offers).ToList(), cancellation);
+        var infos = await DescribeAsync(listed.ConvertAll(one => one.Proposal), cancellation);
+        foreach (var (info, one) in infos.Zip(listed)) info.Queued = one.IsQueued;
+        reviews.Listed = listed.ConvertAll(one => one.Proposal.Entry);
+        return new ProposalsReply { Proposals = { infos } };
+    }
+
+    /// <summary>Describes proposals, with the effects of accepting each.</summary>
+    public async Task<List<ProposalInfo>> DescribeAsync(List<CatalogueProposal> listed, CancellationToken cancellation)
+    {
+        var (snapshot, withdrawn) = await swarm.QueryNetworkAsync(
+            core => (core.Snapshot, listed.ConvertAll(p => core.FindWithdrawal(p.Entry.ModelId) is not null)),
+            cancellation);
+        return [.. listed.Zip(withdrawn, (proposal, wasWithdrawn) => MapProposal(proposal, snapshot, wasWithdrawn))];
     }
 
     public async Task<ProposalsReply> AcceptProposalAsync(AcceptProposalRequest request, CancellationToken cancellation)
     {
-        await proposals.AcceptAsync(request.Model, (int)Math.Min(request.Copies, 64), cancellation);
+        var found = await reviews.FindAsync(request.Model, cancellation);
+        var entry = found[0].Entry;
+        if (reviews.HasChanged(entry))
+            throw new CommandException(
+                CommandExitCode.Refused, "proposal-changed",
+                $"the proposal for {entry.Model} is not the one that you last saw: review it with " +
+                $"`weightswarm proposals show {ShellQuoting.Quote(request.Model)}`");
+        await proposals.AcceptAsync(found, (int)Math.Min(request.Copies, 64), cancellation);
+        reviews.SetReviewed(entry, isReviewed: false);
         return await ListProposalsAsync(cancellation);
     }
 
@@ -39,7 +61,9 @@ internal sealed class ProposalHandler(
         if (request.Reason.Length is 0 or > 256)
             throw CommandException.Usage(
                 "bad-reason", $"the reason has {request.Reason.Length} characters; it must have 1 to 256");
-        await proposals.RejectAsync(request.Model, request.Reason, cancellation);
+        var found = await reviews.FindAsync(request.Model, cancellation);
+        await proposals.RejectAsync(found, request.Reason, cancellation);
+        reviews.SetReviewed(found[0].Entry, isReviewed: false);
         return await ListProposalsAsync(cancellation);
     }
 
@@ -51,12 +75,12 @@ internal sealed class ProposalHandler(
     }
 
     /// <summary>Lists all published catalogue proposals, then those that this node has yet to publish.</summary>
-    private static IEnumerable<ProposalInfo> ListProposals(
+    private static IEnumerable<(CatalogueProposal Proposal, bool IsQueued)> ListProposals(
         SwarmCore core, IReadOnlyList<PendingOffer> offers)
     {
         var unlisted = offers.ToDictionary(offer => offer.Entry.ModelId);
         foreach (var proposal in core.Proposals)
-            yield return MapProposal(
+            yield return (
                 proposal.Proposer == core.Self && unlisted.Remove(proposal.Entry.ModelId, out var own)
                     ? proposal with
                     {
@@ -64,17 +88,14 @@ internal sealed class ProposalHandler(
                         RejectionReason = proposal.RejectionReason ?? own.RejectionReason,
                     }
                     : proposal,
-                core.Self);
+                false);
         foreach (var offer in offers.Where(
             o => unlisted.ContainsKey(o.Entry.ModelId) && !OfferPlan.IsDecided(core, o)))
-        {
-            var info = MapProposal(new(core.Self, offer.Entry, "", offer.OfferedMs, offer.RejectionReason), core.Self);
-            info.Queued = offer.RejectionReason is null;
-            yield return info;
-        }
+            yield return (
+                new(core.Self, offer.Entry, "", offer.OfferedMs, offer.RejectionReason), offer.RejectionReason is null);
     }
 
-    private static ProposalInfo MapProposal(CatalogueProposal proposal, NodeId self) => new()
+    private static ProposalInfo MapProposal(CatalogueProposal proposal, SwarmSnapshot state, bool wasWithdrawn) => new()
     {
         Name = proposal.Entry.Model,
         Revision = proposal.Entry.Revision,
@@ -85,10 +106,11 @@ internal sealed class ProposalHandler(
         Copies = (uint)proposal.Entry.Copies,
         Origin = proposal.Entry.Origin,
         Proposer = proposal.Proposer.ToString(),
-        Own = proposal.Proposer == self,
+        Own = proposal.Proposer == state.Self,
         ProposedMs = (ulong)proposal.ProposedMs,
         Note = proposal.Note,
         Refusal = proposal.RejectionReason ?? "",
         Hazards = { proposal.Entry.WeightMetadata?.Hazards ?? [] },
+        Effects = { state.View is { } v ? ProposalEffects.List(proposal, v, wasWithdrawn, state.Now.UnixMs) : [] },
     };
 }

@@ -2,10 +2,13 @@ using System.Collections;
 using Google.Protobuf;
 using Google.Protobuf.Collections;
 using Grpc.Core;
+using WeightSwarm.Core.Content.Formats;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Export.Restore;
+using WeightSwarm.Node.Import.Add.Formats;
+using WeightSwarm.Node.Import.Add.Scanning;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
@@ -34,14 +37,16 @@ internal sealed class RestoreHandler(
                 cancellation);
         var stream = new ThrottledProgressStream<RestoreEvent>(responseStream, clock.Time);
         void Report(Export.Restore.RestoreProgress p) => stream.Offer(new RestoreEvent { Progress = MapProgress(p) });
-        var (entry, globs) = request is { Drill: true, Model: "" }
-            ? (testRestores.PickRandom(await lookup.ListCataloguedAsync(cancellation), request.Folder), [])
-            : await files.FindAsync(request.Model, request.Files, cancellation);
+        var (entry, globs, proposal) = request is { Drill: true, Model: "" }
+            ? (testRestores.PickRandom(await lookup.ListCataloguedAsync(cancellation), request.Folder), [], null)
+            : await files.FindOrProposedAsync(request.Model, request.Files, cancellation);
         var result = request.Drill ? await DrillAsync(entry, request.Folder, Report, cancellation)
             : await RestoreOrVerifyAsync(
-                new RestoreJob(entry, Path.GetFullPath(request.Folder), globs), request.Verify, Report, cancellation);
+                new RestoreJob(entry, Path.GetFullPath(request.Folder), globs), request.Verify, proposal is not null,
+                Report, cancellation);
         result.Milliseconds = (ulong)clock.Now.Since(started);
         result.Model = await lookup.DescribeAsync(entry, cancellation);
+        if (proposal is not null) result.Model.State = ModelReplyMapper.Proposed;
         await stream.FinishAsync(new RestoreEvent { Result = result });
     }
 
@@ -55,9 +60,11 @@ internal sealed class RestoreHandler(
     {
         if (!await requests.MoveNext(cancellation)) return;
         CheckGlobs(requests.Current.Files);
-        var (entry, globs) = await files.FindAsync(requests.Current.Model, requests.Current.Files, cancellation);
+        var (entry, globs, proposal) =
+            await files.FindOrProposedAsync(requests.Current.Model, requests.Current.Files, cancellation);
         var (content, proof) = await restorer.DescribeAsync(entry, cancellation);
         var model = await lookup.DescribeAsync(entry, cancellation);
+        if (proposal is not null) model.State = ModelReplyMapper.Proposed;
         await responseStream.WriteAsync(new TransferEvent
         {
             Offer = new TransferOffer
@@ -70,7 +77,7 @@ internal sealed class RestoreHandler(
                 Proof = UnsafeByteOperations.UnsafeWrap(proof?.Proof?.Proof.ToBytes() ?? []),
                 ProofProblem = proof?.Problem ?? "",
                 ProofRejected = proof?.IsRejected ?? false,
-                Catalogued = model.State == ModelReplyMapper.Catalogued,
+                Catalogued = model.State == ModelReplyMapper.Catalogued || proposal is not null,
                 OverCap = traffic.GetUsage().IsCapReached,
             },
         }, cancellation);
@@ -119,14 +126,15 @@ internal sealed class RestoreHandler(
     }
 
     private async Task<RestoreResult> RestoreOrVerifyAsync(
-        RestoreJob job, bool verifies, Action<Export.Restore.RestoreProgress> report, CancellationToken cancellation)
+        RestoreJob job, bool verifies, bool inspects, Action<Export.Restore.RestoreProgress> report,
+        CancellationToken cancellation)
     {
-        if (!verifies) return MapOutcome(job.Folder, await restorer.RestoreAsync(job, report, cancellation));
+        if (!verifies) return MapOutcome(job.Folder, await restorer.RestoreAsync(job, report, cancellation), inspects);
         var (verdicts, proof) = await restorer.VerifyAsync(job, report, cancellation);
         return MapVerdicts(job.Folder, verdicts, proof);
     }
 
-    internal static RestoreResult MapOutcome(string folder, RestoreOutcome outcome) => new()
+    internal static RestoreResult MapOutcome(string folder, RestoreOutcome outcome, bool inspects = false) => new()
     {
         Folder = folder,
         Files = (uint)outcome.Files,
@@ -135,7 +143,20 @@ internal sealed class RestoreHandler(
         FilesKept = (uint)outcome.Kept,
         Made = { outcome.Created },
         Proof = outcome.Proof is { } proof ? CommitProofMapper.Map(proof) : null,
+        Hazards = { inspects ? FindHazards(folder, outcome.Paths) : [] },
     };
+
+    /// <summary>Inspects restored files as <c>add</c> does, because a proposer can declare any labels.</summary>
+    private static IEnumerable<string> FindHazards(string folder, IEnumerable<string> paths)
+    {
+        var scanned = paths.Select(path => (Path: path, Full: Path.Combine(folder, path))).Select(file =>
+            new ScannedFile(file.Path, file.Full, LinuxFileSyscalls.Stat(file.Full, followLinks: false, out _)
+                ?? throw new IOException($"{file.Full} disappeared after it was restored")));
+        var found = ModelInspector.Inspect(new FolderScanResult(folder, [.. scanned], []));
+        return found.Hazards.Select(hazard => $"{hazard.Label}: '{hazard.File}' {hazard.Reason}")
+            .Concat(found.Errors.Select(error => $"broken: '{error.File}': {error.Message}"))
+            .Select(PlainText.Sanitise).DefaultIfEmpty(ModelSafetyLabels.SafeFormatsOnly);
+    }
 
     internal static RestoreResult MapVerdicts(
         string folder, ImmutableArray<FileVerificationResult> verdicts, CommitProofResult? proof)

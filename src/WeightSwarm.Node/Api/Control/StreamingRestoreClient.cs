@@ -79,7 +79,8 @@ public sealed class StreamingRestoreClient
         }
         else
             result = RestoreHandler.MapOutcome(
-                folder, await pipeline.RunAsync(_selection, FetchAsync) with { Proof = CheckProof(_selection.Files) });
+                folder, await pipeline.RunAsync(_selection, FetchAsync) with { Proof = CheckProof(_selection.Files) },
+                inspects: _offer.Model.State == ModelReplyMapper.Proposed);
         result.Model = _offer.Model;
         return result;
 

@@ -14,17 +14,13 @@ internal sealed class ModelProposalService(
     SigningKeySelector keys, CatalogueService catalogue, SwarmHandle swarm, ModelContentProvider contents,
     CommitProofProvider proofs, Clock clock)
 {
-    /// <summary>Accepts a proposal: checks the model's manifest and .torrent, and catalogues it.</summary>
-    /// <exception cref="CommandException">There is no such proposal, this node may not accept it, the model exceeds
-    /// this curator's size budget, or its metadata is unavailable or does not match.</exception>
-    public async Task AcceptAsync(string model, int copies, CancellationToken cancellation)
+    /// <summary>Catalogues the first of a model's proposals, after checking its manifest and .torrent.</summary>
+    /// <exception cref="CommandException">This node may not accept it, the model exceeds this curator's size budget, or
+    /// its metadata is unavailable or does not match.</exception>
+    public async Task AcceptAsync(
+        IReadOnlyList<CatalogueProposal> proposals, int copies, CancellationToken cancellation)
     {
-        var proposals = await FindAsync(model, cancellation);
         var entry = proposals[0].Entry;
-        if (copies > 0) entry = entry with { Copies = copies };
-        // The curator reviews only the model's own name, and a time in the future would fix a branch for ever.
-        var seen = entry.Aliases.WithTimes(one => Math.Min(one.SeenMs, clock.Now.UnixMs));
-        entry = entry with { Aliases = ModelAliases.Create(seen.Refs, [], seen.IsOffMain, [], seen.Torrents) };
         using var key = keys.RequireForModel(entry.Model);
         await catalogue.CheckBudgetAsync(key, entry, cancellation);
         var proposers = proposals.Select(p => p.Proposer).ToList();
@@ -33,6 +29,8 @@ internal sealed class ModelProposalService(
             throw new CommandException(
                 CommandExitCode.Incomplete, "no-content",
                 $"cannot accept the proposal for {entry.Model}: {problem}; is the node that proposed it online?");
+        entry = proposals[0].ToAcceptedEntry(clock.Now.UnixMs, content.Manifest);
+        if (copies > 0) entry = entry with { Copies = copies };
         await proofs.GetAsync(content, proposers, cancellation);
         // An invalid commit proof is no reason to reject the model.
         if (proofs.FindRejection(entry) is not null) entry = entry with { ProofHash = null };
@@ -40,10 +38,10 @@ internal sealed class ModelProposalService(
     }
 
     /// <summary>Rejects all proposals for a model, and publishes the reason.</summary>
-    /// <exception cref="CommandException">The proposal does not exist, or this node may not reject it.</exception>
-    public async Task RejectAsync(string model, string reason, CancellationToken cancellation)
+    /// <exception cref="CommandException">This node may not reject them.</exception>
+    public async Task RejectAsync(
+        IReadOnlyList<CatalogueProposal> proposals, string reason, CancellationToken cancellation)
     {
-        var proposals = await FindAsync(model, cancellation);
         var entry = proposals[0].Entry;
         using var key = keys.RequireForModel(entry.Model);
         foreach (var proposal in proposals)
@@ -56,25 +54,5 @@ internal sealed class ModelProposalService(
                 new V1.Refusal { Model = entry.Model, Reason = reason }, GossipRecordSet.ProposalTtlMs, at),
                 cancellation);
         }
-    }
-
-    private async Task<IReadOnlyList<CatalogueProposal>> FindAsync(string model, CancellationToken cancellation)
-    {
-        var proposals = await swarm.ListProposalsAsync(cancellation);
-        List<CatalogueEntry> entries = [.. proposals.Select(p => p.Entry)];
-        var matches = ModelReferenceResolver.Find(model, entries);
-        var found = proposals.Where(p => matches.Contains(p.Entry)).ToList();
-        var near = ModelReferenceResolver.Suggest(model, entries);
-        if (found.Count == 0)
-            throw new CommandException(
-                CommandExitCode.NotFound, "no-such-proposal",
-                $"there is no proposal for '{model}'; {NameSuggestions.FormatQuestion(near)}`weightswarm proposals` " +
-                "lists the proposed models");
-        List<CatalogueEntry> distinct = [.. found.Select(p => p.Entry).DistinctBy(entry => entry.ModelId)];
-        if (distinct.Count == 1) return found;
-        throw new CommandException(
-            CommandExitCode.Usage, "ambiguous",
-            $"'{model}' is ambiguous; specify one of " +
-            $"{string.Join(", ", ModelReferenceResolver.FormatDistinctNames(distinct))}");
     }
 }

@@ -35,6 +35,9 @@ internal sealed record RestoreJob(
 internal sealed record RestoreOutcome(
     int Files, long Bytes, long FetchedBytes, int Kept, ImmutableArray<string> Created)
 {
+    /// <summary>Relative paths of all the verified files.</summary>
+    public ImmutableArray<string> Paths { get; init; } = [];
+
     /// <summary>The result of checking the files against their Git commit; null without a commit proof.</summary>
     public CommitProofResult? Proof { get; init; }
 }

@@ -84,7 +84,7 @@ internal sealed class RestorePieceFetcher(
     }
 
     public async Task<SliceSet> GetSlicesWithoutSourceAsync(Hash256 model, CancellationToken cancellation) =>
-        ModelSourceFinder.GetSlicesWithoutSource(await swarm.GetSnapshotAsync(cancellation), model);
+        ModelSourceFinder.GetSlicesWithoutSource(await swarm.GetSourceSnapshotAsync(model, cancellation), model);
 
     /// <summary>
     /// Copies local pieces to the plan's destination, then downloads the rest. Returns the bytes downloaded.
@@ -96,7 +96,7 @@ internal sealed class RestorePieceFetcher(
         var isCatalogued = (await swarm.GetViewAsync(cancellation))?.Find(entry.ModelId) is not null;
         var local = await CopyLocalAsync();
         if (local.Incomplete.Count == 0) return 0;
-        if (!isCatalogued)
+        if ((await swarm.GetSourceSnapshotAsync(entry.ModelId, cancellation))?.View?.Find(entry.ModelId) is null)
         {
             plan.OnLocalOnlyFailure?.Invoke();
             throw localSource.CreateLocalOnlyError(entry, local.Incomplete);
@@ -107,7 +107,9 @@ internal sealed class RestorePieceFetcher(
         using var membership = await bandwidth.JoinAsync(engine, cancellation);
         using var origin = new WebSeedAttacher(origins, proxy, engine);
         var fetch = plan.CreateDownloader(engine);
-        (fetch.Origin, fetch.IsPrivate) = (plan.SwarmOnly ? null : origin, swarm.IsPrivate);
+        // A model under review is not announced, and the URL that its proposer chose is not contacted.
+        fetch.Origin = plan.SwarmOnly || !isCatalogued ? null : origin;
+        fetch.IsPrivate = swarm.IsPrivate || !isCatalogued;
         if (await fetch.RunAsync(
             (key, token) => ConnectAsync(entry.ModelId, local.MissingSlices, engine, key, token), timeout,
             cancellation))
@@ -143,6 +145,8 @@ internal sealed class RestorePieceFetcher(
             ? $"every part is on a node that is online, but {stall}"
             : $"no node that has part {string.Join(", ", missing.Slices.Take(20))} is online " +
                 $"(see `weightswarm why {ShellQuoting.Quote(entry.Model)}`)";
+        if (!missing.IsEmpty && (await swarm.GetViewAsync(cancellation))?.Find(entry.ModelId) is null)
+            reason = "the node that proposed it is offline";
         if (origins.Describe(entry) is { Length: > 0 } origin) reason += $"; the origin {entry.Origin} is {origin}";
         return new CommandException(
             CommandExitCode.Incomplete, "incomplete",

@@ -37,7 +37,10 @@ internal sealed class RestorePipeline(
         }
         return new RestoreOutcome(
             selection.Indexes.Length, selection.Bytes, fetched, intact.Count,
-            [.. missing.Files.Select(file => file.Path)]);
+            [.. missing.Files.Select(file => file.Path)])
+        {
+            Paths = [.. selection.Files.Select(file => file.Path)],
+        };
     }
 
     /// <summary>Verifies the selected files in the target folder, without modifying anything.</summary>

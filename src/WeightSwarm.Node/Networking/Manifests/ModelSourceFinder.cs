@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Swarm;
@@ -11,6 +12,28 @@ namespace WeightSwarm.Node.Networking.Manifests;
 internal static class ModelSourceFinder
 {
     private const int EnoughHolders = 2;
+
+    /// <summary>
+    /// Takes a snapshot for finding one model's sources, and for nothing else. If the model is only proposed, the view
+    /// has just that model, with its proposers as the holders.
+    /// </summary>
+    public static async Task<SwarmSnapshot?> GetSourceSnapshotAsync(
+        this SwarmHandle swarm, Hash256 model, CancellationToken cancellation)
+    {
+        var snapshot = await swarm.GetSnapshotAsync(cancellation);
+        return snapshot?.View?.Find(model) is not null ? snapshot : await swarm.QueryAsync(AddProposers, cancellation);
+
+        SwarmSnapshot? AddProposers(SwarmCore? core)
+        {
+            var proposals = core?.Proposals.Where(p => p.Entry.ModelId == model && p.Proposer != core.Self).ToList();
+            if (core?.View is not { } view || proposals is not [_, ..]) return core?.Snapshot;
+            // Proposers may divide the same torrent differently.
+            var entry = proposals.MaxBy(p => p.Entry.Slices)!.Entry;
+            var holders = proposals.Select(p => p.Proposer).Where(view.Nodes.ContainsKey).Order()
+                .Select(node => new ModelSlicesOnNode(node, SliceSet.All(entry.Slices), SliceSet.Empty, InPlace: true));
+            return new SwarmSnapshot(core) { View = view with { Models = [new ModelView(entry, [.. holders], [])] } };
+        }
+    }
 
     /// <summary>Returns the BitTorrent addresses of other online nodes storing or fetching any of the model.</summary>
     public static IReadOnlyList<IPEndPoint> GetSourceAddresses(SwarmSnapshot? snapshot, Hash256 model) =>
@@ -43,7 +66,7 @@ internal static class ModelSourceFinder
 
     public static async Task<IReadOnlyList<NodeId>> GetHoldersAsync(
         this SwarmHandle swarm, Hash256 model, CancellationToken cancellation) =>
-        GetHolders(await swarm.GetSnapshotAsync(cancellation), model);
+        GetHolders(await swarm.GetSourceSnapshotAsync(model, cancellation), model);
 
     /// <summary>Returns the other nodes from which the whole model can be read.</summary>
     public static IReadOnlyList<NodeId> GetCompleteHolders(SwarmSnapshot? snapshot, Hash256 model) =>

@@ -40,7 +40,7 @@ internal sealed class ReplicaPeerConnector(
     public async Task ConnectAsync(
         ITorrentEngine engine, string key, Hash256 model, IReadOnlyList<int> wanted, CancellationToken cancellation)
     {
-        var snapshot = await swarm.GetSnapshotAsync(cancellation);
+        var snapshot = await swarm.GetSourceSnapshotAsync(model, cancellation);
         var addresses = ModelSourceFinder.GetSourceAddresses(snapshot, model);
         var (holders, timings) = (FindHolders(snapshot, model, wanted), swarm.Timings);
         if (ModelSourceFinder.HasSourceBehindNat(snapshot, model)) await engine.PreferUtpAsync(cancellation);

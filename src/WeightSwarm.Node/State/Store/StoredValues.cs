@@ -64,6 +64,9 @@ internal sealed class StoredValues(Database database)
             ("$name", labels.Operator), ("$site", labels.Site), ("$asn", (long)labels.Asn),
             ("$country", labels.Country)));
 
+    /// <summary>The digest of the proposed entry that was last reviewed under a model's id or name.</summary>
+    public StoredValue<string?> ReviewedProposal(string key) => Text<string>($"reviewed:{key}", t => t, t => $"{t}");
+
     /// <summary>How long a donation's volume has lacked its reserved free space, in milliseconds of uptime.</summary>
     public StoredValue<long?> Shortage(Guid donation) => Number($"short_for_ms:{donation}");
 

@@ -1,0 +1,95 @@
+using Google.Protobuf;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+
+namespace WeightSwarm.Node.Catalogue.Curation;
+
+/// <summary>
+/// Finds proposals and remembers what the owner saw of them, because a proposer can replace one between its review and
+/// its acceptance. Thread-safe.
+/// </summary>
+internal sealed class ProposalReviews(SwarmHandle swarm, NodeStore store, SigningKeySelector keys)
+{
+    /// <summary>The entries that <c>proposals</c> last listed.</summary>
+    public IReadOnlyList<CatalogueEntry> Listed { get; set; } = [];
+
+    /// <summary>Returns the proposals of the model that a name or id refers to. The first is the one to use.</summary>
+    /// <exception cref="CommandException">No model or several match.</exception>
+    public async Task<IReadOnlyList<CatalogueProposal>> FindAsync(string model, CancellationToken cancellation)
+    {
+        var proposals = await swarm.ListProposalsAsync(cancellation);
+        List<CatalogueEntry> entries = [.. proposals.Select(p => p.Entry)];
+        var found = Match(model, proposals);
+        var near = ModelReferenceResolver.Suggest(model, entries);
+        if (found.Count == 0)
+            throw new CommandException(
+                CommandExitCode.NotFound, "no-such-proposal",
+                $"there is no proposal for '{model}'; {NameSuggestions.FormatQuestion(near)}`weightswarm proposals` " +
+                "lists the proposed models");
+
+        List<CatalogueEntry> distinct = [.. found.Select(p => p.Entry).DistinctBy(entry => entry.ModelId)];
+        if (distinct.Count == 1)
+            return [.. found.OrderBy(p => (p.RejectionReason is not null, GetReviewed(p.Entry) != GetDigest(p.Entry)))];
+        throw new CommandException(
+            CommandExitCode.Usage, "ambiguous",
+            $"'{model}' is ambiguous; specify one of " +
+            $"{string.Join(", ", ModelReferenceResolver.FormatDistinctNames(distinct))}");
+    }
+
+    /// <summary>
+    /// Whether a reference that finds no model may stand for a proposal. Anyone can propose any name, so a name does
+    /// only if the proposal is open and this node may accept it. An id always does.
+    /// </summary>
+    public async Task<bool> MayResolveAsync(string model, CancellationToken cancellation) =>
+        swarm.Current is not null && Match(model, await swarm.ListProposalsAsync(cancellation)).Exists(proposal =>
+        {
+            using var key = keys.FindForModel(proposal.Entry.Model);
+            return key is not null && proposal.RejectionReason is null
+                || model.Length >= ModelReferenceResolver.MinPrefixLength
+                    && $"{proposal.Entry.ModelId}".StartsWith(model, StringComparison.OrdinalIgnoreCase);
+        });
+
+    /// <summary>Whether the owner last reviewed, or else listed, something different under this id or name.</summary>
+    public bool HasChanged(CatalogueEntry entry)
+    {
+        List<string> seen = GetReviewed(entry) is { } reviewed ? [reviewed]
+            : [.. Listed.Where(one => one.ModelId == entry.ModelId || one.Model == entry.Model).Select(GetDigest)];
+        return seen.Count > 0 && !seen.Contains(GetDigest(entry));
+    }
+
+    /// <summary>Durably records a review, or forgets it once the proposal is decided.</summary>
+    public void SetReviewed(CatalogueEntry entry, bool isReviewed)
+    {
+        foreach (var value in GetValues(entry))
+            if (isReviewed || value.Get() == GetDigest(entry))
+                value.Save(isReviewed ? GetDigest(entry) : null);
+    }
+
+    // Other names are dropped on acceptance, so they must not find the proposal either.
+    private static List<CatalogueProposal> Match(string model, IReadOnlyList<CatalogueProposal> proposals)
+    {
+        var entries = proposals.Select(p => p.Entry with { Aliases = ModelAliases.Create(p.Entry.Aliases.Refs, []) })
+            .ToList();
+        var matches = ModelReferenceResolver.Find(model, entries);
+        // A proposal that is named like another's id must not be accepted in its place.
+        if (model.Length >= ModelReferenceResolver.MinPrefixLength && model.All(char.IsAsciiHexDigit))
+            matches = matches.RemoveAll(entry => entry.Model.EndsWith(model, StringComparison.OrdinalIgnoreCase));
+        return [.. proposals.Where((_, index) => matches.Contains(entries[index]))];
+    }
+
+    private string? GetReviewed(CatalogueEntry entry) =>
+        GetValues(entry).Select(value => value.Get()).FirstOrDefault(digest => digest is not null);
+
+    // A command may omit the organisation and use any letter case.
+    private StoredValue<string?>[] GetValues(CatalogueEntry entry) =>
+    [
+        store.Values.ReviewedProposal($"{entry.ModelId}"),
+        store.Values.ReviewedProposal($"/{Path.GetFileName(entry.Model).ToLowerInvariant()}"),
+    ];
+
+    private static string GetDigest(CatalogueEntry entry) =>
+        $"{Hash256.Compute(RecordBodyCodec.MapEntry(entry).ToByteArray())}";
+}
