@@ -121,7 +121,7 @@ internal sealed class NodeRecordPublisher(
             UsualAbsenceS = (uint)(self.UsualAbsenceMs / 1000),
         };
         if (subscriptions.IsSharded) node.Buckets.AddRange(subscriptions.Own.Select(b => (uint)b));
-        node.Declines.AddRange(self.Declines.Select(DeclineRuleCodec.Encode));
+        node.Declines.AddRange(DeclineRuleCodec.EncodeWithinLimits(self.Declines));
         node.Endpoints.AddRange(endpoints.Select(self));
         return node;
     }

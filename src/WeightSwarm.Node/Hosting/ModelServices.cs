@@ -23,7 +23,6 @@ internal static class ModelServices
         .AddSingleton<CuratorPermissionService>()
         .AddSingleton<ProposalReviews>()
         .AddSingleton<ModelProposalService>()
-        .AddSingleton<ModelDeclineRuleService>()
         .AddSingleton<CommitProofProvider>();
 
     public static IServiceCollection AddImport(this IServiceCollection services) => services

@@ -46,6 +46,7 @@ internal static class StartupOrder
             .AddHosted<LegacyProposalImporter>()
             .AddHosted<SwarmEventLoop>()
             .AddHosted<SwarmCoreLauncher>()
+            .AddHosted<ModelDeclineRuleService>()
             .AddHosted<HostNameResolver>()
             .AddHosted<DhtPeerDiscovery>()
             .AddHosted<PortMapper>()
@@ -76,6 +77,7 @@ internal static class StartupOrder
         if (options.DashboardListen is not null) services.AddHosted<RemoteDashboardServer>();
         return services
             .AddHosted<OfferQueue>()
+            .AddHosted<WithdrawnModelDeleter>()
             .AddHosted<DownloadJobManager>()
             .AddHosted<StartupNetworkJoiner>()
             .AddHosted<ControlApiStartupGate>()

@@ -1,5 +1,6 @@
 using Google.Protobuf.Collections;
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -26,16 +27,19 @@ internal static class DeclineModelsCommand
             "Match models that may run code when loaded: contains-pickle, dangerous-pickle, contains-code");
         hazard.CompletionSources.Add(
             "contains-pickle", "dangerous-pickle", "contains-code", "unknown", "safe-formats-only");
+        var infoHash = CreateTextOption("--info-hash", "HASH", "Match the model with this ID (a v1 or v2 info-hash)");
+        var fileHash = CreateTextOption("--file-hash", "SHA256", "Match every model that has this file, by any name");
         var reason = CreateTextOption("--reason", "TEXT", "Reason for the rule (visible to other nodes)");
         var command = new Command(
             "decline", "Add a rule for models that this node must not store; a model must match every condition given")
         {
-            licence, larger, name, hazard, reason,
+            licence, larger, name, hazard, infoHash, fileHash, reason,
         };
         command.Validators.Add(result =>
         {
-            if (new Option[] { licence, larger, name, hazard }.All(option => result.GetResult(option) is null))
-                result.AddError("specify --licence, --larger-than, --name or --hazard");
+            Option[] conditions = [licence, larger, name, hazard, infoHash, fileHash];
+            if (conditions.All(option => result.GetResult(option) is null))
+                result.AddError("specify --licence, --larger-than, --name or --hazard, or --info-hash or --file-hash");
         });
         return commandLine.BindCall(command, (daemon, parsed) => daemon.Client.DeclineAsync(new()
         {
@@ -43,6 +47,8 @@ internal static class DeclineModelsCommand
             LargerThan = parsed.GetValue(larger),
             Name = parsed.GetValue(name) ?? "",
             Hazard = parsed.GetValue(hazard) ?? "",
+            InfoHash = parsed.GetValue(infoHash) ?? "",
+            FileHash = parsed.GetValue(fileHash) ?? "",
             Reason = parsed.GetValue(reason) ?? "",
         }, daemon.Unary()), WriteNewRule);
     }
@@ -100,6 +106,8 @@ internal static class DeclineModelsCommand
             text.Line(
                 $"  {held.Model}@{DisplayFormatter.Abbreviate(held.Revision)}: {Plural.Format(held.Slices, "part")}, "
                 + ByteSize.FormatCompact(held.Bytes) + (held.InPlace ? ", your own files" : ""));
+        var first = ShellQuoting.Quote($"{added.Held[0].Model}@{added.Held[0].Revision}");
+        text.Line($"To stop sharing one (--now deletes donated copies at once): weightswarm unshare {first}");
         if (added.Held.Any(held => !held.InPlace))
             text.Line("To move a donated folder's data to other nodes and empty it: weightswarm donate 0 PATH");
     }

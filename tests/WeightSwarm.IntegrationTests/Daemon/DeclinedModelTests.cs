@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using System.Text.Json;
 using WeightSwarm.IntegrationTests.Daemon.Support;
 
@@ -52,6 +53,69 @@ public sealed class DeclinedModelTests
     }
 
     [Fact]
+    public async Task DeclinedHash_MatchesHeldRenamedAndRepackagedModels()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2);
+        await swarm.DonateAsync(1, "100MB");
+        var first = CreateModel("first", seed: 1);
+        await swarm.AddAsync(0, first, Model);
+        await swarm.WaitForCopiesAsync(swarm[1], Model, 2);
+        var id = $"{(await swarm[1].AskAsync("show", Model)).GetProperty("model").GetProperty("info_hash_v1")}";
+        var file = Convert.ToHexString(SHA256.HashData(await File.ReadAllBytesAsync(Path.Combine(first, "first.bin"))));
+
+        await swarm[1].AskAsync("decline", "--info-hash", id);
+        var rules = GetItems(await swarm[1].AskAsync("decline", "--file-hash", file, "--reason", "no"), "rules");
+        Assert.Equal([1, 1], rules.Select(rule => GetItems(rule, "held").Count));
+        await swarm[1].KillAsync();
+        await swarm[1].RestartAsync();
+        await swarm[1].AskAsync("labels", "set", "--site", "`reboot`");
+        await swarm.AddAsync(0, CreateModel("second", seed: 2), "else/renamed");
+
+        await WaitForNoTakerAsync(swarm, 0, "else/renamed", "1 declines it");
+        Assert.Single(Directory.GetDirectories(Path.Combine(swarm.GetDonation(1), "models")));
+        Assert.Contains("’reboot’", $"{await swarm[0].AskAsync("peers")}");
+        await swarm[1].AskAsync("accept", "2");
+        await swarm.WaitForCopiesAsync(swarm[0], "else/renamed", 2);
+
+        string CreateModel(string name, int seed)
+        {
+            var folder = ModelFolder.Create(swarm.At(name), seed, shards: 1, ModelFolder.MiB);
+            ModelFolder.Write(folder, $"{name}.bin", 1000, seed: 9);
+            return folder;
+        }
+    }
+
+    [Fact]
+    public async Task DeleteWithdrawn_DeletesDonatedCopies_ButNotPinnedOnesOrOwnFiles()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2);
+        await swarm.DonateAsync(1, "100MB");
+        string[] names = ["pinned", "donated"];
+        foreach (var (seed, name) in names.Index())
+        {
+            await swarm.AddAsync(0, ModelFolder.Create(swarm.At(name), seed, shards: 1, 5000), $"org/{name}");
+            await swarm.WaitForCopiesAsync(swarm[1], $"org/{name}", 2);
+        }
+
+        await swarm[1].AskAsync("pin", "org/pinned");
+        await File.WriteAllTextAsync(swarm.At("config.toml"), "[catalogue]\ndelete-withdrawn = true\n");
+        foreach (var node in swarm.Nodes)
+        {
+            await node.KillAsync();
+            await node.RestartAsync(new DaemonStart { Config = swarm.At("config.toml") });
+            await swarm.WaitForPeersAsync(node, 1);
+        }
+
+        foreach (var name in names) await swarm[0].AskAsync("withdraw", $"org/{name}");
+
+        await swarm.UntilAsync(
+            async () => GetItems(await swarm[1].AskAsync("ls"), "models").Count == 1, "the copies to be deleted");
+        Assert.Single(Directory.GetDirectories(Path.Combine(swarm.GetDonation(1), "models")));
+        await swarm[1].AskAsync("verify", "org/pinned");
+        foreach (var name in names) await swarm[0].AskAsync("verify", $"org/{name}");
+    }
+
+    [Fact]
     public async Task Decline_InvalidRule_IsRejectedWithARemedy()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
@@ -63,6 +127,8 @@ public sealed class DeclinedModelTests
         (await swarm[0].RunAsync("decline", "--hazard", "ugly")).Failed(2, "bad-hazard", "ugly", "contains-pickle");
         (await swarm[0].RunAsync("decline", "--name", "a/*", "--reason", new string('x', 129)))
             .Failed(2, "bad-reason", "129");
+        (await swarm[0].RunAsync("decline", "--file-hash", "abc")).Failed(2, "bad-hash", "abc", "sha256sum");
+        (await swarm[0].RunAsync("decline", "--info-hash", new string('a', 40), "--name", "a/*")).Failed(2, "bad-hash");
         for (var n = 0; n < 32; n++) await swarm[0].AskAsync("decline", "--name", $"org{n}/*");
         (await swarm[0].RunAsync("decline", "--name", "more/*")).Failed(5, "too-many-rules", "32", "accept");
         // Repeating a rule does not add another.

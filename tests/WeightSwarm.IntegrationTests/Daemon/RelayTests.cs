@@ -100,6 +100,31 @@ public sealed class RelayTests
             "the relay to close its circuits");
     }
 
+    [NamespaceFact]
+    [Trait("takes", "long")]
+    public async Task DeclinedModel_IsNotRelayed_ButAProposalIs()
+    {
+        const int mebibytes = 8;
+        await using var friends = await StartAsync(symmetric: true, mebibytes);
+        var file = (await friends[Holder].AskAsync("show", FriendsNetwork.Model)).GetProperty("files").EnumerateArray()
+            .MaxBy(one => one.GetProperty("bytes").GetInt64());
+        await friends[Server].AskAsync("decline", "--file-hash", $"{file.GetProperty("sha256")}");
+
+        var result = await friends[Reader].RunAsync("restore", FriendsNetwork.Model, friends.Swarm.At("declined"));
+
+        Assert.NotEqual(0, result.ExitCode);
+        Assert.InRange(await friends.GetSentBytesAsync(Server), 0, mebibytes * ModelFolder.MiB / 4);
+
+        await friends[Server].AskAsync("accept", "1");
+        var folder = ModelFolder.Create(friends.Swarm.At("proposed"), seed: 77, shards: 1, ModelFolder.MiB);
+        var added = await friends.Swarm.AddAsync(Reader, folder, "org/proposed");
+        var id = $"{added.GetProperty("model").GetProperty("info_hash_v2")}";
+        await friends.Swarm.UntilAsync(
+            async () => (await friends[Holder].RunAsync("proposals", "show", id)).ExitCode == 0, "the proposal");
+        await friends[Holder].AskAsync("restore", id, friends.Swarm.At("review"));
+        ModelFolder.AssertSame(folder, friends.Swarm.At("review"));
+    }
+
     private static DaemonStart Configure(FriendsNetwork friends, DaemonStart start, string relaySettings)
     {
         var path = friends.Swarm.At("relay.toml");

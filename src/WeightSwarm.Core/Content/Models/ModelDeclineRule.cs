@@ -30,11 +30,18 @@ public sealed record ModelDeclineRule
     public string Name { get; init; } = "";
     /// <summary>The safety label to match, one of <see cref="Formats.ModelSafetyLabels"/>; empty if unset.</summary>
     public string Hazard { get; init; } = "";
+    /// <summary>Matches the model with this <see cref="GetPrefix"/>; 0 if unset.</summary>
+    public ulong ModelPrefix { get; init; }
+
     /// <summary>The owner's explanation, for display; may be empty.</summary>
     public string Reason { get; init; } = "";
 
     /// <summary>Whether no condition is set.</summary>
-    public bool IsEmpty => Licence.Length == 0 && LargerThan == 0 && Name.Length == 0 && Hazard.Length == 0;
+    public bool IsEmpty =>
+        Licence.Length == 0 && LargerThan == 0 && Name.Length == 0 && Hazard.Length == 0 && ModelPrefix == 0;
+
+    /// <summary>Returns the first 8 bytes of a model's id, which identify it but are too few to download it.</summary>
+    public static ulong GetPrefix(Hash256 model) => (ulong)(model.High >> 64);
 
     /// <summary>Describes any conditions that are set, as in "licence CC-BY-NC-* and larger than 10.0 GB".</summary>
     public string Describe()
@@ -44,11 +51,14 @@ public sealed record ModelDeclineRule
         if (LargerThan > 0) parts.Add($"larger than {ByteSize.Format(LargerThan)}");
         if (Name.Length > 0) parts.Add($"name {Name}");
         if (Hazard.Length > 0) parts.Add($"hazard {Hazard}");
+        if (ModelPrefix != 0) parts.Add($"model {ModelPrefix:x16}");
         return string.Join(" and ", parts);
     }
 
     /// <summary>
-    /// Returns <see cref="Describe"/>, followed by a colon and the <see cref="Reason"/> if there is one.
+    /// Returns <see cref="Describe"/>, followed by a colon and the <see cref="Reason"/> if there is one, as
+    /// <see cref="PlainText"/>.
     /// </summary>
-    public string DescribeWithReason() => Reason.Length == 0 ? Describe() : $"{Describe()}: {Reason}";
+    public string DescribeWithReason() =>
+        PlainText.Sanitise(Reason.Length == 0 ? Describe() : $"{Describe()}: {Reason}");
 }

@@ -34,7 +34,8 @@ public sealed class ModelDeclineRuleSet(ImmutableArray<ModelDeclineRule> rules)
     private bool Applies(int at, ModelFilterAttributes model)
     {
         var rule = Rules[at];
-        return !rule.IsEmpty && (rule.LargerThan == 0 || model.Bytes > rule.LargerThan) &&
+        return (rule.ModelPrefix == 0 || rule.ModelPrefix == model.Prefix) &&
+            !rule.IsEmpty && (rule.LargerThan == 0 || model.Bytes > rule.LargerThan) &&
             (rule.Hazard.Length == 0 || model.Hazards.Contains(rule.Hazard, StringComparer.Ordinal)) &&
             (_licences[at].Length == 0 || model.Licence.RequiresLicence(_licences[at])) &&
             (_names[at] is not { } name || name.Matches(model.Name));
@@ -44,6 +45,8 @@ public sealed class ModelDeclineRuleSet(ImmutableArray<ModelDeclineRule> rules)
 /// <summary>A model's size, name, licence and safety labels, prepared once for matching against many rules.</summary>
 public sealed class ModelFilterAttributes(CatalogueEntry model)
 {
+    internal ulong Prefix { get; } = ModelDeclineRule.GetPrefix(model.ModelId);
+
     internal long Bytes { get; } = model.Bytes;
     internal string Name { get; } = AsciiCase.ToLower(model.Model);
     internal ImmutableArray<string> Hazards { get; } = model.WeightMetadata?.Hazards ?? [];

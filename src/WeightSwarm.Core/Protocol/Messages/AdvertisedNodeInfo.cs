@@ -21,7 +21,7 @@ public sealed record AdvertisedNodeInfo(
         Endpoints.OrderBy(e => e.Ip.AddressFamily != peer.AddressFamily).Select(e => e.GossipPort).FirstOrDefault();
 
     /// <summary>
-    /// Rules that match the models this node declines to store. Must be within the limits of
+    /// Rules that match the models this node declines to store. Peers learn only those within the limits of
     /// <see cref="Records.DeclineRuleCodec"/>.
     /// </summary>
     public ImmutableArray<ModelDeclineRule> Declines { get; init; } = [];

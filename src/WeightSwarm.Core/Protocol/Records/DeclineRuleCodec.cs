@@ -15,6 +15,7 @@ public static class DeclineRuleCodec
             Name = d.Name,
             Hazard = d.Hazard,
             Reason = d.Reason,
+            ModelPrefix = d.ModelPrefix,
         })]);
 
     /// <summary>Encodes a rule.</summary>
@@ -25,7 +26,16 @@ public static class DeclineRuleCodec
         Name = rule.Name,
         Hazard = rule.Hazard,
         Reason = rule.Reason,
+        ModelPrefix = rule.ModelPrefix,
     };
+
+    /// <summary>Encodes as many of the first rules as fit in a node record.</summary>
+    public static List<V1.Decline> EncodeWithinLimits(IEnumerable<ModelDeclineRule> rules)
+    {
+        var bodies = rules.Take(ModelDeclineRule.MaxRules).Select(Encode).ToList();
+        while (!IsValid(bodies)) bodies.RemoveAt(bodies.Count - 1);
+        return bodies;
+    }
 
     /// <summary>Whether the rules are within the count and size limits of a node record.</summary>
     public static bool AreWithinLimits(ImmutableArray<ModelDeclineRule> rules) => IsValid([.. rules.Select(Encode)]);

@@ -1,14 +1,17 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Catalogue.Curation;
+using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>decline</c>, <c>declined</c> and <c>accept</c>: which models this node will not store.</summary>
-internal sealed class ModelDeclineRuleHandler(SwarmHandle swarm, ModelDeclineRuleService rules, NodeStore store)
+internal sealed class ModelDeclineRuleHandler(
+    SwarmHandle swarm, ModelDeclineRuleService rules, DeclinedHashMatcher hashes, NodeStore store, ReplicaTable table)
     : IControlHandler
 {
     public IEnumerable<Rpc> Rpcs =>
@@ -18,17 +21,26 @@ internal sealed class ModelDeclineRuleHandler(SwarmHandle swarm, ModelDeclineRul
         new("Accept", AcceptAsync),
     ];
 
-    public Task<DeclinedReply> DeclineAsync(DeclineRequest request, CancellationToken cancellation) =>
-        ListDeclinedAsync(
-            rules.Decline(new ModelDeclineRule
-            {
-                Licence = request.Licence,
-                LargerThan = (long)Math.Min(request.LargerThan, long.MaxValue),
-                Name = request.Name,
-                Hazard = request.Hazard,
-                Reason = request.Reason,
-            }),
-            cancellation);
+    public async Task<DeclinedReply> DeclineAsync(DeclineRequest request, CancellationToken cancellation)
+    {
+        var rule = new ModelDeclineRule
+        {
+            Licence = request.Licence,
+            LargerThan = (long)Math.Min(request.LargerThan, long.MaxValue),
+            Name = request.Name,
+            Hazard = request.Hazard,
+            Reason = request.Reason,
+        };
+        if (request is { InfoHash: "", FileHash: "" })
+            return await ListDeclinedAsync(rules.Decline(rule), cancellation);
+        var snapshot = await swarm.GetSnapshotAsync(cancellation);
+        var hash = new DeclinedHash(request.InfoHash.ToLowerInvariant(), request.FileHash.ToLowerInvariant());
+        if (hash.InfoHash.Length > 0 && ModelLookup.FindAll(snapshot, store, hash.InfoHash) is [var known])
+            hash = hash with { Manifest = $"{known.ManifestHash}" };
+        var number = rules.DeclineHash(rule, hash);
+        await hashes.FetchManifestsAsync(await swarm.ListEntriesAsync(cancellation), cancellation);
+        return await ListDeclinedAsync(number, cancellation);
+    }
 
     public Task<DeclinedReply> DeclinedAsync(CancellationToken cancellation) => ListDeclinedAsync(0, cancellation);
 
@@ -41,10 +53,20 @@ internal sealed class ModelDeclineRuleHandler(SwarmHandle swarm, ModelDeclineRul
 
     private async Task<DeclinedReply> ListDeclinedAsync(int number, CancellationToken cancellation)
     {
+        await rules.PublishAsync(cancellation);
         var (published, local) = (rules.Rules, store.Unshared.ListLocalRules());
         var snapshot = await swarm.GetSnapshotAsync(cancellation);
         var reply = new DeclinedReply { Number = (uint)number };
-        reply.Rules.AddRange(published.Select(stored => MapRule(snapshot, stored)));
+        var entries = ModelLookup.ListAll(snapshot, store);
+        var byHash = entries.SelectMany(hashes.Match, (entry, rule) => (entry, rule.Number))
+            .ToLookup(match => match.Number, match => match.entry);
+        foreach (var stored in published)
+        {
+            var ruleSet = new ModelDeclineRuleSet([stored.Rule]);
+            reply.Rules.Add(MapRule(snapshot, stored, stored.Hash is not null ? byHash[stored.Number]
+                : entries.Where(entry => ruleSet.FindMatchingRule(entry) is not null)));
+        }
+
         reply.Rules.AddRange(local.Select(rule => new DeclineInfo
         {
             Number = (uint)rule.Number,
@@ -54,7 +76,8 @@ internal sealed class ModelDeclineRuleHandler(SwarmHandle swarm, ModelDeclineRul
         return reply;
     }
 
-    private static DeclineInfo MapRule(SwarmSnapshot? snapshot, StoredModelDeclineRule stored)
+    private DeclineInfo MapRule(
+        SwarmSnapshot? snapshot, StoredModelDeclineRule stored, IEnumerable<CatalogueEntry> matches)
     {
         var info = new DeclineInfo
         {
@@ -65,22 +88,22 @@ internal sealed class ModelDeclineRuleHandler(SwarmHandle swarm, ModelDeclineRul
             Hazard = stored.Rule.Hazard,
             Reason = stored.Rule.Reason,
             SinceMs = (ulong)stored.SinceMs,
-            Words = stored.Rule.Describe(),
+            InfoHash = stored.Hash?.InfoHash ?? "",
+            FileHash = stored.Hash?.FileHash ?? "",
+            Words = stored.Hash is not { } hash ? stored.Rule.Describe()
+                : hash.FileHash.Length > 0 ? $"file {hash.FileHash}" : $"info-hash {hash.InfoHash}",
         };
-        var ruleSet = new ModelDeclineRuleSet([stored.Rule]);
-        foreach (var model in snapshot?.View?.Models ?? [])
+        foreach (var entry in matches)
         {
-            if (ruleSet.FindMatchingRule(model.Entry) is null) continue;
-            info.Models.Add($"{model.Entry.Model}@{model.Entry.Revision}");
-            var held = snapshot!.Held.GetValueOrDefault(model.Entry.ModelId) ?? SliceSet.Empty;
-            if (held.IsEmpty) continue;
+            if (snapshot?.View?.Find(entry.ModelId) is not null) info.Models.Add($"{entry.Model}@{entry.Revision}");
+            if (table.Models.GetValueOrDefault(entry.ModelId) is not { Held: { IsEmpty: false } held } local) continue;
             info.Held.Add(new DeclinedHolding
             {
-                Model = model.Entry.Model,
-                Revision = model.Entry.Revision,
+                Model = entry.Model,
+                Revision = entry.Revision,
                 Slices = (uint)held.Count,
-                Bytes = (ulong)held.Slices.Sum(model.Entry.GetSliceBytes),
-                InPlace = model.Holders.Any(holder => holder.Node == snapshot.Self && holder.InPlace),
+                Bytes = (ulong)held.Slices.Sum(local.Entry.GetSliceBytes),
+                InPlace = local.InPlace,
             });
         }
         return info;

@@ -100,7 +100,7 @@ internal sealed class ModelLookup(SwarmHandle swarm, NodeStore store, ReplicaTab
             .OrderBy(entry => entry.Model, StringComparer.Ordinal).ThenBy(entry => entry.ModelId);
 
     // Nobody vouches for the aliases of an unlisted model, so they must not divert a name from the catalogue.
-    private static List<CatalogueEntry> ListAll(SwarmSnapshot? snapshot, NodeStore store) =>
+    public static List<CatalogueEntry> ListAll(SwarmSnapshot? snapshot, NodeStore store) =>
     [
         .. (snapshot?.View?.Models ?? []).Select(m => m.Entry),
         .. ListUnlisted(snapshot, store)

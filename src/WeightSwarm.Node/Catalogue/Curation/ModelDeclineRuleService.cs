@@ -2,13 +2,18 @@ using WeightSwarm.Core.Content.Formats;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.Platform.Threading;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Catalogue.Curation;
 
 /// <summary>Manages the owner's rules for which models this node will not store, and publishes every change.</summary>
-internal sealed class ModelDeclineRuleService(NodeStore store, NodeDescriptionPublisher description, Clock clock)
+internal sealed class ModelDeclineRuleService(
+    NodeStore store, NodeDescriptionPublisher description, DeclinedHashMatcher hashes, SwarmHandle swarm, Clock clock)
+    : PeriodicLoop(clock)
 {
     private static readonly string[] _hazards =
     [
@@ -17,6 +22,9 @@ internal sealed class ModelDeclineRuleService(NodeStore store, NodeDescriptionPu
     ];
 
     private readonly Lock _lock = new();
+    private readonly AsyncLock _publishing = new();
+
+    protected override long IntervalMs => 5_000;
 
     /// <summary>The rules, ordered by number.</summary>
     public IReadOnlyList<StoredModelDeclineRule> Rules => store.Declines.Load();
@@ -26,7 +34,8 @@ internal sealed class ModelDeclineRuleService(NodeStore store, NodeDescriptionPu
     /// rules.</exception>
     public int Decline(ModelDeclineRule rule) => TryDecline(rule) ?? throw new CommandException(
         CommandExitCode.Refused, "too-many-rules",
-        $"there are already {Rules.Count} rules for declining models; the limit is {ModelDeclineRule.MaxRules} rules " +
+        $"there are already {Rules.Count(stored => stored.Hash is null)} rules for declining models; " +
+        $"the limit is {ModelDeclineRule.MaxRules} rules " +
         $"and {ModelDeclineRule.MaxBytes} bytes in total: remove rule N with `weightswarm accept N`");
 
     /// <summary>Adds a rule like <see cref="Decline"/>; returns null if the limit of rules is reached.</summary>
@@ -35,11 +44,32 @@ internal sealed class ModelDeclineRuleService(NodeStore store, NodeDescriptionPu
         Check(rule);
         lock (_lock)
         {
-            var rules = store.Declines.Load();
+            var rules = Rules.Where(stored => stored.Hash is null).ToList();
             if (rules.FirstOrDefault(stored => stored.Rule == rule) is { } existing) return existing.Number;
             if (!DeclineRuleCodec.AreWithinLimits([.. rules.Select(stored => stored.Rule), rule])) return null;
-            var number = store.Declines.Add(rule, clock.Now.UnixMs);
+            var number = store.Declines.Add(rule, Clock.Now.UnixMs);
             description.Refresh();
+            return number;
+        }
+    }
+
+    /// <summary>Adds a rule for a hash unless there is one, and returns its number. These have no limit.</summary>
+    /// <exception cref="CommandException">The hash is malformed, or is not the only condition.</exception>
+    public int DeclineHash(ModelDeclineRule rule, DeclinedHash hash)
+    {
+        var (hex, isFile) = (hash.InfoHash + hash.FileHash, hash.FileHash.Length > 0);
+        if (!rule.IsEmpty || isFile && hash.InfoHash.Length > 0)
+            throw CommandException.Usage("bad-hash", "a hash must be a rule's only condition: add separate rules");
+        if (!hex.All(char.IsAsciiHexDigitLower) || hex.Length != 64 && (isFile || hex.Length != 40))
+            throw CommandException.Usage("bad-hash", isFile
+                ? $"--file-hash '{hex}' is not a SHA-256 of 64 hex digits; `sha256sum FILE` prints one"
+                : $"--info-hash '{hex}' does not have 40 or 64 hex digits; `weightswarm show MODEL` prints it as ID");
+        CheckText("reason", rule.Reason, ModelDeclineRule.MaxReasonLength);
+        lock (_lock)
+        {
+            var number = Rules.FirstOrDefault(stored => stored.Hash == hash)?.Number
+                ?? store.Declines.Add(rule, Clock.Now.UnixMs, hash);
+            hashes.Reload();
             return number;
         }
     }
@@ -54,15 +84,33 @@ internal sealed class ModelDeclineRuleService(NodeStore store, NodeDescriptionPu
                 throw new CommandException(
                     CommandExitCode.NotFound, "no-such-rule",
                     $"there is no rule {number}; `weightswarm declined` lists them");
+            hashes.Reload();
             description.Refresh();
         }
     }
+
+    /// <summary>
+    /// Gives this node's planner and its peers, which have no file lists, a rule for each catalogued model that matches
+    /// a hash. The hashes themselves are never published.
+    /// </summary>
+    public async Task PublishAsync(CancellationToken cancellation)
+    {
+        using var locked = await _publishing.EnterAsync(cancellation);
+        var view = hashes.IsEmpty ? null : await swarm.GetViewAsync(cancellation);
+        var rules = (view?.Models ?? []).SelectMany(model => hashes.Match(model.Entry).Take(1).Select(
+            stored => stored.Rule with { ModelPrefix = ModelDeclineRule.GetPrefix(model.Entry.ModelId) })).ToList();
+        if (rules.SequenceEqual(description.DeclinedModels)) return;
+        description.DeclinedModels = rules;
+        description.Refresh();
+    }
+
+    protected override Task RunOnceAsync(CancellationToken stopping) => PublishAsync(stopping);
 
     private static void Check(ModelDeclineRule rule)
     {
         if (rule.IsEmpty)
             throw CommandException.Usage("no-criterion",
-                "specify which models to decline with --licence, --larger-than, --name or --hazard");
+                "specify which models to decline with --licence, --larger-than, --name, --hazard or a hash");
         CheckText("licence", rule.Licence, ModelDeclineRule.MaxLicenceLength);
         CheckText("name", rule.Name, ModelDeclineRule.MaxNameLength);
         CheckText("reason", rule.Reason, ModelDeclineRule.MaxReasonLength);

@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
@@ -10,6 +11,9 @@ internal sealed class NodeDescriptionPublisher(
     NodeStore store, SwarmHandle swarm, AdvertisedEndpoints endpoints, RelayPolicy relay, Clock clock)
 {
     private readonly long _startedMs = clock.Now.UnixMs;
+
+    /// <summary>A rule for each catalogued model that the owner declines by hash.</summary>
+    public IReadOnlyList<ModelDeclineRule> DeclinedModels { get; set; } = [];
 
     /// <summary>From now on, republishes the description whenever the endpoints change. Call it once.</summary>
     public void FollowEndpoints() => endpoints.Changed += Refresh;
@@ -41,7 +45,7 @@ internal sealed class NodeDescriptionPublisher(
             endpoints.Current, labels.Operator, labels.Site, store.Values.Drain.Get() is not null, DaemonVersion.Text,
             _startedMs)
         {
-            Declines = [.. store.Declines.Load().Select(kept => kept.Rule)],
+            Declines = [.. store.Declines.Load().Select(kept => kept.Rule).Where(r => !r.IsEmpty), .. DeclinedModels],
             LanEndpoints = endpoints.Lan,
             AnnouncedAddresses = [.. endpoints.AnnouncedAddresses],
             HostName = endpoints.AnnouncedName?.ToString() ?? "",

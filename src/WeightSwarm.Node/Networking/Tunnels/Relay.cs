@@ -1,10 +1,7 @@
 using System.Collections.Concurrent;
-using WeightSwarm.Core.Swarm;
-using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.Platform.Threading;
-using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Networking.Tunnels;
@@ -14,7 +11,7 @@ namespace WeightSwarm.Node.Networking.Tunnels;
 /// dials on another's behalf. Obeys its own rate limit and its share of the node's rate limits. Thread-safe.
 /// </summary>
 internal sealed class Relay(
-    TunnelTransport transport, TunnelRendezvous rendezvous, SwarmHandle swarm,
+    TunnelTransport transport, TunnelRendezvous rendezvous, RelayedModelPolicy policy,
     BandwidthLimiter bandwidth, RelayStatistics statistics, Clock clock) : IBandwidthConsumer
 {
     private const int MaxCircuitsPerMember = 32;
@@ -41,10 +38,11 @@ internal sealed class Relay(
         if (!statistics.IsOffered) return "this node does not relay";
         using var slot = _quota.TryTake(caller.Peer);
         if (slot is null) return "this relay is full";
+        if (await policy.GetPriorityAsync(model, cancellation) is not { } priority)
+            return "this relay's owner declines the model";
         using var end = TunnelTransport.CreateSetupTimeout(cancellation);
         using var callee = await rendezvous.CallAsync(target, end.Token);
-        var circuit = new Circuit(caller.Peer, target, model, end);
-        circuit.Priority = circuit.GetPriority(await swarm.GetSnapshotAsync(end.Token));
+        var circuit = new Circuit(caller.Peer, target, model, end) { Priority = priority };
         await caller.Stream.WriteMessageAsync(new RelayReply(), end.Token);
         end.CancelAfter(Timeout.InfiniteTimeSpan);
         try
@@ -71,12 +69,14 @@ internal sealed class Relay(
         statistics.IsOffered = isOffered;
         ChangeLimits(limits => limits with { Own = rate });
         if (_circuits.IsEmpty) return;
-        var snapshot = await swarm.GetSnapshotAsync(cancellation);
-        foreach (var circuit in _circuits.Keys)
+        foreach (var circuits in _circuits.Keys.GroupBy(circuit => circuit.Model))
         {
-            circuit.Priority = circuit.GetPriority(snapshot);
-            if (!isOffered || !transport.IsMember(circuit.Caller) || !transport.IsMember(circuit.Target))
-                circuit.Close();
+            var priority = isOffered ? await policy.GetPriorityAsync(circuits.Key, cancellation) : null;
+            foreach (var circuit in circuits)
+                if (priority is { } allowed && transport.IsMember(circuit.Caller) && transport.IsMember(circuit.Target))
+                    circuit.Priority = allowed;
+                else
+                    circuit.Close();
         }
     }
 
@@ -126,10 +126,9 @@ internal sealed class Relay(
     {
         public NodeId Caller => caller;
         public NodeId Target => target;
-        public RelayPriority Priority { get; set; }
 
-        public RelayPriority GetPriority(SwarmSnapshot? snapshot) => model is not { } id ? RelayPriority.Gossip
-            : ModelSourceFinder.GetScarceSlices(snapshot, id).IsEmpty ? RelayPriority.Normal : RelayPriority.LastCopy;
+        public Hash256? Model => model;
+        public RelayPriority Priority { get; set; }
 
         public void Close()
         {

@@ -232,6 +232,15 @@ public static class SettingTable
         IsLive = true,
     };
 
+    /// <summary>Whether a model that the founder withdraws is deleted from the donated folders.</summary>
+    public static Setting DeleteWithdrawn { get; } = new(
+        "catalogue.delete-withdrawn", SettingValueType.Boolean, "false",
+        "Delete a model from donated folders when the founder withdraws it, even if it is the last copy")
+    {
+        Variable = "WEIGHTSWARM_DELETE_WITHDRAWN",
+        IsLive = true,
+    };
+
     /// <summary>Whether transfers and checks continue on battery power.</summary>
     public static Setting WorkOnBattery { get; } = new(
         "pause.work-on-battery", SettingValueType.Boolean, "false",
@@ -351,6 +360,7 @@ public static class SettingTable
         Upload, Download, MonthlyTraffic, ScheduleTimes, ScheduleUpload, ScheduleDownload,
         Relay, RelayRate,
         DonationSize, DonationPath,
+        DeleteWithdrawn,
         WorkOnBattery, WorkOnMetered,
         HubProxy, HubNoProxy, HubFallback,
         NotifyTo, NotifyAlive, SmtpPort, MailFrom,

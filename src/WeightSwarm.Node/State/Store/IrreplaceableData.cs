@@ -15,6 +15,7 @@ internal static class IrreplaceableData
     /// <summary>The prefixes of the <c>meta</c> keys that hold the owner's settings.</summary>
     internal static readonly ImmutableArray<string> SettingPrefixes =
     [
+        ModelDeclineRuleStore.HashPrefix,
         PinnedModelStore.Prefix, UnsharedModelStore.Prefix, StoredValues.CapKey, StoredValues.PauseKey,
         StoredValues.PauseDurationKey, StoredValues.SingleCopyKey, StoredValues.FewCopiesKey,
     ];

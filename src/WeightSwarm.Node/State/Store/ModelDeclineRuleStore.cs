@@ -6,14 +6,28 @@ namespace WeightSwarm.Node.State.Store;
 /// A stored rule for models that the node's owner refuses to host. The owner refers to it by its number, which is
 /// stable while the rule exists. The creation time is in Unix milliseconds.
 /// </summary>
-internal sealed record StoredModelDeclineRule(int Number, ModelDeclineRule Rule, long SinceMs);
+internal sealed record StoredModelDeclineRule(int Number, ModelDeclineRule Rule, long SinceMs)
+{
+    /// <summary>Set for a rule that declines by hash, whose <see cref="Rule"/> then has only a reason.</summary>
+    public DeclinedHash? Hash { get; init; }
+}
+
+/// <summary>
+/// An info-hash or a file's SHA-256, in lower-case hex; the other is empty. <c>Manifest</c> is the manifest hash of the
+/// model with that info-hash, if known. Unlike the info-hash, it does not change when the model is renamed.
+/// </summary>
+internal sealed record DeclinedHash(string InfoHash, string FileHash, string Manifest = "");
 
 /// <summary>Stores the rules that specify which models the node's owner refuses to host. Thread-safe.</summary>
 internal sealed class ModelDeclineRuleStore(Database database)
 {
+    /// <summary>The prefix of the <c>meta</c> keys that map a rule's number to its hash.</summary>
+    internal const string HashPrefix = "declined-hash:";
+
     /// <summary>Loads the rules, ordered by number.</summary>
     public IReadOnlyList<StoredModelDeclineRule> Load() => database.Read(session => session.Query(
-        "SELECT number, licence, larger_than, name, hazard, reason, since_ms FROM decline_rule ORDER BY number",
+        "SELECT number, licence, larger_than, name, hazard, reason, since_ms, coalesce(value, '') FROM decline_rule "
+            + $"LEFT JOIN meta ON key = '{HashPrefix}' || number ORDER BY number",
         row => new StoredModelDeclineRule(
             row.GetInt32(0),
             new ModelDeclineRule
@@ -24,17 +38,22 @@ internal sealed class ModelDeclineRuleStore(Database database)
                 Hazard = row.GetString(4),
                 Reason = row.GetString(5),
             },
-            row.GetInt64(6))));
+            row.GetInt64(6))
+        {
+            Hash = row.GetString(7).Split(',') is [var info, var file, var manifest] ? new(info, file, manifest) : null,
+        }));
 
     /// <summary>Adds a rule durably and returns its number.</summary>
-    public int Add(ModelDeclineRule rule, long sinceMs) => database.Write(session =>
+    public int Add(ModelDeclineRule rule, long sinceMs, DeclinedHash? hash = null) => database.Write(session =>
     {
         session.Execute(
             "INSERT INTO decline_rule (licence, larger_than, name, hazard, reason, since_ms) "
                 + "VALUES ($licence, $larger, $name, $hazard, $reason, $since)",
             ("$licence", rule.Licence), ("$larger", rule.LargerThan), ("$name", rule.Name), ("$hazard", rule.Hazard),
             ("$reason", rule.Reason), ("$since", sinceMs));
-        return (int)session.Scalar("SELECT last_insert_rowid()")!.Value;
+        var number = (int)session.Scalar("SELECT last_insert_rowid()")!.Value;
+        session.SetMeta(HashPrefix + number, hash is null ? null : $"{hash.InfoHash},{hash.FileHash},{hash.Manifest}");
+        return number;
     });
 
     /// <summary>
@@ -43,6 +62,7 @@ internal sealed class ModelDeclineRuleStore(Database database)
     /// </summary>
     public bool Remove(int number) => database.Write(session =>
     {
+        session.SetMeta(HashPrefix + number, null);
         var models = session.Execute(
             $"DELETE FROM meta WHERE key GLOB '{UnsharedModelStore.Prefix}*' AND value = $number",
             ("$number", number));

@@ -1,5 +1,4 @@
 using WeightSwarm.Node.Networking.Manifests;
-using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Replicas.Donated;
 
 namespace WeightSwarm.Node.Storage.Replicas.Fetch;
@@ -9,19 +8,20 @@ namespace WeightSwarm.Node.Storage.Replicas.Fetch;
 /// then creates its folder in donated storage.
 /// </summary>
 internal sealed partial class EmptyReplicaCreator(
-    SwarmHandle swarm, ModelContentProvider contents, ListingLookup listings,
+    DeclinedHashMatcher declined, ModelContentProvider contents, ListingLookup listings,
     SliceFolderSelector selector, DonatedReplicaLoader loader, ILogger<EmptyReplicaCreator> log)
 {
-    /// <summary>Gets a model's manifest and .torrent; null if they are unavailable. Thread-safe.</summary>
+    /// <summary>Gets a model's manifest and .torrent; null if they are unavailable or declined. Thread-safe.</summary>
     public async Task<ModelContent?> FetchMetadataAsync(Hash256 model, CancellationToken stopping)
     {
         try
         {
-            var (content, problem) = (await swarm.GetViewAsync(stopping))?.Find(model)?.Entry is { } entry
+            var listing = await listings.FindAsync(model, stopping);
+            var (content, problem) = listing is { State: ListingState.Catalogued, Entry: { } entry }
                 ? await contents.GetAsync(entry, stopping)
                 : (null, "the model is no longer in the catalogue");
             if (content is null) LogNotPrepared(model, problem);
-            return content;
+            return content is null || declined.Match(content.Entry).Any() ? null : content;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

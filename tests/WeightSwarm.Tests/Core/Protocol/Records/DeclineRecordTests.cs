@@ -13,6 +13,7 @@ public sealed class DeclineRecordTests
         Name = "acme/*",
         Hazard = "contains-code",
         Reason = "because",
+        ModelPrefix = ulong.MaxValue,
     };
 
     [Fact]
@@ -22,6 +23,16 @@ public sealed class DeclineRecordTests
         var node = new V1.Node { Declines = { rules.Select(DeclineRuleCodec.Encode) } };
         Assert.Equal(rules, DeclineRuleCodec.Decode(node).Rules.ToArray());
         Assert.Same(ModelDeclineRuleSet.None, DeclineRuleCodec.Decode(new V1.Node()));
+    }
+
+    [Theory]
+    [InlineData(0, 32)]
+    [InlineData(128, 20)]
+    public void EncodeWithinLimits_ManyDeclinedModels_KeepsTheRecordValid(int reasonLength, int published)
+    {
+        var rule = new ModelDeclineRule { ModelPrefix = 1, Reason = new string('€', reasonLength) };
+
+        Assert.Equal(published, DeclineRuleCodec.EncodeWithinLimits(Enumerable.Repeat(rule, 2000)).Count);
     }
 
     [Fact]

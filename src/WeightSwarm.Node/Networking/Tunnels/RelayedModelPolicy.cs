@@ -1,0 +1,25 @@
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+
+namespace WeightSwarm.Node.Networking.Tunnels;
+
+/// <summary>Decides which models this node relays, and how urgently.</summary>
+internal sealed class RelayedModelPolicy(SwarmHandle swarm, DeclinedHashMatcher hashes, NodeStore store)
+{
+    /// <summary>Returns the priority of a model's data, or of gossip; null if the owner declines the model.</summary>
+    public async Task<RelayPriority?> GetPriorityAsync(Hash256? model, CancellationToken cancellation)
+    {
+        if (model is not { } id) return RelayPriority.Gossip;
+        var snapshot = await swarm.GetSnapshotAsync(cancellation);
+        var entry = snapshot?.View?.Find(id)?.Entry;
+        // Fetching the manifests of proposals too would let any member fill the state folder.
+        if (entry is not null) await hashes.FetchManifestsAsync([entry], cancellation);
+        else entry = (await swarm.GetSourceSnapshotAsync(id, cancellation))?.View?.Find(id)?.Entry;
+        // No rule can be checked against an unknown model, so any rule declines it.
+        var isDeclined = entry is null ? store.Declines.Load().Count > 0
+            : snapshot?.Declines.FindMatchingRule(entry) is not null || hashes.MayMatch(entry);
+        if (isDeclined || store.Unshared.GetRule(id) is not null) return null;
+        return ModelSourceFinder.GetScarceSlices(snapshot, id).IsEmpty ? RelayPriority.Normal : RelayPriority.LastCopy;
+    }
+}
