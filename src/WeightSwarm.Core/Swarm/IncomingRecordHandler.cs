@@ -55,6 +55,8 @@ internal sealed class IncomingRecordHandler(SwarmComponents parts, WallClockErro
         foreach (var record in _expired.Where(r => r.Kind == RecordKind.Observation && r.Author == parts.Self))
             if (now.UnixMs - record.IssuedMs <= timings.RecentMs + timings.NightMs && parts.Records.IsAuthentic(record))
                 RestoreOwnObservation(record, now);
+        foreach (var record in _expired.Where(r => r.Kind == RecordKind.Sightings).Where(parts.Records.IsAuthentic))
+            parts.Locations.OnReport(record, GetIssuedMs(record, now));
         _expired.Clear();
     }
 
@@ -89,6 +91,7 @@ internal sealed class IncomingRecordHandler(SwarmComponents parts, WallClockErro
         if (record.Kind == RecordKind.Node) parts.Gossip.Addresses.Learn(record, source, now);
         if (record.Kind == RecordKind.Renewal) ApplyRenewal(record, source, now);
         if (record.Kind == RecordKind.Observation) ApplyObservation(record, issuedMs, now);
+        if (record.Kind == RecordKind.Sightings) parts.Locations.OnReport(record, issuedMs);
         if (record.Author == parts.Self) RestoreOwn(record);
     }
 

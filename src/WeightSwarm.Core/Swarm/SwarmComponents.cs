@@ -46,6 +46,8 @@ internal sealed class SwarmComponents
         FetchGate = new StartupFetchGate(Records, Gossip, Health, now);
         Updater = new SwarmViewUpdater(Records, Views, Liveness, Outbox);
         Lapsed = new LapsedRecordKeeper(this);
+        Locations = new LocationTracker(this);
+        Records.Proposals.GetGroup = Views.Members.GetProposerGroup;
         Publisher = new OwnRecordPublisher(signer, Records, Updater, Gossip, Clocks, Time);
 
         Replication = new ReplicationState(Outbox, Publisher);
@@ -72,6 +74,7 @@ internal sealed class SwarmComponents
         Node.Republish();
         Replication.Republish();
         Audits.Republish();
+        Locations.Republish();
     }
 
     /// <summary>Updates the free space in the node record, counting evictable cached slices as free.</summary>
@@ -88,6 +91,8 @@ internal sealed class SwarmComponents
     public SwarmViewProvider View { get; }
     public SwarmViewUpdater Updater { get; }
     public LapsedRecordKeeper Lapsed { get; }
+
+    public LocationTracker Locations { get; }
 
     public LivenessState Liveness { get; }
     /// <summary>Tracks the nodes that this node monitors for failure, and those that monitor it.</summary>

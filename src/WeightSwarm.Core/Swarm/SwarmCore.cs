@@ -1,4 +1,5 @@
 using System.Net;
+using WeightSwarm.Core.Cluster.Membership;
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Policies;
@@ -48,6 +49,7 @@ public sealed class SwarmCore
         _plan.OnInput(input);
         _parts.Buckets.OnInput(input, now);
         Dispatch(input, now);
+        _parts.Locations.OnInputHandled(input, now);
         _ticks.OnInputHandled(input, now);
         if (_clock.Recover(now) || wasSet) _ticks.RequestTick(now);
         return _parts.Outbox.Drain();
@@ -87,6 +89,7 @@ public sealed class SwarmCore
                 if (lagged.IsSleep) gossip.OnWokenUp(lagged.Ms, now);
                 break;
             case CoreInput.WantedModelsChanged wanted: _parts.Buckets.SetWantedModels(wanted.Models); break;
+            case CoreInput.BlocksChanged blocks: _parts.Views.UpdateRoster(blocks.Nodes); break;
             case CoreInput.PinsChanged pins: replication.SetPinned(pins.Models); break;
             case CoreInput.UsableOriginsChanged origins: replication.Origins = origins.Models; break;
             case CoreInput.OriginChecked seen:
@@ -152,6 +155,7 @@ public sealed class SwarmCore
         if (Charter is null) return;
         _parts.Buckets.Update(now);
         _parts.Node.Update(now);
+        _parts.Locations.Update(now);
         _parts.Replication.Update(_parts.Records.Timings, _parts.Health.IsRecovering(now), now);
         _parts.Leases.Update(now);
         _parts.FetchGate.Update(now);
@@ -208,6 +212,8 @@ public sealed class SwarmCore
     {
         foreach (var (node, since) in run.Known)
             _parts.Views.Members.Admission.RestoreFirstSeen(node, now.MonotonicMs - Math.Max(0, now.UnixMs - since));
+        if (run.LocatingSinceMs is { } startMs)
+            _parts.Locations.SetStart(now.MonotonicMs - Math.Max(0, now.UnixMs - startMs));
         _parts.Gossip.Addresses.Remember(run.Anchors, run.Reached, now);
         _parts.Gossip.Admission.Restore(run.Bans, run.Scores, now);
     }
@@ -302,17 +308,27 @@ public sealed class SwarmCore
             : null;
     /// <summary>
     /// Pending proposals to add a model to the catalogue, oldest first. Excludes models that are already listed or were
-    /// withdrawn after being proposed.
+    /// withdrawn after being proposed, and proposals of blocked members.
     /// </summary>
     public IReadOnlyList<CatalogueProposal> Proposals =>
     [
-        .. CatalogueProposalListBuilder.Build(_parts.Records, View).Where(
+        .. CatalogueProposalListBuilder.Build(_parts.Records, View).Where(p => !Roster.IsBlocked(p.Proposer)).Where(
             p => !GetEntries(p.Entry.ModelId).Any(e => !e.Entry.Active && e.Dates.ChangedMs > p.ProposedMs)),
     ];
     /// <summary>The models that each curator (a key allowed to add models) has added, and its quota left.</summary>
     public CuratorStorageBudgetChecker Curation => _parts.Views.Curation;
     /// <summary>Each known node's published description of itself, by node id.</summary>
     public ImmutableSortedDictionary<NodeId, V1.Node> Nodes => _parts.Views.Members.FrozenNodes;
+    /// <summary>The blocked and the approved members.</summary>
+    public MemberRoster Roster => _parts.Views.Members.Roster;
+
+    /// <summary>Returns the members that one key has approved or blocked.</summary>
+    public MemberList GetMemberList(NodeId author) =>
+        MemberList.Read(ListRecords(r => r.Kind == RecordKind.MemberList && r.Author == author), new(Network.Hash));
+
+    /// <summary>The members' locations; empty if the network counts replicas by node.</summary>
+    public IReadOnlyDictionary<NodeId, MemberLocation> Locations => _parts.Views.Members.Locations;
+
     /// <summary>Returns a node's public key as SubjectPublicKeyInfo (DER), or empty if it has no record here.</summary>
     public ImmutableArray<byte> GetPublicKey(NodeId node) =>
         _parts.Records.FindByAuthor(node) is { } record ? [.. record.PublicKey] : [];

@@ -1,4 +1,5 @@
 using System.Net;
+using WeightSwarm.Core.Cluster.Membership;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
@@ -25,6 +26,12 @@ public class SwarmStatus(SwarmCore core)
 
     /// <inheritdoc cref="SwarmCore.Nodes"/>
     public ImmutableSortedDictionary<NodeId, V1.Node> Nodes { get; } = core.Nodes;
+
+    /// <inheritdoc cref="SwarmCore.Roster"/>
+    public MemberRoster Roster { get; } = core.Roster;
+
+    /// <inheritdoc cref="SwarmCore.Locations"/>
+    public IReadOnlyDictionary<NodeId, MemberLocation> Locations { get; } = core.Locations;
 
     /// <inheritdoc cref="SwarmCore.Peers"/>
     public ImmutableArray<ConnectedPeerInfo> Peers { get; } = [.. core.Peers];

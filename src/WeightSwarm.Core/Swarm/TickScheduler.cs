@@ -102,6 +102,7 @@ internal sealed class TickScheduler(SwarmComponents parts, PlanningScheduler pla
         due = Math.Min(due, parts.Health.GetNextDueMs(now));
         if (parts.Records.Charter is null) return due;
         due = Math.Min(due, parts.Node.GetNextDueMs());
+        due = Math.Min(due, parts.Locations.NextDueMs);
         due = Math.Min(due, parts.Leases.GetNextDueMs());
         due = Math.Min(due, parts.Buckets.NextDueMs);
         due = Math.Min(due, parts.Replication.GetNextDueMs(timings, parts.Health.IsRecovering(now), now));

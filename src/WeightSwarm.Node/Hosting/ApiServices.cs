@@ -33,6 +33,7 @@ internal static class ApiServices
         .Add<JoinNetworkHandler>()
         .Add<LeaveNetworkHandler>()
         .Add<LocateModelFilesHandler>()
+        .Add<MemberHandler>()
         .Add<ModelCommandHandler>()
         .Add<ShowHandler>()
         .Add<ModelDeclineRuleHandler>()

@@ -20,6 +20,7 @@ internal static class NetworkCommand
             SetNetworkRulesCommand.Create(commandLine), NetworkLeaveCommand.Create(commandLine),
             OfferModelsCommand.Create(commandLine), CuratorCommand.Create(commandLine),
         };
+        foreach (var member in MemberCommands.CreateForNetwork(commandLine)) command.Add(member);
         return commandLine.Bind(command, ShowWithHintsAsync);
     }
 

@@ -6,10 +6,21 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>peers</c>: lists the known peers and bans.</summary>
 internal static class PeersCommand
 {
-    public static Command Create(CommandLine commandLine) =>
-        commandLine.BindCall(
-            new Command("peers", "List the other nodes in the network"),
-            (daemon, _) => daemon.Client.PeersAsync(new(), daemon.Unary()), WriteText);
+    public static Command Create(CommandLine commandLine)
+    {
+        var command = new Command("peers", "List the other nodes in the network, or block one");
+        foreach (var block in MemberCommands.CreateForPeers(commandLine)) command.Add(block);
+        return commandLine.Bind(command, ListAsync);
+    }
+
+    private static async Task<ExitCode> ListAsync(CliSession session)
+    {
+        var reply = await session.CallAsync(daemon => daemon.Client.PeersAsync(new(), daemon.Unary()));
+        session.Print(reply, text => WriteText(text, reply));
+        if (reply.Peers.Count(peer => peer.Standing is not ("counted" or "")) is > 0 and var count)
+            session.PrintHint($"Copies on {Plural.Format(count, "node")} do not count: weightswarm network members");
+        return ExitCode.Ok;
+    }
 
     private static void WriteText(TextOutput text, PeersReply reply)
     {

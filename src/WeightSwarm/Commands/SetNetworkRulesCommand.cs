@@ -6,7 +6,8 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>network set</c>: changes the network rules, or one model's target number of copies.</summary>
 internal static class SetNetworkRulesCommand
 {
-    private sealed record Options(string? Model, string? Copies, string? Domains, string? MakeRoom, string? Rescue);
+    private sealed record Options(
+        string? Model, string? Copies, string? Domains, string? MakeRoom, string? Rescue, string? Approval);
 
     public static Command Create(CommandLine commandLine)
     {
@@ -30,6 +31,10 @@ internal static class SetNetworkRulesCommand
         {
             Description = "Let --make-room leave a model with 2 copies, to make a second copy of a model that has 1",
         }.AcceptOnlyFromAmong("on", "off");
+        var approval = new Option<string>("--approval")
+        {
+            Description = "Count copies only on members that the founder or a curator has approved",
+        }.AcceptOnlyFromAmong("on", "off");
         var model = new Option<string>("--model")
         {
             Description =
@@ -39,22 +44,22 @@ internal static class SetNetworkRulesCommand
         var command = new Command(
             "set", "Change the network rules or a model's number of copies (requires the founder's key)")
         {
-            copies, domains, makeRoom, rescue, model,
+            copies, domains, makeRoom, rescue, approval, model,
         };
         return commandLine.Bind(
             command,
             parsed => new Options(
                 parsed.GetValue(model), parsed.GetValue(copies), parsed.GetValue(domains), parsed.GetValue(makeRoom),
-                parsed.GetValue(rescue)),
+                parsed.GetValue(rescue), parsed.GetValue(approval)),
             (options, session) =>
                 options.Model is null ? SetRulesAsync(options, session) : SetModelAsync(options, session));
     }
 
     private static async Task<ExitCode> SetRulesAsync(Options options, CliSession session)
     {
-        if (options is { Copies: null, Domains: null, MakeRoom: null, Rescue: null })
+        if (options is { Copies: null, Domains: null, MakeRoom: null, Rescue: null, Approval: null })
             throw CliException.Usage("specify what to change: --copies N, --domains subnet|node, --make-room on|off, " +
-                "--rescue on|off, or --model MODEL --copies N");
+                "--rescue on|off, --approval on|off, or --model MODEL --copies N");
         var request = new SetNetworkRequest
         {
             Copies = options.Copies is null ? 0 : ParseCopies(options.Copies),
@@ -62,9 +67,11 @@ internal static class SetNetworkRulesCommand
         };
         if (options.MakeRoom is not null) request.MakeRoom = options.MakeRoom == "on";
         if (options.Rescue is not null) request.Rescue = options.Rescue == "on";
+        if (options.Approval is not null) request.Approval = options.Approval == "on";
         var reply = await session.CallAsync(daemon => daemon.Client.SetNetworkAsync(request, daemon.Unary()));
         var ignored = request.MakeRoom && !reply.Network.MakeRoom ? "--make-room"
-            : request.Rescue && !reply.Network.Rescue ? "--rescue" : null;
+            : request.Rescue && !reply.Network.Rescue ? "--rescue"
+            : request.Approval && !reply.Network.Approval ? "--approval" : null;
         return ignored is null ? NetworkCommand.Print(session, reply)
             : throw new CliException(ExitCode.Failure, "old-daemon",
                 $"the running daemon is too old for {ignored}. Restart it with this version, then repeat the command");
@@ -73,7 +80,7 @@ internal static class SetNetworkRulesCommand
     private static async Task<ExitCode> SetModelAsync(Options options, CliSession session)
     {
         var option = options.Domains is not null ? "--domains" : options.MakeRoom is not null ? "--make-room"
-            : options.Rescue is not null ? "--rescue" : null;
+            : options.Rescue is not null ? "--rescue" : options.Approval is not null ? "--approval" : null;
         if (option is not null) throw CliException.Usage($"{option} applies to the whole network: leave out --model");
         if (options.Copies is null) throw CliException.Usage("--model requires --copies N or --copies default");
         var request = new SetModelCopiesRequest

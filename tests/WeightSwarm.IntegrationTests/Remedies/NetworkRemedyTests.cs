@@ -34,6 +34,26 @@ public sealed class NetworkRemedyTests
         await rig.AssertResolvedAsync(problem);
     }
 
+    [RemedyFact("not-counted")]
+    [Trait("takes", "long")]
+    public async Task NotCounted_FounderApproves()
+    {
+        await using var rig = await RemedyRig.StartAsync(nodes: 2, copies: 2);
+        await rig.Node.AskAsync("network", "set", "--approval", "on");
+        await rig.Swarm.DonateAsync(1, "50MB");
+        var waiting = await rig.WaitForAsync("members-wait");
+        await rig.RunAsync(waiting.Command);
+        rig.State = rig.Swarm[1].State;
+        var problem = await rig.WaitForAsync("not-counted");
+
+        rig.State = rig.Node.State;
+        await rig.RunAsync(problem.Remedy.Split('"')[1]);
+
+        await rig.WaitUntilClearedAsync(waiting);
+        rig.State = rig.Swarm[1].State;
+        await rig.AssertResolvedAsync(problem, holder: rig.Swarm[1]);
+    }
+
     [RemedyFact("no-spare-node")]
     [Trait("takes", "long")]
     public async Task NoSpareNode_Invite()

@@ -16,6 +16,7 @@ public sealed class RemedyCoverageTests
         ["origin-unusable"] = "no command: other sources are used",
         ["origin-changed"] = "no fixing command: `health` only explains, and the network makes extra copies",
         ["audits-failed"] = "no fixing command: `why` only explains, and other nodes replace the copies",
+        ["members-wait"] = "no fixing command: `network members` only lists, and a curator decides whom to approve",
         ["clock-wrong"] = "timedatectl needs a time server and sets the clock of the real machine",
         ["ports-closed"] = "ufw changes the real firewall, and the router must be set by hand",
         ["holders-unreachable"] = "no command: the router must be set by hand",

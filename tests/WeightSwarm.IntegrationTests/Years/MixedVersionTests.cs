@@ -59,6 +59,7 @@ public sealed class MixedVersionTests
         await friends.Swarm.DonateAsync(donor, "100MB");
         await friends.WaitUntilHeldAsync(donor);
         await friends.Swarm.WaitForCopiesAsync(friends[oldHome], Model, 2);
+        await friends[server].AskAsync("network", "approve", friends[donor].Id);
         await friends[server].AskAsync("network", "set", "--copies", "4");
         foreach (var site in new[] { oldServer, oldHome })
         {

@@ -11,9 +11,10 @@ namespace WeightSwarm.Core.Cluster.Membership;
 /// on probation (untrusted) for three weeks, and each address range admits a limited number of members
 /// (<see cref="SubnetMemberLimiter"/>). Members seen when this node joined, or soon after, skip probation, because a
 /// new node knows nobody's age and in a new network every node is new. Neither restriction applies under
-/// <see cref="FailureDomainRule.Node"/>.
+/// <see cref="FailureDomainRule.Node"/>. <paramref name="observed"/> returns the addresses that replace a member's
+/// declared ones, or null.
 /// </summary>
-internal sealed class MemberAdmissionTracker(NodeId self)
+internal sealed class MemberAdmissionTracker(NodeId self, Func<NodeId, IEnumerable<IPAddress>?>? observed = null)
 {
     private const int MaxKnown = 1 << 18;
 
@@ -41,7 +42,7 @@ internal sealed class MemberAdmissionTracker(NodeId self)
         else if (_known.Count < MaxKnown) _known[node] = (firstMs, firstMs);
     }
 
-    /// <summary>Applies new network rules and recomputes which members are admitted, longest-known first.</summary>
+    /// <summary>Applies the network rules and recomputes which members are admitted, longest-known first.</summary>
     public void ApplyPolicy(ReplicationPolicy policy)
     {
         _policy = policy;
@@ -52,8 +53,7 @@ internal sealed class MemberAdmissionTracker(NodeId self)
             _known.Clear();
             return;
         }
-        foreach (var node in _members.Keys.OrderBy(GetFirstSeenMs).ThenBy(n => n).ToList())
-            _limiter.Join(node, _members[node]);
+        foreach (var node in _members.Keys.OrderBy(GetFirstSeenMs).ThenBy(n => n).ToList()) Join(node);
     }
 
     /// <summary>
@@ -68,7 +68,7 @@ internal sealed class MemberAdmissionTracker(NodeId self)
             if (node == self || _members.ContainsKey(node)) continue;
             RestoreFirstSeen(node, joined);
             _members[node] = [.. body.Endpoints.Select(endpoint => new IPAddress(endpoint.Ip.Span))];
-            _limiter.Join(node, _members[node]);
+            Join(node);
         }
     }
 
@@ -80,7 +80,7 @@ internal sealed class MemberAdmissionTracker(NodeId self)
         if (_known.TryGetValue(node, out var known)) _known[node] = known with { LastMs = now.MonotonicMs };
         else Track(node, now);
         _members[node] = addresses;
-        if (IsOpen) _limiter.Join(node, addresses);
+        if (IsOpen) Join(node);
     }
 
     /// <summary>Removes an expired member, and returns the waiting nodes that are admitted in its place.</summary>
@@ -107,6 +107,12 @@ internal sealed class MemberAdmissionTracker(NodeId self)
 
     /// <summary>Returns the monotonic time when a member was first seen; the maximum value if not tracked.</summary>
     public long GetFirstSeenMs(NodeId node) => _known.TryGetValue(node, out var known) ? known.FirstMs : long.MaxValue;
+
+    private void Join(NodeId node)
+    {
+        var addresses = observed?.Invoke(node);
+        _limiter.Join(node, addresses ?? _members[node], isObserved: addresses is not null);
+    }
 
     private void Track(NodeId node, Instant now)
     {

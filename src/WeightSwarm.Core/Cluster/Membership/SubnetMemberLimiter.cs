@@ -1,12 +1,14 @@
 using System.Net;
 using WeightSwarm.Core.Common.Identity;
+using AddressRange = (WeightSwarm.Core.Cluster.Membership.IpAddressPrefix Prefix, bool IsWide, bool IsObserved);
 
 namespace WeightSwarm.Core.Cluster.Membership;
 
 /// <summary>
 /// Limits the members admitted per address range: 8 per IPv4 /24 or IPv6 /56, and 64 per IPv4 /16. Addresses are
-/// scarcer than keys, so creating thousands of nodes requires many ranges. Earlier members keep their places, because
-/// addresses are self-declared and claiming another node's address must not evict it. Private addresses have no limit.
+/// scarcer than keys, so creating thousands of nodes requires many ranges. Earlier members keep their places.
+/// Addresses that are only declared have separate places, so that they cannot shut out a member that is really there.
+/// Private addresses have no limit.
 /// </summary>
 internal sealed class SubnetMemberLimiter
 {
@@ -15,9 +17,9 @@ internal sealed class SubnetMemberLimiter
     /// <summary>Maximum members per IPv4 /16.</summary>
     public const int MaxPerWideRange = 64;
 
-    private readonly SortedDictionary<NodeId, List<(IpAddressPrefix Group, bool IsWide)>> _members = [];
-    private readonly SortedDictionary<(IpAddressPrefix Group, bool IsWide), int> _admitted = [];
-    private readonly SortedDictionary<NodeId, List<(IpAddressPrefix Group, bool IsWide)>> _waiting = [];
+    private readonly SortedDictionary<NodeId, List<AddressRange>> _members = [];
+    private readonly SortedDictionary<AddressRange, int> _admitted = [];
+    private readonly SortedDictionary<NodeId, List<AddressRange>> _waiting = [];
     private readonly List<NodeId> _order = [];
 
     /// <summary>Whether the node is excluded because one of its address ranges has too many members.</summary>
@@ -26,9 +28,9 @@ internal sealed class SubnetMemberLimiter
     public int OverLimitCount => _waiting.Count;
 
     /// <summary>Adds a member or updates its addresses.</summary>
-    public void Join(NodeId node, IEnumerable<IPAddress> addresses)
+    public void Join(NodeId node, IEnumerable<IPAddress> addresses, bool isObserved)
     {
-        var groups = GetGroups(addresses);
+        var groups = GetGroups(addresses, isObserved);
         var known = _members.GetValueOrDefault(node) ?? _waiting.GetValueOrDefault(node);
         if (known is not null && known.SequenceEqual(groups)) return;
         Remove(node);
@@ -57,22 +59,22 @@ internal sealed class SubnetMemberLimiter
         return admitted;
     }
 
-    private static List<(IpAddressPrefix Group, bool IsWide)> GetGroups(IEnumerable<IPAddress> addresses)
+    private static List<AddressRange> GetGroups(IEnumerable<IPAddress> addresses, bool isObserved)
     {
-        var groups = new SortedSet<(IpAddressPrefix Group, bool IsWide)>();
+        var groups = new SortedSet<AddressRange>();
         foreach (var address in addresses)
         {
             if (IpAddressPrefix.GetSubnet(address) is not { } network) continue;
-            groups.Add((network, false));
-            if (!network.IsV6) groups.Add((IpAddressPrefix.GetWideRange(address)!.Value, true));
+            groups.Add((network, false, isObserved));
+            if (!network.IsV6) groups.Add((IpAddressPrefix.GetWideRange(address)!.Value, true, isObserved));
         }
         return [.. groups];
     }
 
-    private bool HasCapacity(List<(IpAddressPrefix Group, bool IsWide)> groups) =>
+    private bool HasCapacity(List<AddressRange> groups) =>
         groups.All(group => _admitted.GetValueOrDefault(group) < (group.IsWide ? MaxPerWideRange : MaxPerSubnet));
 
-    private void Admit(NodeId node, List<(IpAddressPrefix Group, bool IsWide)> groups)
+    private void Admit(NodeId node, List<AddressRange> groups)
     {
         _members.Add(node, groups);
         foreach (var group in groups) _admitted[group] = _admitted.GetValueOrDefault(group) + 1;

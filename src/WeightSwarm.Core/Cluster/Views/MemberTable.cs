@@ -25,7 +25,18 @@ internal sealed class MemberTable(NodeId self, ulong salt)
     // Nodes whose view must be rebuilt, and nodes that are offline in the latest view.
     private readonly SortedSet<NodeId> _changed = [], _absent = [];
 
-    public MemberAdmissionTracker Admission { get; } = new(self);
+    public MemberAdmissionTracker Admission => field ??= new(self, GetObserved);
+
+    public MemberRoster Roster { get; private set; } = new(null, new MemberList([], []), []);
+
+    /// <summary>The members' locations. The dictionary is replaced, never changed.</summary>
+    public IReadOnlyDictionary<NodeId, MemberLocation> Locations { get; private set; } =
+        ImmutableSortedDictionary<NodeId, MemberLocation>.Empty;
+
+    /// <summary>Increases whenever the members, their addresses or the roster change.</summary>
+    public long LocationVersion { get; private set; }
+
+    private bool CountsSubnets => Roster.Charter is { Policy.Domains: FailureDomainRule.Subnet };
 
     /// <summary>The node records by author, as last accepted.</summary>
     public IReadOnlyDictionary<NodeId, V1.Node> Nodes => _nodes;
@@ -55,14 +66,47 @@ internal sealed class MemberTable(NodeId self, ulong salt)
 
     internal V1.Node? FindBody(NodeId node) => _known.Find(node).Body;
 
-    internal void ApplyPolicy(ReplicationPolicy policy)
+    internal void SetRoster(MemberRoster roster)
     {
-        Admission.ApplyPolicy(policy);
+        Roster = roster;
+        LocationVersion++;
+        if (!CountsSubnets) Locations = ImmutableSortedDictionary<NodeId, MemberLocation>.Empty;
+        Readmit();
+        RecordDeparture();
+    }
+
+    /// <summary>Replaces the locations, and returns whether any has changed.</summary>
+    internal bool SetLocations(IReadOnlyDictionary<NodeId, MemberLocation> locations)
+    {
+        var (before, reachable) = (Locations, _reachable);
+        Locations = locations;
+        if (locations.All(known => known.Value.IsSameAs(before.GetValueOrDefault(known.Key)))) return false;
+        Readmit();
+        if (!reachable.SetEquals(_reachable)) RecordDeparture();
+        return true;
+    }
+
+    /// <summary>Groups proposers by location, for the <see cref="ProposalLimiter"/>. Dubious ones share one.</summary>
+    internal string? GetProposerGroup(NodeId node) =>
+        node == self ? null
+        : Roster.IsApproved(node) ? node.ToString()
+        : Roster.IsBlocked(node) || !Contains(node) ? ""
+        : !CountsSubnets ? node.ToString()
+        : GetObserved(node)?.Select(MemberLocation.FormatSubnet).First()
+            ?? Locations.GetValueOrDefault(node)?.Subnets.FirstOrDefault() ?? "";
+
+    private void Readmit()
+    {
+        if (Roster.Charter is not { } charter) return;
+        Admission.ApplyPolicy(charter.Policy);
         Admission.AdmitExisting(_nodes);
         (_views, _reachable) = (ImmutableSortedDictionary<NodeId, NodeView>.Empty, FindReachable());
         _changed.UnionWith(_nodes.Keys);
-        RecordDeparture();
     }
+
+    // Blocked members give up their places in a subnet, and approved ones need none.
+    private IEnumerable<IPAddress>? GetObserved(NodeId node) => Roster.IsBlocked(node) || Roster.IsApproved(node) ? []
+        : Locations.GetValueOrDefault(node) is { Observed: [_, ..] observed } ? observed.AsEnumerable() : null;
 
     /// <summary>Adds or updates a member; returns whether its node record differs from the previous one.</summary>
     internal bool Apply(Record record, Instant now)
@@ -72,6 +116,7 @@ internal sealed class MemberTable(NodeId self, ulong salt)
         var known = _known.Find(author).Body;
         if (known?.Equals(node) == true) return false;
         CountBuckets(known, node);
+        if (known?.Endpoints.Equals(node.Endpoints) != true) LocationVersion++;
         if (known is not null) _views = _views.Remove(author);
         _changed.Add(author);
         var reachable = IsReachable(author, node);
@@ -91,6 +136,7 @@ internal sealed class MemberTable(NodeId self, ulong salt)
     internal void Remove(NodeId node)
     {
         CountBuckets(FindBody(node), null);
+        LocationVersion++;
         _nodes.Remove(node);
         _known.Remove(node);
         _views = _views.Remove(node);
@@ -126,13 +172,27 @@ internal sealed class MemberTable(NodeId self, ulong salt)
             var since = absentSinceMs(id);
             if (since is null) _absent.Remove(id);
             else _absent.Add(id);
-            var probationEndMs = Admission.GetProbationEndMs(id);
+            // Probation keeps a member from auditing others and from tripping the circuit breaker.
+            var probationEndMs = Roster.IsBlocked(id) ? long.MaxValue : Admission.GetProbationEndMs(id);
             var unreliable = reliability.IsUnreliable(id);
-            views[id] = since is null && probationEndMs is null && !unreliable ? node.View
-                : node.View with { AbsentSinceMs = since, ProbationEndMs = probationEndMs, BreaksClaims = unreliable };
+            var view = WithStanding(node.View);
+            views[id] = since is null && probationEndMs is null && !unreliable ? view
+                : view with { AbsentSinceMs = since, ProbationEndMs = probationEndMs, BreaksClaims = unreliable };
         }
         _changed.Clear();
         return _views = views.ToImmutable();
+    }
+
+    private NodeView WithStanding(NodeView view)
+    {
+        var (standing, location) = (Roster.GetStanding(view.Id), Locations.GetValueOrDefault(view.Id));
+        if (CountsSubnets && (view.Id != self || location is not null))
+        {
+            view = view with { Subnets = location?.Subnets ?? [] };
+            if (standing == MemberStanding.Counted && location is not { Evidence: > LocationEvidence.None })
+                standing = MemberStanding.Unconfirmed;
+        }
+        return standing == MemberStanding.Counted ? view : view with { Standing = standing, AcceptsNothingNew = true };
     }
 
     private void CountBuckets(V1.Node? before, V1.Node? after) =>
@@ -145,8 +205,10 @@ internal sealed class MemberTable(NodeId self, ulong salt)
         _arrivals.Clear();
     }
 
+    // All nodes must agree on the monitors, so a local block does not apply.
     private bool IsReachable(NodeId author, V1.Node node) =>
-        node.Endpoints.Any(e => e.GossipPort > 0) && Admission.IsAdmitted(author);
+        node.Endpoints.Any(e => e.GossipPort > 0) && Admission.IsAdmitted(author)
+        && !Roster.Listed.Blocked.Contains(author);
 
     private SortedSet<NodeId> FindReachable() =>
         [.. _nodes.Where(n => IsReachable(n.Key, n.Value)).Select(n => n.Key)];
@@ -166,7 +228,7 @@ internal sealed class MemberTable(NodeId self, ulong salt)
         IsDialable = NodeRecordAddresses.GetGossip(node).Any(),
         UsesRelays = node.UsesRelays,
         IsRelay = node.OffersRelay && NodeRecordAddresses.GetGossip(node).Any(),
-        Subnets = [.. GetLocation(node).Select(e => FormatSubnet(e.Ip.Span)).Distinct().Order(StringComparer.Ordinal)],
+        Subnets = MemberLocation.FormatSubnets(MemberLocation.GetDeclared(node).Select(end => end.Address)),
         Draining = node.Draining,
         AcceptsNothingNew = node.AcceptsNothingNew,
         Buckets = [.. node.Buckets.Select(b => (int)b)],
@@ -174,26 +236,6 @@ internal sealed class MemberTable(NodeId self, ulong salt)
         StartedMs = (long)Math.Min(node.StartedMs, 1UL << 53),
         UsualAbsenceMs = Math.Min(node.UsualAbsenceS * 1000L, TimingProfile.Real.GraceMs),
     };
-
-    /// <summary>
-    /// Returns the addresses that identify a node's subnets. Private addresses are ignored if the node has a public
-    /// one, because unrelated homes use the same private ranges. A private IPv4 address is kept if the only public ones
-    /// are IPv6: it may be the only sign that the node shares a LAN with an IPv4-only node.
-    /// </summary>
-    private static IEnumerable<V1.Endpoint> GetLocation(V1.Node node) => node.Endpoints.Where(
-        e => IsPublic(e) || !node.Endpoints.Any(other => other.Ip.Length <= e.Ip.Length && IsPublic(other)));
-
-    private static bool IsPublic(V1.Endpoint endpoint) => IpAddressPrefix.IsPublic(new IPAddress(endpoint.Ip.Span));
-
-    /// <summary>The /24 of an IPv4 address or the /48 of an IPv6 one, as text.</summary>
-    internal static string FormatSubnet(ReadOnlySpan<byte> ip)
-    {
-        Span<byte> masked = stackalloc byte[16];
-        ip.CopyTo(masked);
-        masked = masked[..ip.Length];
-        masked[(ip.Length == 4 ? 3 : 6)..].Clear();
-        return $"{(ip.Length == 4 ? "v4" : "v6")}:{new IPAddress(masked)}/{(ip.Length == 4 ? 24 : 48)}";
-    }
 }
 
 /// <summary>A node that became a member (<paramref name="IsNew"/>) or published an address after having none.</summary>

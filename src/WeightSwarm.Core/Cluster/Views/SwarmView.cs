@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Cluster.Membership;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
@@ -89,11 +90,17 @@ public sealed record NodeView
     public bool UsesRelays { get; init; }
     /// <summary>Whether the node is dialable and currently relays for members that cannot reach each other.</summary>
     public bool IsRelay { get; init; }
-    /// <summary>The subnets of its addresses ("v4:203.0.113.0/24", "v6:2001:db8:1::/48"); may be empty.</summary>
+    /// <summary>The subnets in which it is ("v4:203.0.113.0/24", "v6:2001:db8:1::/48"); may be empty.</summary>
     public ImmutableArray<string> Subnets { get; init; } = [];
     /// <summary>Whether the node is handing its replicas over in order to leave.</summary>
     public bool Draining { get; init; }
-    /// <summary>Whether the node has stopped accepting new model slices.</summary>
+    /// <summary>Whether the member's replicas count, and if not, why.</summary>
+    public MemberStanding Standing { get; init; }
+
+    /// <summary>Whether the member's replicas and claims count.</summary>
+    public bool IsCounted => Standing == MemberStanding.Counted;
+
+    /// <summary>Whether the node has stopped accepting new model slices, or they would not count.</summary>
     public bool AcceptsNothingNew { get; init; }
     /// <summary>The rules that select the models which the node declines to store.</summary>
     public ModelDeclineRuleSet Declines { get; init; } = ModelDeclineRuleSet.None;

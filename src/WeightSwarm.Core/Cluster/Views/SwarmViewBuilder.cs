@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Cluster.Membership;
 using WeightSwarm.Core.Common.Collections;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Policies;
@@ -19,6 +20,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     private readonly FetchClaimTracker _claims = new(self);
     private ImmutableSortedDictionary<ReplicaKey, long> _failedAudits =
         ImmutableSortedDictionary<ReplicaKey, long>.Empty;
+    private readonly SortedDictionary<RecordKey, Record> _memberLists = [];
     private Charter? _charter;
     private NodeId _founder;
     private CuratorStorageBudgetChecker? _curation;
@@ -45,9 +47,11 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
             case RecordKind.Charter:
                 _charter = RecordBodyCodec.MapCharter(record);
                 _founder = record.Author;
-                InvalidateEntries();
-                Members.ApplyPolicy(_charter.Policy);
-                Version++;
+                UpdateRoster();
+                break;
+            case RecordKind.MemberList:
+                _memberLists[record.Key] = record;
+                UpdateRoster();
                 break;
             case RecordKind.Node when record.IsRetraction:
             case RecordKind.Entry when RecordBodyCodec.IsMisnamed(record):
@@ -79,6 +83,10 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     {
         switch (record.Kind)
         {
+            case RecordKind.MemberList:
+                _memberLists.Remove(record.Key);
+                UpdateRoster();
+                break;
             case RecordKind.Node:
                 Members.Remove(record.Author);
                 Version++;
@@ -124,6 +132,20 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
             WatchesAll = _watched is null,
             BucketBits = BucketBits,
         };
+    }
+
+    /// <summary>Applies the rules and member lists, and replaces the owner's blocks if they are given.</summary>
+    public void UpdateRoster(ImmutableSortedSet<NodeId>? blockedHere = null)
+    {
+        Members.SetRoster(new MemberRoster(
+            _charter, MemberList.Read(_memberLists.Values, _founder), blockedHere ?? Members.Roster.BlockedHere));
+        InvalidateEntries();
+        Version++;
+    }
+
+    public void SetLocations(IReadOnlyDictionary<NodeId, MemberLocation> locations)
+    {
+        if (Members.SetLocations(locations)) Version++;
     }
 
     public void SetFailedAudits(ImmutableSortedDictionary<ReplicaKey, long> copies)
@@ -289,6 +311,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     {
         if (records.OriginReports.Count == 0) return OriginAvailabilityVerdict.Unwatched;
         var reports = holders.Where(h => !h.Verified.IsEmpty && records.OriginReports.ContainsKey(h.Node))
+            .Where(h => !Members.Roster.IsBlocked(h.Node))
             .Select(h => new OriginAvailabilityReport(h.Node, records.OriginReports[h.Node]));
         return OriginAvailabilityVerdict.FromReports(model, reports, Timings);
     }

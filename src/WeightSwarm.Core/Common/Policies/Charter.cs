@@ -5,6 +5,9 @@ namespace WeightSwarm.Core.Common.Policies;
 /// <summary>The network rules, signed by the founder: the network's name, its curators and its policy.</summary>
 public sealed record Charter(string Name, ImmutableArray<Curator> Curators, ReplicationPolicy Policy)
 {
+    /// <summary>The node that holds the founder's key; null if an older daemon signed the rules.</summary>
+    public NodeId? FounderNode { get; init; }
+
     /// <summary>
     /// Whether the key was allowed to add this model to the catalogue at the time the entry was signed. Entries stay
     /// valid when the key expires, but not when it is removed from the network rules. The founder may always add

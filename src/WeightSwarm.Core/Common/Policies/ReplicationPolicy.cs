@@ -26,6 +26,9 @@ public sealed record ReplicationPolicy(int Copies, TimingProfile Timings, Failur
     /// </summary>
     public bool RescuesSingleCopies { get; init; }
 
+    /// <summary>Whether replicas count only on members that the founder or a curator has approved.</summary>
+    public bool RequiresApproval { get; init; }
+
     /// <summary>The default: five replicas, production timings, one replica per subnet, 1 GiB slices.</summary>
     public static ReplicationPolicy Default { get; } = new(5, TimingProfile.Real, FailureDomainRule.Subnet, 1L << 30);
 }

@@ -14,6 +14,9 @@ public sealed record CatalogueProposal(
     /// <summary>Maximum number of models that one node may have proposed at a time. Older ones are ignored.</summary>
     public const int MaxPerProposer = 16;
 
+    /// <summary>Maximum number of other nodes' proposals that a node stores.</summary>
+    public const int MaxPerNetwork = 256;
+
     /// <summary>
     /// Returns the entry that accepting at a Unix time would sign. With a manifest, its hazards include those that the
     /// file names imply, whatever the proposer declared.

@@ -215,6 +215,9 @@ public abstract record CoreInput
     /// <summary>The complete set of requests to free space in donated folders. Replaces the previous set.</summary>
     public sealed record FreeUpSpaceRequestsChanged(ImmutableArray<FreeUpSpaceRequest> Demands) : CoreInput;
 
+    /// <summary>The complete set of members that this node's owner has blocked.</summary>
+    public sealed record BlocksChanged(ImmutableSortedSet<NodeId> Nodes) : CoreInput;
+
     /// <summary>The complete set of pinned models, which the user wants this node to store in full.</summary>
     public sealed record PinsChanged(ImmutableSortedSet<Hash256> Models) : CoreInput;
 

@@ -8,6 +8,9 @@ public sealed record SavedPeerState
 {
     /// <summary>When each node, including this one, first became known, in Unix milliseconds.</summary>
     public ImmutableArray<(NodeId Node, long SinceUnixMs)> Known { get; init; } = [];
+    /// <summary>When this node first ran a version that observes locations, in Unix milliseconds.</summary>
+    public long? LocatingSinceMs { get; init; }
+
     /// <summary>The peers that have been this node's gossip neighbours for longest.</summary>
     public ImmutableArray<RememberedPeer> Anchors { get; init; } = [];
     /// <summary>Nodes that were dialled successfully, most recent first.</summary>

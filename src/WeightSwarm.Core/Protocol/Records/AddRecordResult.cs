@@ -9,7 +9,7 @@ public enum AddRecordResult
     Duplicate,
     /// <summary>
     /// The record lost to a stored one with the same key: that one is newer, or wins an <see cref="Equivocation"/>.
-    /// Also returned if the author already has the maximum number of newer proposals.
+    /// Also returned for a proposal that is over the author's or the network's limit.
     /// </summary>
     Stale,
     /// <summary>

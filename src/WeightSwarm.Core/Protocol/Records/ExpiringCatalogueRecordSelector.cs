@@ -17,7 +17,7 @@ public static class ExpiringCatalogueRecordSelector
         bool IsDue(Record record) => ExpiringCatalogueRecordSelector.IsDue(record, unixMs, clockSkewMs);
 
         if (!records.Any(IsDue)) return [];
-        List<Record> due = [.. records.Where(r => r.Kind == RecordKind.Charter && IsDue(r))];
+        List<Record> due = [.. records.Where(r => r.Kind != RecordKind.Entry && IsDue(r))];
         // A 0.1 daemon treats the revision signed last as `main`, so renew a model's later revisions too.
         var models = records.Where(r => r.Kind == RecordKind.Entry)
             .OrderBy(r => CatalogueEntryCodec.ReadDates(r).AddedMs).ThenBy(r => r.Seq)

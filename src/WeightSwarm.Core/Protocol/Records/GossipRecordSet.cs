@@ -1,8 +1,6 @@
-using WeightSwarm.Core.Common.Collections;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
-using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Reconciliation;
 
 namespace WeightSwarm.Core.Protocol.Records;
@@ -32,7 +30,6 @@ public sealed class GossipRecordSet
     private readonly RecordTable _table;
     private readonly RecordExpiryCalculator _expiries;
     private readonly SortedSet<NodeId> _equivocators = [];
-    private readonly SortedDictionary<NodeId, SortedDictionary<RecordKey, Record>> _proposals = [];
     private SubscribedRecordFilter? _filter;
 
     /// <summary>
@@ -69,6 +66,8 @@ public sealed class GossipRecordSet
     /// <summary>The records to compare with every peer: all, or in sharded mode those that all nodes keep.</summary>
     internal RecordReconciliationIndex Index => Indexes.Main;
     internal ReconciliationIndexes Indexes { get; }
+
+    internal ProposalLimiter Proposals { get; } = new();
     /// <summary>Whether the node keeps the records of only some buckets.</summary>
     internal bool IsSharded => _filter is not null;
     /// <summary>Authors that signed two different records with the same sequence number.</summary>
@@ -167,16 +166,9 @@ public sealed class GossipRecordSet
     /// </summary>
     public IReadOnlyList<Record> DropUnauthorised() => Remove(List(record => !MayAuthor(record)));
 
-    /// <summary>
-    /// Enforces the per-author limit on requests to add a model to the catalogue, by removing and returning the oldest.
-    /// Keeping the newest gives every node the same result, whatever the order of arrival.
-    /// </summary>
-    public IReadOnlyList<Record> DropOldProposals(Record newest)
-    {
-        if (newest.Kind != RecordKind.Proposal) return [];
-        var newestFirst = _proposals[newest.Author].Values.OrderByDescending(r => r.Seq).ThenBy(r => r.Id);
-        return Remove([.. newestFirst.Skip(CatalogueProposal.MaxPerProposer)]);
-    }
+    /// <summary>Removes and returns the proposals that a newly stored record displaces.</summary>
+    public IReadOnlyList<Record> DropOldProposals(Record newest) =>
+        newest.Kind == RecordKind.Proposal ? Remove(Proposals.FindSurplus(newest)) : [];
 
     /// <summary>Keeps only the records that the filter selects, and returns the others, ordered by key.</summary>
     internal IReadOnlyList<Record> Restrict(SubscribedRecordFilter filter)
@@ -201,11 +193,6 @@ public sealed class GossipRecordSet
     /// </summary>
     internal long GetLeaseCutoffMs(Instant now) => AdjustToPeers(now).UnixMs - ClockSkewMs;
 
-    private bool ExceedsProposalLimit(Record record) =>
-        record.Kind == RecordKind.Proposal
-        && _proposals.TryGetValue(record.Author, out var known)
-        && known.Values.Count(r => r.Key != record.Key && r.Seq > record.Seq) >= CatalogueProposal.MaxPerProposer;
-
     private AddRecordResult Evaluate(Record record, bool isVerified, bool mayBeFuture, Instant now)
     {
         var stored = Find(record.Key);
@@ -224,7 +211,8 @@ public sealed class GossipRecordSet
             return AddRecordResult.Expired;
         if (!isVerified && !RecordBodyCodec.IsWellFormed(record)) return AddRecordResult.Malformed;
         if (!MayAuthor(record)) return AddRecordResult.NotAuthorised;
-        if (ExceedsProposalLimit(record)) return AddRecordResult.Stale;
+        if (record.Kind == RecordKind.Proposal && Proposals.FindSurplus(record).Contains(record))
+            return AddRecordResult.Stale;
         if (!isVerified && !RecordEnvelopeCodec.IsSigned(record, Network, _verifier))
             return AddRecordResult.BadSignature;
         return stored is not null && stored.Seq == record.Seq
@@ -234,7 +222,7 @@ public sealed class GossipRecordSet
     /// <summary>Returns the local time, set back to the peers' median time if the local clock is ahead.</summary>
     private Instant AdjustToPeers(Instant now) => now with { UnixMs = now.UnixMs - AheadMs };
 
-    private static long GetMaxTtlMs(RecordKind kind) => kind switch
+    internal static long GetMaxTtlMs(RecordKind kind) => kind switch
     {
         RecordKind.Charter or RecordKind.Entry => CatalogueTtlMs,
         RecordKind.Proposal or RecordKind.Refusal => ProposalTtlMs,
@@ -246,6 +234,8 @@ public sealed class GossipRecordSet
         RecordKind.Charter => record.Author.Hash == Network.Hash,
         RecordKind.Entry => MayCurate(record, record.GetBody(V1.Entry.Parser).Model),
         RecordKind.Refusal => MayCurate(record, RecordBodyCodec.ReadRefusal(record).Model),
+        RecordKind.MemberList => record.Subject is [< MemberList.Pages]
+            && MayCurate(record, Charter?.FindCurator(record.Author)?.Scope ?? ""),
         _ => true,
     };
 
@@ -265,8 +255,7 @@ public sealed class GossipRecordSet
             _table.ShiftExpiries(Charter.Policy.Timings.ClockSkewMs - ClockSkewMs);
             Timings = Charter.Policy.Timings;
         }
-        if (record.Kind != RecordKind.Proposal) return;
-        _proposals.GetOrAdd(record.Author)[record.Key] = record;
+        if (record.Kind == RecordKind.Proposal) Proposals.Add(record);
     }
 
     private IReadOnlyList<Record> Remove(IReadOnlyList<Record> records)
@@ -280,8 +269,6 @@ public sealed class GossipRecordSet
     private void Forget(Record old)
     {
         Indexes.Remove(old);
-        if (old.Kind == RecordKind.Proposal && _proposals[old.Author].Remove(old.Key) &&
-            _proposals[old.Author].Count == 0)
-            _proposals.Remove(old.Author);
+        if (old.Kind == RecordKind.Proposal) Proposals.Remove(old);
     }
 }

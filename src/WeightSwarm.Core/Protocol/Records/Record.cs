@@ -49,10 +49,10 @@ public sealed class Record
     internal RecordIndexItem IndexItem => new(IssuedDay, Id);
 
     /// <summary>
-    /// Whether the record holds network rules or a catalogue entry. These are kept after they expire, except by version
-    /// 0.1 daemons.
+    /// Whether the record holds network rules, a catalogue entry or a member list. These are kept after they expire,
+    /// except by older daemons.
     /// </summary>
-    public bool IsPermanent => Kind is RecordKind.Charter or RecordKind.Entry;
+    public bool IsPermanent => Kind is RecordKind.Charter or RecordKind.Entry or RecordKind.MemberList;
 
     /// <summary>Whether the record only cancels an earlier one with the same key. It expires almost at once.</summary>
     public bool IsRetraction => TtlMs == GossipRecordSet.RetractionTtlMs;

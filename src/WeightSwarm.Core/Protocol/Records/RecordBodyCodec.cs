@@ -56,12 +56,15 @@ public static class RecordBodyCodec
         var body = V1.Charter.Parser.ParseFrom(record.Body);
         var curators = body.Curators.Select(
             c => new Curator([.. c.Key.Span], (long)c.ExpiresMs, c.Scope, (long)c.BudgetBytes));
-        return new Charter(PlainText.Sanitise(body.Name), [.. curators], ReadPolicy(body.Policy));
+        return new Charter(PlainText.Sanitise(body.Name), [.. curators], ReadPolicy(body.Policy))
+        {
+            FounderNode = Hash256.TryRead(body.FounderNode.Span, out var node) ? new NodeId(node) : null,
+        };
     }
 
     /// <summary>Encodes network rules that have no curators.</summary>
-    public static V1.Charter MapCharter(string name, ReplicationPolicy policy) =>
-        MapCharter(new Charter(name, [], policy));
+    public static V1.Charter MapCharter(string name, ReplicationPolicy policy, NodeId? founderNode = null) =>
+        MapCharter(new Charter(name, [], policy) { FounderNode = founderNode });
 
     /// <summary>Encodes the network rules.</summary>
     public static V1.Charter MapCharter(Charter charter)
@@ -69,6 +72,7 @@ public static class RecordBodyCodec
         var body = new V1.Charter
         {
             Name = charter.Name,
+            FounderNode = ByteString.CopyFrom(charter.FounderNode?.Hash.ToArray() ?? []),
             Policy = new V1.Policy
             {
                 Copies = (uint)charter.Policy.Copies,
@@ -78,6 +82,7 @@ public static class RecordBodyCodec
                 Private = charter.Policy.IsPrivate,
                 MakeRoom = charter.Policy.RebalancesWhenFull,
                 Rescue = charter.Policy.RescuesSingleCopies,
+                Approval = charter.Policy.RequiresApproval,
             },
         };
         body.Curators.AddRange(charter.Curators.Select(c => new V1.Curator
@@ -213,6 +218,22 @@ public static class RecordBodyCodec
         return subject;
     }
 
+    /// <summary>
+    /// Parses a body that <see cref="IsWellFormed"/> does not check, because older daemons forward it unread and must
+    /// not be penalised for that. A malformed body reads as empty.
+    /// </summary>
+    internal static T ReadOrEmpty<T>(Record record, MessageParser<T> parser) where T : class, IMessage<T>, new()
+    {
+        try
+        {
+            return record.GetBody(parser);
+        }
+        catch (Exception e) when (ProtobufErrors.IsMalformed(e))
+        {
+            return new T();
+        }
+    }
+
     internal static bool HasSlice(ByteString bitmap, int slice) =>
         slice >> 3 < bitmap.Length && (bitmap[slice >> 3] >> (slice & 7) & 1) != 0;
 
@@ -223,6 +244,7 @@ public static class RecordBodyCodec
         IsPrivate = body.Private,
         RebalancesWhenFull = body.MakeRoom,
         RescuesSingleCopies = body.Rescue,
+        RequiresApproval = body.Approval,
     };
 
     private static bool IsValid(V1.Charter body) =>

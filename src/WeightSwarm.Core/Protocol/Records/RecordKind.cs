@@ -29,4 +29,8 @@ public enum RecordKind
     Renewal = 11,
     /// <summary>The state of a model's download origin, as checked by a node that holds the model.</summary>
     OriginReport = 12,
+    /// <summary>The subnets in which a node has seen other members.</summary>
+    Sightings = 13,
+    /// <summary>Members that the founder or a curator has approved or blocked.</summary>
+    MemberList = 14,
 }

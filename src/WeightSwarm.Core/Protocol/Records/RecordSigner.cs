@@ -62,23 +62,24 @@ public sealed class RecordSigner(ISigner signer, NetworkId network, ISequenceNum
         long notBeforeMs = 0) =>
         RecordEnvelopeCodec.Write(
             signer, network, kind, subject, body, Math.Max(sequence.Next(now.UnixMs), (current?.Seq ?? 0) + 1),
-            Math.Max(now.UnixMs, Math.Max(notBeforeMs, current?.IssuedMs ?? 0)), GossipRecordSet.CatalogueTtlMs);
+            Math.Max(now.UnixMs, Math.Max(notBeforeMs, current?.IssuedMs ?? 0)), GossipRecordSet.GetMaxTtlMs(kind));
 
     /// <summary>
     /// Extends the lifetime of a network rules record or catalogue entry by signing it again with the same key. An
     /// entry keeps its added and changed dates, and any unknown fields. The new lifetime starts at
-    /// <paramref name="unixMs"/>, which must come from a clock that peers agree with.
+    /// <paramref name="unixMs"/>, which must come from a clock that peers agree with. <paramref name="amended"/>
+    /// replaces the body.
     /// </summary>
-    public Record Renew(Record record, long unixMs, long clockSkewMs)
+    public Record Renew(Record record, long unixMs, long clockSkewMs, IMessage? amended = null)
     {
         // The number grows by one a day, while a real change takes the clock in milliseconds. A key holder restored
         // from a backup therefore cannot undo later changes by renewing, even if its peers have missed them too.
         var days = Math.Max(1, unixMs / 86_400_000 - record.IssuedDay);
         var seq = record.Seq > (ulong)(unixMs + clockSkewMs) ? sequence.Next(unixMs) : record.Seq + (ulong)days;
-        var body = record.Kind == RecordKind.Entry
+        var body = amended is not null ? amended.ToByteString() : record.Kind == RecordKind.Entry
             ? CatalogueEntryCodec.WithDates(record) : ByteString.CopyFrom(record.Body);
         return RecordEnvelopeCodec.Write(
-            signer, network, record.Kind, record.Subject, body, seq, unixMs, GossipRecordSet.CatalogueTtlMs);
+            signer, network, record.Kind, record.Subject, body, seq, unixMs, GossipRecordSet.GetMaxTtlMs(record.Kind));
     }
 
     /// <summary>

@@ -58,7 +58,7 @@ public sealed record ModelBlockingDrain(CatalogueEntry Entry, int Target, int Re
     /// <summary>Returns the fewest replicas that other online nodes keep of any of the slices.</summary>
     public static int CountFewestOtherCopies(SwarmView view, IEnumerable<(Hash256 Model, int Slice)> slices) => slices
         .Select(key => view.Find(key.Model) is { } model
-            ? view.GetOtherHolders(model, [key.Slice], ReplicaAvailability.Staying).Count() : 0)
+            ? view.CountOtherCopies(model, key.Slice, ReplicaAvailability.Staying) : 0)
         .DefaultIfEmpty().Min();
 
     /// <summary>Returns a slice's present and future replicas elsewhere. Charges the donors for the latter.</summary>

@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Cluster.Membership;
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
@@ -194,6 +195,8 @@ internal sealed class PlannerPass
     private string? FindObstacle(CatalogueEntry model, SliceReplicaTally tally)
     {
         if (FindOwnObstacle(model, tally) is { } obstacle) return obstacle;
+        if (_nodes.Self >= 0 && _nodes.Nodes[_nodes.Self] is { IsCounted: false } self)
+            return $"a copy would not count: this node is {MemberRoster.Describe(self.Standing)}";
         var clash = _nodes.Self < 0 ? -1 : _nodes.FindOccupiedConflict(_nodes.Self, out _);
         return clash < 0 ? null : $"there is already a copy in the same {_nodes.GetDomainName(clash)}";
     }
@@ -209,7 +212,7 @@ internal sealed class PlannerPass
         if (_own.Draining) return "draining: not accepting new parts";
         if (_own.IsPaused) return "paused: not accepting new parts";
         if (_declined is not null) return _declined;
-        return _nodes.Self >= 0 && _nodes.Nodes[_nodes.Self].AcceptsNothingNew
+        return _nodes.Self >= 0 && _nodes.Nodes[_nodes.Self] is { AcceptsNothingNew: true, IsCounted: true }
             ? "not accepting new parts, as set by this node's owner" : null;
     }
 

@@ -10,7 +10,7 @@ public static class CrossNetworkCatalogueCopier
     /// <summary>
     /// Creates an entry for each listed or withdrawn model, with its original dates, for the new network's founder to
     /// sign. Omits models that exceed their curator's storage quota. For a model that a curator withdrew, see
-    /// <see cref="RecordBodyCodec.CreateInheritedWithdrawal"/>.
+    /// <see cref="RecordBodyCodec.CreateInheritedWithdrawal"/>. The blocks and approvals of members are copied too.
     /// </summary>
     public static IReadOnlyList<UnsignedRecord> Draft(SwarmCore core)
     {
@@ -21,6 +21,11 @@ public static class CrossNetworkCatalogueCopier
                 drafts.Add(new UnsignedRecord(
                     RecordKind.Entry, model.ToArray(), DraftBody(core, model, RecordBodyCodec.ReadEntryDates(record)),
                     GossipRecordSet.CatalogueTtlMs));
+        for (byte page = 0; page < MemberList.Pages; page++)
+            if (core.Roster.Listed.Count(page) > 0)
+                drafts.Add(new UnsignedRecord(
+                    RecordKind.MemberList, new[] { page }, core.Roster.Listed.Write(page),
+                    GossipRecordSet.GetMaxTtlMs(RecordKind.MemberList)));
         return drafts;
     }
 

@@ -29,12 +29,16 @@ internal sealed class NetworkCommandHandler(
             {
                 RebalancesWhenFull = request.HasMakeRoom ? request.MakeRoom : policy.RebalancesWhenFull,
                 RescuesSingleCopies = request.HasRescue ? request.Rescue : policy.RescuesSingleCopies,
+                RequiresApproval = request.HasApproval ? request.Approval : policy.RequiresApproval,
             },
             cancellation);
         var reply = await ShowNetworkAsync(cancellation);
         if (reply.Network.Copies < before.Copies) reply.Notes.Add(DescribeSurplusDeletion(before.Timings.SurplusMs));
         if (request.Rescue && !reply.Network.MakeRoom)
             reply.Notes.Add("--rescue has no effect until you run `weightswarm network set --make-room on`");
+        if (request.Approval)
+            reply.Notes.Add("Copies now count only on this node, on curators and on approved members. List them " +
+                "with `weightswarm network members`, and approve others with `weightswarm network approve NODE`");
         var exceptions = ((await swarm.GetViewAsync(cancellation))?.Models ?? [])
             .Where(m => m.Entry.Copies > 0).Select(m => m.Entry.Model).ToList();
         if (request.Copies > 0 && exceptions.Count > 0)
@@ -137,6 +141,7 @@ internal sealed class NetworkCommandHandler(
         info.Private = charter.Policy.IsPrivate;
         info.MakeRoom = charter.Policy.RebalancesWhenFull;
         info.Rescue = charter.Policy.RescuesSingleCopies;
+        info.Approval = charter.Policy.RequiresApproval;
         return info;
     }
 

@@ -50,6 +50,7 @@ internal static class PeerReplyMapper
             Site = record.Site,
             Asn = record.Asn,
             Country = record.Country,
+            Standing = MemberHandler.FormatStanding(core.View, core.Roster, id, isMember: true),
         };
     }
 

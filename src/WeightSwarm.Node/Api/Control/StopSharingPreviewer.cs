@@ -48,7 +48,7 @@ internal sealed class StopSharingPreviewer(
             && LocalCatalogueEntryStore.HaveSameSlices(model.Entry, entry))
         {
             var copies = slices.Distinct()
-                .Select(slice => view.GetOtherHolders(model, [slice], ReplicaAvailability.Staying).Count()).ToList();
+                .Select(slice => view.CountOtherCopies(model, slice, ReplicaAvailability.Staying)).ToList();
             (reply.OtherCopies, reply.SlicesOnlyHere) = ((uint)copies.Min(), (uint)copies.Count(count => count == 0));
         }
         return reply;

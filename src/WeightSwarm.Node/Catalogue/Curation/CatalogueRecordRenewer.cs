@@ -28,6 +28,9 @@ internal sealed partial class CatalogueRecordRenewer(
             if (charter.FindCurator(snapshot.Self) is { } own && !own.IsExpiredAt(nowMs)) await RenewAsync(own);
             if (!network.IsFounder) return;
             await RenewAsync(curator: null);
+            // An older daemon signed the rules, or the key has moved to this node.
+            if (charter.FounderNode is not { } node || node != snapshot.Self && !snapshot.Nodes.ContainsKey(node))
+                await catalogue.SetFounderNodeAsync(stopping);
             // A key that stays in the network rules could backdate entries into its term forever.
             foreach (var curator in charter.Curators.Where(c => c.IsExpiredAt(nowMs - swarm.Timings.ClockSkewMs)))
             {

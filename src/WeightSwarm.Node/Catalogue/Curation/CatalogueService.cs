@@ -70,7 +70,46 @@ internal sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swar
     public Task ChangeCharterAsync(
         CatalogueSigningKey founder, Func<Charter, Charter> change, CancellationToken cancellation) => ReplaceAsync(
         founder, RecordKind.Charter, [],
-        core => RecordBodyCodec.MapCharter(change(core.Charter ?? throw SwarmHandle.NoNetwork())), cancellation);
+        core => RecordBodyCodec.MapCharter(
+            change(core.Charter ?? throw SwarmHandle.NoNetwork()) with { FounderNode = core.Self }),
+        cancellation);
+
+    /// <summary>
+    /// Names this node in the network rules as the founder's. It is signed like a renewal, so that a node that was
+    /// restored from a backup cannot undo later changes.
+    /// </summary>
+    public async Task SetFounderNodeAsync(CancellationToken cancellation)
+    {
+        using var key = keys.LoadFounder();
+        await PublishAsync(
+            () => swarm.QueryNetworkAsync<Record?>(
+                core => key.Author.Renew(
+                    core.FindRecord(RecordKey.Create(key.Author.Id, RecordKind.Charter, []))!, core.Now.UnixMs,
+                    swarm.Timings.ClockSkewMs,
+                    RecordBodyCodec.MapCharter(core.Charter! with { FounderNode = core.Self })),
+                cancellation),
+            cancellation);
+    }
+
+    /// <summary>Changes a key's list of members. <paramref name="change"/> is called repeatedly.</summary>
+    /// <exception cref="CommandException">The list would be too long. Nothing has changed.</exception>
+    public async Task ChangeMembersAsync(
+        CatalogueSigningKey key, Func<MemberList, MemberList> change, CancellationToken cancellation)
+    {
+        var pages = Enumerable.Range(0, MemberList.Pages).Select(page => (byte)page).ToList();
+        foreach (var page in pages)
+            await ReplaceAsync(key, RecordKind.MemberList, [page], core =>
+            {
+                var before = core.GetMemberList(key.Author.Id);
+                var after = change(before);
+                if (pages.Max(after.Count) > MemberList.MaxPerPage)
+                    throw new CommandException(
+                        CommandExitCode.Refused, "too-many-members",
+                        $"this key's list of {before.Approved.Count + before.Blocked.Count} members is full: " +
+                        "unblock or unapprove some that have left; `weightswarm network members` lists them");
+                return after.Write(page).Equals(before.Write(page)) ? null : after.Write(page);
+            }, cancellation);
+    }
 
     /// <summary>
     /// Renews the expiring records that this node signed as <paramref name="curator"/> or, if that is null, as the

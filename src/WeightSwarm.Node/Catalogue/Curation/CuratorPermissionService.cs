@@ -94,6 +94,11 @@ internal sealed class CuratorPermissionService(
                 cancellation);
             if (kept.Active) takenOver++;
         }
+        // Approvals have no dates, so none of a stolen key's are kept.
+        var approved = MemberList.Read(records.Where(r => r.Kind == RecordKind.MemberList), founder.Author.Id).Approved;
+        if (sinceMs == 0 && !approved.IsEmpty)
+            await catalogue.ChangeMembersAsync(
+                founder, list => list with { Approved = list.Approved.Union(approved) }, cancellation);
         await catalogue.ChangeCharterAsync(founder, charter => charter with
         {
             Curators = charter.Curators.RemoveAll(c => c.Key == curator.Key && c.ExpiresMs == curator.ExpiresMs),

@@ -35,7 +35,7 @@ internal sealed class NetworkMembershipManager(
         var (policy, entries) = fromCurrent
             ? await swarm.QueryNetworkAsync(CopyNetwork, cancellation) : (ReplicationPolicy.Default, []);
         var charter = new UnsignedRecord(
-            RecordKind.Charter, default, RecordBodyCodec.MapCharter(name, adjust(policy)),
+            RecordKind.Charter, default, RecordBodyCodec.MapCharter(name, adjust(policy), network.Self),
             GossipRecordSet.CatalogueTtlMs);
         if (!fromCurrent && network.Network is { } current)
             throw CreateHasNetworkError(

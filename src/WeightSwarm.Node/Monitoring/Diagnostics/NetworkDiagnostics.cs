@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Cluster.Membership;
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Replication.Planning.Alerts;
@@ -35,6 +36,7 @@ internal sealed class NetworkDiagnostics(
             yield return CreateIsolated(reach, portAdvice).WithState(isolation);
         else if (reach.Others.Any() && !reach.Others.Any(node => reach.IsOnline(node.Id)))
             yield return CreateIsolated(reach, portAdvice);
+        if (CheckStandings(reach) is { } standing) yield return standing;
         var isIdle = reach.Others.Any() && view.Nodes.GetValueOrDefault(view.Self) is { DonatedBytes: 0 }
             && !view.Models.Any(m => m.Holders.Any(h => h.Node == view.Self && !h.Verified.IsEmpty));
         if (isIdle)
@@ -60,6 +62,24 @@ internal sealed class NetworkDiagnostics(
             Text = $"{spare.Text}. If that is intended, run `{CopyCountAcknowledgement.FewCopiesCommand}`",
             Remedy = subnet.Remedy,
         };
+    }
+
+    private static Diagnostic? CheckStandings(PeerReachability reach)
+    {
+        // Only a command that works on this node goes in backticks.
+        if (reach.View.Nodes.GetValueOrDefault(reach.View.Self) is { IsCounted: false } self)
+            return new Diagnostic(
+                DiagnosticKinds.NotCounted, "",
+                $"This node is {MemberRoster.Describe(self.Standing)}, so its copies do not count and it makes no more",
+                "Ask the network's founder to run \"weightswarm network " +
+                $"{(self.Standing == MemberStanding.Blocked ? "unblock" : "approve")} {self.Id}\"");
+        var waiting = reach.Others.Count(
+            node => node is { DonatedBytes: > 0, Standing: MemberStanding.Unapproved or MemberStanding.Unconfirmed });
+        return waiting == 0 ? null : new Diagnostic(
+            DiagnosticKinds.MembersWait, "",
+            $"Copies on {Plural.Format(waiting, "member")} do not count, for lack of an approval or a confirmed " +
+            "location. The founder or a curator can approve members that they know",
+            "List the members: `weightswarm network members`");
     }
 
     /// <summary>Updates this node's donated space in a view, because its published record lags by minutes.</summary>
@@ -137,7 +157,7 @@ internal sealed class NetworkDiagnostics(
     {
         var holders = view.Watched.SelectMany(m => m.Holders).Where(h => !h.Verified.IsEmpty).Select(h => h.Node)
             .ToHashSet();
-        return [.. view.Nodes.Values.Where(node => !node.Draining
+        return [.. view.Nodes.Values.Where(node => !node.Draining && node.IsCounted
             && node.GetAbsentMs(now) <= view.Policy.Timings.GraceMs
             && (node.DonatedBytes > 0 || holders.Contains(node.Id)))];
     }

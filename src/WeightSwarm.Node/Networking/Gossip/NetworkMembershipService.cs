@@ -11,6 +11,8 @@ internal sealed class NetworkMembershipService(
 {
     private readonly AsyncLock _lock = new();
 
+    public NodeId Self => launcher.Self;
+
     /// <summary>The network this node has created or joined; null if none.</summary>
     public NetworkId? Network => store.Membership.Get()?.Network;
 

@@ -16,6 +16,8 @@ namespace WeightSwarm.Node.Networking.Gossip;
 internal sealed class SwarmCoreLauncher(
     NodeKey key, NodeStore store, SwarmHandle swarm, NodeDescriptionPublisher description, Clock clock) : IHostedService
 {
+    public NodeId Self => key.Id;
+
     public Task StartAsync(CancellationToken cancellationToken)
     {
         description.FollowEndpoints();
@@ -43,13 +45,16 @@ internal sealed class SwarmCoreLauncher(
             clock.Now);
         var known = store.Peers.Load(64).Where(p => p.Node != key.Id).Select(p => p.EndPoint);
         var records = store.Records.LoadAll().Select(record => record.Envelope);
+        if (store.Values.LocatingSince.Get() is null) store.Values.LocatingSince.Save(clock.Now.UnixMs);
+        var peers = store.Reputation.Load(store.Peers.LoadAnchors(), clock.Now);
         return swarm.StartCoreAsync(core,
         [
             new CoreInput.NodeDescriptionChanged(description.Build()),
             new CoreInput.ReplicaSearchStateChanged(IsPending: true),
             new CoreInput.CacheRestored(store.Cache.List()),
             new CoreInput.PinsChanged(store.Pins.List()),
-            new CoreInput.SavedPeersLoaded(store.Reputation.Load(store.Peers.LoadAnchors(), clock.Now)),
+            new CoreInput.BlocksChanged(store.Values.Blocked.Get() ?? []),
+            new CoreInput.SavedPeersLoaded(peers with { LocatingSinceMs = store.Values.LocatingSince.Get() }),
             new CoreInput.SavedAuditResultsLoaded(store.Audits.Load()),
             new CoreInput.RecordsRestored(
                 [.. membership.Charter.IsEmpty ? records : records.Prepend(membership.Charter)]),

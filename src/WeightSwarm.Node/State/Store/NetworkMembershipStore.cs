@@ -65,8 +65,9 @@ internal sealed class NetworkMembershipStore(Database database, TimeProvider tim
     {
         session.Execute(
             $"INSERT OR REPLACE INTO former_record (network, {RecordColumns}) " +
-            $"SELECT network, {RecordColumns} FROM membership, record WHERE kind IN ($charter, $entry)",
-            ("$charter", (int)RecordKind.Charter), ("$entry", (int)RecordKind.Entry));
+            $"SELECT network, {RecordColumns} FROM membership, record WHERE kind IN ($charter, $entry, $members)",
+            ("$charter", (int)RecordKind.Charter), ("$entry", (int)RecordKind.Entry),
+            ("$members", (int)RecordKind.MemberList));
         // Without a WHERE clause SQLite does not call the hook that refreshes the database's backup.
         foreach (var table in _networkTables) session.Execute($"DELETE FROM {table} WHERE true");
         session.Execute(

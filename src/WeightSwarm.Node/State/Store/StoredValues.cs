@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>One value in the database. Thread-safe.</summary>
@@ -13,7 +15,7 @@ internal sealed class StoredValue<T>(Database database, Func<SqlSession, T> read
 internal sealed class StoredValues(Database database)
 {
     internal const string CapKey = "traffic_cap", PauseKey = "paused_until_ms", PauseDurationKey = "paused_for_ms",
-        SingleCopyKey = "single_copy_network", FewCopiesKey = "few_copies";
+        SingleCopyKey = "single_copy_network", FewCopiesKey = "few_copies", BlockedKey = "blocked_nodes";
 
     /// <summary>The owner's pause request, even if it has expired.</summary>
     public StoredValue<NodePauseRequest?> Pause => Numbers<NodePauseRequest>(
@@ -42,6 +44,15 @@ internal sealed class StoredValues(Database database)
             && int.TryParse(first, CultureInfo.InvariantCulture, out var nodes)
             && int.TryParse(second, CultureInfo.InvariantCulture, out var models) ? new(id, nodes, models) : null,
         few => $"{few.Network} {few.Nodes} {few.SingleCopyModels}");
+
+    /// <summary>The nodes that the owner has blocked, in whichever network.</summary>
+    public StoredValue<ImmutableSortedSet<NodeId>?> Blocked => Text<ImmutableSortedSet<NodeId>>(
+        BlockedKey,
+        text => [.. text.Split(' ').SelectMany(id => NodeId.TryParse(id, out var node) ? new[] { node } : [])],
+        nodes => $"{string.Join(' ', nodes)}");
+
+    /// <summary>When this node first ran a version that observes locations, in Unix milliseconds.</summary>
+    public StoredValue<long?> LocatingSince => Number("locating_since_ms");
 
     public StoredValue<NodeDrainRequest?> Drain => new(
         database,

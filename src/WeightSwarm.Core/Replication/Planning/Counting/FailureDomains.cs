@@ -31,17 +31,18 @@ public static class FailureDomains
         return true;
     }
 
-    /// <summary>Picks at most one of the nodes from each failure domain, preferring those that come first.</summary>
+    /// <summary>Picks at most one counted node from each failure domain, preferring those that come first.</summary>
     public static IEnumerable<NodeView> PickIndependent(
         SwarmView view, IEnumerable<NodeView> nodes)
     {
         var taken = new SortedSet<string>(StringComparer.Ordinal);
         foreach (var node in nodes)
-            if (TryOccupy(taken, FromNode(node, view.Policy)))
+            if (node.IsCounted && TryOccupy(taken, FromNode(node, view.Policy)))
                 yield return node;
     }
 
-    private static string WithoutFamily(string subnet) =>
+    /// <summary>Returns a subnet such as "v4:203.0.113.0/24" in CIDR notation.</summary>
+    public static string WithoutFamily(string subnet) =>
         subnet.StartsWith("v4:", StringComparison.Ordinal) || subnet.StartsWith("v6:", StringComparison.Ordinal)
             ? subnet[3..] : subnet;
 }

@@ -18,7 +18,7 @@ public enum ModelLossRisk
     /// only one.
     /// </summary>
     Unreachable,
-    /// <summary>At least one model slice has only one replica that is online or away as usual.</summary>
+    /// <summary>Some slice has at most one counted replica that is online or away as usual.</summary>
     Critical,
     /// <summary>At least one model slice has no replica.</summary>
     Lost,
@@ -104,10 +104,12 @@ public sealed record ModelHealthReport(ImmutableArray<ModelHealth> Models)
         var most = model.Entry.Slices == 0 ? 0 : int.MaxValue;
         int counted = most, fetching = most, online = most, expected = most, usable = most, worst = 0, below = 0;
         var (target, counter) = (model.GetTarget(reach.View.Policy), new ModelReplicaCounter(nodes, model));
+        var isLost = model.Entry.Slices == 0;
         foreach (var (slice, slices) in ColocatedSliceRange.Split(model, reach.View))
         {
             var counts = counter.Count(slice, withOwnClaim: true).Counts;
             if (counts.Durable < counted) (counted, worst) = (counts.Durable, slice);
+            isLost |= counts.Durable == 0 && !counter.Statuses.Contains(ReplicaCountingDecision.Standing);
             if (counts.Durable < target) below += slices;
             fetching = Math.Min(fetching, counts.Claims);
             var copies = reach.CountCopies(counter, slice);
@@ -119,7 +121,7 @@ public sealed record ModelHealthReport(ImmutableArray<ModelHealth> Models)
         var lacksPath = usable < needed && expected >= needed;
         // The worse levels already call for action, and say how few copies are left.
         if (risk <= ModelLossRisk.Thin && (unreachable.Slices > 0 || lacksPath)) risk = ModelLossRisk.Unreachable;
-        else if (risk != ModelLossRisk.Lost && expected < needed) risk = ModelLossRisk.Critical;
+        else if (!isLost && expected < needed) risk = ModelLossRisk.Critical;
         return new ModelHealth(model.Entry, target, counted, fetching, online, worst, below, risk)
         {
             Whole = Math.Min(counted, CountWhole(nodes, model)),

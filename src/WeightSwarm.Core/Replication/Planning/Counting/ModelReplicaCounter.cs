@@ -9,13 +9,13 @@ namespace WeightSwarm.Core.Replication.Planning.Counting;
 /// <summary>Whether a node's replica counts towards the target, and if not, why.</summary>
 internal enum ReplicaCountingDecision : byte
 {
-    NotHolding, Counted, NoRecord, Lost, OverGrace, Duplicate, Probation, FailedAudit,
+    NotHolding, Counted, NoRecord, Lost, OverGrace, Duplicate, Probation, FailedAudit, Standing,
 }
 
 /// <summary>Whether a fetch claim counts as a replica in progress, and if not, why.</summary>
 internal enum FetchClaimStatus : byte
 {
-    Counted, Holds, NoRecord, Absent, Stalled, Overdue, Disproved, Broken,
+    Counted, Holds, NoRecord, Absent, Stalled, Overdue, Disproved, Broken, Standing,
 }
 
 /// <summary>The replica counts of one model slice.</summary>
@@ -135,6 +135,7 @@ internal sealed class ModelReplicaCounter
     public FetchClaimStatus EvaluateClaim(FetchClaim claim, int node, RepairUrgency urgency) =>
         node < 0 ? FetchClaimStatus.NoRecord
         : _nodes.IsHolding(node) ? FetchClaimStatus.Holds
+        : !_nodes.Nodes[node].IsCounted ? FetchClaimStatus.Standing
         : _nodes.Presences[node] != NodeOnlineStatus.Present ? FetchClaimStatus.Absent
         : _nodes.Nodes[node].BreaksClaims ? FetchClaimStatus.Broken
         : claim.IsDisproved ? FetchClaimStatus.Disproved
@@ -270,6 +271,7 @@ internal sealed class ModelReplicaCounter
     {
         if (presence == NodeOnlineStatus.Lost) return ReplicaCountingDecision.Lost;
         if (presence == NodeOnlineStatus.OverGrace) return ReplicaCountingDecision.OverGrace;
+        if (!_nodes.Nodes[node].IsCounted) return ReplicaCountingDecision.Standing;
         if (_nodes.OnProbation[node] && _limit.Remaining <= 0) return ReplicaCountingDecision.Probation;
         if (!isLeaving) _physical++;
         if (_nodes.FindCountedConflict(node, out _) >= 0) return ReplicaCountingDecision.Duplicate;

@@ -14,14 +14,14 @@ public enum ReplicaAvailability
     Offered,
     /// <summary>The slice can be downloaded from the node, perhaps only from its trash.</summary>
     Fetchable,
-    /// <summary>The slice is a replica, which its node may be handing over.</summary>
+    /// <summary>The slice is a replica, but it may not count, or its node may be handing it over.</summary>
     Readable,
     /// <summary>The node intends to keep the replica. Nothing less justifies deleting another copy.</summary>
     Staying,
 }
 
 /// <summary>
-/// The only answer to "does another node have this slice now?". It ignores failure domains and offline nodes, which
+/// The only answer to "does another node have this slice now?". It ignores offline nodes and probation, which
 /// <see cref="ModelReplicaCounter"/> takes into account when it counts replicas towards the target.
 /// </summary>
 public static class OtherHolderLookup
@@ -36,7 +36,7 @@ public static class OtherHolderLookup
             return ReplicaAvailability.None;
         return view.FailedAudits.ContainsKey(new ReplicaKey(holder.Node, model, slice)) ? ReplicaAvailability.Offered
             : !isReplica ? ReplicaAvailability.Fetchable
-            : node.Draining || holder.Releasing.Contains(slice) ? ReplicaAvailability.Readable
+            : node.Draining || !node.IsCounted || holder.Releasing.Contains(slice) ? ReplicaAvailability.Readable
             : ReplicaAvailability.Staying;
     }
 
@@ -46,6 +46,11 @@ public static class OtherHolderLookup
         model.Holders.Where(holder => holder.Node != view.Self
             && slices.Any(slice => view.GetAvailability(model.Entry.ModelId, holder, slice) >= atLeast));
 
+    /// <summary>Counts a slice's replicas on other nodes, at most one per failure domain.</summary>
+    public static int CountOtherCopies(this SwarmView view, ModelView model, int slice, ReplicaAvailability atLeast) =>
+        FailureDomains.PickIndependent(
+            view, view.GetOtherHolders(model, [slice], atLeast).Select(holder => view.Nodes[holder.Node])).Count();
+
     /// <summary>Returns the slices that fewer than <paramref name="holders"/> other nodes have.</summary>
     public static SliceSet GetSlicesWithFewerHolders(
         this SwarmView view, ModelView model, int holders, ReplicaAvailability atLeast) =>
@@ -54,12 +59,13 @@ public static class OtherHolderLookup
             .SelectMany(run => Enumerable.Range(run.First, run.Count)));
 
     /// <summary>
-    /// Lists the models with a <paramref name="held"/> slice of which at most <paramref name="others"/> replicas are
-    /// readable on other nodes.
+    /// Lists the models with a <paramref name="held"/> slice of which at most <paramref name="others"/> independent
+    /// replicas are readable on other nodes.
     /// </summary>
     public static IEnumerable<CatalogueEntry> FindLastCopies(
         this SwarmView view, IReadOnlyDictionary<Hash256, SliceSet> held, int others = 0) => view.Models
-        .Where(model => held.TryGetValue(model.Entry.ModelId, out var own)
-            && view.GetSlicesWithFewerHolders(model, others + 1, ReplicaAvailability.Readable).Slices.Any(own.Contains))
+        .Where(model => held.TryGetValue(model.Entry.ModelId, out var own) && ColocatedSliceRange.Split(model, view)
+            .Any(run => Enumerable.Range(run.First, run.Count).Any(own.Contains)
+                && view.CountOtherCopies(model, run.First, ReplicaAvailability.Readable) <= others))
         .Select(model => model.Entry);
 }

@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Cluster.Membership;
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
@@ -35,6 +36,7 @@ internal sealed class ReplicaCountExplainer(
             ReplicaCountingDecision.Lost =>
                 $"not counted: {DescribeAbsence(at, node)}, considered lost after {LostAfter}",
             ReplicaCountingDecision.OverGrace => $"not counted: {DescribeAbsence(at, node)}, over the {Grace} limit",
+            ReplicaCountingDecision.Standing => "not counted: " + DescribeStanding(node),
             ReplicaCountingDecision.Probation => "not counted: " + DescribeProbation(node),
             ReplicaCountingDecision.FailedAudit => "not counted: failed an audit " +
                 DurationFormatter.FormatCompact(Math.Max(1, nodes.Now.UnixMs - counter.GetFailedAuditMs(at, slice))) +
@@ -63,6 +65,8 @@ internal sealed class ReplicaCountExplainer(
             : nodes.InCorrelatedFailure[node] ? seen + "; the node went offline together with many others"
             : seen;
     }
+
+    private string DescribeStanding(int node) => $"the node is {MemberRoster.Describe(nodes.Nodes[node].Standing)}";
 
     private string DescribeProbation(int node)
     {
@@ -96,6 +100,7 @@ internal sealed class ReplicaCountExplainer(
         return "download not counted: " + counter.EvaluateClaim(claim, node, urgency) switch
         {
             FetchClaimStatus.NoRecord => "the node has not been seen recently",
+            FetchClaimStatus.Standing => DescribeStanding(node),
             FetchClaimStatus.Absent => $"offline for {DescribeAbsence(node)}",
             FetchClaimStatus.Stalled => $"{fetched}, {(claim.IsSuspect ? "no proven progress" : "no progress")} " +
                 $"for more than {DurationFormatter.FormatCompact(delays.ClaimTtlMs)}",

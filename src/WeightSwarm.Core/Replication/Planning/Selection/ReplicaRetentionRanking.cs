@@ -65,7 +65,7 @@ internal sealed class ReplicaRetentionRanking
         List<RankedNode> holders = [];
         foreach (var holding in model.Holders)
             if (view.Nodes.TryGetValue(holding.Node, out var node) && !holding.Verified.IsEmpty && !node.Draining
-                && (node.Id == view.Self || node.GetAbsentMs(now) <= view.Policy.Timings.GraceMs))
+                && node.IsCounted && (node.Id == view.Self || node.GetAbsentMs(now) <= view.Policy.Timings.GraceMs))
                 holders.Add(new RankedNode(holding, node, holding.Verified.Count, RendezvousHashing.ComputeScore(
                     digest, RendezvousHashing.ComputeNodeDigest(node.Id),
                     RendezvousHashing.GetWeight(node.DonatedBytes))));

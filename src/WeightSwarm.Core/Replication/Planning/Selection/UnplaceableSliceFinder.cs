@@ -96,7 +96,7 @@ public sealed class UnplaceableSliceFinder(SwarmView view, Instant now, NodeConn
     private sealed class IneligibleNodeCounts(NodeConnectivity connectivity, ConnectivityFlags sources)
     {
         private readonly SortedDictionary<string, int> _declined = new(StringComparer.Ordinal);
-        private int _total, _offline, _closed, _sameDomain, _noDonation, _full, _noPath;
+        private int _total, _uncounted, _offline, _closed, _sameDomain, _noDonation, _full, _noPath;
 
         public bool LacksPath => _noPath > 0;
 
@@ -114,7 +114,8 @@ public sealed class UnplaceableSliceFinder(SwarmView view, Instant now, NodeConn
         /// <summary>Records why a node cannot store the model slice. Returns false if it can.</summary>
         public bool TryRecord(PlannerNodeTable nodes, int node, CatalogueEntry model, long bytes)
         {
-            if (nodes.AbsentMs[node] > 0) _offline++;
+            if (!nodes.Nodes[node].IsCounted) _uncounted++;
+            else if (nodes.AbsentMs[node] > 0) _offline++;
             else if (nodes.FreeBytes[node] < 0) _closed++;
             else if (nodes.Declines.FindRule(node, model) is { } rule) AddDecline(rule.DescribeWithReason());
             else if (nodes.FindOccupiedConflict(node, out _) >= 0) _sameDomain++;
@@ -136,6 +137,7 @@ public sealed class UnplaceableSliceFinder(SwarmView view, Instant now, NodeConn
             Add(parts, _sameDomain, "shares an operator, site or subnet with a holder",
                 "share an operator, site or subnet with a holder");
             Add(parts, _closed, "accepts no new parts", "accept no new parts");
+            Add(parts, _uncounted, "is blocked, unapproved or unconfirmed", "are blocked, unapproved or unconfirmed");
             Add(parts, _offline, "is offline", "are offline");
             return $"of {Plural.Format(_total, "other node", "other nodes")}, {string.Join(", ", parts)}";
         }

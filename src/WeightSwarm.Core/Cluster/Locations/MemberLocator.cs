@@ -1,0 +1,133 @@
+using System.Net;
+using WeightSwarm.Core.Cluster.FailureDetection;
+using WeightSwarm.Core.Cluster.Membership;
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Collections;
+using WeightSwarm.Core.Common.Identity;
+
+namespace WeightSwarm.Core.Cluster.Locations;
+
+/// <summary>
+/// Derives each member's location from sightings. This node and approved members are believed. Any other witness must
+/// itself have been observed, and all witnesses in one subnet have one vote, so identities at one address cannot vouch
+/// for each other. See docs/internals/locations.md. An instance runs once.
+/// </summary>
+/// <param name="self">This node.</param>
+/// <param name="members">The members to locate.</param>
+/// <param name="reports">The sightings by witness, including this node's.</param>
+/// <param name="absentSinceMs">Returns the monotonic time at which a node went offline, or null.</param>
+internal sealed class MemberLocator(
+    NodeId self, MemberTable members, IReadOnlyDictionary<NodeId, SightingReport> reports,
+    Func<NodeId, long?> absentSinceMs)
+{
+    private const int Quorum = 2;
+
+    private readonly SortedDictionary<NodeId, List<Sighting>> _observed = [];
+    private readonly SortedDictionary<NodeId, List<Vote>> _votes = [];
+
+    // The subnet from which each witness votes.
+    private readonly SortedDictionary<NodeId, string> _voters = [];
+    private readonly Queue<NodeId> _unheard = [];
+    private MonitoringNodeSelector.Member[] _dialable = [];
+
+    private readonly record struct Vote(string From, Sighting Sighting);
+
+    /// <summary>
+    /// Locates all members. Those first seen before the monotonic time <paramref name="believeBeforeMs"/> keep their
+    /// declared addresses while there is no evidence.
+    /// </summary>
+    public SortedDictionary<NodeId, MemberLocation> Run(long believeBeforeMs)
+    {
+        AddVoter(self, "");
+        var believed = reports.Keys.Where(witness => witness == self || members.Roster.IsApproved(witness));
+        foreach (var same in believed.SelectMany(GetSightings).GroupBy(s => s.Key).OrderBy(same => same.Key))
+            Observe(same.MaxBy(s => s.SeenMs)!);
+        while (_unheard.TryDequeue(out var witness))
+            foreach (var sighting in GetSightings(witness))
+                AddVote(new Vote(_voters[witness], sighting));
+        // One node per subnet, or a member could fill all places with its own identities.
+        _dialable = [.. members.Reachable.Where(_voters.ContainsKey).OrderByDescending(SeesCallers)
+            .DistinctBy(node => _voters[node]).Select(node => new MonitoringNodeSelector.Member(node))];
+
+        SortedDictionary<NodeId, MemberLocation> locations = [];
+        foreach (var (node, body) in members.Nodes)
+            locations[node] = Locate(node, [.. MemberLocation.GetDeclared(body)], isBelieved: node == self
+                || members.Roster.IsApproved(node) || members.Admission.GetFirstSeenMs(node) < believeBeforeMs);
+        return locations;
+    }
+
+    private IEnumerable<Sighting> GetSightings(NodeId witness) => (reports.GetValueOrDefault(witness)?.Sightings ?? [])
+        .Where(sighting => sighting.Node != witness && members.Contains(sighting.Node));
+
+    private bool SeesCallers(NodeId witness) => reports.GetValueOrDefault(witness)?.CalledMs is not null;
+
+    private void Observe(Sighting sighting)
+    {
+        _observed.GetOrAdd(sighting.Node).Add(sighting);
+        if (!members.Roster.IsBlocked(sighting.Node)) AddVoter(sighting.Node, sighting.Subnet);
+    }
+
+    private void AddVoter(NodeId node, string subnet)
+    {
+        if (_voters.TryAdd(node, subnet)) _unheard.Enqueue(node);
+    }
+
+    private void AddVote(Vote vote)
+    {
+        var (node, subnet) = (vote.Sighting.Node, vote.Sighting.Subnet);
+        if (_observed.GetValueOrDefault(node)?.Exists(known => known.IsPublic) == true) return;
+        var votes = _votes.GetOrAdd(node);
+        if (votes.Exists(other => other.From == vote.From && other.Sighting.Key == vote.Sighting.Key)) return;
+        votes.Add(vote);
+        if (votes.Count(other => other.Sighting.Subnet == subnet) == Quorum) Observe(vote.Sighting);
+    }
+
+    private MemberLocation Locate(NodeId node, List<IPEndPoint> declared, bool isBelieved)
+    {
+        var (observed, votes) = (_observed.GetValueOrDefault(node) ?? [], _votes.GetValueOrDefault(node) ?? []);
+        if (observed.FindAll(s => s.IsPublic) is [_, ..] seen)
+            return Combine(LocationEvidence.Observed, seen, declared) with
+            {
+                Observed = [.. seen.Select(s => s.Prefix)],
+            };
+
+        var isHiding = GetExpectedWitnesses(node).Any(witness => !votes.Exists(vote => vote.From == _voters[witness]));
+        // Witnesses that disagree are all believed, because more subnets can only lower a count.
+        var inPublic = votes.FindAll(vote => vote.Sighting.IsPublic);
+        if (inPublic.DistinctBy(vote => vote.From).Count() >= (isHiding ? Quorum : 1))
+            return Combine(LocationEvidence.Witnessed, inPublic.ConvertAll(vote => vote.Sighting), declared);
+
+        // Only private sightings are left. They may show a proxy, which must not merge unrelated homes. A daemon
+        // declares a public address without a port only if a peer has reported it.
+        var isOutside = declared.TrueForAll(end => end.Port == 0 && IpAddressPrefix.IsPublic(end.Address));
+        if (isOutside && !isHiding) return Combine(LocationEvidence.Declared, [], declared);
+        if (observed.Count > 0) return Combine(LocationEvidence.Observed, observed, declared);
+        if (votes.Count > 0 && !isHiding)
+            return Combine(LocationEvidence.Witnessed, votes.ConvertAll(vote => vote.Sighting), declared);
+
+        var canBeProbed = declared.Exists(end => end.Port > 0) && absentSinceMs(node) is null;
+        return isBelieved || !isHiding && !canBeProbed
+            ? Combine(LocationEvidence.Declared, [], declared) : new MemberLocation(LocationEvidence.None, []);
+    }
+
+    /// <summary>
+    /// Returns the nodes that would have seen an honest member, because it connects to its monitors. That excludes
+    /// older daemons, and nodes that have been offline ever since it joined.
+    /// </summary>
+    private IEnumerable<NodeId> GetExpectedWitnesses(NodeId node) => MonitoringNodeSelector.Select(node, _dialable)
+        .Where(witness => SeesCallers(witness)
+            && (witness == self || !(absentSinceMs(witness) < members.Admission.GetFirstSeenMs(node))));
+
+    /// <summary>
+    /// Adds one declared address for each family without a public sighting. Two machines in one home would otherwise
+    /// count twice if one was seen over IPv4 and the other over IPv6 or the LAN.
+    /// </summary>
+    private static MemberLocation Combine(LocationEvidence evidence, List<Sighting> seen, List<IPEndPoint> declared)
+    {
+        var addresses = declared.Select(end => end.Address);
+        if (seen.Exists(s => s.IsPublic))
+            addresses = addresses.Where(address => !address.IsIPv4MappedToIPv6)
+                .ExceptBy(seen.Select(s => s.Prefix.AddressFamily), address => address.AddressFamily);
+        return new MemberLocation(evidence, MemberLocation.FormatSubnets(seen.Select(s => s.Prefix).Concat(addresses)));
+    }
+}

@@ -1,0 +1,69 @@
+using System.Net.Sockets;
+using WeightSwarm.Core.Cluster.Locations;
+using WeightSwarm.Core.Cluster.Membership;
+using WeightSwarm.Core.Common.Collections;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Messages;
+
+namespace WeightSwarm.Core.Swarm;
+
+/// <summary>
+/// Dials the addresses that members declare, to see those that this node otherwise reaches only through a VPN, a proxy
+/// or a relay. A probe is a dial-back that belongs to no stream, so its session id is negative.
+/// </summary>
+internal sealed class LocationProber(SwarmComponents parts)
+{
+    private const int MaxProbes = 4;
+
+    private readonly SortedDictionary<SessionId, CoreOutput.DialBackRequest> _running = [];
+    private readonly SortedDictionary<(NodeId, AddressFamily), long> _retryMs = [];
+
+    // A probe can outlive the core of a previous network, so ids do not restart.
+    private long _lastId = -Math.Abs(parts.Time.Now.UnixMs);
+
+    /// <summary>The monotonic time at which <see cref="Update"/> is next due.</summary>
+    public long DueMs { get; private set; } = long.MaxValue;
+
+    public void Wake() => DueMs = long.MinValue;
+
+    /// <summary>Returns the sighting if the dial-back was a probe and the member answered.</summary>
+    public Sighting? OnEnded(CoreInput.DialBackEnded ended, Instant now)
+    {
+        if (!_running.Remove(ended.Session, out var probe)) return null;
+        Wake();
+        return ended.Succeeded ? new Sighting(probe.Peer, probe.Address.Address, now.MonotonicMs) : null;
+    }
+
+    /// <summary>Starts the probes that are due, given this node's sightings.</summary>
+    public void Update(IReadOnlyDictionary<(NodeId, bool, bool), Sighting> own, Instant now)
+    {
+        if (now.MonotonicMs < DueMs) return;
+        var (members, timings) = (parts.Views.Members, parts.Records.Timings);
+        _retryMs.RemoveWhere((_, dueMs) => dueMs <= now.MonotonicMs);
+        foreach (var node in members.Nodes.Keys.Where(NeedsProbe).OrderBy(members.Admission.GetFirstSeenMs))
+            foreach (var address in MemberLocation.GetDeclared(members.Nodes[node]).Where(end => end.Port > 0))
+            {
+                var (key, isPrivate) = ((node, address.AddressFamily), !IpAddressPrefix.IsPublic(address.Address));
+                if (_running.Count == MaxProbes || _retryMs.ContainsKey(key) || WasSeen(node, isPrivate)) continue;
+                // An ordinary dial gives the same evidence.
+                var isDialling = parts.Gossip.Addresses.Find(address) is { Dialling: true, Failures: 0 };
+                _retryMs[key] = now.MonotonicMs + (isDialling ? timings.DialRetryMs : timings.ReconcileMs);
+                if (isDialling) continue;
+                var id = new SessionId(--_lastId);
+                parts.Outbox.Add(_running[id] = new CoreOutput.DialBackRequest(id, node, address));
+            }
+        DueMs = _retryMs.Values.Append(long.MaxValue).Min();
+
+        bool WasSeen(NodeId node, bool isPrivate) =>
+            IsFresh((node, isPrivate, false)) || IsFresh((node, isPrivate, true));
+
+        bool IsFresh((NodeId, bool, bool) key) =>
+            now.MonotonicMs - own.GetValueOrDefault(key)?.SeenMs <= timings.LeaseRenewMs;
+    }
+
+    // A connected peer is probed again before its sighting expires.
+    private bool NeedsProbe(NodeId node) => node != parts.Self && parts.View.GetAbsentSinceMs(node) is null
+        && (parts.Gossip.HasSessionWith(node)
+            || parts.Views.Members.Locations.GetValueOrDefault(node) is { Observed.IsEmpty: true });
+}
