@@ -14,4 +14,7 @@ public sealed record ConnectedPeerInfo(NodeId Peer, IPEndPoint Remote, bool Acti
 
     /// <summary>Whether the stream runs through a relay, in which case <see cref="Remote"/> is 0.0.0.0.</summary>
     public bool IsRelayed { get; init; }
+
+    /// <inheritdoc cref="GossipSession.MayBeProxied"/>
+    internal bool MayBeProxied { get; init; }
 }

@@ -71,6 +71,7 @@ internal sealed class GossipCoordinator
             {
                 IsOutbound = s.Outbound,
                 IsRelayed = s.IsRelayed,
+                MayBeProxied = s.MayBeProxied,
             });
 
     public int SessionCount => _sessions.Count;

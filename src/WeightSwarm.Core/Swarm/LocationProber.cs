@@ -1,4 +1,3 @@
-using System.Net.Sockets;
 using WeightSwarm.Core.Cluster.Locations;
 using WeightSwarm.Core.Cluster.Membership;
 using WeightSwarm.Core.Common.Collections;
@@ -17,7 +16,7 @@ internal sealed class LocationProber(SwarmComponents parts)
     private const int MaxProbes = 4;
 
     private readonly SortedDictionary<SessionId, CoreOutput.DialBackRequest> _running = [];
-    private readonly SortedDictionary<(NodeId, AddressFamily), long> _retryMs = [];
+    private readonly SortedDictionary<(NodeId, string), long> _retryMs = [];
 
     // A probe can outlive the core of a previous network, so ids do not restart.
     private long _lastId = -Math.Abs(parts.Time.Now.UnixMs);
@@ -44,7 +43,7 @@ internal sealed class LocationProber(SwarmComponents parts)
         foreach (var node in members.Nodes.Keys.Where(NeedsProbe).OrderBy(members.Admission.GetFirstSeenMs))
             foreach (var address in MemberLocation.GetDeclared(members.Nodes[node]).Where(end => end.Port > 0))
             {
-                var (key, isPrivate) = ((node, address.AddressFamily), !IpAddressPrefix.IsPublic(address.Address));
+                var (key, isPrivate) = ((node, address.Address.ToString()), !IpAddressPrefix.IsPublic(address.Address));
                 if (_running.Count == MaxProbes || _retryMs.ContainsKey(key) || WasSeen(node, isPrivate)) continue;
                 // An ordinary dial gives the same evidence.
                 var isDialling = parts.Gossip.Addresses.Find(address) is { Dialling: true, Failures: 0 };
@@ -65,5 +64,6 @@ internal sealed class LocationProber(SwarmComponents parts)
     // A connected peer is probed again before its sighting expires.
     private bool NeedsProbe(NodeId node) => node != parts.Self && parts.View.GetAbsentSinceMs(node) is null
         && (parts.Gossip.HasSessionWith(node)
-            || parts.Views.Members.Locations.GetValueOrDefault(node) is { Observed.IsEmpty: true });
+            || parts.Views.Members.Locations.GetValueOrDefault(node)
+                is { Observed.IsEmpty: true } or { Evidence: LocationEvidence.Witnessed });
 }

@@ -112,10 +112,12 @@ internal sealed class LocationTracker(SwarmComponents parts)
 
     private void SeePeers(Instant now)
     {
-        foreach (var peer in parts.Gossip.Peers.Where(peer => !peer.IsRelayed))
+        foreach (var peer in parts.Gossip.Peers.Where(peer => !peer.IsRelayed).OrderBy(peer => peer.MayBeProxied))
         {
+            // A proxy must not merge unrelated homes. There is none if other callers arrive from their own addresses.
+            if (peer.MayBeProxied && _calledMs is null) continue;
             Add(new Sighting(peer.Peer, peer.Remote.Address, now.MonotonicMs));
-            if (peer.IsOutbound || !IpAddressPrefix.IsPublic(peer.Remote.Address)) continue;
+            if (peer.IsOutbound || peer.MayBeProxied || !IpAddressPrefix.IsPublic(peer.Remote.Address)) continue;
             if (_calledMs is null) (_mustPublish, _located) = (true, null);
             _calledMs = now.MonotonicMs;
         }
@@ -140,8 +142,8 @@ internal sealed class LocationTracker(SwarmComponents parts)
         var reports = _reports.ToImmutableSortedDictionary(known => known.Key, known => known.Value.Report)
             .SetItem(parts.Self, new SightingReport(_own.Values, _calledMs));
         var excluded = Members.Nodes.Keys.Where(node => !Members.Admission.IsAdmitted(node)).ToList();
-        parts.Views.SetLocations(new MemberLocator(parts.Self, Members, reports, parts.View.GetAbsentSinceMs)
-            .Run(believeBeforeMs: _startedMs ?? long.MinValue));
+        var locator = new MemberLocator(parts.Self, Members, reports, parts.Liveness, parts.View.GetAbsentSinceMs);
+        parts.Views.SetLocations(locator.Run(believeBeforeMs: _startedMs ?? long.MinValue));
         foreach (var node in excluded.Where(Members.Admission.IsAdmitted))
             if (parts.Records.Find(RecordKey.Create(node, RecordKind.Node, [])) is { } record)
                 parts.Gossip.Addresses.Learn(record, null, now);

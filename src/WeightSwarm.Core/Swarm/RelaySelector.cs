@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Cluster.FailureDetection;
+using WeightSwarm.Core.Cluster.Membership;
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Identity;
 
@@ -14,6 +15,9 @@ public static class RelaySelector
     /// </summary>
     public static IReadOnlyList<NodeId> Select(SwarmView view, NodeId target) =>
         view.Nodes.GetValueOrDefault(target) is not { UsesRelays: true } ? []
-        : MonitoringNodeSelector.Select(
-            target, view.Nodes.Values.Where(node => node is { IsRelay: true, AbsentSinceMs: null }).Select(n => n.Id));
+        : [.. view.Nodes.Values.Where(node => node is { IsRelay: true, AbsentSinceMs: null })
+            // Dubious relays are a last resort, so that they cannot crowd out the others.
+            .GroupBy(node => node.Standing is MemberStanding.Counted or MemberStanding.Unapproved, node => node.Id)
+            .OrderByDescending(relays => relays.Key).SelectMany(relays => MonitoringNodeSelector.Select(target, relays))
+            .Take(MonitoringNodeSelector.PerNode)];
 }

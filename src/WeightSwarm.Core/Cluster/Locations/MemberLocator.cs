@@ -4,6 +4,7 @@ using WeightSwarm.Core.Cluster.Membership;
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Collections;
 using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Cluster.Locations;
 
@@ -15,10 +16,11 @@ namespace WeightSwarm.Core.Cluster.Locations;
 /// <param name="self">This node.</param>
 /// <param name="members">The members to locate.</param>
 /// <param name="reports">The sightings by witness, including this node's.</param>
+/// <param name="liveness">Tells which nodes seem offline.</param>
 /// <param name="absentSinceMs">Returns the monotonic time at which a node went offline, or null.</param>
 internal sealed class MemberLocator(
     NodeId self, MemberTable members, IReadOnlyDictionary<NodeId, SightingReport> reports,
-    Func<NodeId, long?> absentSinceMs)
+    LivenessState liveness, Func<NodeId, long?> absentSinceMs)
 {
     private const int Quorum = 2;
 
@@ -29,6 +31,7 @@ internal sealed class MemberLocator(
     private readonly SortedDictionary<NodeId, string> _voters = [];
     private readonly Queue<NodeId> _unheard = [];
     private MonitoringNodeSelector.Member[] _dialable = [];
+    private bool _hasSilentWitness;
 
     private readonly record struct Vote(string From, Sighting Sighting);
 
@@ -46,8 +49,10 @@ internal sealed class MemberLocator(
             foreach (var sighting in GetSightings(witness))
                 AddVote(new Vote(_voters[witness], sighting));
         // One node per subnet, or a member could fill all places with its own identities.
-        _dialable = [.. members.Reachable.Where(_voters.ContainsKey).OrderByDescending(SeesCallers)
+        _dialable = [.. _voters.Keys.Where(IsDialable).OrderByDescending(SeesCallers)
             .DistinctBy(node => _voters[node]).Select(node => new MonitoringNodeSelector.Member(node))];
+        _hasSilentWitness = _dialable.Any(
+            witness => !reports.ContainsKey(witness.Node) && _observed[witness.Node].Exists(s => s.IsPublic));
 
         SortedDictionary<NodeId, MemberLocation> locations = [];
         foreach (var (node, body) in members.Nodes)
@@ -58,6 +63,9 @@ internal sealed class MemberLocator(
 
     private IEnumerable<Sighting> GetSightings(NodeId witness) => (reports.GetValueOrDefault(witness)?.Sightings ?? [])
         .Where(sighting => sighting.Node != witness && members.Contains(sighting.Node));
+
+    private bool IsDialable(NodeId node) =>
+        members.FindBody(node) is { } body && NodeRecordAddresses.GetGossip(body).Any();
 
     private bool SeesCallers(NodeId witness) => reports.GetValueOrDefault(witness)?.CalledMs is not null;
 
@@ -86,10 +94,7 @@ internal sealed class MemberLocator(
     {
         var (observed, votes) = (_observed.GetValueOrDefault(node) ?? [], _votes.GetValueOrDefault(node) ?? []);
         if (observed.FindAll(s => s.IsPublic) is [_, ..] seen)
-            return Combine(LocationEvidence.Observed, seen, declared) with
-            {
-                Observed = [.. seen.Select(s => s.Prefix)],
-            };
+            return Combine(LocationEvidence.Observed, seen, declared);
 
         var isHiding = GetExpectedWitnesses(node).Any(witness => !votes.Exists(vote => vote.From == _voters[witness]));
         // Witnesses that disagree are all believed, because more subnets can only lower a count.
@@ -97,10 +102,10 @@ internal sealed class MemberLocator(
         if (inPublic.DistinctBy(vote => vote.From).Count() >= (isHiding ? Quorum : 1))
             return Combine(LocationEvidence.Witnessed, inPublic.ConvertAll(vote => vote.Sighting), declared);
 
-        // Only private sightings are left. They may show a proxy, which must not merge unrelated homes. A daemon
-        // declares a public address without a port only if a peer has reported it.
-        var isOutside = declared.TrueForAll(end => end.Port == 0 && IpAddressPrefix.IsPublic(end.Address));
-        if (isOutside && !isHiding) return Combine(LocationEvidence.Declared, [], declared);
+        // Only private sightings are left. An older daemon may have seen a friend on the VPN at its public address.
+        if (!isHiding && _hasSilentWitness && declared.Count > 0
+            && declared.TrueForAll(end => end.Port == 0 && IpAddressPrefix.IsPublic(end.Address)))
+            return Combine(LocationEvidence.Declared, [], declared);
         if (observed.Count > 0) return Combine(LocationEvidence.Observed, observed, declared);
         if (votes.Count > 0 && !isHiding)
             return Combine(LocationEvidence.Witnessed, votes.ConvertAll(vote => vote.Sighting), declared);
@@ -112,11 +117,20 @@ internal sealed class MemberLocator(
 
     /// <summary>
     /// Returns the nodes that would have seen an honest member, because it connects to its monitors. That excludes
-    /// older daemons, and nodes that have been offline ever since it joined.
+    /// older daemons, and nodes that have never been online together with it.
     /// </summary>
     private IEnumerable<NodeId> GetExpectedWitnesses(NodeId node) => MonitoringNodeSelector.Select(node, _dialable)
-        .Where(witness => SeesCallers(witness)
-            && (witness == self || !(absentSinceMs(witness) < members.Admission.GetFirstSeenMs(node))));
+        .Where(witness => SeesCallers(witness) && (witness == self || !HasJoinedSince(node, absentSinceMs(witness)))
+            // A new monitor's vote is missing at first, so the sleeper is only suspected.
+            && !HasJoinedSince(witness, liveness.GetNode(node).SuspectSinceMs));
+
+    /// <summary>Whether a node joined after a time. Those that this node found on joining are of unknown age.</summary>
+    private bool HasJoinedSince(NodeId node, long? sinceMs)
+    {
+        var (joinedMs, firstMs) = (members.Admission.JoinedMs, members.Admission.GetFirstSeenMs(node));
+        return node == self ? joinedMs > sinceMs
+            : firstMs > sinceMs && firstMs > joinedMs + members.Roster.Charter!.Policy.Timings.ProbeMs;
+    }
 
     /// <summary>
     /// Adds one declared address for each family without a public sighting. Two machines in one home would otherwise
@@ -128,6 +142,12 @@ internal sealed class MemberLocator(
         if (seen.Exists(s => s.IsPublic))
             addresses = addresses.Where(address => !address.IsIPv4MappedToIPv6)
                 .ExceptBy(seen.Select(s => s.Prefix.AddressFamily), address => address.AddressFamily);
-        return new MemberLocation(evidence, MemberLocation.FormatSubnets(seen.Select(s => s.Prefix).Concat(addresses)));
+        var prefixes = seen.Where(s => s.IsPublic).DistinctBy(s => s.Subnet).ToList();
+        return new MemberLocation(evidence, MemberLocation.FormatSubnets(seen.Select(s => s.Prefix).Concat(addresses)))
+        {
+            // One of several witnesses must not be able to push a member into a full subnet.
+            Observed = prefixes.CountBy(s => s.IsV6).Any(family => family.Value > 1)
+                ? [] : [.. prefixes.Select(s => s.Prefix)],
+        };
     }
 }

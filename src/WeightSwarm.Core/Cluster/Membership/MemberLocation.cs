@@ -22,7 +22,7 @@ public enum LocationEvidence
 /// <summary>A member's subnets, as in <see cref="Views.NodeView.Subnets"/>, and the grounds for them.</summary>
 public sealed record MemberLocation(LocationEvidence Evidence, ImmutableArray<string> Subnets)
 {
-    /// <summary>The public prefixes that are <see cref="LocationEvidence.Observed"/>.</summary>
+    /// <summary>The public prefixes in which the member was seen; empty if its witnesses disagree.</summary>
     internal ImmutableArray<IPAddress> Observed { get; init; } = [];
 
     internal bool IsSameAs(MemberLocation? other) =>

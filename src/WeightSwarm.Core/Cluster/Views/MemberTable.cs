@@ -205,10 +205,12 @@ internal sealed class MemberTable(NodeId self, ulong salt)
         _arrivals.Clear();
     }
 
-    // All nodes must agree on the monitors, so a local block does not apply.
+    // All nodes must agree on the monitors, so a local block does not apply. Invented addresses must not crowd out
+    // the real monitors.
     private bool IsReachable(NodeId author, V1.Node node) =>
         node.Endpoints.Any(e => e.GossipPort > 0) && Admission.IsAdmitted(author)
-        && !Roster.Listed.Blocked.Contains(author);
+        && !Roster.Listed.Blocked.Contains(author)
+        && Locations.GetValueOrDefault(author) is not { Evidence: LocationEvidence.None };
 
     private SortedSet<NodeId> FindReachable() =>
         [.. _nodes.Where(n => IsReachable(n.Key, n.Value)).Select(n => n.Key)];

@@ -49,6 +49,8 @@ internal sealed class InboundReachabilityTracker(GossipSessionTable sessions, Co
     /// <summary>Records the address at which a peer sees this node. A new one resets its reachability.</summary>
     public void OnAddressObserved(GossipSession session, IPAddress address)
     {
+        session.MayBeProxied = !session.Outbound && IpAddressPrefix.IsPublic(address)
+            && (!IpAddressPrefix.IsPublic(session.Remote.Address) || session.Remote.Address.Equals(address));
         if (!IpAddressPrefix.IsPublic(address))
         {
             if (session.Outbound && IpAddressPrefix.IsPublic(session.Remote.Address))

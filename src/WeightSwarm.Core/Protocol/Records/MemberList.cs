@@ -27,16 +27,19 @@ public sealed record MemberList(ImmutableSortedSet<NodeId> Approved, ImmutableSo
     /// <summary>Returns the page that lists a node, which is the subject of its record.</summary>
     public static byte GetPage(NodeId node) => (byte)(node.Hash.ToArray()[0] % Pages);
 
+    /// <summary>Takes over other keys' approvals, as far as that leaves a third of each page free for blocks.</summary>
+    public MemberList Inherit(IEnumerable<NodeId> approved) => this with
+    {
+        Approved = Approved.Union(approved.Except(Approved).GroupBy(GetPage)
+            .SelectMany(page => page.Take(2 * MaxPerPage / 3 - Count(page.Key)))),
+    };
+
     /// <summary>Counts the ids on a page.</summary>
     public int Count(byte page) => Approved.Concat(Blocked).Count(node => GetPage(node) == page);
 
-    /// <summary>Encodes a page. Beyond <see cref="MaxPerPage"/> ids, approvals are left out.</summary>
-    public V1.MemberList Write(byte page)
-    {
-        var body = new V1.MemberList { Blocked = { WriteIds(Blocked, page) } };
-        body.Approved.AddRange(WriteIds(Approved, page).Take(MaxPerPage - body.Blocked.Count));
-        return body;
-    }
+    /// <summary>Encodes a page.</summary>
+    public V1.MemberList Write(byte page) =>
+        new() { Approved = { WriteIds(Approved, page) }, Blocked = { WriteIds(Blocked, page) } };
 
     private static ImmutableSortedSet<NodeId> ReadIds(IEnumerable<ByteString> ids) =>
         [.. ids.Where(id => id.Length == Hash256.Size).Select(id => new NodeId(new Hash256(id.Span)))];

@@ -6,6 +6,7 @@ using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Protocol.Proofs;
+using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Replication.Planning.Selection;
 
 namespace WeightSwarm.Core.Replication.Holdings;
@@ -169,8 +170,9 @@ internal sealed class SpaceRebalancer(
             .Select(intent => intent.Ticket).ToList();
         var own = tickets.Where(ticket => ticket.Node == view.Self && ticket.IssuedMs >= roundStartedMs)
             .DefaultIfEmpty(new ReleaseTicket(long.MaxValue, view.Self)).Min();
-        copies += tickets.Where(ticket => ticket.Node != view.Self && ticket.CompareTo(own) < 0)
-            .DistinctBy(ticket => ticket.Node).Count();
+        var earlier = tickets.Where(ticket => ticket.Node != view.Self && ticket.CompareTo(own) < 0)
+            .Select(ticket => ticket.Node).Distinct().Select(view.Nodes.GetValueOrDefault).OfType<NodeView>();
+        copies += FailureDomains.PickIndependent(view, earlier).Count();
         return copies < view.Find(model)?.GetTarget(view.Policy) ? copies : null;
     }
 }

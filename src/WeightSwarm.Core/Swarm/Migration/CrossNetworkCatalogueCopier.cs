@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Records;
@@ -21,10 +22,14 @@ public static class CrossNetworkCatalogueCopier
                 drafts.Add(new UnsignedRecord(
                     RecordKind.Entry, model.ToArray(), DraftBody(core, model, RecordBodyCodec.ReadEntryDates(record)),
                     GossipRecordSet.CatalogueTtlMs));
+        var members = core.GetMemberList(new NodeId(core.Network.Hash)).Inherit(core.Roster.Listed.Approved);
+        // The former founder and curators lose their roles, but their copies must still count.
+        if (core.Charter is { Policy.RequiresApproval: true })
+            members = members.Inherit(core.Nodes.Keys.Where(core.Roster.IsApproved));
         for (byte page = 0; page < MemberList.Pages; page++)
-            if (core.Roster.Listed.Count(page) > 0)
+            if (members.Count(page) > 0)
                 drafts.Add(new UnsignedRecord(
-                    RecordKind.MemberList, new[] { page }, core.Roster.Listed.Write(page),
+                    RecordKind.MemberList, new[] { page }, members.Write(page),
                     GossipRecordSet.GetMaxTtlMs(RecordKind.MemberList)));
         return drafts;
     }

@@ -96,9 +96,9 @@ internal sealed class CuratorPermissionService(
         }
         // Approvals have no dates, so none of a stolen key's are kept.
         var approved = MemberList.Read(records.Where(r => r.Kind == RecordKind.MemberList), founder.Author.Id).Approved;
+        if (swarm.Charter is { Policy.RequiresApproval: true }) approved = approved.Add(curator.Key);
         if (sinceMs == 0 && !approved.IsEmpty)
-            await catalogue.ChangeMembersAsync(
-                founder, list => list with { Approved = list.Approved.Union(approved) }, cancellation);
+            await catalogue.ChangeMembersAsync(founder, list => list.Inherit(approved), cancellation);
         await catalogue.ChangeCharterAsync(founder, charter => charter with
         {
             Curators = charter.Curators.RemoveAll(c => c.Key == curator.Key && c.ExpiresMs == curator.ExpiresMs),

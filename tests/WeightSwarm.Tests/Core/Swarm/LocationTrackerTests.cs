@@ -25,6 +25,8 @@ public sealed class LocationTrackerTests
     [InlineData("45.7{0}.1.2:6890", "2a01:db8::1")]
     [InlineData("45.7{0}.1.2:6890", "100.64.0.5")]
     [InlineData("10.9.{0}.2", "100.64.0.5")]
+    [InlineData("45.7{0}.1.2", "100.64.0.5")]
+    [InlineData("", "100.64.0.5")]
     [InlineData("45.7{0}.1.2:6890", "127.0.0.1")]
     public void IdentitiesAtOneAddress_CountOnce_WhateverTheyDeclare(string declared, string seenAt)
     {
@@ -86,6 +88,36 @@ public sealed class LocationTrackerTests
     }
 
     [Fact]
+    public void InventedAddresses_TakeNoPlaceFromAVolunteer_WithOnlyOneWitness()
+    {
+        _net.JoinServer(2, Server);
+        for (var member = 10; member < 20; member++) _net.Join(member, $"45.11.1.{member}:6890");
+        _net.Rig.Wait(1000);
+        _net.Join(3, Home);
+        _net.Report(2, [(3, Home), .. Enumerable.Range(10, 10).Select(member => (member, Stranger))]);
+
+        Assert.Equal(3, _net.Health.Counted);
+    }
+
+    [Fact]
+    public void SleepingFriend_KeepsCounting_WhenAServerJoins()
+    {
+        _net.JoinServer(2, Server);
+        _net.Join(3, Home);
+        _net.Report(2, (3, Home));
+        _net.Rig.Wait(TestRecords.Hour);
+        _net.Receive(_net.Sign(
+            MemberRig.Key(2), RecordKind.Observation, MemberRig.Key(3).Id.Hash.ToArray(),
+            new V1.Observation { Down = true, SinceMs = (ulong)_net.Rig.Now.UnixMs }));
+        _net.Rig.Wait(TestRecords.Hour);
+
+        _net.JoinServer(4, OtherHome);
+        _net.Report(4, (2, Server));
+
+        Assert.Equal(3, _net.Health.Counted);
+    }
+
+    [Fact]
     public void FoundersNode_OutweighsAWitnessThatLies()
     {
         _net.JoinServer(MemberRig.FounderNode, Server);
@@ -97,12 +129,16 @@ public sealed class LocationTrackerTests
         Assert.Equal(3, _net.Health.Counted);
     }
 
-    [Fact]
-    public void HomesSeenThroughAProxy_CountSeparately()
+    [Theory]
+    [InlineData("172.17.0.1")]
+    [InlineData("127.0.0.1")]
+    [InlineData(Server)]
+    public void HomesSeenThroughAProxy_CountSeparately_ButInventedHostsDoNot(string proxy)
     {
         _net.Join(2);
         _net.Join(3, Home);
-        foreach (var member in new[] { 2, 3 }) _net.Connect(member, "172.17.0.1");
+        _net.Join(4, "45.77.1.2:6890");
+        foreach (var member in new[] { 2, 3, 4 }) _net.Connect(member, proxy, dialled: Server);
 
         Assert.Equal(2, _net.Health.Counted);
     }
@@ -156,8 +192,7 @@ public sealed class LocationTrackerTests
         _net.Join(3, OtherHome);
         _net.TickAfter(1000);
 
-        var restarted = new MemberRig();
-        restarted.Rig.Wait(hoursLater * TestRecords.Hour);
+        var restarted = new MemberRig(hoursLater * TestRecords.Hour);
         restarted.Receive(_net.Core.Records);
         restarted.TickAfter(1000);
 

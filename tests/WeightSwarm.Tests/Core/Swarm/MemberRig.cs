@@ -23,13 +23,14 @@ internal sealed class MemberRig
     private ulong _seq = 10;
     private long _session;
 
-    public MemberRig(bool approval = false, params Curator[] curators)
+    public MemberRig(long clockOffsetMs = 0, params Curator[] curators)
     {
-        SetRules(approval, curators);
+        Rig = new CoreRig(drill: false, clockOffsetMs: clockOffsetMs);
+        SetRules(approval: false, curators);
         Receive(TestRecords.Entry(TestRecords.Founder, "org/model"));
     }
 
-    public CoreRig Rig { get; } = new(drill: false);
+    public CoreRig Rig { get; }
 
     public SwarmCore Core => Rig.Core;
 
@@ -65,14 +66,17 @@ internal sealed class MemberRig
         Join(member, $"{address}:6890");
     }
 
-    public void Connect(int member, string address, bool outbound = false, bool relayed = false)
+    public void Connect(int member, string address, bool outbound = false, bool relayed = false, string dialled = "")
     {
         var session = new SessionId(++_session);
         Rig.Handle(new CoreInput.SessionOpened(session, Key(member).Id, outbound, new(IPAddress.Parse(address), 6890))
         {
             IsRelayed = relayed,
         });
-        Rig.Frame(session, CoreRig.Hello());
+        var hello = CoreRig.Hello();
+        if (dialled.Length > 0)
+            hello.Hello.ObservedIp = ByteString.CopyFrom(IPAddress.Parse(dialled).GetAddressBytes());
+        Rig.Frame(session, hello);
     }
 
     /// <summary>Delivers the sightings of a witness that accepts connections.</summary>

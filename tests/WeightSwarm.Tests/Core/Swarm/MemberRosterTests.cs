@@ -15,7 +15,7 @@ public sealed class MemberRosterTests
 {
     private static readonly SimKey _curator = MemberRig.Key(50);
 
-    private readonly MemberRig _net = new(approval: false, TestRecords.Curator(_curator, "org/"));
+    private readonly MemberRig _net = new(clockOffsetMs: 0, TestRecords.Curator(_curator, "org/"));
 
     public MemberRosterTests()
     {
@@ -134,13 +134,22 @@ public sealed class MemberRosterTests
     [Fact]
     public void FullPage_FitsInARecord()
     {
-        var list = new MemberList([.. Enumerable.Range(0, 500).Select(SwarmFixture.Id)], []);
+        var list = new MemberList([.. Enumerable.Range(0, MemberList.MaxPerPage).Select(SwarmFixture.Id)], []);
         using var key = NodeKey.Generate();
 
         var record = RecordEnvelopeCodec.Write(
             key, TestRecords.Network, RecordKind.MemberList, [0], list.Write(0), 1UL << 50, 1L << 50, TestRecords.Day);
 
         Assert.Equal(MemberList.MaxPerPage, MemberList.Read([record], key.Id).Approved.Count);
+    }
+
+    [Fact]
+    public void CuratorsFullList_LeavesTheFounderRoomToBlock()
+    {
+        var list = new MemberList([], [SwarmFixture.Id(1000)])
+            .Inherit(Enumerable.Range(0, MemberList.MaxPerPage).Select(SwarmFixture.Id));
+
+        Assert.Equal((300, 1), (list.Count(0), list.Blocked.Count));
     }
 
     private Record Propose(int member, int number)

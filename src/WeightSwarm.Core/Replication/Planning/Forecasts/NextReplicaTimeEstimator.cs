@@ -38,7 +38,9 @@ public sealed class NextReplicaTimeEstimator(SwarmView view, Instant now)
         if (minCopies == 0 || minCopies >= model.GetTarget(view.Policy)) return null;
         var worst = Enumerable.Range(0, counts.Count).Where(slice => counts[slice].Durable == minCopies).ToList();
         var bytes = worst.Sum(model.Entry.GetSliceBytes);
-        var claims = model.Claims.Where(claim => !claim.IsDisproved).ToLookup(claim => claim.Slice);
+        var claims = model.Claims
+            .Where(claim => !claim.IsDisproved && view.Nodes.GetValueOrDefault(claim.Node) is not { IsCounted: false })
+            .ToLookup(claim => claim.Slice);
         var best = worst.SelectMany(slice => claims[slice].OrderByDescending(claim => claim.ProgressPercent).Take(1))
             .ToList();
         return best.Count > 0 ? EstimateFromProgress(model.Entry, best, bytes)
