@@ -18,7 +18,7 @@ public sealed class TunnelAccessTests
     [Fact]
     public async Task Tunnel_FromAStranger_OrToANonMember_IsRefused()
     {
-        await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 1);
+        await using var swarm = await Swarm.StartAsync(nodes: 3, copies: 1);
         using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(1));
         using var memberKey = NodeKey.LoadOrCreate(Path.Combine(swarm[1].State, "node.key"));
         using var strangerKey = NodeKey.LoadOrCreate(swarm.At("stranger.key"));
@@ -35,10 +35,14 @@ public sealed class TunnelAccessTests
             return (tls, (await tls.ReadMessageAsync(RelayReply.Parser, timeout.Token)).Refusal);
         }
 
+        using var blockedKey = NodeKey.LoadOrCreate(Path.Combine(swarm[2].State, "node.key"));
+        using var blocked = SelfSignedCertificate.Create(blockedKey, TimeProvider.System);
+        await swarm[0].AskAsync("peers", "block", swarm[2].Id);
         (X509Certificate2 Caller, byte[] Target, string Refusal)[] refused =
         [
             (stranger, memberKey.Id.Hash.ToArray(), "only members may open tunnels"),
             (stranger, listener.Hash.ToArray(), "only members may open tunnels"),
+            (blocked, memberKey.Id.Hash.ToArray(), "this relay blocks the caller"),
             (member, strangerKey.Id.Hash.ToArray(), "the target is not another member"),
             (member, memberKey.Id.Hash.ToArray(), "the target is not another member"),
             (member, IPAddress.Loopback.GetAddressBytes(), "the target is not a node id"),

@@ -110,12 +110,12 @@ internal static class ModelSourceFinder
         GetSlicesNotHeldByPeers(await swarm.GetSnapshotAsync(cancellation), entry, Staying);
 
     /// <summary>
-    /// Returns the slices that are readable on fewer than two other nodes. The node may fetch these from the download
+    /// Returns the slices that have fewer than two independent replicas elsewhere. The node may fetch these from the
     /// origin as well as from peers.
     /// </summary>
     public static SliceSet GetScarceSlices(SwarmSnapshot? snapshot, Hash256 model) =>
         snapshot?.View is { } view && view.Find(model) is { } seen
-            ? view.GetSlicesWithFewerHolders(seen, EnoughHolders, Readable) : SliceSet.Empty;
+            ? view.GetSlicesWithFewerCopies(seen, EnoughHolders) : SliceSet.Empty;
 
     private static IEnumerable<NodeId> GetSourceNodes(SwarmSnapshot? snapshot, Hash256 model) =>
         snapshot?.View?.Find(model) is { } seen

@@ -35,6 +35,7 @@ internal sealed class Relay(
     {
         if (target == caller.Peer || !await transport.IsMemberAsync(target, cancellation))
             return "the target is not another member";
+        if (policy.IsBlocked(caller.Peer)) return "this relay blocks the caller";
         if (!statistics.IsOffered) return "this node does not relay";
         using var slot = _quota.TryTake(caller.Peer);
         if (slot is null) return "this relay is full";
@@ -73,7 +74,8 @@ internal sealed class Relay(
         {
             var priority = isOffered ? await policy.GetPriorityAsync(circuits.Key, cancellation) : null;
             foreach (var circuit in circuits)
-                if (priority is { } allowed && transport.IsMember(circuit.Caller) && transport.IsMember(circuit.Target))
+                if (priority is { } allowed && transport.IsMember(circuit.Caller) && transport.IsMember(circuit.Target)
+                    && !policy.IsBlocked(circuit.Caller))
                     circuit.Priority = allowed;
                 else
                     circuit.Close();

@@ -4,9 +4,12 @@ using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Networking.Tunnels;
 
-/// <summary>Decides which models this node relays, and how urgently.</summary>
+/// <summary>Decides for whom and which models this node relays, and how urgently.</summary>
 internal sealed class RelayedModelPolicy(SwarmHandle swarm, DeclinedHashMatcher hashes, NodeStore store)
 {
+    /// <summary>Whether a member may not open circuits. Others may still reach it, to fetch a last copy.</summary>
+    public bool IsBlocked(NodeId caller) => swarm.Current?.Roster.IsBlocked(caller) == true;
+
     /// <summary>Returns the priority of a model's data, or of gossip; null if the owner declines the model.</summary>
     public async Task<RelayPriority?> GetPriorityAsync(Hash256? model, CancellationToken cancellation)
     {

@@ -54,9 +54,11 @@ public static class OtherHolderLookup
     /// <summary>Returns the slices that fewer than <paramref name="holders"/> other nodes have.</summary>
     public static SliceSet GetSlicesWithFewerHolders(
         this SwarmView view, ModelView model, int holders, ReplicaAvailability atLeast) =>
-        SliceSet.Create(ColocatedSliceRange.Split(model, view)
-            .Where(run => view.GetOtherHolders(model, [run.First], atLeast).Take(holders).Count() < holders)
-            .SelectMany(run => Enumerable.Range(run.First, run.Count)));
+        SelectSlices(view, model, at => view.GetOtherHolders(model, [at], atLeast).Take(holders).Count() < holders);
+
+    /// <summary>Returns the slices with fewer independent, readable replicas on other nodes than given.</summary>
+    public static SliceSet GetSlicesWithFewerCopies(this SwarmView view, ModelView model, int copies) =>
+        SelectSlices(view, model, slice => view.CountOtherCopies(model, slice, ReplicaAvailability.Readable) < copies);
 
     /// <summary>
     /// Lists the models with a <paramref name="held"/> slice of which at most <paramref name="others"/> independent
@@ -64,8 +66,11 @@ public static class OtherHolderLookup
     /// </summary>
     public static IEnumerable<CatalogueEntry> FindLastCopies(
         this SwarmView view, IReadOnlyDictionary<Hash256, SliceSet> held, int others = 0) => view.Models
-        .Where(model => held.TryGetValue(model.Entry.ModelId, out var own) && ColocatedSliceRange.Split(model, view)
-            .Any(run => Enumerable.Range(run.First, run.Count).Any(own.Contains)
-                && view.CountOtherCopies(model, run.First, ReplicaAvailability.Readable) <= others))
+        .Where(model => held.TryGetValue(model.Entry.ModelId, out var own)
+            && view.GetSlicesWithFewerCopies(model, others + 1).Slices.Any(own.Contains))
         .Select(model => model.Entry);
+
+    private static SliceSet SelectSlices(SwarmView view, ModelView model, Func<int, bool> matches) =>
+        SliceSet.Create(ColocatedSliceRange.Split(model, view).Where(run => matches(run.First))
+            .SelectMany(run => Enumerable.Range(run.First, run.Count)));
 }
