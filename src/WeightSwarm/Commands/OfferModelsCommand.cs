@@ -154,7 +154,7 @@ internal static class OfferModelsCommand
         Write("refused", "refused by a curator. To ask again: weightswarm network offer MODEL");
         Write("not-offered", "not offered. To offer: weightswarm network offer MODEL, or --all");
         if (byState["not-offered"].Any(model => model.Restriction == "private"))
-            text.Line("Models from a private network are offered only if you name them or use --all " +
+            text.Line("Models from a private or unknown network are offered only if you name them or use --all " +
                 "--include-private.");
         if (reply.Models.Count > 0) text.Line(DescribeAudience(network));
 

@@ -39,12 +39,11 @@ internal sealed class ModelVisibilityChecker(
         CancellationToken cancellation)
     {
         var restrictions = store.Offers.GetRestrictions();
-        var restricted = store.Entries.List()
-            .Where(entry => restrictions.GetValueOrDefault(entry.ModelId) == OfferRestriction.Private)
-            .ToList();
-        var results = models.Select(model => model is not null && restricted.Exists(entry => Resembles(entry, model))
-            ? new ModelVisibilityAndLicence("comes from a private network") : new ModelVisibilityAndLicence())
-                .ToArray();
+        // A withdrawal replaces the record that a model was private.
+        var restricted = store.Entries.List().Where(entry => restrictions.ContainsKey(entry.ModelId)).ToList();
+        var results = models.Select(model => new ModelVisibilityAndLicence(
+            model is not null && restricted.Exists(entry => Resembles(entry, model))
+                ? "comes from a private network or an unknown one, or was withdrawn" : "")).ToArray();
         // Licences are a convenience, so on a machine that is offline they share one timeout.
         using var licenceTimeout = new CancellationTokenSource(_timeout, clock.Time);
         await Parallel.ForAsync(

@@ -73,12 +73,11 @@ internal sealed record RecoverableModel(Hash256 Id, IReadOnlyList<string> Folder
     }
 
     /// <summary>
-    /// Whether the model came from a private network. That is inferred when one of its folders has a signed catalogue
-    /// entry but no network id file.
+    /// Whether a public network is known to have catalogued the model. Only such a network leaves its id on the disk,
+    /// and the entry's signature cannot be verified without it.
     /// </summary>
-    public bool IsFromPrivateNetwork() => Folders.Any(folder =>
-        Read(folder, RecoveryMetadataFiles.Envelope, RecordEnvelopeCodec.MaxBytes).Any()
-        && !Read(folder, RecoveryMetadataFiles.Network, RecordEnvelopeCodec.MaxBytes).Any());
+    public bool IsKnownPublic() =>
+        Folders.SelectMany(ReadCopies).Any(copy => copy.Evidence == Evidence.Signature && copy.Entry.ModelId == Id);
 
     public byte[]? ReadTorrent(CatalogueEntry entry) =>
         Find(RecoveryMetadataFiles.Torrent, entry.MetainfoBytes, entry.MetainfoHash);

@@ -45,7 +45,7 @@ internal sealed class RecoveryMetadataImporter(NodeStore store)
             && CommitProofProvider.Check(proof, entry.Revision, content.Manifest).Proof is not null)
             store.Content.Put(proof);
         if (store.Entries.Get(model.Id) is not null) return;
-        if (model.IsFromPrivateNetwork()) store.Offers.Restrict(model.Id, OfferRestriction.Private);
+        if (!model.IsKnownPublic()) store.Offers.Restrict(model.Id, OfferRestriction.Private);
         if (model.Entries.Any(e => !e.Active))
             store.Offers.Restrict(model.Id, OfferRestriction.Withdrawn);
         // Saved last, because the replica layer starts as soon as it sees the entry.

@@ -37,6 +37,7 @@ internal sealed partial class CatalogueEntryRebuilder(
             if (policy is null)
                 foreach (var local in store.Models.ListFolders(entry.ModelId))
                     store.Models.Remove(local.Key);
+            if (policy is null) store.Offers.Restrict(entry.ModelId, OfferRestriction.Private);
             store.Entries.Save(entry);
             LogRebuilt(entry.Model);
         }

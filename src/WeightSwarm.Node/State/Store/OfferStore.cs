@@ -12,7 +12,7 @@ internal enum OfferRestriction
 {
     /// <summary>The model may be submitted without being selected explicitly.</summary>
     None = 0,
-    /// <summary>The model comes from a private network.</summary>
+    /// <summary>The model comes from a private network, or is not known to come from a public one.</summary>
     Private = 1,
     /// <summary>The model was withdrawn from the catalogue of the network that it came from.</summary>
     Withdrawn = 2,

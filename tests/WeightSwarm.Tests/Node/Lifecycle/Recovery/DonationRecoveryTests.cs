@@ -113,6 +113,26 @@ public sealed class DonationRecoveryTests : IDisposable
         Assert.Equal(OfferRestriction.Private, _store.Offers.GetRestrictions()[Content.Entry.ModelId]);
     }
 
+    [Theory]
+    [InlineData("", false)]
+    [InlineData(RecoveryMetadataFiles.Envelope, true)]
+    [InlineData(RecoveryMetadataFiles.Network, true)]
+    public void ModelWithoutProofOfAPublicNetwork_IsPrivate(string damaged, bool isPrivate)
+    {
+        var (id, folder) = DonateWithoutMetadata();
+        using var founder = new EcdsaKey();
+        var network = new NetworkId(NodeId.FromPublicKey(founder.PublicKey).Hash);
+        var record = RecordEnvelopeCodec.Write(
+            founder, network, RecordKind.Entry, Content.Entry.ModelId.ToArray(),
+            RecordBodyCodec.MapEntry(Content.Entry), seq: 1, issuedMs: 1, ttlMs: 1000);
+        _writer.Write(Content, id, folder, new SignedCatalogueEntry(record, network, IsPrivate: false));
+        if (damaged.Length > 0) File.WriteAllText(Path.Combine(folder, "recovery", damaged), "");
+
+        Assert.Empty(new RecoveryMetadataImporter(_store).Import(Donation, default));
+
+        Assert.Equal(isPrivate, _store.Offers.GetRestrictions().ContainsKey(Content.Entry.ModelId));
+    }
+
     [Fact]
     public void UntrustedNames_NeitherAddLinesNorCollide()
     {
