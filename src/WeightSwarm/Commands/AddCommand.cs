@@ -60,7 +60,7 @@ internal static class AddCommand
             "Base URL of the files, such as https://huggingface.co/ORG/MODEL/resolve/COMMIT/; nodes download from it " +
             "while too few peers have them");
         var include = CreateGlobOption(
-            "--include", "Include files that are skipped by default, such as .env; may be repeated");
+            "--include", "Include skipped files, such as .env, or links to outside the model; may be repeated");
         var exclude = CreateGlobOption("--exclude", "Exclude matching files, such as original/; may be repeated");
         var hub = CreateTextOption(
             "--hub", "URL", "Hugging Face server or mirror to use (default: HF_ENDPOINT, or https://huggingface.co)");

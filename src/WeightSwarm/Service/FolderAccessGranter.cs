@@ -69,7 +69,9 @@ internal sealed class FolderAccessGranter(CliSession session, HostMachine machin
         {
             if (!CanOffer) throw AddHint(error);
             var filter = ReleasedFiles.Read(machine.ResolvePath(real)).ApplyTo(createFilter());
-            var files = new ServiceAcls(machine).ListSelected(path, filter);
+            var files = new ServiceAcls(machine).ListSelected(path, filter).ToList();
+            foreach (var file in files.Where(file => file != path))
+                CheckLink(real, Path.Combine(real, Path.GetRelativePath(path, file)), filter);
             if (!await OfferReadAccessAsync([(path, files)])) throw;
             return await work();
         }
@@ -94,6 +96,19 @@ internal sealed class FolderAccessGranter(CliSession session, HostMachine machin
         ]);
         await GrantAsync([], folders);
         return true;
+    }
+
+    /// <summary>Rejects a link that the daemon would not follow, before its target is opened to the service.</summary>
+    private void CheckLink(string folder, string file, ModelFileFilter filter)
+    {
+        // The folder may be a cache, in which each snapshot is a model.
+        var model = SymlinkPathResolver.ListParents(file).LastOrDefault(
+            parent => ServicePathRules.IsWithin(parent, folder) && parent.Split('/') is [.., var name, "snapshots", _]
+                && name.StartsWith("models--", StringComparison.Ordinal),
+            folder);
+        var links = new ModelLinkPolicy(machine.ResolvePath(model), filter);
+        if (links.GetRejection(Path.GetRelativePath(model, file)) is { } reason)
+            throw new CliException(ExitCode.Refused, ModelLinkPolicy.ErrorCode, reason);
     }
 
     private static CliException AddHint(CliException error) => new(error.ExitCode, error.Code, error.Message)

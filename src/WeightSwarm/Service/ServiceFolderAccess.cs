@@ -89,7 +89,7 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
     }
 
     /// <summary>
-    /// Determines the bind mounts and ACL entries that make a path, and the targets of its symbolic links, visible to
+    /// Determines the bind mounts and ACL entries that make a path, and the cached blobs that it links to, visible to
     /// the service. Files there that are not world-readable stay unreadable. Changes nothing.
     /// </summary>
     /// <exception cref="CliException">The path does not exist.</exception>
@@ -235,7 +235,7 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
         [$"--reuid={ServiceInstaller.User}", $"--regid={ServiceInstaller.User}", "--clear-groups",
             "test", flag, machine.ResolvePath(path)], cancellation)).Code == 0;
 
-    /// <summary>Finds the folders that symbolic links under the path point to, as in a Hugging Face cache.</summary>
+    /// <summary>Finds the blob folders of model caches that symbolic links under the path point into.</summary>
     private async Task<IReadOnlyList<string>> FindLinkedFoldersAsync(string path)
     {
         var links = await machine.Run("find",
@@ -243,9 +243,8 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
             cancellation);
         var folders = links.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries)
             .Where(target => ServicePathRules.IsHome(target) && !ServicePathRules.IsWithin(target, path))
-            // For a file directly in a home folder, grant only the file, not the whole home folder.
-            .Select(target => target.Count(c => c == '/') > 3 ? Path.GetDirectoryName(target)! : target)
-            .Distinct().ToArray();
+            .Where(target => target.Split('/') is [.., "blobs", _] or [.., "blobs", { Length: 2 }, _])
+            .Select(target => Path.GetDirectoryName(target)!).Distinct().ToArray();
         return [.. folders.Where(f => !folders.Any(other => other != f && ServicePathRules.IsWithin(f, other)))];
     }
 }

@@ -77,6 +77,7 @@ public sealed class SecretTests(LoneDonor donor) : IClassFixture<LoneDonor>
                 "--reuid=65534", "--regid=65534", "--groups=0", "--inh-caps=+dac_read_search",
                 "--ambient-caps=+dac_read_search", ProgramUnderTest.Path, "--state", _swarm[0].State, "--json", "add",
                 folder, "--name", "org/others", "--licence", "MIT", isAllowed ? "--dry-run" : "--yes",
+                "--include", "notes.dat",
             ]);
             if (isAllowed) result.Succeeded();
             else result.Failed(5, "not-yours", secret, "65534");

@@ -38,6 +38,9 @@ public sealed record ModelFileFilter
     /// </summary>
     public bool IsPublished { get; init; }
 
+    /// <summary>Whether the daemon made the folder's symbolic links itself, so that they may lead anywhere.</summary>
+    public bool FollowsAllLinks { get; init; }
+
     /// <summary>Whether there are any include patterns.</summary>
     public bool HasInclusions => !_included.IsEmpty;
 
@@ -99,8 +102,10 @@ public sealed record ModelFileFilter
     /// ordinary parent folder does not count.
     /// </summary>
     public bool IsIncluded(string path) => !_included.IsEmpty && GetPathAndParents(path).Any(part =>
-        (part == path || WasSkippedByName(part))
-        && _included.Any(glob => glob.Matches(part) && SatisfiesDotfileRule(glob, part)));
+        (part == path || WasSkippedByName(part)) && IsNamed(part));
+
+    /// <summary>Whether an include pattern matches the path itself.</summary>
+    public bool IsNamed(string path) => _included.Any(glob => glob.Matches(path) && SatisfiesDotfileRule(glob, path));
 
     private static IEnumerable<string> GetPathAndParents(string path)
     {

@@ -64,8 +64,11 @@ internal sealed record AddModelPlan(
         if (sources.Length > 1) throw CreateSeveralModelsError(request.Path, sources);
         var source = sources[0];
         var released = request.Released ?? ReleasedFiles.Read(source.Path);
-        var filter = released.ApplyTo(
-            CreateFilter(request.Include, request.Options.Exclude) with { IsPublished = request.HubModel is not null });
+        var filter = released.ApplyTo(CreateFilter(request.Include, request.Options.Exclude)) with
+        {
+            IsPublished = request.HubModel is not null,
+            FollowsAllLinks = request.FollowsAllLinks,
+        };
         var scan = ModelFolderScanner.Run(source.Path, filter, cancellation);
         var name = request.Options.ParseName()
             ?? (source.IsNameGuessed && request.IsNameUnconfirmed ? null : ModelName.Parse(source.Name, out _));

@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Content.Metadata;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Networking.HuggingFace;
@@ -36,6 +37,9 @@ internal sealed record AddModelRequest(string Path, AddOptions Options)
 
     /// <summary>The publisher's files, if they cannot be read from <see cref="Path"/> itself; otherwise null.</summary>
     public ReleasedFiles? Released { get; init; }
+
+    /// <inheritdoc cref="ModelFileFilter.FollowsAllLinks"/>
+    public bool FollowsAllLinks { get; init; }
 
     /// <summary>The model's name in another registry, such as Ollama's; empty for a Hugging Face model.</summary>
     public string Source { get; init; } = "";

@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Content.Metadata;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Import.Add.Scanning;
+using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Import.Add;
 
@@ -49,6 +50,8 @@ internal static class ExcludedFileMessages
     /// <summary>Names the published files that the owner may not expect, because they are easy to overlook.</summary>
     public static IEnumerable<string> ListUnexpected(FolderScanResult scan)
     {
+        foreach (var (path, target) in scan.NamedLinks)
+            yield return $"includes {ShellQuoting.Quote(target)}, which '{path}' links to";
         if (Select(scan, file => file.IsReleased && ModelFileFilter.IsSecret(file.Path, file.Bytes)) is [_, ..] named)
             yield return "warning: kept files that are named like secrets, because they are in the publisher's " +
                 $"commit: {FormatNames(named, MaxSecretsListed)}; use --exclude GLOB to leave them out";

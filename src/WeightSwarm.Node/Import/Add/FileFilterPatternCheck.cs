@@ -24,7 +24,8 @@ internal static class FileFilterPatternCheck
         foreach (var pattern in request.Include)
         {
             var filter = new ModelFileFilter([pattern], []);
-            if (scan.Files.Any(file => file.IsIncluded && filter.IsIncluded(file.Path))) continue;
+            if (scan.Files.Any(file => file.IsIncluded && filter.IsIncluded(file.Path))
+                || scan.NamedLinks.Any(link => filter.IsNamed(link.Path))) continue;
             var count = scan.Files.Count(file => filter.IsIncluded(file.Path));
             if (count == 0) yield return $"warning: --include '{pattern}' matches no files that are skipped by default";
             else if (count < scan.Files.Length) throw new CommandException(

@@ -74,13 +74,38 @@ internal static class HuggingFaceCache
                 yield return new ReleasedFile(path, Checksum: other with { IsAdvisory = true });
     }
 
+    /// <summary>Whether a symbolic link leads into the cache of the model that it belongs to.</summary>
+    /// <param name="folder">The real path of the model's folder.</param>
+    /// <param name="blob">The absolute path in the link, which may be another link.</param>
+    /// <param name="target">The real path at the end of all links.</param>
+    public static bool IsOwnBlob(string folder, string blob, string target)
+    {
+        return IsOwn(target) || IsOwn(blob) && (IsMoved() || IsShared());
+
+        bool IsOwn(string path)
+        {
+            if (path.Split('/') is not [.., var name, Blobs, _]) return false;
+            var repository = ModelLocation.Resolve(Path.Combine(path, "../.."));
+            // Older clients filled a --local-dir with links into the cache.
+            return folder.StartsWith($"{repository}/{Snapshots}/", StringComparison.Ordinal)
+                || name.Split("--") is ["models", var owner, var model]
+                    && $"{folder}/".Replace("--", "/").Contains($"/{owner}/{model}/", StringComparison.Ordinal);
+        }
+        // A blob on another disk keeps its hash as its name, and is verified against that.
+        bool IsMoved() => Path.GetFileName(blob) is var name && name == Path.GetFileName(target)
+            && FileChecksum.FromEtag(name, "") is not null;
+        // Newer clients keep one copy for all repositories, in CACHE/blobs/XX/HASH.
+        bool IsShared() => Path.GetFileName(target).All(char.IsAsciiHexDigit)
+            && Path.GetFullPath("../..", target) == ModelLocation.Resolve(Path.Combine(blob, "../../..", Blobs));
+    }
+
     /// <summary>Lists a repository's snapshots: main first, then newest first.</summary>
     public static ImmutableArray<string> ListSnapshots(string repository)
     {
         var main = SmallFileReader.ReadLines(Path.Combine(repository, "refs/main")).FirstOrDefault("");
         return
         [
-            .. ListFolders(Path.Combine(repository, Snapshots)).OrderByDescending(f => Path.GetFileName(f) == main)
+            .. ListSnapshotFolders(repository).OrderByDescending(f => Path.GetFileName(f) == main)
                 .ThenByDescending(Directory.GetLastWriteTimeUtc).ThenBy(f => f, StringComparer.Ordinal),
         ];
     }
@@ -157,7 +182,7 @@ internal static class HuggingFaceCache
 
     private static string ChooseSnapshot(string repository, string revision)
     {
-        var commits = ListFolders(Path.Combine(repository, Snapshots)).Select(f => Path.GetFileName(f)).ToList();
+        var commits = ListSnapshotFolders(repository).Select(f => Path.GetFileName(f)).ToList();
         var branch = revision.Length == 0 ? "main" : revision;
         var reference = Path.Combine(repository, "refs", branch);
         if (!branch.Contains("..", StringComparison.Ordinal) &&
@@ -172,6 +197,13 @@ internal static class HuggingFaceCache
                 $"'{repository}' has the revisions {string.Join(", ", commits)}; choose one with --revision, or give " +
                 $"its folder, such as {Path.Combine(repository, Snapshots, commits[0])}");
     }
+
+    // A link could pass off any folder as a snapshot. One that was moved to another disk keeps its commit's name.
+    private static List<string> ListSnapshotFolders(string repository) =>
+        ListFolders(Path.Combine(repository, Snapshots)).FindAll(folder =>
+            (Path.GetFileName(folder), ModelLocation.Resolve(folder)) is var (name, real)
+            && (real == Path.Combine(ModelLocation.Resolve(repository), Snapshots, name)
+                || ModelName.IsCommit(name) && Path.GetFileName(real) == name && FindRepository(real) is null));
 
     // An error can be ignored, because the folder scan hits the same one and reports it.
     private static List<string> ListFolders(string path) =>

@@ -100,6 +100,7 @@ internal sealed class DiscoveredModelSharer(
         var original = await Task.Run(() => ReleasedFiles.Read(request.Path), cancellation);
         request = request with
         {
+            FollowsAllLinks = true,
             Released = new(files.Keys.Select(path => new ReleasedFile(path, Checksum: original.Find(path)?.Checksum))),
         };
         return await links.RunAsync(

@@ -2,6 +2,7 @@ using WeightSwarm.Core.Content.Formats;
 using WeightSwarm.Core.Content.Metadata;
 using WeightSwarm.Node.Import.Add;
 using WeightSwarm.Node.Import.Add.Scanning;
+using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Import.Adopt;
 
@@ -26,8 +27,21 @@ internal static class ModelFolderSearch
     /// <summary>Lists the models in path order. Skips folder links, hidden folders and anything unreadable.</summary>
     public static IEnumerable<DiscoveredModel> FindModels(ToolCacheFolder store, CancellationToken cancellation) =>
         Directory.Exists(store.Path)
-            ? SearchFolder(store, store.Path, 0, cancellation)
+            ? SearchFolder(store, store.Path, 0, cancellation).Select(MarkIfLinked)
             : [ModelFolderReader.Read(store, store.Path, cancellation)];
+
+    /// <summary>
+    /// Requires the user to name a model whose files link elsewhere. The scan checks the links in a model's own folder,
+    /// and Ollama's blobs are verified against their names.
+    /// </summary>
+    private static DiscoveredModel MarkIfLinked(DiscoveredModel model)
+    {
+        if (model.OllamaName.Length > 0 || Directory.Exists(model.Path)) return model;
+        var links = new ModelLinkPolicy(Path.GetDirectoryName(model.Path)!, ModelFileFilter.Default);
+        var targets = model.Files.Select(file => links.FindForeignTarget(Path.GetFileName(file.FullPath)));
+        return targets.OfType<string>().FirstOrDefault() is { } target
+            ? model with { PrivateReason = $"links to {ShellQuoting.Quote(target)}, outside its folder" } : model;
+    }
 
     private static IEnumerable<DiscoveredModel> SearchFolder(
         ToolCacheFolder store, string folder, int depth, CancellationToken cancellation)

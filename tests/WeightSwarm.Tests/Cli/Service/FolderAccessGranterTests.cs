@@ -24,6 +24,7 @@ public sealed class FolderAccessGranterTests : IAsyncLifetime, IDisposable
         _daemon = await FakeDaemon.StartAsync();
         Directory.CreateDirectory(At("/var/lib"));
         Directory.CreateSymbolicLink(At("/var/lib/weightswarm"), _daemon.StateFolder);
+        _daemon.Control.OnPreview = request => new() { Models = { new PreviewInfo { Path = request.Path } } };
         Create(SystemdServiceUnit.PackagedPath);
         Directory.CreateDirectory(At(Disk));
         File.SetUnixFileMode(At("/media/ann"), Private);
@@ -120,7 +121,7 @@ public sealed class FolderAccessGranterTests : IAsyncLifetime, IDisposable
         FailUntilRestart("unreadable", FilledMessage.Create<AddEvent>());
         var (weights, key) = (Create("/home/ann/m/sub/w.bin"), Create("/home/ann/.ssh/key"));
         File.CreateSymbolicLink(At("/home/ann/m/link"), key);
-        var result = await RunAsync(null, "add", "/home/ann/m", "--name", "a/b", "--yes");
+        var result = await RunAsync(null, "add", "/home/ann/m", "--name", "a/b", "--yes", "--include", "link");
         Assert.True(result.Code == 0, result.Error);
         Assert.Contains("BindReadOnlyPaths=-/home/ann/m", File.ReadAllLines(At(SystemdFolderAccessDropIn.Path)));
         Assert.True(_service.CanRead(weights));
@@ -133,7 +134,10 @@ public sealed class FolderAccessGranterTests : IAsyncLifetime, IDisposable
         FailUntilRestart("unreadable", FilledMessage.Create<AddEvent>());
         string[] closed = [Create("/home/ann/m/.env"), Create("/home/ann/m/.git/config")];
         File.CreateSymbolicLink(At("/home/ann/m/link"), Create("/home/ann/documents/a.txt"));
-        Assert.Equal(0, (await RunAsync(null, "add", "/home/ann/m", "--name", "a/b", "--yes")).Code);
+        string[] add = ["add", "/home/ann/m", "--name", "a/b", "--yes"];
+        Assert.Equal(5, (await RunAsync(null, add)).Code);
+        Assert.False(File.Exists(At(SystemdFolderAccessDropIn.Path)));
+        Assert.Equal(0, (await RunAsync(null, [.. add, "--include", "link"])).Code);
         Assert.DoesNotContain(closed, _service.CanRead);
         Assert.Equal(
             ["BindReadOnlyPaths=-/home/ann/m", "BindReadOnlyPaths=-/home/ann/documents/a.txt"],

@@ -109,7 +109,6 @@ public class ServiceFolderAccessTests
         Assert.Equal(
         [
             $"BindReadOnlyPaths=-{model}/snapshots/1", $"BindReadOnlyPaths=-{model}/blobs",
-            "BindReadOnlyPaths=-/home/ann/dd",
         ], ReadGrants(machine).Where(line => line.StartsWith("Bind", StringComparison.Ordinal)));
     }
 

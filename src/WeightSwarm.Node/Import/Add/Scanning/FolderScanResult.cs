@@ -53,6 +53,9 @@ internal sealed record FolderScanResult(
     /// </summary>
     public ImmutableArray<ScannedFile> Spare { get; init; } = [];
 
+    /// <summary>The symbolic links that were followed only because the user named them, with their targets.</summary>
+    public ImmutableArray<(string Path, string Target)> NamedLinks { get; init; } = [];
+
     /// <summary>
     /// Whether the scan found all the given files. A file that was skipped for containing credentials counts as found,
     /// unless the model needs it.

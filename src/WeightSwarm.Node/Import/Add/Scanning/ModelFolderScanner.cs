@@ -6,7 +6,7 @@ using WeightSwarm.Node.Platform.Runtime;
 namespace WeightSwarm.Node.Import.Add.Scanning;
 
 /// <summary>
-/// Lists the files of a model. Follows links (Hugging Face caches consist of them) but visits each folder only once.
+/// Lists the files of a model. Follows the links that <see cref="ModelLinkPolicy"/> allows, and each folder only once.
 /// Opens every file, so that a permission error shows up before hours of hashing, and searches small files for access
 /// tokens. Errors in files that the filter skips are ignored.
 /// </summary>
@@ -15,6 +15,8 @@ internal sealed class ModelFolderScanner(string root, ModelFileFilter filter)
     private readonly List<ScannedFile> _files = [];
     private readonly List<ScannedFile> _spare = [];
     private readonly List<SkippedPath> _leftOut = [];
+    private readonly List<(string Path, string Target)> _namedLinks = [];
+    private readonly ModelLinkPolicy _links = new(root, filter);
     // Real paths of the trees being listed: the root and the targets of links.
     private readonly List<string> _treeRoots = [];
 
@@ -29,7 +31,7 @@ internal sealed class ModelFolderScanner(string root, ModelFileFilter filter)
     /// A null filter means <see cref="ModelFileFilter.Default"/>. Cancellation is checked before each folder.
     /// </summary>
     /// <exception cref="CommandException">The path is missing, unreadable or empty, or contains a device, an invalid
-    /// name or a broken link.</exception>
+    /// name, a broken link or a link out of the model.</exception>
     public static FolderScanResult Run(
         string path, ModelFileFilter? filter = null, CancellationToken cancellation = default)
     {
@@ -39,7 +41,8 @@ internal sealed class ModelFolderScanner(string root, ModelFileFilter filter)
             throw CreateStatError(error, full);
         if (stamp.Kind == FileKind.Folder) return new ModelFolderScanner(full, filter).ScanFolder(cancellation);
         var name = Path.GetFileName(full);
-        var scan = new ModelFolderScanner(Path.GetDirectoryName(full) ?? "/", filter);
+        // If the file is a link, the user has named it.
+        var scan = new ModelFolderScanner(Path.GetDirectoryName(full) ?? "/", filter with { FollowsAllLinks = true });
         scan.VisitEntry(full, name);
         return scan.BuildResult(cancellation);
     }
@@ -106,13 +109,20 @@ internal sealed class ModelFolderScanner(string root, ModelFileFilter filter)
         if (LinuxFileSyscalls.Stat(full, followLinks: false, out var error) is not { } linkStamp)
             throw CreateStatError(error, full);
         if (LinuxFileSyscalls.Stat(full, followLinks: true, out error) is not { } stamp)
-            throw linkStamp.Kind == FileKind.Link
-                ? Unsuitable($"'{full}' is a broken symbolic link; restore its target or delete it")
-                : CreateStatError(error, full);
+            throw linkStamp.Kind == FileKind.Link ? CreateBrokenLinkError(full) : CreateStatError(error, full);
+        if (linkStamp.Kind == FileKind.Link) CheckLink(path);
         if (stamp.Kind == FileKind.File) return AddFile(full, path, stamp);
         if (stamp.Kind is FileKind.Socket or FileKind.Other)
             throw Unsuitable($"'{full}' is a device, socket or pipe, not a file; move it out of the folder");
         return linkStamp.Kind == FileKind.Link ? VisitFolderLink(full, path) : new PendingFolder(path, false);
+    }
+
+    private void CheckLink(string path)
+    {
+        if (_links.FindForeignTarget(path) is not { } target) return;
+        if (_links.GetRejection(path) is { } reason)
+            throw new CommandException(CommandExitCode.Refused, ModelLinkPolicy.ErrorCode, reason);
+        _namedLinks.Add((path, target));
     }
 
     /// <summary>Follows a link to a folder, unless its target is already being listed.</summary>
@@ -147,6 +157,7 @@ internal sealed class ModelFolderScanner(string root, ModelFileFilter filter)
         if (LinuxFileSyscalls.Stat(full, followLinks: false, out _) is not { } linkStamp) return null;
         if (linkStamp.Kind == FileKind.Folder) return new PendingFolder(path, true);
         if (FileChangeStamp.Read(full) is not { Kind: FileKind.File } stamp) return null;
+        if (linkStamp.Kind == FileKind.Link && _links.GetRejection(path) is not null) return null;
         if (filter.IsIncluded(path)) return AddFile(full, path, stamp);
         if (_spare.Count < Metainfo.MaxFiles) _spare.Add(new ScannedFile(path, full, stamp));
         return null;
@@ -217,7 +228,7 @@ internal sealed class ModelFolderScanner(string root, ModelFileFilter filter)
         foreach (var file in _files)
             if (paths.Add(file.Path) is { } collision)
                 throw Unsuitable($"'{root}' has conflicting paths: {collision}; rename one of them");
-        return new(root, [.. _files], [.. _leftOut]) { Spare = [.. _spare] };
+        return new(root, [.. _files], [.. _leftOut]) { Spare = [.. _spare], NamedLinks = [.. _namedLinks] };
     }
 
     private string DescribeEmpty() => _leftOut.Count == 0
@@ -225,6 +236,13 @@ internal sealed class ModelFolderScanner(string root, ModelFileFilter filter)
         : $"there are no model files in '{root}': {string.Join("; ", ExcludedFileMessages.Format(_leftOut))}";
 
     private static CommandException Unsuitable(string reason) => CommandException.Usage("unsuitable", reason);
+
+    // In the service's sandbox, a target in a home folder only seems to be missing.
+    private static CommandException CreateBrokenLinkError(string full) =>
+        File.ResolveLinkTarget(full, returnFinalTarget: false) is { } target
+        && ServiceSandbox.Detect().ExplainNotReadable(ToPrintable(target.FullName)) is { } reason
+            ? CommandException.NotReadable($"'{full}' is a symbolic link that is broken or out of reach; {reason}")
+            : Unsuitable($"'{full}' is a broken symbolic link; restore its target or delete it");
 
     private static CommandException CreateStatError(int error, string full) =>
         error == LinuxFileSyscalls.NotFound

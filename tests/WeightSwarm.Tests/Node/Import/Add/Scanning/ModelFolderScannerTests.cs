@@ -139,7 +139,7 @@ public sealed class ModelFolderScannerTests : IDisposable
         File.CreateSymbolicLink(_folder.Path("m/latest"), "step-5");
         File.CreateSymbolicLink(_folder.Path("m/a"), "../elsewhere/unet");
         File.CreateSymbolicLink(_folder.Path("m/unet"), "../elsewhere/unet");
-        var scan = ModelFolderScanner.Run(_folder.Path("m"));
+        var scan = ModelFolderScanner.Run(_folder.Path("m"), new ModelFileFilter(["a", "unet"], []));
         Assert.Equal(["a/u", "step-5/v", "w"], scan.Files.Select(f => f.Path));
         Assert.Equal(["latest", "unet"], scan.SkippedPaths.Select(item => item.Path));
     }
@@ -213,12 +213,13 @@ public sealed class ModelFolderScannerTests : IDisposable
             File.SetUnixFileMode(_folder.Write("secret", [1]), UnixFileMode.None);
         else
             File.CreateSymbolicLink(_folder.Path("secret"), WriteOnly);
-        AssertFails("unreadable", "", "secret' cannot be read");
+        AssertFails("unreadable", "", "secret' cannot be read", include: "secret");
     }
 
-    private void AssertFails(string code, string path, string reason)
+    private void AssertFails(string code, string path, string reason, params string[] include)
     {
-        var error = Assert.Throws<CommandException>(() => ModelFolderScanner.Run(_folder.Path(path)));
+        var error = Assert.Throws<CommandException>(
+            () => ModelFolderScanner.Run(_folder.Path(path), new ModelFileFilter(include, [])));
         Assert.Equal(code, error.Code);
         Assert.Contains(reason, error.Message, StringComparison.Ordinal);
     }
