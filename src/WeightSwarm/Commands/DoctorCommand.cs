@@ -66,7 +66,8 @@ internal static class DoctorCommand
             List<Diagnostic> diagnostics =
             [
                 await check.DiagnoseUnreachableAsync(e), .. folder ?? [],
-                .. SettingDiagnostics.FromFaults(settings.Errors, "the daemon cannot start"),
+                // A user who may not read the state folder may not read the service's configuration either.
+                .. SettingDiagnostics.FromFaults(folder is null ? [] : settings.Errors, "the daemon cannot start"),
             ];
             return new Findings(
                 [.. diagnostics.OrderByDescending(t => t.Kind.Severity).Select(DiagnosticMapper.Map), .. warnings],

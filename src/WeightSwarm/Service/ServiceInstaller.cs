@@ -1,4 +1,5 @@
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Settings;
 using WeightSwarm.Node.State.Store;
 
@@ -54,6 +55,7 @@ internal sealed class ServiceInstaller(HostMachine machine, Action<string> log, 
         _program.Copy();
         await WriteUnitAsync();
         WriteSettings();
+        await CloseSettingsAsync();
         await RunSystemctlAsync("daemon-reload");
         if (!start) return;
         await RunSystemctlAsync("enable", SystemdServiceUnit.Name);
@@ -121,6 +123,16 @@ internal sealed class ServiceInstaller(HostMachine machine, Action<string> log, 
         if (FileExists(DaemonConfigSources.SystemFile)) return;
         WorldReadableFileWriter.Write(machine.ResolvePath(DaemonConfigSources.SystemFile), SampleConfig.Generate());
         log($"wrote {DaemonConfigSources.SystemFile}, which documents every setting");
+    }
+
+    /// <summary>Restricts settings that every user can read, which may hold tokens, to the service's group.</summary>
+    private async Task CloseSettingsAsync()
+    {
+        string[] files = [DaemonConfigSources.SystemFile, "/etc/default/weightswarm"];
+        foreach (var path in files.Select(machine.ResolvePath).Where(path => SecretFiles.IsOpen(path)))
+            if ((await machine.Run("chgrp", [User, path], cancellation)).Code == 0)
+                await RunAsync("chmod", "g=r,o=", path);
+            else log($"could not restrict {path} to the group '{User}', so every user can read it");
     }
 
     private async Task WriteUnitAsync()

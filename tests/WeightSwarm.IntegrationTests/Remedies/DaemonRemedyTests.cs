@@ -21,6 +21,22 @@ public sealed class DaemonRemedyTests
         await rig.AssertResolvedAsync(problem);
     }
 
+    [RemedyFact("secrets-readable")]
+    public async Task SecretsReadable_InConfigurationOrDatabase_Chmod()
+    {
+        await using var rig = await RemedyRig.StartAsync();
+        var file = await ConfigureAsync(rig, "[hub]\nproxy = 'http://user:password@127.0.0.1:9'\n");
+        foreach (var secret in new[] { file, Path.Combine(rig.State, "weightswarm.db") })
+        {
+            await rig.Machine.MustAsync("chmod", "o+rX", Path.GetDirectoryName(secret)!, secret);
+            var problem = await rig.WaitForAsync("secrets-readable");
+
+            await rig.RunAsync(problem.Command);
+
+            await rig.AssertResolvedAsync(problem);
+        }
+    }
+
     [RemedyFact("wrong-owner")]
     public async Task WrongOwner_InStateFolder_Chown()
     {

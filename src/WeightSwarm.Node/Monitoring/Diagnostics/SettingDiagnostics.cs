@@ -1,9 +1,10 @@
+using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Settings;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
-/// <summary>Reports a configuration that the daemon rejected on its last reload.</summary>
+/// <summary>Reports a configuration that the daemon rejected on its last reload, or that exposes a secret.</summary>
 public sealed class SettingDiagnostics(LiveSettings settings) : IDiagnosticSource
 {
     /// <summary>
@@ -21,5 +22,25 @@ public sealed class SettingDiagnostics(LiveSettings settings) : IDiagnosticSourc
 
     IEnumerable<Diagnostic> IDiagnosticSource.Check(DiagnosticSnapshot? snapshot) =>
         FromFaults(settings.ReloadErrors, "the daemon is still using the previous settings")
-            .Select(found => found with { Remedy = $"{found.Remedy}. Then run `weightswarm config reload`" });
+            .Select(found => found with { Remedy = $"{found.Remedy}. Then run `weightswarm config reload`" })
+            .Concat(CheckSecrets(settings.Latest));
+
+    private static IEnumerable<Diagnostic> CheckSecrets(NodeSettings settings)
+    {
+        // A webhook's address is itself a credential, and "***" stands for a password.
+        var secret = settings.Values.FirstOrDefault(value => value.Place.Source == SettingSource.File
+            && value.Text.Contains(value.Setting.Kind == SettingValueType.Receiver ? "://" : "***@"));
+        if (secret is null || Libc.RealPath(settings.Input.File, IntPtr.Zero) is not { } file
+            || !SecretFiles.IsOpen(file)
+            || !SymlinkPathResolver.ListParents(file).All(at => SecretFiles.IsOpen(at, UnixFileMode.OtherExecute)))
+            yield break;
+        var (quoted, group) = (ShellQuoting.Quote(file), Libc.EffectiveGroup());
+        var remedy = FileOwner.GetUserId(file) == FileOwner.CurrentUserId
+            ? $"`{ContainerEnvironment.Sudo}chmod o= {quoted}`"
+            : ContainerEnvironment.IsCurrent ? $"on the host, give the file group {group} and mode 640"
+            : $"`sudo chgrp {group} {quoted} && sudo chmod g=r,o= {quoted}`";
+        yield return new Diagnostic(
+            DiagnosticKinds.SecretsReadable, file,
+            $"Every user of this machine can read {secret.Setting.Name} in {file}", $"Restrict access: {remedy}");
+    }
 }

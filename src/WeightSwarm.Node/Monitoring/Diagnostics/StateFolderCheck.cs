@@ -1,6 +1,7 @@
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Settings;
+using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
@@ -37,6 +38,15 @@ public static class StateFolderCheck
                     DiagnosticKinds.KeyReadable, key,
                     $"Other users of this machine can read the key {key} and use it to impersonate this node",
                     $"Restrict access: `{ContainerEnvironment.Sudo}chmod 600 {ShellQuoting.Quote(key)}`");
+        var open = StateFolder.ListDatabaseFiles(folder)
+            .Where(file => SecretFiles.IsOpen(file) && SecretFiles.IsOpen(folder, UnixFileMode.OtherExecute))
+            .Concat(StateFolder.ListRevealingKeys(folder).Any() ? [folder] : []).ToList();
+        if (open.Count > 0)
+            yield return new Diagnostic(
+                DiagnosticKinds.SecretsReadable, folder,
+                $"Every user of this machine can read the network's id or the webhooks' addresses in {folder}",
+                $"Restrict access: `{ContainerEnvironment.Sudo}chmod o-r " +
+                $"{string.Join(' ', open.Select(ShellQuoting.Quote))}`");
     }
 
     /// <summary>

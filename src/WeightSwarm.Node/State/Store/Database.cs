@@ -1,5 +1,6 @@
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
+using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.State.Store;
 
@@ -37,6 +38,8 @@ internal sealed class Database : IDisposable
     internal static Database Open(string path)
     {
         var version = DatabaseIntegrityCheck.CheckAndGetVersion(path);
+        // SQLite gives the journal and WAL files the mode of the database.
+        SecretFiles.Create(path);
         var connection = new SqliteConnection(ConnectionString(path, SqliteOpenMode.ReadWriteCreate));
         var database = new Database(connection, path);
         try
@@ -109,6 +112,7 @@ internal sealed class Database : IDisposable
     internal void CopyTo(string path, CancellationToken cancellation)
     {
         const int stepPages = 256; // 1 MiB, so that the lock is held only briefly
+        SecretFiles.Create(path);
         using var target = new SqliteConnection(ConnectionString(path, SqliteOpenMode.ReadWriteCreate));
         target.Open();
         new SqlSession(target).Execute("PRAGMA journal_mode = MEMORY");

@@ -15,6 +15,7 @@ public sealed class StateFolder : IDisposable
     /// <summary>Maximum bytes in a Unix socket path (sockaddr_un holds 108, including the terminator).</summary>
     public const int MaxSocketPathBytes = 107;
 
+    private const string FounderPrefix = "founder-";
     private const UnixFileMode Mode0750 = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute |
         UnixFileMode.GroupRead | UnixFileMode.GroupExecute;
 
@@ -29,8 +30,27 @@ public sealed class StateFolder : IDisposable
     /// <summary>Path of the socket that the CLI connects to.</summary>
     public string ControlSocketPath => Path.Combine(FolderPath, "control.sock");
 
-    /// <summary>Returns the path of the founder's private key for a network that this node created.</summary>
-    public string GetFounderKeyPath(NetworkId network) => Path.Combine(FolderPath, $"founder-{network}.key");
+    /// <summary>
+    /// Returns the path of the founder's private key for a network that this node created. The name contains the
+    /// network's id, which may be secret, or a hash of it if every user can list the folder.
+    /// </summary>
+    public string GetFounderKeyPath(NetworkId network)
+    {
+        var (plain, hashed) = (Path.Combine(FolderPath, $"{FounderPrefix}{network}.key"), GetHashedKeyPath(network));
+        return !File.Exists(plain) && (File.Exists(hashed) || SecretFiles.IsOpen(FolderPath)) ? hashed : plain;
+    }
+
+    /// <summary>Lists the database with its WAL, backup and damaged copies.</summary>
+    internal static string[] ListDatabaseFiles(string folder) =>
+        Directory.GetFiles(folder, NodeStore.DatabaseName + "*");
+
+    /// <summary>Lists the founder's keys whose names reveal their network's id to every user.</summary>
+    internal static IEnumerable<(string Path, NetworkId Network)> ListRevealingKeys(string folder)
+    {
+        foreach (var key in SecretFiles.IsOpen(folder) ? Directory.GetFiles(folder, $"{FounderPrefix}*.key") : [])
+            if (NetworkId.TryParse(Path.GetFileNameWithoutExtension(key)[FounderPrefix.Length..], out var network))
+                yield return (key, network);
+    }
 
     /// <summary>
     /// Returns the default state folder: /var/lib/weightswarm for root, otherwise $XDG_STATE_HOME/weightswarm or
@@ -61,7 +81,7 @@ public sealed class StateFolder : IDisposable
             "choose a shorter state folder with --state DIR, or a short symbolic link to it");
     }
 
-    /// <summary>Creates the folder (mode 0750) if necessary and locks it.</summary>
+    /// <summary>Creates the folder (mode 0750) if necessary, locks it and closes it to other users.</summary>
     /// <exception cref="DaemonSetupException">Another daemon is using the folder, it is not writable, or its path is
     /// too long.</exception>
     public static StateFolder Acquire(string path)
@@ -76,7 +96,9 @@ public sealed class StateFolder : IDisposable
         {
             throw new DaemonSetupException($"the state folder {full} cannot be created: {Explain(e, full, full)}", e);
         }
-        return new StateFolder(full, AcquireLock(full));
+        var state = new StateFolder(full, AcquireLock(full));
+        state.CloseToOthers();
+        return state;
     }
 
     /// <summary>Removes an earlier daemon's control socket. The lock guarantees that nothing listens on it.</summary>
@@ -94,6 +116,25 @@ public sealed class StateFolder : IDisposable
     /// Releases the lock. The lock file stays, because otherwise two daemons could lock different files.
     /// </summary>
     public void Dispose() => _lock.Dispose();
+
+    private string GetHashedKeyPath(NetworkId network) => Path.Combine(
+        FolderPath,
+        $"{FounderPrefix}{Hash256.Compute(Encoding.ASCII.GetBytes(FounderPrefix + network)).ToString()[..16]}.key");
+
+    // The folder itself stays open if it belongs to another user, as a container's volume or a NAS share does.
+    private void CloseToOthers()
+    {
+        try
+        {
+            SecretFiles.Close(Posix.RealPath(FolderPath));
+            foreach (var file in ListDatabaseFiles(FolderPath)) SecretFiles.Close(file);
+            foreach (var (key, network) in ListRevealingKeys(FolderPath)) File.Move(key, GetHashedKeyPath(network));
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // The node can still preserve its models, and `doctor` reports what stays readable.
+        }
+    }
 
     private static FileStream AcquireLock(string folder)
     {

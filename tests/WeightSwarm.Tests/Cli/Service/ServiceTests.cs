@@ -22,6 +22,8 @@ public class ServiceTests
             "install -d -o weightswarm -g weightswarm -m 0750 /var/lib/weightswarm",
             "create for weightswarm: /mnt/disk one",
             "setpriv --reuid=weightswarm --regid=weightswarm --clear-groups test -w /mnt/disk one",
+            "chgrp weightswarm /etc/weightswarm/weightswarm.toml",
+            "chmod g=r,o= /etc/weightswarm/weightswarm.toml",
             "systemctl daemon-reload",
             "systemctl enable weightswarm.service",
             "systemctl restart weightswarm.service",

@@ -15,6 +15,7 @@ public sealed class StateFolderCheckTests : IDisposable
         File.WriteAllText(_state.At("node.key"), "secret");
         File.SetUnixFileMode(_state.At("node.key"), OwnerOnly);
         File.WriteAllText(_state.At("weightswarm.db"), "");
+        File.SetUnixFileMode(_state.At("weightswarm.db"), OwnerOnly);
     }
 
     public void Dispose() => _state.Dispose();

@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 
@@ -11,6 +12,27 @@ public sealed class StateFolderTests : IDisposable
     private readonly TempFolder _folder = new();
 
     public void Dispose() => _folder.Dispose();
+
+    [Theory]
+    [InlineData("755", "750")]
+    [InlineData("1777", "1777")]
+    public void Acquire_HidesNewAndExistingSecrets_EvenIfTheFolderStaysOpen(string before, string after)
+    {
+        var network = new NetworkId(Hash256.Compute("n"u8));
+        File.SetUnixFileMode(_folder.Root, (UnixFileMode)Convert.ToInt32(before, 8));
+        File.WriteAllText(_folder.At("weightswarm.db.damaged-1"), "");
+        File.SetUnixFileMode(_folder.At("weightswarm.db.damaged-1"), (UnixFileMode)0b110_100_100);
+        File.WriteAllBytes(_folder.At($"founder-{network}.key"), [7]);
+
+        using var state = StateFolder.Acquire(_folder.Root);
+        using var store = StoreFiles.Open(_folder);
+        store.SaveBackup(default);
+
+        Assert.Equal(after, Convert.ToString((int)File.GetUnixFileMode(_folder.Root), 8));
+        Assert.DoesNotContain(StateFolder.ListDatabaseFiles(_folder.Root), file => SecretFiles.IsOpen(file));
+        Assert.Equal(after == "750", File.Exists(_folder.At($"founder-{network}.key")));
+        Assert.Equal([7], File.ReadAllBytes(state.GetFounderKeyPath(network)));
+    }
 
     [Fact]
     public void Acquire_MissingFolder_IsCreatedWithMode0750()
