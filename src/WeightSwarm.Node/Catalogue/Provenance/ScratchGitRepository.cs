@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Diagnostics;
+using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Catalogue.Provenance;
 
@@ -53,7 +54,7 @@ internal sealed class ScratchGitRepository : IDisposable
             start.Environment[name] = value;
         try
         {
-            return Process.Start(start) ?? throw new GitException("cannot start git");
+            return ChildProcess.Start(start);
         }
         catch (Win32Exception e)
         {

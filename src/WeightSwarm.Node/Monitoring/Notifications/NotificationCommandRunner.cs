@@ -12,6 +12,7 @@ namespace WeightSwarm.Node.Monitoring.Notifications;
 internal static class NotificationCommandRunner
 {
     private const string Shells = "/etc/shells";
+    private const int MaxOutputChars = 4096;
 
     /// <summary>Returns null if the program can be run; otherwise the reason and a remedy.</summary>
     public static string? GetFault(string program)
@@ -43,7 +44,7 @@ internal static class NotificationCommandRunner
             string.Join(' ', notification.Changes.Raised.Select(alert => alert.Diagnostic.Kind.Name).Distinct());
         try
         {
-            using var process = Process.Start(start)!;
+            using var process = ChildProcess.Start(start);
             return await WaitForResultAsync(process, notification.Text, cancellation);
         }
         catch (Win32Exception e)
@@ -56,14 +57,12 @@ internal static class NotificationCommandRunner
         Process process, string text, CancellationToken cancellation)
     {
         var firstOutput = "";
-        process.OutputDataReceived += (_, line) => CaptureFirstLine(line.Data);
-        process.ErrorDataReceived += (_, line) => CaptureFirstLine(line.Data);
-        process.BeginOutputReadLine();
-        process.BeginErrorReadLine();
+        var reading = Task.WhenAll(ReadAsync(process.StandardOutput), ReadAsync(process.StandardError));
         try
         {
             await WriteAsync(process, text, cancellation);
             await process.WaitForExitAsync(cancellation);
+            await reading;
             return new NotificationDeliveryResult(
                 process.ExitCode == 0, $"exited with {process.ExitCode}{firstOutput}");
         }
@@ -73,9 +72,15 @@ internal static class NotificationCommandRunner
             throw;
         }
 
-        void CaptureFirstLine(string? line)
+        // Reads in blocks, because a line may never end.
+        async Task ReadAsync(StreamReader output)
         {
-            if (firstOutput.Length == 0 && !string.IsNullOrWhiteSpace(line)) firstOutput = $": {line.Trim()}";
+            using var reader = output;
+            var start = new char[MaxOutputChars];
+            var count = await reader.ReadBlockAsync(start, cancellation);
+            var line = new string(start, 0, count).Trim().Split('\n', '\r')[0].Trim();
+            if (firstOutput.Length == 0 && line.Length > 0) firstOutput = $": {line}";
+            await reader.BaseStream.CopyToAsync(Stream.Null, cancellation);
         }
     }
 

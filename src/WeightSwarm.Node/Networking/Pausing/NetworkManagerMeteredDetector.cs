@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Diagnostics;
+using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Networking.Pausing;
 
@@ -23,7 +24,7 @@ internal sealed class NetworkManagerMeteredDetector : IMeteredConnectionDetector
         };
         try
         {
-            using var process = Process.Start(start)!;
+            using var process = ChildProcess.Start(start);
             using var deadline = new CancellationTokenSource(_timeout);
             try
             {

@@ -1,4 +1,6 @@
+using Microsoft.Win32.SafeHandles;
 using WeightSwarm.Node.Monitoring.Notifications;
+using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Tests.Node.State.Store;
 
@@ -63,6 +65,21 @@ public sealed class NotificationRecipientTests : IDisposable
     public void Shell_IsRejectedAsRecipient() =>
         Assert.Contains(
             "run the message as commands", NotificationCommandRunner.GetFault("/bin/sh"), StringComparison.Ordinal);
+
+    [Fact]
+    public async Task Program_InheritsNoDescriptors_AndItsOutputIsBounded()
+    {
+        var program = _folder.At("tell");
+        File.WriteAllText(_folder.At("held"), "");
+        // Without O_CLOEXEC, as libtorrent opens its sockets.
+        using var file = new SafeFileHandle(Libc.Open(_folder.At("held"), 0, 0), ownsHandle: true);
+        File.WriteAllText(program, "#!/bin/sh\nhead -c 1000000 /dev/zero\n! ls -l /proc/$$/fd | grep -q /held\n");
+        File.SetUnixFileMode(program, UnixFileMode.UserRead | UnixFileMode.UserExecute);
+        var (isDelivered, answer) = await NotificationCommandRunner.RunAsync(
+            program, new Notification("", "", new AlertChanges([], [], 0)), CancellationToken.None);
+        Assert.True(isDelivered);
+        Assert.InRange(answer.Length, 1, 5000);
+    }
 
     [Fact]
     public async Task Program_ReceivesMessageVerbatim()
