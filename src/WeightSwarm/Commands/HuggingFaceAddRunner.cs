@@ -3,6 +3,7 @@ using Grpc.Core;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Node.Networking.HuggingFace;
+using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.V1;
 
@@ -141,7 +142,9 @@ internal static class HuggingFaceAddRunner
     {
         try
         {
-            return File.ReadAllLines(file).Select(line => line.Split('#')[0].Trim()).Where(line => line.Length > 0);
+            var text = BoundedFileReader.ReadText(file, maxChars: 16 << 20, mayWait: true)
+                ?? throw new IOException("it is larger than 16 MiB; specify a text file with one model per line");
+            return text.Split('\n', '\r').Select(line => line.Split('#')[0].Trim()).Where(line => line.Length > 0);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

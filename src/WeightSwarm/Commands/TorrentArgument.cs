@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using WeightSwarm.Node.Networking.Torrents;
+using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.V1;
 using FileInfo = System.IO.FileInfo;
 
@@ -27,14 +28,7 @@ internal static class TorrentArgument
         if (!path.EndsWith(Extension, StringComparison.OrdinalIgnoreCase) || !File.Exists(path)) return null;
         if (new FileInfo(path).Length > MaxBytes)
             throw CliException.Usage($"'{path}' is larger than 63 MiB: use the torrent's magnet link instead");
-        try
-        {
-            var bytes = File.ReadAllBytes(path);
-            return TorrentOrMagnetDetector.IsTorrent(bytes) ? bytes : null;
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            return null;
-        }
+        return BoundedFileReader.TryRead(path, MaxBytes) is { } bytes && TorrentOrMagnetDetector.IsTorrent(bytes)
+            ? bytes : null;
     }
 }

@@ -42,16 +42,7 @@ internal static class HuggingFaceTokenFinder
             ? Path.Combine(user, ".cache", "huggingface", "token") : null;
     }
 
-    private static string Read(string path)
-    {
-        try
-        {
-            return File.Exists(path) && new FileInfo(path).Length <= MaxFileBytes ? File.ReadAllText(path).Trim() : "";
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            // Most models need no token, and Hugging Face reports it if this one does.
-            return "";
-        }
-    }
+    // Errors are ignored: most models need no token, and Hugging Face reports it if this one does.
+    private static string Read(string path) =>
+        Encoding.UTF8.GetString(BoundedFileReader.TryRead(path, MaxFileBytes) ?? []).TrimStart('\uFEFF').Trim();
 }

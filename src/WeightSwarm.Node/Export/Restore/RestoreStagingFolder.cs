@@ -86,10 +86,9 @@ internal sealed class RestoreStagingFolder : IDisposable
     /// </summary>
     public bool[]? LoadVerified(Metainfo metainfo)
     {
-        if (!File.Exists(PiecesPath)) return null;
-        var bytes = File.ReadAllBytes(PiecesPath);
         var (model, sum) = (_entry.ModelId.ToArray(), Hash256.Size);
-        if (bytes.Length != sum + (metainfo.Pieces + 7) / 8 + sum) return null;
+        var size = sum + (metainfo.Pieces + 7) / 8 + sum;
+        if (BoundedFileReader.TryRead(PiecesPath, size) is not { } bytes || bytes.Length != size) return null;
         if (!bytes.AsSpan(0, sum).SequenceEqual(model)) return null;
         if (Hash256.Compute(bytes.AsSpan(..^sum)) != new Hash256(bytes.AsSpan(bytes.Length - sum))) return null;
         var bits = new BitArray(bytes[sum..^sum]);

@@ -1,8 +1,38 @@
 namespace WeightSwarm.Node.Platform.Linux;
 
 /// <summary>Reads files that may be damaged, huge, or replaced by a pipe or a device.</summary>
-internal static class BoundedFileReader
+public static class BoundedFileReader
 {
+    private const int PipeSeconds = 5;
+
+    /// <summary>
+    /// Reads text from a file, pipe or device that the user named; null if it has more than <paramref name="maxChars"/>
+    /// characters. A pipe must get a writer within 5 seconds, and end within 5 more unless <paramref name="mayWait"/>.
+    /// </summary>
+    /// <exception cref="IOException">The file is missing or unreadable, or the time ran out.</exception>
+    /// <exception cref="UnauthorizedAccessException">Access is denied.</exception>
+    public static string? ReadText(string path, int maxChars, bool mayWait = false)
+    {
+        var mayBlock = FileChangeStamp.Read(path) is { Kind: FileKind.Other };
+        using var reader = Run(() => File.OpenText(path), mayBlock);
+        return Run(Read, mayBlock && !mayWait);
+
+        string? Read()
+        {
+            var (text, block) = (new StringBuilder(), new char[4096]);
+            while (text.Length <= maxChars && reader.Read(block) is var count and > 0) text.Append(block, 0, count);
+            return text.Length <= maxChars ? text.ToString() : null;
+        }
+
+        static T Run<T>(Func<T> work, bool hasTimeout)
+        {
+            if (!hasTimeout) return work();
+            var task = Task.Factory.StartNew(work, default, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+            return Task.WaitAny([task], TimeSpan.FromSeconds(PipeSeconds)) == 0 ? task.GetAwaiter().GetResult()
+                : throw new IOException($"it is a pipe or device that did not end within {PipeSeconds} seconds");
+        }
+    }
+
     /// <summary>Reads a regular file; null if it is missing, unreadable, too large or not a regular file.</summary>
     public static byte[]? TryRead(string path, long maxBytes)
     {

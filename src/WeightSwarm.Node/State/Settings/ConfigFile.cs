@@ -1,5 +1,7 @@
+using Tomlyn;
 using Tomlyn.Parsing;
 using Tomlyn.Syntax;
+using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.State.Settings;
@@ -14,7 +16,7 @@ internal sealed record ConfigFileEntry(string Name, int Item, ImmutableArray<str
 /// <summary>The parsed entries and syntax errors of a TOML configuration file. Immutable.</summary>
 internal sealed class ConfigFile
 {
-    private const int MaxBytes = 1_000_000;
+    private const int MaxChars = 1_000_000, MaxKeyParts = 16;
 
     private readonly List<ConfigFileEntry> _entries = [];
     private readonly List<(string Name, int Item, int Line)> _items = [];
@@ -46,9 +48,9 @@ internal sealed class ConfigFile
         {
             if (path.Length == 0) return file;
             file.Exists = true;
-            if (new FileInfo(path) is { Exists: true, Length: > MaxBytes })
+            if (BoundedFileReader.ReadText(path, MaxChars) is not { } text)
                 file.AddFault(0, "", "the file is too large for a configuration file: specify another file");
-            else file.Parse(File.ReadAllText(path).Replace("\r\n", "\n").Replace('\r', '\n'));
+            else file.Parse(text.Replace("\r\n", "\n").Replace('\r', '\n'));
         }
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
         {
@@ -60,7 +62,14 @@ internal sealed class ConfigFile
         {
             file.AddFault(0, "", Directory.Exists(path)
                 ? "this path is a folder: specify the file inside it"
-                : $"user '{Environment.UserName}' cannot read it ({e.Message}): 'chmod 644' lets every user read it");
+                : e is IOException ? $"the file cannot be read ({e.Message}): specify a regular file"
+                : $"user '{Environment.UserName}' cannot read it: use sudo, or if that user runs the daemon, give " +
+                    "the file that user's group and mode 640");
+        }
+        catch (TomlException e)
+        {
+            // The parser reports other errors as diagnostics.
+            file.AddFault(e.Line ?? 0, "", "lists or tables are nested too deeply: remove the extra brackets");
         }
         return file;
     }
@@ -77,7 +86,15 @@ internal sealed class ConfigFile
         // Invalid UTF-8 is harmless in a comment line. Anywhere else it is reported.
         var lines = text.Split('\n').Select(line => line.TrimStart().StartsWith('#')
             ? line.Replace(TomlErrorExplainer.ReplacementChar, '?') : line).ToArray();
-        var document = SyntaxParser.Parse(string.Join('\n', lines), Path);
+        text = string.Join('\n', lines);
+        // The parser limits the depth of values, but its validation takes quadratic time in the parts of a dotted key.
+        if (SyntaxParser.Parse(text, Path, validate: false).Descendants().OfType<KeySyntax>()
+            .FirstOrDefault(key => key.DotKeys.ChildrenCount >= MaxKeyParts) is { } deep)
+        {
+            AddFault(GetLine(deep), "", "the key is nested too deeply: 'weightswarm config sample' lists all settings");
+            return;
+        }
+        var document = SyntaxParser.Parse(text, Path);
         foreach (var message in document.Diagnostics.OrderBy(message => message.Span.Offset))
         {
             // Report only the first error per line, since the rest follow from it. An unclosed section header also

@@ -51,7 +51,7 @@ internal sealed class NodeKey : ISigner, IDisposable
         var key = ECDsa.Create();
         try
         {
-            key.ImportFromPem(File.ReadAllText(path));
+            key.ImportFromPem(BoundedFileReader.ReadText(path, maxChars: 64 << 10));
             if (key.ExportParameters(includePrivateParameters: true).Curve.Oid.Value == P256) return new NodeKey(key);
             throw new CryptographicException("the curve is not P-256");
         }

@@ -15,6 +15,25 @@ public sealed class NodeSettingsTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
+    [Theory]
+    [InlineData("a = ", "[", "")]
+    [InlineData("a = ", "{a=", "1")]
+    [InlineData("a = ", "[{a=", "1")]
+    [InlineData("", "a.", "a = 1")]
+    [InlineData("[", "a . 'b'.", "a]")]
+    public void DeepNesting_IsAnError(string start, string level, string end)
+    {
+        Write(start + string.Concat(Enumerable.Repeat(level, 20_000)) + end);
+        var settings = NodeSettings.Read(DaemonConfigSources.Empty with { File = Path });
+        Assert.Contains("nested too deeply", Assert.Single(settings.Errors).Problem, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("/dev/zero", 1)]
+    [InlineData("/dev/null", 0)]
+    public void Device_IsReadOnlyUpToTheLimit(string device, int errors) =>
+        Assert.Equal(errors, NodeSettings.Read(DaemonConfigSources.Empty with { File = device }).Errors.Count);
+
     [Fact]
     public void UnsetSettings_HaveDefaults()
     {
