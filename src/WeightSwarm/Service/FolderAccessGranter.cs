@@ -70,6 +70,10 @@ internal sealed class FolderAccessGranter(CliSession session, HostMachine machin
             if (!CanOffer) throw AddHint(error);
             var filter = ReleasedFiles.Read(machine.ResolvePath(real)).ApplyTo(createFilter());
             var files = new ServiceAcls(machine).ListSelected(path, filter).ToList();
+            // A cache's blob may itself be a link. It is needed only if a snapshot leads to it, and is checked there.
+            files.RemoveAll(file => file.Split('/') is [.., "blobs", _]
+                && Directory.Exists(machine.ResolvePath(Path.GetFullPath("../../snapshots", file)))
+                && file != path && new FileInfo(machine.ResolvePath(file)).LinkTarget is not null);
             foreach (var file in files.Where(file => file != path))
                 CheckLink(real, Path.Combine(real, Path.GetRelativePath(path, file)), filter);
             if (!await OfferReadAccessAsync([(path, files)])) throw;

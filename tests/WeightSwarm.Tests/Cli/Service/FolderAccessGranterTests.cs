@@ -145,6 +145,22 @@ public sealed class FolderAccessGranterTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task Add_CacheWithSharedBlobs_OpensOnlyThoseOfItsSnapshots()
+    {
+        const string Repository = "/home/ann/hub/models--a--b";
+        FailUntilRestart("unreadable", FilledMessage.Create<AddEvent>());
+        Directory.CreateDirectory(At($"{Repository}/blobs"));
+        Directory.CreateDirectory(At($"{Repository}/snapshots/1"));
+        File.CreateSymbolicLink(At($"{Repository}/blobs/aa"), Create("/home/ann/hub/blobs/91/91bf"));
+        File.CreateSymbolicLink(At($"{Repository}/blobs/bb"), Create("/home/ann/letter"));
+        File.CreateSymbolicLink(At($"{Repository}/snapshots/1/w"), "../../blobs/aa");
+        Assert.Equal(0, (await RunAsync(null, "add", Repository, "--yes")).Code);
+        Assert.Equal(
+            [$"BindReadOnlyPaths=-{Repository}", "BindReadOnlyPaths=-/home/ann/hub/blobs/91/91bf"],
+            File.ReadAllLines(At(SystemdFolderAccessDropIn.Path))[^2..]);
+    }
+
+    [Fact]
     public async Task InstallWithRead_LeavesPrivateFilesPrivate()
     {
         var key = Create("/home/ann/.ssh/key");
