@@ -36,8 +36,8 @@ compile() {
   [ -x "$published/weightswarm" ] || fail "the build left no program at $published/weightswarm"
 }
 
-# Downloads the arm64 libraries and sets $options for dotnet. It always starts afresh, because the packages bundle the
-# libtorrent of this download, and apt does not update it.
+# Downloads the arm64 libraries and sets $options for dotnet. It always starts afresh, because apt does not update
+# this download.
 prepare_cross_build() {
   "$root/deploy/packages" --arm64
   rm -rf "$cross"

@@ -1,4 +1,4 @@
-# The packages of deploy/build. Source it; needs common.sh, debian-root.sh and compile-steps.sh.
+# The packages of deploy/build. Source it; needs common.sh, debian-root.sh, compile-steps.sh and engine-steps.sh.
 # shellcheck shell=bash disable=SC2154
 
 out=$root/out
@@ -14,10 +14,9 @@ read_version() {
     version+=+$(date --utc --date="@$SOURCE_DATE_EPOCH" +%Y%m%d%H%M%S)
 }
 
-# Copies the program to $program and adds the libtorrent that it was compiled against. The system's own cannot be used:
-# Debian 13's has the same soname, but was built with another Boost, whose types have other sizes.
+# Copies the program to $program and adds libtorrent. The system's own cannot be used: Debian 12's lacks security fixes,
+# and Debian 13's has the same soname, but was built with another Boost, whose types have other sizes.
 stage_program() {
-  local library=$sysroot/usr/lib/$machine-linux-gnu/libtorrent-rasterbar.so.2.0
   read_version
   need_dotnet
   [ "$build" = no ] || compile
@@ -26,7 +25,7 @@ stage_program() {
   trap 'rm -rf "$scratch"' EXIT
   program=$scratch/program
   cp --recursive --dereference "$published" "$program"
-  cp --dereference "$library" "$program/"
+  make_engine "$program"
   chmod a-x "$program"/lib*.so*
   "$machine-linux-gnu-strip" --strip-unneeded "$program"/lib*.so
   chmod --recursive u=rwX,go=rX "$program"
@@ -40,7 +39,9 @@ write_docs() {
   install --mode=0644 "$root/deploy/alerts.yml" "$1/"
   cat "$dotnet"/{LICENSE,ThirdPartyNotices}.txt >"$1/dotnet-notices.txt"
   cat "$root/deploy/library-notices.txt" /usr/share/common-licenses/Apache-2.0 >"$1/library-notices.txt"
-  install --mode=0644 "$sysroot/usr/share/doc/libtorrent-rasterbar2.0/copyright" "$1/libtorrent-copyright.txt"
+  printf '%s\n' "libtorrent $libtorrent_version, built from Debian's source package libtorrent-rasterbar." \
+    "Any changes are in deploy/libtorrent-VERSION.patch in WeightSwarm's source." '' |
+    cat - "$libtorrent_source"/{LICENSE,debian/copyright} >"$1/libtorrent-copyright.txt"
 }
 
 # install_program TREE: puts the program, its command and its licences into a root file system.
