@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using System.Net.Sockets;
-using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Tests.Torrent;
 
@@ -54,10 +53,10 @@ public sealed class InvalidHashMessageTests : EngineContract<LibtorrentTestFacto
         await leecher.WaitForPiecesAsync(Torrent.Key, Torrent.Pieces);
     }
 
-    // The range starts at the file's first hash and has no proof. Any hashes are zero.
+    // The range starts at the file's first hash. Any hashes are zero, and a single one comes with its sibling.
     private static byte[] CreateMessage(byte kind, byte[] root, int layer, int count)
     {
-        var message = new byte[53 + (kind == Hashes ? 32 * count : 0)];
+        var message = new byte[53 + (kind == Hashes ? 32 * Math.Max(2, count) : 0)];
         BinaryPrimitives.WriteInt32BigEndian(message, message.Length - 4);
         message[4] = kind;
         root.CopyTo(message, 5);
@@ -108,6 +107,6 @@ internal sealed class BundledLibtorrentFactAttribute : FactAttribute
     public BundledLibtorrentFactAttribute()
     {
         if (!File.Exists(Path.Combine(AppContext.BaseDirectory, "libtorrent-rasterbar.so.2.0")))
-            Skip = $"needs the bundled libtorrent, not the system's {LibtorrentEngine.Version}: run tests/engine";
+            Skip = "needs the bundled libtorrent: run tests/engine";
     }
 }
