@@ -1,4 +1,5 @@
 using WeightSwarm.IntegrationTests.Daemon.Support;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Daemon;
 
@@ -51,7 +52,15 @@ public sealed class StrangerTests
         Assert.Equal(1, await Swarm.CountSlicesAsync(volunteer));
 
         foreach (var node in honest.Except([founder, volunteer])) await sites.DonateAsync(node);
-        await sites.UntilAsync(async () => await Swarm.CountSlicesAsync(volunteer) == 0, "the drain to finish");
+        // On a slow machine, the other honest members are on probation for 210 s.
+        var plan = "";
+        await Eventually.True(
+            async () =>
+            {
+                plan = (await volunteer.AskAsync("plan")).ToString();
+                return await Swarm.CountSlicesAsync(volunteer) == 0;
+            },
+            TimeSpan.FromMinutes(5), () => $"the drain has not finished: {plan}");
         foreach (var node in honest)
             await sites.UntilAsync(
                 async () => await CountAsync(node) == 4 && (await node.RunAsync("health")).ExitCode == 0,

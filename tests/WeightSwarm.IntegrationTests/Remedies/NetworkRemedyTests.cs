@@ -47,7 +47,7 @@ public sealed class NetworkRemedyTests
         var problem = await rig.WaitForAsync("not-counted");
 
         rig.State = rig.Node.State;
-        await rig.RunAsync(problem.Remedy.Split('"')[1]);
+        await rig.Node.AskAsync(problem.Remedy.Split('"')[1].Split(' ')[1..]);
 
         await rig.WaitUntilClearedAsync(waiting);
         rig.State = rig.Swarm[1].State;
