@@ -29,6 +29,7 @@ internal sealed class MemberLocator(
 
     // The subnet from which each witness votes.
     private readonly SortedDictionary<NodeId, string> _voters = [];
+    private readonly SortedDictionary<string, int> _monitors = new(StringComparer.Ordinal);
     private readonly Queue<NodeId> _unheard = [];
     private MonitoringNodeSelector.Member[] _dialable = [];
     private bool _hasSilentWitness;
@@ -56,9 +57,26 @@ internal sealed class MemberLocator(
 
         SortedDictionary<NodeId, MemberLocation> locations = [];
         foreach (var (node, body) in members.Nodes)
-            locations[node] = Locate(node, [.. MemberLocation.GetDeclared(body)], isBelieved: node == self
+        {
+            var location = Locate(node, [.. MemberLocation.GetDeclared(body)], isBelieved: node == self
                 || members.Roster.IsApproved(node) || members.Admission.GetFirstSeenMs(node) < believeBeforeMs);
+            locations[node] = location with { CanMonitor = TryAddMonitor(node, body, location) };
+        }
         return locations;
+    }
+
+    /// <summary>
+    /// Decides whether a member may monitor others. One at an invented address would report everyone as down, and
+    /// those in one subnet must not form a quorum.
+    /// </summary>
+    private bool TryAddMonitor(NodeId node, V1.Node body, MemberLocation location)
+    {
+        if (location.Observed is not [var prefix, ..]) return location.Evidence != LocationEvidence.None;
+        var subnet = MemberLocation.FormatSubnet(prefix);
+        return !members.Roster.Listed.Blocked.Contains(node)
+            && NodeRecordAddresses.GetGossip(body).Select(end => MemberLocation.FormatSubnet(end.Address))
+                .Any(location.Subnets.Contains)
+            && (_monitors[subnet] = _monitors.GetValueOrDefault(subnet) + 1) < LivenessState.Quorum;
     }
 
     private IEnumerable<Sighting> GetSightings(NodeId witness) => (reports.GetValueOrDefault(witness)?.Sightings ?? [])

@@ -25,8 +25,11 @@ public sealed record MemberLocation(LocationEvidence Evidence, ImmutableArray<st
     /// <summary>The public prefixes in which the member was seen; empty if its witnesses disagree.</summary>
     internal ImmutableArray<IPAddress> Observed { get; init; } = [];
 
-    internal bool IsSameAs(MemberLocation? other) =>
-        Evidence == other?.Evidence && Subnets.SequenceEqual(other.Subnets) && Observed.SequenceEqual(other.Observed);
+    /// <summary>Whether the member may be chosen to monitor others.</summary>
+    internal bool CanMonitor { get; init; }
+
+    internal bool IsSameAs(MemberLocation? other) => Evidence == other?.Evidence && CanMonitor == other.CanMonitor
+        && Subnets.SequenceEqual(other.Subnets) && Observed.SequenceEqual(other.Observed);
 
     /// <summary>
     /// Returns the addresses at which a node claims to be. Private addresses are ignored if the node has a public

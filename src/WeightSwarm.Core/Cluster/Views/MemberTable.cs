@@ -205,12 +205,11 @@ internal sealed class MemberTable(NodeId self, ulong salt)
         _arrivals.Clear();
     }
 
-    // All nodes must agree on the monitors, so a local block does not apply. Invented addresses must not crowd out
-    // the real monitors.
+    // All nodes must agree on the monitors, so a local block does not apply.
     private bool IsReachable(NodeId author, V1.Node node) =>
         node.Endpoints.Any(e => e.GossipPort > 0) && Admission.IsAdmitted(author)
         && !Roster.Listed.Blocked.Contains(author)
-        && Locations.GetValueOrDefault(author) is not { Evidence: LocationEvidence.None };
+        && Locations.GetValueOrDefault(author) is not { CanMonitor: false };
 
     private SortedSet<NodeId> FindReachable() =>
         [.. _nodes.Where(n => IsReachable(n.Key, n.Value)).Select(n => n.Key)];

@@ -117,6 +117,27 @@ public sealed class LocationTrackerTests
         Assert.Equal(3, _net.Health.Counted);
     }
 
+    [Theory]
+    [InlineData(Stranger)]
+    [InlineData("45.77.1.2")]
+    public void IdentitiesAtOneAddress_CannotVoteAMemberOffline(string declared)
+    {
+        _net.JoinServer(2, Server);
+        _net.JoinServer(3, Home);
+        for (var member = 10; member < 18; member++)
+        {
+            _net.Connect(member, Stranger);
+            _net.Join(member, $"{declared}:70{member}");
+        }
+        _net.Rig.Wait(1000);
+
+        _net.Receive(Enumerable.Range(10, 8).Select(member => _net.Sign(
+            MemberRig.Key(member), RecordKind.Observation, MemberRig.Key(3).Id.Hash.ToArray(),
+            new V1.Observation { Down = true, SinceMs = (ulong)_net.Rig.Now.UnixMs })));
+
+        Assert.Null(_net.Find(3)!.AbsentSinceMs);
+    }
+
     [Fact]
     public void FoundersNode_OutweighsAWitnessThatLies()
     {
