@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using WeightSwarm.Core.Cluster.Locations;
 using WeightSwarm.Core.Cluster.Membership;
 using WeightSwarm.Core.Cluster.Views;

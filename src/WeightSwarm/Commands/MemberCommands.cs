@@ -1,4 +1,3 @@
-using System.CommandLine;
 using Grpc.Core;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Protocol.Records;

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Google.Protobuf;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Values;

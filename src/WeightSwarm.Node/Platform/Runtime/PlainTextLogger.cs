@@ -1,5 +1,3 @@
-using Microsoft.Extensions.Logging;
-
 namespace WeightSwarm.Node.Platform.Runtime;
 
 /// <summary>Logs only printable characters, because messages quote file names and errors from other nodes.</summary>

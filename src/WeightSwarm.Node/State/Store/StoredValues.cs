@@ -1,5 +1,3 @@
-using System.Collections.Immutable;
-
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>One value in the database. Thread-safe.</summary>
