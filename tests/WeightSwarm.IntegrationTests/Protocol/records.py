@@ -83,6 +83,11 @@ def accepted(cast):
         vector(cast, "origin report", cast.node, 12, model, "OriginReport",
                {"state": 3, "detail": "org/other", "since_ms": ISSUED - 60_000, "looked_ms": ISSUED}, ttl=72 * HOUR),
         vector(cast, "origin report that is not read", cast.founder, 12, b"\1", None, {}, b"\x08\x63"),
+        vector(cast, "sightings", cast.node, 13, b"", "Sightings",
+               {"sightings": [{"node": cast.curator.id, "prefix": bytes([192, 0, 2]), "ago_s": 60}], "called_ago_s": 5},
+               ttl=72 * HOUR),
+        vector(cast, "member list", cast.founder, 14, bytes([cast.node.id[0] % 8]), "MemberList",
+               {"approved": [cast.node.id], "blocked": [cast.node.id]}, ttl=72 * HOUR),
     ]
     return catalogue, [
         vector(cast, "node", cast.node, 3, b"", "Node", node, ttl=72 * HOUR),

@@ -107,6 +107,9 @@ MESSAGES = {name: [field.split() for field in fields.split(",")] for name, field
     "AuditReport": "1 passes *AuditPass", "AuditPass": "1 copy f,2 slices b,3 ago v",
     "Renewal": "1 records *f",
     "OriginReport": "1 state v,2 detail s,3 since_ms v,4 looked_ms v",
+    "Sightings": "1 sightings *Sighting,2 called_ago_s v",
+    "Sighting": "1 node b,2 prefix b,3 ago_s v",
+    "MemberList": "1 approved *b,2 blocked *b",
     "Manifest": "1 files *ManifestFile",
     "ManifestFile": "1 path s,2 bytes v,3 sha256 b,4 pieces_root b",
     "Frame": "1 hello Hello,2 push Push,3 i_have IHave,4 graft Graft,5 prune Prune,6 ping Ping,7 pong Pong,"
