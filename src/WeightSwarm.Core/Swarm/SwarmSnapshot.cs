@@ -56,9 +56,10 @@ public sealed class SwarmSnapshot(SwarmCore core) : SwarmStatus(core)
                     .Where(node => node.GetAbsentMs(now) > silenceMs)
                     .Select(node => KeyValuePair.Create(node.Id, node))),
             };
-        return new PeerReachability(view, new NodeConnectivity(view, Nodes, Peers.Select(peer => peer.Peer)), now)
+        var connectivity = new NodeConnectivity(view, Nodes, Peers.Select(peer => peer.Peer))
         {
-            AwakeMs = awakeMs,
+            RelayedPeers = Peers.Where(peer => peer.IsRelayed).Select(peer => peer.Peer),
         };
+        return new PeerReachability(view, connectivity, now) { AwakeMs = awakeMs };
     }
 }

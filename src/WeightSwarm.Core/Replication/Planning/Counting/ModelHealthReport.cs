@@ -101,6 +101,7 @@ public sealed record ModelHealthReport(ImmutableArray<ModelHealth> Models)
     private static ModelHealth ComputeModelHealth(
         PeerReachability reach, PlannerNodeTable nodes, ModelView model)
     {
+        reach = reach.ForModel(model.Entry);
         var most = model.Entry.Slices == 0 ? 0 : int.MaxValue;
         int counted = most, fetching = most, online = most, expected = most, usable = most, worst = 0, below = 0;
         var (target, counter) = (model.GetTarget(reach.View.Policy), new ModelReplicaCounter(nodes, model));

@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Replication.Planning.Counting;
@@ -40,14 +41,25 @@ public sealed class NodeConnectivity(
     private SortedSet<NodeId> IPv6Nodes { get; init; } =
         [.. records.Where(r => NodeRecordAddresses.GetIPv6Gossip(r.Value).Any()).Select(r => r.Key)];
 
+    private List<NodeView> Relays { get; init; } =
+        [.. view.Nodes.Values.Where(node => node is { IsRelay: true, AbsentSinceMs: null })];
+
     /// <summary>Whether any online member acts as a relay.</summary>
-    public bool HasRelay { get; } = view.Nodes.Values.Any(node => node is { IsRelay: true, AbsentSinceMs: null });
+    public bool HasRelay => Relays.Count > 0;
+
+    /// <summary>The peers whose stream runs through a relay.</summary>
+    internal IEnumerable<NodeId> RelayedPeers { get; init; } = [];
 
     /// <summary>Whether this node has a stream to any other.</summary>
     public bool HasPeers => _peers.Count > 0;
 
     internal NodeConnectivity WithPeers(SwarmView amended, IEnumerable<NodeId> more) =>
         new(amended, [], _peers.Concat(more)) { IPv6Nodes = IPv6Nodes };
+
+    /// <summary>Returns the connectivity for a model's data, which a relay that declines it does not carry.</summary>
+    internal NodeConnectivity ForModel(CatalogueEntry model) =>
+        !HasRelay || Relays.Exists(relay => relay.Declines.FindMatchingRule(model) is null) ? this
+        : new(view, [], _peers.Except(RelayedPeers)) { IPv6Nodes = IPv6Nodes, Relays = [] };
 
     /// <summary>Returns the ways to connect to a node; none if it is unknown.</summary>
     public ConnectivityFlags GetPaths(NodeId id)

@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Proofs;
 
 namespace WeightSwarm.Core.Replication.Planning.Counting;
@@ -52,6 +53,10 @@ public sealed class PeerReachability(SwarmView view, NodeConnectivity connectivi
 
     /// <summary>Returns the same snapshot with an amended view, such as one with fewer models.</summary>
     public PeerReachability WithView(SwarmView amended) => new(amended, connectivity, now) { AwakeMs = AwakeMs };
+
+    /// <inheritdoc cref="NodeConnectivity.ForModel"/>
+    internal PeerReachability ForModel(CatalogueEntry model) =>
+        new(view, connectivity.ForModel(model), now) { AwakeMs = AwakeMs };
 
     /// <summary>Returns the snapshot as it would be if some of the offline nodes were back.</summary>
     public PeerReachability WithReturned(Func<NodeView, bool> isBack)

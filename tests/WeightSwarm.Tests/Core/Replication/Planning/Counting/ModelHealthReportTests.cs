@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.Planning.Counting;
 
 namespace WeightSwarm.Tests.Core.Replication.Planning.Counting;
@@ -19,6 +20,23 @@ public sealed class ModelHealthReportTests
     [InlineData(0, 5, ModelLossRisk.Lost)]
     public void GetRisk_MatchesTheExamples(int copies, int target, ModelLossRisk risk) =>
         Assert.Equal(risk, ModelHealthReport.GetRisk(copies, target));
+
+    [Theory]
+    [InlineData("org/*", ModelLossRisk.Unreachable)]
+    [InlineData("other/*", ModelLossRisk.Safe)]
+    public void Model_ThatTheOnlyRelayDeclines_IsNotSafe(string declined, ModelLossRisk risk)
+    {
+        var view = new SwarmFixture().WithCopies(2).With(SwarmFixture.Model(0, 1)).Nodes(1, 3)
+            .BehindNat(usesRelays: true, 1, 2, 3).Server(4, relays: true)
+            .Declining(4, new ModelDeclineRule { Name = declined }).Holds(2, 0).Holds(3, 0).SeenBy(1);
+        var connectivity = new NodeConnectivity(view, [], [SwarmFixture.Id(2), SwarmFixture.Id(3), SwarmFixture.Id(4)])
+        {
+            RelayedPeers = [SwarmFixture.Id(2), SwarmFixture.Id(3)],
+        };
+
+        Assert.Equal(
+            risk, ModelHealthReport.Compute(new PeerReachability(view, connectivity, SwarmFixture.Now)).Models[0].Risk);
+    }
 
     [Fact]
     public void FromView_UsesTheWorstSlice()
