@@ -287,9 +287,9 @@ public sealed class ReplicaSpaceTests : IAsyncLifetime, IAsyncDisposable
         };
         _rig.Release(1);
         _rig.Queue.Start(_rig.Content.Entry.ModelId, 0);
-        // Nothing of the model remains, so the fetch starts from scratch and fails: the model is not in this catalogue.
-        await _rig.WaitForStepAsync("core: failed 0");
-        _rig.AssertOrder("core: held [1]", "core: trash []", "engine: Remove", "core: failed 0");
+        // Nothing of the model remains, so the fetch starts from scratch.
+        await _rig.WaitForStepAsync("core: held []");
+        _rig.AssertOrder("core: held [1]", "core: trash []", "engine: Remove", "core: held []");
         // Remove is called a second time when the folder is deleted.
         Assert.True(fileExisted[0]);
         Assert.False(File.Exists(file));
