@@ -1,5 +1,6 @@
 using System.Net;
 using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Protocol.Messages;
 
 namespace WeightSwarm.Core.Gossip;
 
@@ -14,6 +15,8 @@ public sealed record ConnectedPeerInfo(NodeId Peer, IPEndPoint Remote, bool Acti
 
     /// <summary>Whether the stream runs through a relay, in which case <see cref="Remote"/> is 0.0.0.0.</summary>
     public bool IsRelayed { get; init; }
+
+    internal SessionId Session { get; init; }
 
     /// <inheritdoc cref="GossipSession.MayBeProxied"/>
     internal bool MayBeProxied { get; init; }

@@ -13,10 +13,10 @@ namespace WeightSwarm.Core.Swarm;
 /// </summary>
 internal sealed class LocationProber(SwarmComponents parts)
 {
-    private const int MaxProbes = 4;
+    private const int MaxProbes = 4, MaxDoublings = 6;
 
     private readonly SortedDictionary<SessionId, CoreOutput.DialBackRequest> _running = [];
-    private readonly SortedDictionary<(NodeId, string), long> _retryMs = [];
+    private readonly SortedDictionary<(NodeId Node, string Address), (long DueMs, int Tries)> _retries = [];
 
     // A probe can outlive the core of a previous network, so ids do not restart.
     private long _lastId = -Math.Abs(parts.Time.Now.UnixMs);
@@ -31,7 +31,10 @@ internal sealed class LocationProber(SwarmComponents parts)
     {
         if (!_running.Remove(ended.Session, out var probe)) return null;
         Wake();
-        return ended.Succeeded ? new Sighting(probe.Peer, probe.Address.Address, now.MonotonicMs) : null;
+        if (!ended.Succeeded) return null;
+        var key = (probe.Peer, probe.Address.Address.ToString());
+        _retries[key] = (_retries.GetValueOrDefault(key).DueMs, 0);
+        return new Sighting(probe.Peer, probe.Address.Address, now.MonotonicMs);
     }
 
     /// <summary>Starts the probes that are due, given this node's sightings.</summary>
@@ -39,20 +42,22 @@ internal sealed class LocationProber(SwarmComponents parts)
     {
         if (now.MonotonicMs < DueMs) return;
         var (members, timings) = (parts.Views.Members, parts.Records.Timings);
-        _retryMs.RemoveWhere((_, dueMs) => dueMs <= now.MonotonicMs);
+        _retries.RemoveWhere((_, retry) => retry.DueMs + timings.OnlineMs < now.MonotonicMs);
         foreach (var node in members.Nodes.Keys.Where(NeedsProbe).OrderBy(members.Admission.GetFirstSeenMs))
             foreach (var address in MemberLocation.GetDeclared(members.Nodes[node]).Where(end => end.Port > 0))
             {
-                var (key, isPrivate) = ((node, address.Address.ToString()), !IpAddressPrefix.IsPublic(address.Address));
-                if (_running.Count == MaxProbes || _retryMs.ContainsKey(key) || WasSeen(node, isPrivate)) continue;
+                if (_running.Count == MaxProbes || WasSeen(node, !IpAddressPrefix.IsPublic(address.Address))) continue;
+                var key = (node, address.Address.ToString());
+                if (_retries.TryGetValue(key, out var retry) && retry.DueMs > now.MonotonicMs) continue;
                 // An ordinary dial gives the same evidence.
                 var isDialling = parts.Gossip.Addresses.Find(address) is { Dialling: true, Failures: 0 };
-                _retryMs[key] = now.MonotonicMs + (isDialling ? timings.DialRetryMs : timings.ReconcileMs);
+                _retries[key] = isDialling ? (now.MonotonicMs + timings.DialRetryMs, retry.Tries)
+                    : (now.MonotonicMs + (timings.ReconcileMs << Math.Min(retry.Tries, MaxDoublings)), retry.Tries + 1);
                 if (isDialling) continue;
                 var id = new SessionId(--_lastId);
                 parts.Outbox.Add(_running[id] = new CoreOutput.DialBackRequest(id, node, address));
             }
-        DueMs = _retryMs.Values.Append(long.MaxValue).Min();
+        DueMs = _retries.Values.Select(r => r.DueMs).Where(ms => ms > now.MonotonicMs).Append(long.MaxValue).Min();
 
         bool WasSeen(NodeId node, bool isPrivate) =>
             IsFresh((node, isPrivate, false)) || IsFresh((node, isPrivate, true));

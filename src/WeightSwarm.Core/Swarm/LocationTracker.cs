@@ -26,7 +26,7 @@ internal sealed class LocationTracker(SwarmComponents parts)
     private readonly SortedDictionary<(NodeId, bool, bool), Sighting> _own = [];
     private readonly SortedDictionary<NodeId, (Record Record, SightingReport Report)> _reports = [];
     private readonly LocationProber _prober = new(parts);
-    private (long Members, long Liveness)? _located;
+    private (long Members, long? Liveness)? _located;
     private long? _calledMs, _startedMs;
     private long _locateMs = long.MinValue, _refreshMs = long.MinValue, _publishMs = long.MinValue;
     private bool _mustPublish;
@@ -34,7 +34,7 @@ internal sealed class LocationTracker(SwarmComponents parts)
     /// <summary>When <see cref="Update"/> is next due.</summary>
     public long NextDueMs => !IsActive ? long.MaxValue : Math.Min(
         Math.Min(_refreshMs, _prober.DueMs),
-        Math.Min(_located == Versions ? long.MaxValue : _locateMs, _mustPublish ? _publishMs : long.MaxValue));
+        Math.Min(LocateDueMs, _mustPublish ? _publishMs : long.MaxValue));
 
     private bool IsActive => parts.Records.Charter is { Policy.Domains: FailureDomainRule.Subnet };
 
@@ -44,7 +44,10 @@ internal sealed class LocationTracker(SwarmComponents parts)
 
     private long GapMs => 2 * Timings.HoldingGapMs;
 
-    private (long, long) Versions => (Members.LocationVersion, parts.Liveness.Version);
+    // Liveness changes often, and matters only to the members that have not been observed.
+    private long LocateDueMs => _located is not { } last || last.Members != Members.LocationVersion ? _locateMs
+        : last.Liveness is { } liveness && liveness != parts.Liveness.Version ? _locateMs + Timings.OnlineMs
+        : long.MaxValue;
 
     /// <summary>
     /// Sets when this node began to collect sightings. The members that it knew before may be asleep, and have one
@@ -71,7 +74,8 @@ internal sealed class LocationTracker(SwarmComponents parts)
             if (parts.Records.Charter is not null) (_startedMs, _refreshMs) = (now.MonotonicMs, long.MinValue);
             return;
         }
-        if (input is CoreInput.FrameArrived { Frame.Hello: not null } || _refreshMs == long.MinValue) SeePeers(now);
+        if (_refreshMs == long.MinValue) SeePeers(now);
+        else if (input is CoreInput.FrameArrived { Frame.Hello: not null } hello) SeePeers(now, hello.Session);
         if (input is CoreInput.DialBackEnded ended && _prober.OnEnded(ended, now) is { } sighting) Add(sighting);
         Locate(now);
     }
@@ -109,9 +113,11 @@ internal sealed class LocationTracker(SwarmComponents parts)
         _mustPublish |= _own.Count > 0;
     }
 
-    private void SeePeers(Instant now)
+    private void SeePeers(Instant now, SessionId? only = null)
     {
-        foreach (var peer in parts.Gossip.Peers.Where(peer => !peer.IsRelayed).OrderBy(peer => peer.MayBeProxied))
+        // A new caller may show that earlier ones did not come through a proxy.
+        var peers = parts.Gossip.Peers.Where(peer => only is null || peer.Session == only || peer.MayBeProxied);
+        foreach (var peer in peers.Where(peer => !peer.IsRelayed).OrderBy(peer => peer.MayBeProxied))
         {
             // A proxy must not merge unrelated homes. There is none if other callers arrive from their own addresses.
             if (peer.MayBeProxied && _calledMs is null) continue;
@@ -128,14 +134,18 @@ internal sealed class LocationTracker(SwarmComponents parts)
             _own.RemoveWhere((_, old) => !Members.Contains(old.Node) || !Members.Admission.IsAdmitted(old.Node));
         // A peer may have returned to the same subnet after a witness saw it elsewhere.
         if (!sighting.Prefix.Equals(_own.GetValueOrDefault(sighting.Key)?.Prefix)
-            || Members.Locations.GetValueOrDefault(sighting.Node)?.Subnets.Contains(sighting.Subnet) != true)
+            || sighting.IsPublic && Members.Locations.GetValueOrDefault(sighting.Node) is { } known
+                && !known.Subnets.Contains(sighting.Subnet))
             _located = null;
         _own[sighting.Key] = sighting;
+        // A peer that was seen long ago may have become one that this node must report.
+        _mustPublish |= parts.Detector.HasMonitoringLink(sighting.Node) && Members.Admission.IsAdmitted(sighting.Node)
+            && _reports.GetValueOrDefault(parts.Self).Report?.Sightings.Any(s => s.Node == sighting.Node) != true;
     }
 
     private void Locate(Instant now)
     {
-        if (_located == Versions || now.MonotonicMs < _locateMs) return;
+        if (now.MonotonicMs < LocateDueMs) return;
         // The work grows with the network, so a large one collects changes.
         _locateMs = now.MonotonicMs + Math.Min(Timings.ProbeMs, Members.Nodes.Count / SmallNetwork * Timings.TickMs);
         var reports = _reports.ToImmutableSortedDictionary(known => known.Key, known => known.Value.Report)
@@ -146,7 +156,9 @@ internal sealed class LocationTracker(SwarmComponents parts)
         foreach (var node in excluded.Where(Members.Admission.IsAdmitted))
             if (parts.Records.Find(RecordKey.Create(node, RecordKind.Node, [])) is { } record)
                 parts.Gossip.Addresses.Learn(record, null, now);
-        _located = Versions;
+        var isSettled = Members.Locations.All(
+            at => at.Key == parts.Self || at.Value is { Evidence: LocationEvidence.Observed, Observed: [_, ..] });
+        _located = (Members.LocationVersion, isSettled ? null : parts.Liveness.Version);
         _prober.Wake();
         var published = _reports.GetValueOrDefault(parts.Self).Report?.Sightings ?? [];
         _mustPublish |= SelectPublished().ExceptBy(published.Select(s => (s.Node, s.Subnet)), s => (s.Node, s.Subnet))
