@@ -20,6 +20,7 @@ internal sealed class ReadinessNotifier(
             $"weightswarm {DaemonVersion.Text}: node {key.Id} in {state.FolderPath}\n" +
             $"listening on {options.ListenText}: gossip {gossip.Port}, torrent {engine.Engine.ListenPort}; " +
             $"http on 127.0.0.1: {httpPorts.Loopback}");
+        engine.LogEngineVersion();
         systemd.NotifyReady($"node {key.Id.ShortId}");
         using var timer = new PeriodicTimer(systemd.WatchdogTimeout / 2 ?? TimeSpan.FromSeconds(30), clock.Time);
         while (await timer.WaitForNextTickAsync(stopping))

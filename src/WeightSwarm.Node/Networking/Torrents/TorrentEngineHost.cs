@@ -52,10 +52,15 @@ internal sealed partial class TorrentEngineHost : IAsyncDisposable
         {
             throw new DaemonSetupException($"{e.Message}; choose another port with --torrent-port", e);
         }
-        if (Engine is LibtorrentEngine) LogVersion(LibtorrentEngine.Version);
     }
 
     public ITorrentEngine Engine { get; }
+
+    /// <summary>Call once the daemon has started, because a failed start must print nothing but its error.</summary>
+    public void LogEngineVersion()
+    {
+        if (Engine is LibtorrentEngine) LogVersion(LibtorrentEngine.Version);
+    }
 
     /// <summary>
     /// Creates the options for a temporary engine on any free port. If the daemon listens on loopback only, the engine
