@@ -42,8 +42,9 @@ internal sealed class ModelVisibilityChecker(
         // A withdrawal replaces the record that a model was private.
         var restricted = store.Entries.List().Where(entry => restrictions.ContainsKey(entry.ModelId)).ToList();
         var results = models.Select(model => new ModelVisibilityAndLicence(
-            model is not null && restricted.Exists(entry => Resembles(entry, model))
-                ? "comes from a private network or an unknown one, or was withdrawn" : "")).ToArray();
+            model is null || restricted.Find(entry => Resembles(entry, model)) is not { } known ? ""
+            : restrictions[known.ModelId] == OfferRestriction.Private ? "comes from a private network"
+            : "was withdrawn from a network")).ToArray();
         // Licences are a convenience, so on a machine that is offline they share one timeout.
         using var licenceTimeout = new CancellationTokenSource(_timeout, clock.Time);
         await Parallel.ForAsync(
