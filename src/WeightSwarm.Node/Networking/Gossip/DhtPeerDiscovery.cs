@@ -20,7 +20,8 @@ internal sealed partial class DhtPeerDiscovery(
     private const int MaxAddressesPerRound = 32, MaxRemembered = 4096;
     private const string NodesCounter = "dht.dht_nodes";
 
-    private static readonly TimeSpan _lookupTimeout = TimeSpan.FromSeconds(8), _saveTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan _lookupTimeout = TimeSpan.FromSeconds(8), _saveTimeout = TimeSpan.FromSeconds(2),
+        _restartDelay = TimeSpan.FromSeconds(1);
 
     // Private addresses are rejected, so that strangers cannot make this node dial its owner's LAN. They are allowed if
     // the owner configured the DHT bootstrap nodes.
@@ -61,7 +62,12 @@ internal sealed partial class DhtPeerDiscovery(
     {
         var nodes = await CountDhtNodesAsync(stopping);
         // The bootstrap nodes may have been resolved before this machine had a network connection.
-        if (nodes == 0 && !_justBootstrapped) await host.Engine.BootstrapDhtAsync(stopping);
+        if (nodes == 0 && !_justBootstrapped)
+        {
+            await host.Engine.BootstrapDhtAsync(stopping);
+            // libtorrent restarts its DHT once the names are resolved, and drops the replies to earlier requests.
+            await Task.Delay(_restartDelay, Clock.Time, stopping);
+        }
         _justBootstrapped = false;
         await host.Engine.DhtAnnounceAsync(key, port, stopping);
         var results = await host.Engine.DhtLookupAsync(key, _lookupTimeout, stopping);
