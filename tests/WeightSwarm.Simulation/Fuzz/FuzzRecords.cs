@@ -1,4 +1,6 @@
+using System.Net;
 using Google.Protobuf;
+using WeightSwarm.Core.Cluster.Locations;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
@@ -41,6 +43,10 @@ internal sealed class FuzzRecords(FuzzModel model)
         yield return (
             RecordKind.OriginReport, modelSubject,
             new V1.OriginReport { State = V1.OriginState.Moved, Detail = "org/new", SinceMs = 1, LookedMs = 2 });
+        var sighting = new Sighting(Founder.Id, IPAddress.Loopback, 0);
+        yield return (RecordKind.Sightings, [], new SightingReport([sighting], 0).Write(1000));
+        var page = MemberList.GetPage(Founder.Id);
+        yield return (RecordKind.MemberList, [page], new MemberList([Founder.Id], [Founder.Id]).Write(page));
         yield return ((RecordKind)99, modelSubject, new V1.Observation { Down = true, SinceMs = 1 });
     }
 
@@ -70,6 +76,8 @@ internal sealed class FuzzRecords(FuzzModel model)
             case RecordKind.Proposal: return RecordBodyCodec.MapProposal(record) is not null;
             case RecordKind.Refusal: return RecordBodyCodec.ReadRefusal(record) is not null;
             case RecordKind.OriginReport: return OriginAvailabilityCodec.Read(record) is not null;
+            case RecordKind.Sightings: return SightingReport.Read(record, Now.MonotonicMs).Sightings.Count > 0;
+            case RecordKind.MemberList: return !MemberList.Read([record], Founder.Id).Approved.IsEmpty;
             default: return true;
         }
     }
