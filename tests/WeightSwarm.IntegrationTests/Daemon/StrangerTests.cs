@@ -1,3 +1,6 @@
+using System.Security.Cryptography;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.IntegrationTests.Daemon.Support;
 using WeightSwarm.Tests.Support;
 
@@ -83,6 +86,12 @@ public sealed class StrangerTests
         Assert.Equal(2, (await founder.RunAsync("network", "block", founder.Id)).ExitCode);
         Assert.Equal(3, (await curator.RunAsync("peers", "block", stranger.Id, "nosuchnode")).ExitCode);
         Assert.Equal("counted", await GetStandingAsync(curator));
+
+        // The remedy also works for a node that has not joined.
+        var absent = new NodeId(new Hash256(SHA256.HashData("absent"u8))).ToString();
+        var refusal = await curator.RunAsync("network", "block", absent);
+        var remedy = refusal.ErrorMessage.Split('`')[1];
+        Assert.Contains(absent, (await curator.AskAsync(remedy.Split(' ')[1..])).ToString(), StringComparison.Ordinal);
 
         await curator.AskAsync("peers", "block", stranger.Id[..10]);
         await curator.KillAsync();

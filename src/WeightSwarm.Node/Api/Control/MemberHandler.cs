@@ -42,11 +42,12 @@ internal sealed class MemberHandler(
     {
         using var membership = await network.LockAsync(cancellation);
         var nodes = Resolve(request, isBlock: true);
+        // The remedy gives full ids, because a prefix only resolves for a known node.
         if (!network.IsFounder)
             throw new CommandException(
                 CommandExitCode.Refused, "no-founder",
                 "only the founder can change the blocks of the whole network. For this node alone, run " +
-                $"`weightswarm peers {(request.Undo ? "unblock" : "block")} {FormatIds(nodes)}`");
+                $"`weightswarm peers {(request.Undo ? "unblock" : "block")} {string.Join(' ', nodes)}`");
         if (!request.Undo && swarm.RequireCharter().Curators.FirstOrDefault(c => nodes.Contains(c.Key)) is { } curator)
             throw new CommandException(
                 CommandExitCode.Refused, "is-curator",
