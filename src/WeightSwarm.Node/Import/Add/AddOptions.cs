@@ -3,6 +3,19 @@ using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Import.Add;
 
+/// <summary>The reason why a model is added. The values are stored, and are in order of priority.</summary>
+internal enum AddTrigger
+{
+    /// <summary>A user asked for this model.</summary>
+    Command,
+
+    /// <summary>A <c>follow</c> rule found a model that was released after the rule was created.</summary>
+    NewRelease,
+
+    /// <summary>A <c>follow</c> rule found an older model.</summary>
+    Backfill,
+}
+
 /// <summary>The options of <c>add</c> that do not depend on where the model comes from.</summary>
 internal sealed record AddOptions
 {
@@ -25,6 +38,8 @@ internal sealed record AddOptions
 
     /// <summary>Patterns of files to leave out.</summary>
     public IReadOnlyCollection<string> Exclude { get; init; } = [];
+
+    public AddTrigger Trigger { get; init; }
 
     /// <exception cref="CommandException">The name, licence or revision is invalid.</exception>
     public void Validate()

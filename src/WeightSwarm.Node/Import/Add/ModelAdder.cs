@@ -107,6 +107,8 @@ internal sealed class ModelAdder(
     {
         var force = add.Options.Force;
         WeightFileValidator.ThrowIfBroken(inspection, force);
+        // Nobody would read a note about missing files, and publishing is permanent.
+        if (add.Options.Trigger != AddTrigger.Command) WeightFileValidator.ThrowIfIncomplete(inspection);
         inspection = RecordedChecksums.Check(inspection, model, force);
         var notes = BuildNotes(add, inspection, model);
         if (add.Request.Donation is null && !force) IncompleteModelFileCheck.CheckHashes(add.Scan.Root, model);

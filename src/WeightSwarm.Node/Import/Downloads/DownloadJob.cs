@@ -49,6 +49,9 @@ internal sealed class DownloadJob(StoredDownloadJob stored, HuggingFaceConnectio
 
     public bool NeedsToken { get; set; }
 
+    /// <summary>Whether the job cannot continue until donated space is freed.</summary>
+    public bool IsWaitingForSpace { get; set; }
+
     /// <summary>Whether the server rejected the access token, so that the files were downloaded anonymously.</summary>
     public bool IsTokenRejected { get; set; }
 

@@ -47,6 +47,11 @@ internal sealed class DownloadSpace(
                 + (wanted.IsTorrent ? "" : ", or download only some files with --files"));
     }
 
+    /// <summary>
+    /// Returns the size of the largest followed model that this node can download, if necessary after a handover.
+    /// </summary>
+    public long GetLargestDownloadBytes() => ledger.GetStatus().Select(GetUsableBytes).DefaultIfEmpty(0).Max();
+
     public async Task<Donation> WaitForDonationAsync(DownloadJob job, CancellationToken cancellation)
     {
         while (true)

@@ -44,6 +44,13 @@ internal sealed record StoredDownloadJob(
     /// </summary>
     public StoredHuggingFaceLookup? Lookup { get; init; }
 
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public AddTrigger Trigger { get; init; }
+
+    /// <summary>Whether a <c>follow</c> rule started the job.</summary>
+    [JsonIgnore]
+    public bool IsFollowed => Trigger != AddTrigger.Command;
+
     [JsonIgnore]
     public bool IsTorrent => MagnetLink.IsMagnetLink(Source);
 
@@ -54,7 +61,10 @@ internal sealed record StoredDownloadJob(
     public static StoredDownloadJob Create(AddOptions options, HuggingFaceConnection access, long bytes) =>
         new StoredDownloadJob(
             0, options.Name, options.Revision, access.Hub, options.Licence, options.Copies, options.Force, Guid.Empty,
-            bytes, 0).WithAccess(access);
+            bytes, 0)
+        {
+            Trigger = options.Trigger,
+        }.WithAccess(access);
 
     public AddOptions GetOptions() => new()
     {
@@ -63,6 +73,7 @@ internal sealed record StoredDownloadJob(
         Licence = Licence,
         Copies = Copies,
         Force = Force,
+        Trigger = Trigger,
         Exclude = Lookup?.Exclude ?? [],
     };
 

@@ -7,6 +7,8 @@ namespace WeightSwarm.Node.Import.Add.Formats;
 /// <summary>Reads the headers of weight files and rejects those that are structurally broken.</summary>
 internal static class WeightFileValidator
 {
+    public const string IncompleteCode = "incomplete-upload";
+
     private const int MaxListed = 5;
 
     /// <summary>Inspects the scanned files and, unless forced, throws if any is broken.</summary>
@@ -15,6 +17,17 @@ internal static class WeightFileValidator
         var inspection = ModelInspector.Inspect(scan, cancellation);
         ThrowIfBroken(inspection, force);
         return inspection;
+    }
+
+    /// <exception cref="CommandException">Shards or other required files are missing.</exception>
+    public static void ThrowIfIncomplete(ModelInspectionResult inspection)
+    {
+        var missing = inspection.WeightMetadata.ShardsExpected - inspection.WeightMetadata.ShardsPresent;
+        if (missing > 0)
+            throw new CommandException(
+                CommandExitCode.Incomplete, IncompleteCode,
+                $"the upload is incomplete: it lacks {Plural.Format(missing, "file")}"
+                + (inspection.MissingShards is [var first, ..] ? $", such as '{first}'" : ""));
     }
 
     public static void ThrowIfBroken(ModelInspectionResult inspection, bool force)
