@@ -105,7 +105,7 @@ internal static class HuggingFaceJsonParser
             ? bytes : -1;
 
     /// <summary>Reads the licences from the model card or, if it names none, from the repository's tags.</summary>
-    private static ImmutableArray<string> ReadLicences(JsonElement card, JsonElement root)
+    public static ImmutableArray<string> ReadLicences(JsonElement card, JsonElement root)
     {
         const string Tag = "license:";
         if (ReadStringOrList(card, "license") is { IsEmpty: false } licences) return licences;
@@ -120,13 +120,15 @@ internal static class HuggingFaceJsonParser
     private static IEnumerable<string> ReadStrings(JsonElement element, string name) =>
         GetItems(element, name).Where(item => item.ValueKind == JsonValueKind.String).Select(item => item.GetString()!);
 
-    private static string ReadString(JsonElement element, string name) =>
+    /// <summary>Returns a string property; empty if it is absent or has another type.</summary>
+    public static string ReadString(JsonElement element, string name) =>
         GetValue(element, name) is { ValueKind: JsonValueKind.String } value ? value.GetString()! : "";
 
-    private static JsonElement[] GetItems(JsonElement element, string name) =>
+    /// <summary>Returns the items of an array property; empty if it is absent or has another type.</summary>
+    public static JsonElement[] GetItems(JsonElement element, string name) =>
         GetValue(element, name) is { ValueKind: JsonValueKind.Array } list ? [.. list.EnumerateArray()] : [];
 
     /// <summary>Returns a property's value; undefined if it is absent or the element is not an object.</summary>
-    private static JsonElement GetValue(JsonElement element, string name) =>
+    public static JsonElement GetValue(JsonElement element, string name) =>
         element.ValueKind == JsonValueKind.Object && element.TryGetProperty(name, out var value) ? value : default;
 }
