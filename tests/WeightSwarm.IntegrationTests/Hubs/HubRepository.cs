@@ -26,6 +26,11 @@ internal sealed record HubRepository(string Name, string Folder)
 
     public bool IsDisabled { get; init; }
 
+    public int Likes { get; init; }
+
+    /// <summary>The time of the commit, and of the repository's creation.</summary>
+    public DateTimeOffset Modified { get; init; } = DateTimeOffset.UnixEpoch.AddYears(54);
+
     public IReadOnlyList<string> Paths { get; } =
     [
         .. Directory.EnumerateFiles(Folder, "*", SearchOption.AllDirectories)
@@ -43,6 +48,9 @@ internal sealed record HubRepository(string Name, string Folder)
         ["private"] = IsPrivate,
         ["gated"] = IsGated ? "auto" : false,
         ["disabled"] = IsDisabled,
+        ["likes"] = Likes,
+        ["createdAt"] = Modified,
+        ["lastModified"] = Modified,
         ["tags"] = new[] { $"license:{Licence}" },
         ["cardData"] = new { license = Licence },
         ["siblings"] = Paths.Select(path => new { rfilename = path }),

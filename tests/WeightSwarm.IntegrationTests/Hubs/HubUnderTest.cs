@@ -12,7 +12,7 @@ namespace WeightSwarm.IntegrationTests.Hubs;
 
 /// <summary>One request to the test hub.</summary>
 /// <param name="Context">The server's context.</param>
-/// <param name="Area">"info", "tree", "git", "resolve", or "signed" (the redirect target of files).</param>
+/// <param name="Area">"list", "info", "tree", "git", "resolve", or "signed" (the redirect target of files).</param>
 /// <param name="Path">The file's path; empty for the API.</param>
 /// <param name="Number">Position among all requests to the area, starting at 1.</param>
 /// <param name="Content">The file's bytes; empty for the API.</param>
@@ -47,7 +47,7 @@ internal sealed record HubRequest(HttpContext Context, string Area, string Path,
 /// </summary>
 internal sealed class HubUnderTest : IAsyncDisposable
 {
-    private const int PageFiles = 2;
+    private const int PageFiles = 2, PageModels = 100;
 
     private readonly WebApplication _app;
     private readonly ConcurrentQueue<string> _log = new();
@@ -78,6 +78,9 @@ internal sealed class HubUnderTest : IAsyncDisposable
 
     /// <summary>Branches other than main, by name. Only their metadata is served.</summary>
     public ConcurrentDictionary<string, HubRepository> Branches { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>The models of each collection, by OWNER/SLUG.</summary>
+    public ConcurrentDictionary<string, string[]> Collections { get; } = new(StringComparer.Ordinal);
 
     /// <summary>The token that unlocks gated models.</summary>
     public string Token { get; set; } = "hf_open";
@@ -110,6 +113,13 @@ internal sealed class HubUnderTest : IAsyncDisposable
         var parts = target.Trim('/').Split('/').Select(Uri.UnescapeDataString).ToArray();
         var task = parts switch
         {
+            ["api", "models"] => ServeListAsync(context),
+            ["api", "collections", var owner, var slug] when Collections.TryGetValue($"{owner}/{slug}", out var ids) =>
+                context.Response.WriteAsJsonAsync(new
+                {
+                    items = ids.Where(_models.ContainsKey)
+                        .Select(id => new { type = "model", id, lastModified = _models[id].Modified }),
+                }),
             ["api", "models", _, _, "refs"] when !Branches.IsEmpty => context.Response.WriteAsJsonAsync(
                 new { branches = Branches.Select(one => new { name = one.Key, targetCommit = one.Value.Commit }) }),
             ["api", "models", _, _, "revision", var at] when Branches.TryGetValue(at, out var branch) =>
@@ -141,6 +151,22 @@ internal sealed class HubUnderTest : IAsyncDisposable
         _log.Enqueue($"{area} {path} {context.Request.Headers.Range}{token}");
         var number = _counts.AddOrUpdate(area, 1, (_, n) => n + 1);
         return await Misbehave(new HubRequest(context, area, path, number, content ?? []));
+    }
+
+    // Private models are listed too, as by a mirror that adds its own token.
+    private async Task ServeListAsync(HttpContext context)
+    {
+        if (await InterceptAsync(context, "list", "")) return;
+        var query = context.Request.Query;
+        var rows = _models.Values.Where(model => query.ContainsKey("search")
+                ? model.Name.Contains(query["search"].ToString(), StringComparison.OrdinalIgnoreCase)
+                : model.Name.StartsWith($"{query["author"]}/", StringComparison.Ordinal))
+            .Where(model => string.CompareOrdinal(model.Name, query["cursor"]) > 0)
+            .OrderBy(model => model.Name, StringComparer.Ordinal).ToList();
+        if (rows.Count > PageModels)
+            context.Response.Headers.Link =
+                $"<{Url}/api/models?author={query["author"]}&cursor={rows[PageModels - 1].Name}>; rel=\"next\"";
+        await context.Response.WriteAsJsonAsync(rows.Take(PageModels).Select(model => model.GetInfo()));
     }
 
     private async Task ServeInfoAsync(HttpContext context, string name, string revision)
