@@ -117,7 +117,8 @@ internal sealed class HuggingFaceModelReader(HuggingFaceClient client, HuggingFa
         return LicenceTextDetector.IdentifyAll(texts);
     }
 
-    private async Task<ImmutableArray<HuggingFaceFile>> ReadFilesAsync(
+    /// <summary>Fetches the file list of a commit.</summary>
+    public async Task<ImmutableArray<HuggingFaceFile>> ReadFilesAsync(
         string name, string commit, CancellationToken cancellation)
     {
         var files = ImmutableArray.CreateBuilder<HuggingFaceFile>();
