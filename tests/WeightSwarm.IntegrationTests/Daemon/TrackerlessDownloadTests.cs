@@ -1,4 +1,5 @@
-using System.Globalization;
+using System.Net;
+using System.Text;
 using WeightSwarm.IntegrationTests.Daemon.Clients;
 using WeightSwarm.IntegrationTests.Daemon.Support;
 using WeightSwarm.IntegrationTests.Torrent;
@@ -13,7 +14,10 @@ namespace WeightSwarm.IntegrationTests.Daemon;
 public sealed class TrackerlessDownloadTests
 {
     private const string Model = "org/model";
-    private const int Libtorrent = 2, Aria2 = 3, Transmission = 4, DhtMachine = 5, DhtNodes = 12;
+    private const int Libtorrent = 2, Aria2 = 3, Transmission = 4, DhtMachine = 5, DhtPort = 6881;
+
+    private static readonly string[] _dhtNodes =
+        [.. Enumerable.Range(10, 12).Select(host => $"{PrivateInternet.V4(DhtMachine)[..^1]}{host}")];
 
     [NamespaceFact]
     public async Task StockClients_WithOnlyTheTorrent_DownloadTheModel()
@@ -21,14 +25,19 @@ public sealed class TrackerlessDownloadTests
         using var work = new WorkFolder();
         await using var internet = await PrivateInternet.CreateAsync(machines: 6);
         await internet.AssertClosedAsync();
-        await using var adder = await DaemonProcess.StartAsync(work.At("n0"), internet.Daemon(0));
-        await using var holder = await DaemonProcess.StartAsync(work.At("n1"), internet.Daemon(1));
         await using var dht = await StartDhtAsync(internet);
+        await using var adder = await StartDaemonAsync(work, internet, 0);
+        await using var holder = await StartDaemonAsync(work, internet, 1);
         var model = ModelFolder.Create(work.At("model"), seed: 1, shards: 3, 3 * ModelFolder.MiB);
         await ReplicateAndAnnounceAsync(adder, holder, model);
         var (hybrid, version1) = (work.At("model.torrent"), work.At("model-v1.torrent"));
         await adder.AskAsync("show", Model, "--torrent", hybrid);
         await adder.AskAsync("show", Model, "--v1", "--torrent", version1);
+        // Transmission searches the DHT once, and then not for 25 minutes.
+        var magnet = (await adder.AskAsync("show", Model, "--v1", "--magnet")).GetProperty("magnet").GetString()!;
+        var infoHash = magnet.Split("btih:")[1][..40];
+        foreach (var machine in new[] { 0, 1 })
+            await dht.WaitForLineAsync($"announced {infoHash} {PrivateInternet.V4(machine)}");
 
         await using var libtorrent = Start(
             internet, Libtorrent, "/usr/bin/python3", StockClient.GetScriptPath(), "alone", hybrid,
@@ -44,6 +53,10 @@ public sealed class TrackerlessDownloadTests
         await WaitForDownloadAsync(model, work.At("aria2"), aria2);
         await WaitForDownloadAsync(model, work.At("transmission"), transmission);
     }
+
+    private static Task<DaemonProcess> StartDaemonAsync(WorkFolder work, PrivateInternet internet, int machine) =>
+        DaemonProcess.StartAsync(
+            work.At($"n{machine}"), internet.Daemon(machine) with { DhtNodes = [$"{_dhtNodes[0]}:{DhtPort}"] });
 
     private static async Task ReplicateAndAnnounceAsync(DaemonProcess adder, DaemonProcess holder, string model)
     {
@@ -62,16 +75,12 @@ public sealed class TrackerlessDownloadTests
 
     private static async Task<ExternalProgram> StartDhtAsync(PrivateInternet internet)
     {
-        var addresses = Enumerable.Range(10, DhtNodes)
-            .Select(host => PrivateInternet.V4(DhtMachine)[..^1] + host.ToString(CultureInfo.InvariantCulture))
-            .ToList();
         var through = internet.GetWrapper(DhtMachine);
-        foreach (var address in addresses)
+        foreach (var address in _dhtNodes)
             (await RunResult.RunAsync(
                 through[0], [.. through[1..], "ip", "addr", "add", $"{address}/24", "dev", "wan"])).Succeeded();
         var dht = Start(
-            internet, DhtMachine, "/usr/bin/python3",
-            [StockClient.GetScriptPath("dht_crowd.py"), $"{PrivateInternet.V4(0)}:6891", .. addresses]);
+            internet, DhtMachine, "/usr/bin/python3", [StockClient.GetScriptPath("dht_crowd.py"), .. _dhtNodes]);
         await dht.WaitForLineAsync("ready");
         return dht;
     }
@@ -84,21 +93,27 @@ public sealed class TrackerlessDownloadTests
     }
 
     /// <summary>
-    /// Transmission ignores the nodes in a .torrent and bootstraps from its own project's host. One of the test's DHT
-    /// nodes replaces that host.
+    /// Transmission ignores the nodes in a .torrent, and searches only once it knows nine nodes, of which four have
+    /// replied. It gets the test's nodes as saved ones, which it pings at most 3 s apart. From a bootstrap host it
+    /// would query one random node about every 10 s, which can take minutes.
     /// </summary>
     private static string CreateTransmissionHome(WorkFolder work)
     {
         var home = Directory.CreateDirectory(work.At("transmission-home")).FullName;
         File.WriteAllText(Path.Combine(home, "settings.json"),
             """{"dht-enabled": true, "lpd-enabled": false, "port-forwarding-enabled": false, "utp-enabled": false}""");
-        File.WriteAllText(Path.Combine(home, "dht.bootstrap"), $"{PrivateInternet.V4(DhtMachine)[..^1]}10 6881\n");
+        byte[] port = [DhtPort >> 8, DhtPort & 0xff];
+        var nodes = _dhtNodes.SelectMany(node => IPAddress.Parse(node).GetAddressBytes().Concat(port)).ToArray();
+        File.WriteAllBytes(
+            Path.Combine(home, "dht.dat"),
+            [.. Encoding.ASCII.GetBytes($"d5:nodes{nodes.Length}:"), .. nodes, .. "e"u8]);
         return home;
     }
 
     private static Task WaitForDownloadAsync(string model, string target, ExternalProgram client) => Eventually.True(
         () => FindMissingFile(model, target).Length == 0, TimeSpan.FromSeconds(120),
-        () => $"{FindMissingFile(model, target)} is missing. Output: {client.Output}");
+        () => $"{FindMissingFile(model, target)} is missing from {target}. "
+            + $"Output: {string.Join('\n', client.Output.Split('\n').Distinct())}");
 
     /// <summary>
     /// Returns a file that is missing or differs, or "" if there is none. Clients may skip empty files.
