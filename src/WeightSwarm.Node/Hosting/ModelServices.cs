@@ -47,6 +47,7 @@ internal static class ModelServices
         .AddSingleton<IDownloadSource, HuggingFaceDownloader>()
         .AddSingleton<IDownloadSource, TorrentDownloader>()
         .AddSingleton<DownloadSpace>()
+        .AddSingleton<DownloadScheduler>()
         .AddSingleton<DownloadJobStore>()
         .AddSingleton<DownloadJobRunner>();
 

@@ -361,6 +361,7 @@ internal sealed class ReplicationState(CoreOutbox outbox, OwnRecordPublisher pub
         return new LocalPlannerInput
         {
             FreeBytes = FreeBytes,
+            IntakeBytes = Space.IntakeBytes,
             FreeBytesByModel = unreserved == 0 ? Space.AvailableByModel : Space.AvailableByModel
                 .ToImmutableSortedDictionary(m => m.Key, m => Math.Max(0, m.Value - unreserved)),
             Fetching = FetchingSlices,

@@ -2,7 +2,7 @@ using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Replication.Holdings;
 using WeightSwarm.Node.Platform.Linux;
-using WeightSwarm.Node.State.Diagnostics;
+using WeightSwarm.Node.Storage.Replicas;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
@@ -31,23 +31,7 @@ internal static class BlockedDrainExplainer
         SwarmView view, List<(Hash256, int)> slices, List<string> deadlineCommands, bool isFounder, Instant now)
     {
         if (slices.Count == 0 || ModelBlockingDrain.Find(view, slices, now) is not [_, ..] obstacles) return [];
-        List<string> advice = [];
-        if (obstacles.Where(o => o.ProbationEndMs is null).ToList() is [var first, ..] homeless)
-            advice.Add($"This node cannot finish handing over {FormatNames(homeless)}: " +
-                $"{Plural.Format(first.Target, "copy", "copies")} must remain on other nodes, and too few nodes can " +
-                "store one. It continues when another node joins, comes back online or donates more space");
-        if (obstacles.Where(o => o.ProbationEndMs is not null).ToList() is [_, ..] waiting)
-        {
-            var end = DateTimeOffset.FromUnixTimeMilliseconds(
-                now.UnixMs + waiting.Max(o => o.ProbationEndMs!.Value) - now.MonotonicMs);
-            advice.Add($"This node cannot finish handing over {FormatNames(waiting)} until " +
-                $"{end.ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture)}, when the probation of the " +
-                "new members ends and their copies count. It then continues by itself");
-        }
-        var reachable = obstacles.Min(o => o.ReachableTarget);
-        if (reachable > 0)
-            advice.Add($"To finish with fewer copies, {(isFounder ? "run" : "ask the founder to run")} " +
-                string.Join(" and ", obstacles.Select(o => FormatSetCopies(o, reachable)).Distinct().Take(3)));
+        var advice = BlockedHandoverAdvice.Build(obstacles, isFounder ? "run" : "ask the founder to run", now);
         var copies = ModelBlockingDrain.CountFewestOtherCopies(view, slices);
         if (deadlineCommands.Count > 0)
             advice.Add($"To finish without waiting, run {string.Join(" and ", deadlineCommands)}. " + (copies == 0
@@ -56,9 +40,6 @@ internal static class BlockedDrainExplainer
         return advice;
     }
 
-    private static string FormatNames(IEnumerable<ModelBlockingDrain> obstacles) =>
-        SentenceFormatter.JoinFirst([.. obstacles.Select(o => o.Entry.Model).Distinct()]);
-
     private static string? FormatSetDeadline(DonationInfo donation)
     {
         var size = donation.State is "returning" or "draining" ? "0"
@@ -66,9 +47,4 @@ internal static class BlockedDrainExplainer
         return size is null || donation.DeadlineMs > 0 ? null
             : $"`weightswarm donate {size} {ShellQuoting.Quote(donation.Path)} --deadline 1h`";
     }
-
-    private static string FormatSetCopies(ModelBlockingDrain obstacle, int networkCopies) => obstacle.Entry.Copies == 0
-        ? $"`weightswarm network set --copies {networkCopies}`"
-        : $"`weightswarm network set --model {obstacle.Entry.ModelId.ToString()[..12]} --copies " +
-            $"{obstacle.ReachableTarget}`";
 }

@@ -3,12 +3,14 @@ using WeightSwarm.Node.Import.Add.Hashing;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 
 namespace WeightSwarm.Node.Import.Add;
 
 /// <summary>Stores a hashed model's metadata, and hands its files to the replica loop for seeding.</summary>
-internal sealed class ModelSeeder(NodeStore store, ReplicaWorkQueue replicas, ModelContentProvider contents)
+internal sealed class ModelSeeder(
+    NodeStore store, ReplicaWorkQueue replicas, ModelContentProvider contents, DonationLedger ledger)
 {
     /// <summary>Seeds the files as a replica of the catalogue entry that they match.</summary>
     /// <exception cref="CommandException">No reachable node has the entry's .torrent.</exception>
@@ -35,10 +37,15 @@ internal sealed class ModelSeeder(NodeStore store, ReplicaWorkQueue replicas, Mo
         store.ImportHashes.Delete(add.TorrentName);
     }
 
-    private Task HoldAsync(PendingModelAdd add, ModelContent content, HashedModel model) =>
-        add.Request.Donation is { } donation
+    private Task HoldAsync(PendingModelAdd add, ModelContent content, HashedModel model)
+    {
+        // A rule that finds files which are already stored here must not make them eligible for a handover.
+        var (id, isFollowed) = (content.Entry.ModelId, add.Options.Trigger != AddTrigger.Command);
+        if (!isFollowed || store.Models.ListFolders(id).Count == 0) ledger.Intake.SetFollowed(id, isFollowed);
+        return add.Request.Donation is { } donation
             ? replicas.IngestAsync(content, donation, add.Scan.Root)
             : replicas.AdoptAsync(content, add.Scan.Root, [.. model.Files.Select(file => file.Fingerprint)]);
+    }
 
     private void StoreMetadata(HashedModel model)
     {

@@ -52,6 +52,14 @@ internal sealed class DownloadJob(StoredDownloadJob stored, HuggingFaceConnectio
     /// <summary>Whether the job cannot continue until donated space is freed.</summary>
     public bool IsWaitingForSpace { get; set; }
 
+    /// <summary>Whether the job is waiting for space that will not be freed unless somebody acts.</summary>
+    public bool IsStalled { get; set; }
+
+    public bool IsBackfill => Stored.Trigger == AddTrigger.Backfill;
+
+    /// <summary>The number of files that the latest attempt found complete and intact.</summary>
+    public int VerifiedFiles { get; set; }
+
     /// <summary>Whether the server rejected the access token, so that the files were downloaded anonymously.</summary>
     public bool IsTokenRejected { get; set; }
 
@@ -71,15 +79,16 @@ internal sealed class DownloadJob(StoredDownloadJob stored, HuggingFaceConnectio
         return job;
     }
 
-    /// <summary>Returns a problem if the job has failed or is waiting for an access token; otherwise null.</summary>
+    /// <summary>Returns a problem if the job has failed or cannot continue by itself; otherwise null.</summary>
     public Diagnostic? Diagnose()
     {
         var problem = Stored.Exit != 0 && !IsPreview ? $"was not added: {Stored.Problem}"
-            : !IsFinished && NeedsToken ? $"cannot be downloaded: {Progress.Current.WaitReason}" : null;
+            : !IsFinished && (NeedsToken || IsStalled) ? $"cannot be downloaded: {Progress.Current.WaitReason}" : null;
+        var files = Stored.IsFollowed ? " and delete its files" : "";
         return problem is null ? null : new Diagnostic(
             DiagnosticKinds.ModelNotAdded, Stored.Model, $"{Stored.Model} {problem}",
             FormattableString.Invariant(
-                $"`weightswarm jobs` lists the job; to remove it: `weightswarm jobs cancel {Number}`"));
+                $"`weightswarm jobs` lists the job; to remove it{files}: `weightswarm jobs cancel {Number}`"));
     }
 
     /// <summary>

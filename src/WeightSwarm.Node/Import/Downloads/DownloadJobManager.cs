@@ -14,7 +14,8 @@ internal sealed partial class DownloadJobManager(
     DownloadJobStore store, DownloadJobRunner runner, DownloadSpace space, HuggingFaceAddPlanner planner, Clock clock,
     ILogger<DownloadJobManager> log) : BackgroundLoop, IDiagnosticSource
 {
-    // How long finished jobs stay listed, so that a user who closed the terminal can see the result.
+    // How long finished jobs stay listed, so that a user who closed the terminal can see the result. A failed
+    // followed job stays until it is cancelled, because its files may be all that is left of the model.
     private static readonly TimeSpan _retention = TimeSpan.FromDays(7);
 
     private readonly Lock _lock = new();
@@ -71,7 +72,8 @@ internal sealed partial class DownloadJobManager(
         lock (_lock)
             foreach (var stored in store.List())
                 if (stored.EndedMs == 0) Resume(DownloadJob.Restore(stored), stopping);
-                else if (stored.EndedMs < oldest) store.Remove(stored.Number);
+                else if (stored.EndedMs < oldest && stored is not { IsFollowed: true, Exit: not 0 })
+                    store.Remove(stored.Number);
                 else _jobs = _jobs.Add(stored.Number, DownloadJob.Restore(stored));
         _started.SetResult(stopping);
         try
@@ -113,7 +115,7 @@ internal sealed partial class DownloadJobManager(
     /// Starts a download job, or returns an identical job that is running. Removes <paramref name="lookup"/>, the job
     /// that fetched the model's metadata, if there is one.
     /// </summary>
-    /// <exception cref="CommandException">No donated folder has enough free space.</exception>
+    /// <exception cref="CommandException">The donated folders have too little space.</exception>
     internal async Task<DownloadJob> StartAsync(DownloadPlan plan, DownloadJob? lookup, CancellationToken cancellation)
     {
         var stopping = await _started.Task.WaitAsync(cancellation);
@@ -123,7 +125,10 @@ internal sealed partial class DownloadJobManager(
             var job = _jobs.Values.FirstOrDefault(job => job.Stored.IsSame(plan.Job));
             if (job is { IsFinished: false })
             {
-                SwitchAccess(job, plan.Access);
+                // A rule must not redirect a user's download, and a user's command takes over a rule's.
+                if (plan.Job.Trigger < job.Stored.Trigger)
+                    store.Save(job.Stored = job.Stored with { Trigger = plan.Job.Trigger });
+                if (job.Stored.IsFollowed || !plan.Job.IsFollowed) SwitchAccess(job, plan.Access);
             }
             else
             {

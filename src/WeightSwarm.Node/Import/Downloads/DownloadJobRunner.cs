@@ -1,4 +1,3 @@
-using System.Threading.RateLimiting;
 using WeightSwarm.Node.Import.Add;
 using WeightSwarm.Node.Networking.Pausing;
 using WeightSwarm.Node.Platform.Linux;
@@ -11,14 +10,10 @@ namespace WeightSwarm.Node.Import.Downloads;
 /// <see cref="IDownloadSource"/> fetch the files, and adds the model to the network.
 /// </summary>
 internal sealed class DownloadJobRunner(
-    IEnumerable<IDownloadSource> sources, DownloadSpace space, ModelAdder adder, WorkPauseGate gate, Clock clock)
-    : IDisposable
+    IEnumerable<IDownloadSource> sources, DownloadSpace space, DownloadScheduler scheduler, ModelAdder adder,
+    WorkPauseGate gate, Clock clock)
 {
     private const int MaxChangedRetries = 3;
-
-    // More concurrent downloads would only share the same bandwidth.
-    private readonly ConcurrencyLimiter _slots = new(
-        new() { PermitLimit = FileDescriptorBudget.DownloadEngines, QueueLimit = int.MaxValue });
 
     /// <summary>
     /// Runs a job while the node is not paused. A pause interrupts the job until the node resumes. A change of server,
@@ -36,58 +31,68 @@ internal sealed class DownloadJobRunner(
                 cancellation, gate.PauseToken, job.AccessChanged);
             try
             {
-                return await RunInSlotAsync(job, unpaused.Token);
+                return await RunUnpausedAsync(job, unpaused.Token);
             }
             catch (OperationCanceledException)
                 when (unpaused.IsCancellationRequested && !cancellation.IsCancellationRequested)
             {
                 // The next iteration waits for the pause to end, and uses the current server.
             }
+            finally
+            {
+                space.Incoming.TryRemove(job, out _);
+            }
         }
     }
 
-    public void Dispose() => _slots.Dispose();
-
-    private async Task<AddModelResult> RunInSlotAsync(DownloadJob job, CancellationToken cancellation)
+    private async Task<AddModelResult> RunUnpausedAsync(DownloadJob job, CancellationToken cancellation)
     {
         var source = sources.First(source => source.CanDownload(job.Stored));
         // A missing disk or token can take days, so the job waits for them before it takes a slot.
-        var donation = await space.WaitForDonationAsync(job, cancellation);
+        var donation = await scheduler.WaitForDonationAsync(job, cancellation);
         job.NeedsToken = source.NeedsToken(job, job.Stored.GetDownloadFolder(donation.Path));
         if (job.NeedsToken)
         {
             job.Progress.SetWaiting("Hugging Face requires your token: set HF_TOKEN and add the model again");
             await Task.Delay(Timeout.InfiniteTimeSpan, clock.Time, cancellation);
         }
-        // A torrent takes no slot: its peers may be offline for days, which would block other downloads.
-        using var slot = job.Stored.IsTorrent ? null : await _slots.AcquireAsync(cancellationToken: cancellation);
         while (true)
         {
-            using (var attempt = new DownloadAttempt(job, await space.WaitForDonationAsync(job, cancellation), space))
+            donation = await scheduler.WaitForDonationAsync(job, cancellation);
+            using (var attempt = new DownloadAttempt(job, donation, space, scheduler))
                 if (await TryRunAsync(source, attempt, cancellation) is { } result)
                     return result;
             await Task.Delay(space.RetryInterval, clock.Time, cancellation);
         }
     }
 
-    /// <summary>Downloads and adds the model; returns null if the disk is offline or full.</summary>
+    /// <summary>Downloads and adds the model; returns null if a disk is offline or full, or the job yielded.</summary>
     private async Task<AddModelResult?> TryRunAsync(
         IDownloadSource source, DownloadAttempt attempt, CancellationToken cancellation)
     {
         var job = attempt.Job;
         try
         {
-            var result = await AddAsync(job, await source.DownloadAsync(attempt, cancellation), cancellation);
-            attempt.Reservation?.Complete();
-            attempt.Folder.Delete();
+            if (await scheduler.RunAsync(source, attempt, cancellation) is not { } request) return null;
+            var result = await AddAsync(job, request, cancellation);
+            foreach (var reservation in attempt.Reservations) reservation.Complete();
+            await space.CleanUpAsync(job.Stored, result.Entry.ModelId);
             return result;
         }
         catch (CommandException e) when (e.Code == DownloadSpace.DonationReturnedCode)
         {
-            attempt.Folder.Delete();
+            await space.DiscardAsync(job.Stored);
             throw;
         }
-        catch (IOException e) when (DiskErrorClassifier.IsNoSpace(e) || space.IsUnwritable(job.Stored.Donation))
+        catch (CommandException e) when (job.Stored.IsFollowed && attempt.Folder.ReadModel() is { } model)
+        {
+            throw new CommandException(
+                e.Exit, e.Code,
+                $"{e.Message}; {job.VerifiedFiles} of {Plural.Format(model.Files.Length, "file")} arrived in full, " +
+                $"and the download is kept in '{attempt.Folder.Files}'");
+        }
+        catch (IOException e) when (DiskErrorClassifier.IsNoSpace(e) || space.IsUnwritable(job.Stored.Donation)
+            || attempt.Reservations.Any(reservation => space.IsUnwritable(reservation.Donation)))
         {
             job.Progress.SetWaiting(e.Message);
             return null;

@@ -1,19 +1,33 @@
+using System.Collections.Concurrent;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Networking.HuggingFace;
+using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Dedup;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
 
 namespace WeightSwarm.Node.Import.Downloads;
 
-/// <summary>Finds, reserves and frees the donated space that models are downloaded to.</summary>
+/// <summary>Finds and frees the donated space that models are downloaded to.</summary>
 internal sealed class DownloadSpace(
-    DonationLedger ledger, IdenticalFileFinder identical, NodeStore store, SwarmHandle swarm, Clock clock)
+    DonationLedger ledger, IdenticalFileFinder identical, NodeStore store, SwarmHandle swarm, ReplicaTable table,
+    ReplicaWorkQueue replicas)
 {
     public const string DonationReturnedCode = "donation-returned";
 
-    private static readonly TimeSpan _evictionInterval = TimeSpan.FromSeconds(1);
+    /// <summary>Left free for folders and recovery metadata by downloads that would fill a donated folder.</summary>
+    public const long SlackBytes = 256 << 10;
+
+    /// <summary>The followed jobs that have been given space, which a handover can free once they end.</summary>
+    public ConcurrentDictionary<DownloadJob, DownloadLayout> Incoming { get; } = new();
+
+    /// <inheritdoc cref="IntakeSpace.IsFollowing"/>
+    public bool IsFollowing { get => ledger.Intake.IsFollowing; set => ledger.Intake.IsFollowing = value; }
 
     /// <summary>How long a job waits before it tries a blocked step again.</summary>
     public TimeSpan RetryInterval => TimeSpan.FromMilliseconds(swarm.Timings.OriginRetryMs);
@@ -21,7 +35,7 @@ internal sealed class DownloadSpace(
     /// <summary>
     /// Chooses a job's donated folder, preferring the one it used before (<paramref name="earlier"/>).
     /// </summary>
-    /// <exception cref="CommandException">No donated folder has enough free space.</exception>
+    /// <exception cref="CommandException">The donated folders have too little space, even after a handover.</exception>
     public Donation Choose(DownloadPlan plan, Guid? earlier = null)
     {
         var (wanted, files) = (plan.Job, plan.Files);
@@ -29,69 +43,103 @@ internal sealed class DownloadSpace(
             .ToList();
         // A download that has already started stays in its donated folder.
         if (present.Find(d => d.Donation.Id == earlier
-            || Directory.Exists(wanted.GetDownloadFolder(d.Donation.Path).Path)) is { } started)
+            || Directory.Exists(wanted.GetDownloadFolder(d.Donation.Path).Files)) is { } started)
             return started.Donation;
-        var (best, _) = present.Select(d => (Status: d, MissingBytes: wanted.Bytes - CountHeldBytes(files, d.Donation)))
-            .Where(d => d.MissingBytes <= GetUsableBytes(d.Status))
-            .OrderBy(d => d.MissingBytes > d.Status.AvailableBytes).ThenBy(d => d.MissingBytes)
-            .ThenByDescending(d => d.Status.AvailableBytes)
-            .FirstOrDefault();
-        if (best is not null) return best.Donation;
-        var maxFreeBytes = present.Select(GetUsableBytes).DefaultIfEmpty(0).Max();
+        var layouts = present.OrderByDescending(d => d.AvailableBytes)
+            .Select(d => (d.Donation, Layout: CreateLayout(wanted, files, d.Donation)))
+            .OrderBy(d => d.Layout.Files.Sum(file => file.MissingBytes)).ToList();
+        foreach (var room in ListRoom(wanted))
+            foreach (var (donation, layout) in layouts.OrderBy(d => !d.Layout.Fits(room)))
+                if (Fit(wanted with { Donation = donation.Id }, layout, room) is not null)
+                    return donation;
+        var free = ListRoom(wanted).Last().Values.DefaultIfEmpty(0).ToList();
         throw new CommandException(
             CommandExitCode.NoSpace, "no-room",
             $"{wanted.Model} needs {ByteSize.Format(wanted.Bytes)}, but " + (present.Count == 0
                 ? "this node has no donated folder to store it in"
-                : $"no donated folder on this node has more than {ByteSize.Format((ulong)maxFreeBytes)} free")
+                : $"no donated folder on this node has more than {ByteSize.Format(free.Max())} free")
+                + (free.Count > 1 && !wanted.IsTorrent
+                    ? $", and its files cannot be divided among the {ByteSize.Format(free.Sum())} in all of them" : "")
                 + ": donate more with `weightswarm donate SIZE`"
-                + (wanted.IsTorrent ? "" : ", or download only some files with --files"));
+                + (wanted.IsTorrent || wanted.IsFollowed ? "" : ", or download only some files with --files"));
     }
 
     /// <summary>
-    /// Returns the size of the largest followed model that this node can download, if necessary after a handover.
+    /// Returns an upper limit for the size of a followed model that this node can download, after a handover if
+    /// necessary. It changes as disks come and go, and is too low until the stored models are loaded.
     /// </summary>
-    public long GetLargestDownloadBytes() => ledger.GetStatus().Select(GetUsableBytes).DefaultIfEmpty(0).Max();
+    public long GetLargestDownloadBytes() => ledger.GetStatus().Where(d => d.AcceptsSlices)
+        .Sum(d => Math.Max(0, GetBytesAfterHandover(d, except: 0) - SlackBytes));
 
-    public async Task<Donation> WaitForDonationAsync(DownloadJob job, CancellationToken cancellation)
+    /// <summary>
+    /// Lists the bytes that a job can have in each donated folder: now, after deleting the cache and the trash, and
+    /// after a handover if it may cause one.
+    /// </summary>
+    public IEnumerable<Dictionary<Guid, long>> ListRoom(StoredDownloadJob job)
     {
-        while (true)
-        {
-            var status = ledger.GetStatus(job.Stored.Donation)
-                ?? throw CreateNotDonatedError(job, CommandExitCode.Failure, "donation-gone");
-            if (status.IsWritable) return status.Donation;
-            job.Progress.SetWaiting(status.Reason);
-            await Task.Delay(RetryInterval, clock.Time, cancellation);
-        }
+        var present = ledger.GetStatus().RemoveAll(d => d.State != DonationState.Present);
+        yield return Measure(d => d.AvailableBytes);
+        yield return Measure(GetUsableBytes);
+        if (job.IsFollowed || IsFollowing) yield return Measure(d => GetBytesAfterHandover(d, job.Number));
+
+        Dictionary<Guid, long> Measure(Func<DonationStatus, long> getBytes) => present.ToDictionary(
+            d => d.Donation.Id, d => d.IsSuspended ? 0 : Math.Max(0, getBytes(d) - (job.IsFollowed ? SlackBytes : 0)));
     }
 
-    public async Task<SpaceReservation> ReserveAsync(DownloadJob job, long bytes, CancellationToken cancellation)
+    /// <summary>Returns the layout if it fits, or else one that spans donated folders; null if there is none.</summary>
+    public DownloadLayout? Fit(StoredDownloadJob job, DownloadLayout layout, Dictionary<Guid, long> room) =>
+        layout.Fits(room) ? layout
+        // Spanning needs symbolic links and holes.
+        : job.IsTorrent || ledger.UsesSliceFiles(job.Donation) ? null
+        : layout.Spread(room.Where(d => !ledger.UsesSliceFiles(d.Key))
+            .ToDictionary(d => d.Key, d => Math.Max(0, d.Value - (job.IsFollowed ? 0 : SlackBytes))));
+
+    /// <summary>Reads where a job's files are. A file on an unavailable disk counts as not started.</summary>
+    public DownloadLayout ReadLayout(
+        StoredDownloadJob job, IReadOnlyList<HuggingFaceFile> files, ModelDownloadFolder folder)
     {
-        while (true)
+        if (job.IsTorrent)
+            return new([new("", job.Bytes, Math.Max(0, job.Bytes - folder.GetAllocatedBytes()), job.Donation)], 0);
+        var (present, isUnited) = (ledger.GetStatus().RemoveAll(d => d.State != DonationState.Present), false);
+        var layout = CreateLayout(job, files.Select(file =>
         {
-            if (ledger.TryReserve(job.Stored.Donation, bytes) is { } reservation) return reservation;
-            var hasCache = ledger.Cache.GetBytes(job.Stored.Donation) > 0;
-            job.Progress.SetWaiting(
-                $"the donated folder does not currently have {ByteSize.Format((ulong)bytes)} of free space"
-                + (hasCache ? "; cached parts will be deleted once their copies elsewhere are verified" : ""));
-            if (hasCache) ledger.Cache.Request(job.Stored.Donation, bytes);
-            await Task.Delay(hasCache ? _evictionInterval : RetryInterval, clock.Time, cancellation);
-        }
+            var path = folder.Locate(file.Path);
+            if (present.FirstOrDefault(d => DonationPaths.IsWithin(path, d.Donation.Path))?.Donation.Id is not { } id
+                || FileMetadata.Read(path) is not { } stat) return new(file.Path, file.Bytes, file.Bytes, job.Donation);
+            // Only the import links such a file, so an interrupted run has already used the space for uniting slices.
+            isUnited |= id != job.Donation && stat.Links > 1;
+            return new DownloadFile(
+                file.Path, file.Bytes, stat.Links > 1 ? 0 : Math.Max(0, file.Bytes - stat.AllocatedBytes), id);
+        }));
+        return isUnited ? layout with { SliceBytes = 0 } : layout;
     }
 
-    /// <summary>Throws if the owner has ended or is ending the donation of the job's folder.</summary>
-    public void CheckDonation(DownloadJob job)
+    /// <summary>Throws if the owner has ended or is ending the donation of one of the job's folders.</summary>
+    public void CheckDonation(DownloadJob job, Guid donation)
     {
-        if (ledger.GetStatus(job.Stored.Donation) is null or { State: DonationState.Returning })
+        if (ledger.GetStatus(donation) is null or { State: DonationState.Returning })
             throw CreateNotDonatedError(job, CommandExitCode.Refused, DonationReturnedCode);
     }
 
     /// <summary>Deletes a job's downloaded files, unless the model was added to the network.</summary>
     public async Task DiscardAsync(StoredDownloadJob stored)
     {
-        if (ledger.GetStatus(stored.Donation) is not { IsWritable: true } status) return;
-        var folder = stored.GetDownloadFolder(status.Donation.Path);
-        await Task.Run(folder.Delete);
-        await ledger.RecountAsync(stored.Donation, CancellationToken.None);
+        foreach (var donation in await Task.Run(() => DeleteFolders(stored)))
+            await ledger.RecountAsync(donation, CancellationToken.None);
+    }
+
+    /// <summary>Deletes what is left of a download after its model was added.</summary>
+    public async Task CleanUpAsync(StoredDownloadJob stored, Hash256 model)
+    {
+        if (DeleteFolders(stored) is not { Count: > 1 } donations) return;
+        // Uniting a slice copied the ends of some files to another folder.
+        await replicas.InvokeAsync(_ =>
+        {
+            foreach (var (replica, folder) in table.FindFolders((_, folder) => folder.Key.Model == model))
+                folder.LeftByOthers.UnionWith(replica.Held.Slices.Where(slice => replica.GetFolder(slice) != folder));
+            return Task.FromResult(true);
+        });
+        foreach (var donation in donations) await ledger.RecountAsync(donation, CancellationToken.None);
     }
 
     /// <summary>
@@ -100,7 +148,8 @@ internal sealed class DownloadSpace(
     /// </summary>
     public string? FindMovedFolder(Guid donation, string torrent) =>
         ModelName.IsCommit(torrent) && !ledger.UsesSliceFiles(donation)
-            ? store.Models.List().Where(local => local.Donation == donation)
+            ? store.Models.List()
+                .Where(local => local.Donation == donation && store.Models.ListFolders(local.Key.Model).Count == 1)
                 .Select(local => Path.Combine(local.Key.Folder, torrent)).FirstOrDefault(Directory.Exists)
             : null;
 
@@ -109,19 +158,52 @@ internal sealed class DownloadSpace(
     /// <summary>Returns the paths of other models' files in a donated folder, by SHA-256.</summary>
     public ILookup<string, string> GetHeldFiles(Guid donation) => identical.GetHeldFiles(donation);
 
-    private static CommandException CreateNotDonatedError(DownloadJob job, CommandExitCode exit, string code) => new(
+    public static CommandException CreateNotDonatedError(DownloadJob job, CommandExitCode exit, string code) => new(
         exit, code,
         $"{job.Stored.Model} was being downloaded to a folder that is no longer donated: add the model again " +
         "to download it elsewhere");
 
-    /// <summary>Returns a donated folder's free bytes, plus the bytes of cached data that can be evicted.</summary>
-    private long GetUsableBytes(DonationStatus status) =>
-        status.AvailableBytes + ledger.Cache.GetBytes(status.Donation.Id);
-
-    /// <summary>Returns the size of the files that the donated folder already has as part of other models.</summary>
-    private long CountHeldBytes(IReadOnlyList<HuggingFaceFile> files, Donation donation)
+    /// <summary>Deletes a job's download folders, and returns the donated folders that had one.</summary>
+    private List<Guid> DeleteFolders(StoredDownloadJob stored)
     {
+        if (stored.Lookup is not null) return [];
+        var used = ledger.GetStatus().Where(d => d.IsWritable).Select(d => d.Donation)
+            .Where(d => Directory.Exists(stored.GetDownloadFolder(d.Path).Path)).ToList();
+        foreach (var donation in used) stored.GetDownloadFolder(donation.Path).Delete();
+        return used.ConvertAll(donation => donation.Id);
+    }
+
+    /// <summary>Returns a donated folder's free bytes, plus those of its cache and trash.</summary>
+    private long GetUsableBytes(DonationStatus status) => status.AvailableBytes
+        + ledger.Cache.GetBytes(status.Donation.Id) + table.GetReclaimableBytes(status.Donation.Id);
+
+    private long GetBytesAfterHandover(DonationStatus status, int except)
+    {
+        var (id, pinned) = (status.Donation.Id, store.Pins.List());
+        var incoming = Incoming.Where(job => job.Key.Number != except).SelectMany(job => job.Value.Files)
+            .Where(file => file.Donation == id).Sum(file => file.Bytes);
+        var held = table.ListFolders(id)
+            .Where(each => ledger.Intake.IsFollowed(each.Folder.Key.Model) && !pinned.Contains(each.Folder.Key.Model))
+            .Sum(each => each.Replica.GetSlicesIn(each.Folder, each.Replica.Held).Slices
+                .Sum(each.Replica.Entry.GetSliceBytes));
+        return Math.Min(status.Donation.QuotaBytes, GetUsableBytes(status) + incoming + held);
+    }
+
+    /// <summary>Lays a new download out in one folder. Files that other models have there need no space.</summary>
+    private DownloadLayout CreateLayout(StoredDownloadJob job, IReadOnlyList<HuggingFaceFile> files, Donation donation)
+    {
+        if (job.IsTorrent) return new([new("", job.Bytes, job.Bytes, donation.Id)], 0);
         var held = identical.GetHeldFiles(donation.Id);
-        return files.Where(file => held.Contains(file.Sha256)).Sum(file => file.Bytes);
+        return CreateLayout(job, files.Select(
+            file => new DownloadFile(file.Path, file.Bytes, held.Contains(file.Sha256) ? 0 : file.Bytes, donation.Id)));
+    }
+
+    private DownloadLayout CreateLayout(StoredDownloadJob job, IEnumerable<DownloadFile> files)
+    {
+        var sorted = files.Where(file => file.Bytes > 0)
+            .OrderBy(file => file.Path, Comparer<string>.Create(ModelPath.Compare)).ToList();
+        long pieceBytes = PieceLength.Choose(job.Bytes), maxPieces = job.Bytes / pieceBytes + sorted.Count;
+        var policy = swarm.Charter?.Policy ?? ReplicationPolicy.Default;
+        return new(sorted, Math.Max(policy.SliceBytes, (maxPieces / SliceLayout.MaxSlices + 1) * pieceBytes));
     }
 }

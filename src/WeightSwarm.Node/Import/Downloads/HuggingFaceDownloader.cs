@@ -28,7 +28,7 @@ internal sealed class HuggingFaceDownloader(
         var (job, folder) = (attempt.Job, attempt.Folder);
         var (stored, access) = (job.Stored, job.Access);
         var model = folder.ReadModel() ?? throw attempt.CreateFolderGoneError();
-        var filesUrl = access.Server.GetFilesUrl(stored.Model, model.Commit);
+        var filesUrl = access.Server.GetFilesUrl(model.Name, model.Commit);
         var moved = Directory.Exists(folder.Files)
             ? null : attempt.Space.FindMovedFolder(stored.Donation, stored.ParseName().GetTorrentName(stored.Revision));
         if (moved is null)
@@ -40,12 +40,14 @@ internal sealed class HuggingFaceDownloader(
         {
             Origin = model.IsGated || !IsAllowedOrigin(filesUrl) ? "" : filesUrl,
             HubModel = model,
+            // The only links are this node's own, to files in its other donated folders.
+            FollowsAllLinks = true,
             Released = new(model.Files.Select(file => new ReleasedFile(file.Path, model.Commit, FileChecksum.FromEtag(
                 file.Sha256.Length > 0 ? file.Sha256 : file.GitId, "the server's file list")))),
             Extent = stored.Revision == model.Commit
                 ? ModelFileSetCompleteness.Commit : ModelFileSetCompleteness.Selection,
             FetchProof = (commit, paths, ended) => _commits.FetchAsync(
-                job.IsTokenRejected ? access with { Token = "" } : access, stored.Model, commit, paths, folder.Git,
+                job.IsTokenRejected ? access with { Token = "" } : access, model.Name, commit, paths, folder.Git,
                 job.Progress.SetWaiting, ended),
         };
     }
@@ -75,8 +77,8 @@ internal sealed class HuggingFaceDownloader(
             new HttpRangeDownloader(http, clock) { OnReceived = throttle.ConsumeAsync, SkipsToRange = false },
             () => origins.Timings, clock);
         var download = new ModelDownload(model, attempt, source, log, verifier);
-        var reservation = await attempt.ReserveAsync(download.Prepare(), cancellation);
-        using (await bandwidth.JoinAsync(throttle, cancellation)) await download.RunAsync(reservation, cancellation);
+        await download.PrepareAsync(cancellation);
+        using (await bandwidth.JoinAsync(throttle, cancellation)) await download.RunAsync(cancellation);
         job.IsTokenRejected = files.IsTokenRejected;
     }
 }

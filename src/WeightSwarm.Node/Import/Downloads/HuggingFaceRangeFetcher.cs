@@ -19,6 +19,9 @@ internal sealed class HuggingFaceRangeFetcher(
 
     private readonly HuggingFaceModelReference _target = new(job.Access.Server, job.Stored.Model, job.Stored.Revision);
 
+    // Once one file is gone for good, the others are not retried.
+    private volatile bool _hasGivenUp;
+
     /// <summary>
     /// Downloads a byte range, and passes each chunk with its file offset to <paramref name="write"/>, in order and
     /// once. Returns false if part of a file is needed but the server ignores range requests.
@@ -40,7 +43,8 @@ internal sealed class HuggingFaceRangeFetcher(
             {
                 if (error.IsGated) throw HuggingFaceErrors.Gated(_target, files.HasToken);
                 rejections = received > 0 ? 1 : rejections + 1;
-                if (rejections == MaxRejections) throw CreateRejectedError(files[file].Path, error);
+                if (rejections == MaxRejections) _hasGivenUp = true;
+                if (_hasGivenUp) throw CreateRejectedError(files[file].Path, error);
                 job.Progress.SetWaiting(error.Detail);
                 await Task.Delay(
                     TimeSpan.FromMilliseconds(Backoff.Compute(timings().OriginRetryMs, rejections)), clock.Time,
@@ -97,6 +101,6 @@ internal sealed class HuggingFaceRangeFetcher(
     private CommandException CreateRejectedError(string path, OriginError error) => new(
         error.Kind == OriginErrorKind.Gone ? CommandExitCode.NotFound : CommandExitCode.Refused,
         error.Kind == OriginErrorKind.Gone ? "gone" : "refused",
-        $"{_target.Hub} does not serve '{path}': {error.Detail}; the partial download is kept; run the same 'add' " +
-        "to resume, or add --hub with another mirror");
+        $"{_target.Hub} does not serve '{path}': {error.Detail}" + (job.Stored.IsFollowed ? ""
+            : "; the partial download is kept; run the same 'add' to resume, or add --hub with another mirror"));
 }

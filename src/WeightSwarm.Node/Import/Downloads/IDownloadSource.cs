@@ -31,23 +31,49 @@ internal sealed record DownloadPlan(
     StoredDownloadJob Job, HuggingFaceConnection Access, IReadOnlyList<HuggingFaceFile> Files,
     Action<ModelDownloadFolder> Prepare);
 
-/// <summary>One attempt to download a job's files. Disposal releases the reserved space.</summary>
-internal sealed class DownloadAttempt(DownloadJob job, Donation donation, DownloadSpace space) : IDisposable
+/// <summary>One attempt to download a job's files. Disposal releases the reserved space and the slot.</summary>
+internal sealed class DownloadAttempt(
+    DownloadJob job, Donation donation, DownloadSpace space, DownloadScheduler scheduler) : IDisposable
 {
+    private readonly CancellationTokenSource _yielded = new();
+
     public DownloadJob Job => job;
 
     public ModelDownloadFolder Folder { get; } = job.Stored.GetDownloadFolder(donation.Path);
 
     public DownloadSpace Space => space;
 
-    public SpaceReservation? Reservation { get; private set; }
+    /// <summary>One reservation for each donated folder that the files are in; empty while the job waits.</summary>
+    public ImmutableArray<SpaceReservation> Reservations { get; set; } = [];
 
-    /// <summary>Waits for that many free bytes in the donated folder. Call it at most once.</summary>
-    public async Task<SpaceReservation> ReserveAsync(long bytes, CancellationToken cancellation) =>
-        Reservation = await space.ReserveAsync(job, bytes, cancellation);
+    public IDisposable? Slot { get; set; }
 
-    /// <exception cref="CommandException">The folder is no longer donated.</exception>
-    public void CheckCanContinue() => space.CheckDonation(job);
+    /// <summary>Cancelled by <see cref="Yield"/>.</summary>
+    public CancellationToken Yielded => _yielded.Token;
+
+    /// <summary>
+    /// Waits for space and a slot. Returns the reservation of each file that is not empty, by path. A torrent has no
+    /// file list and one reservation. Call it at most once.
+    /// </summary>
+    public async Task<Dictionary<string, SpaceReservation>> ReserveAsync(
+        IReadOnlyList<HuggingFaceFile> files, CancellationToken cancellation) =>
+        (await scheduler.AdmitAsync(this, files, cancellation)).Files
+            .ToDictionary(file => file.Path, file => Reservations.First(each => each.Donation == file.Donation));
+
+    /// <summary>Interrupts the attempt in favour of a more urgent download. Safe after disposal.</summary>
+    public void Yield()
+    {
+        lock (_yielded)
+            if (!Reservations.IsEmpty)
+                _ = _yielded.CancelAsync();
+    }
+
+    /// <exception cref="CommandException">A folder is no longer donated.</exception>
+    public void CheckCanContinue()
+    {
+        foreach (var reservation in Reservations) space.CheckDonation(job, reservation.Donation);
+        if (scheduler.MustYield(job)) Yield();
+    }
 
     public CommandException CreateFolderGoneError() => new(
         CommandExitCode.Failure, "download-gone",
@@ -57,5 +83,17 @@ internal sealed class DownloadAttempt(DownloadJob job, Donation donation, Downlo
     public AddModelRequest CreateAddRequest(string path) =>
         new(path, job.Stored.GetOptions()) { Donation = donation.Id };
 
-    public void Dispose() => Reservation?.Dispose();
+    /// <summary>Frees the reserved space that was not written.</summary>
+    public void Release()
+    {
+        foreach (var reservation in Reservations) reservation.Dispose();
+        Reservations = [];
+    }
+
+    public void Dispose()
+    {
+        Release();
+        Slot?.Dispose();
+        lock (_yielded) _yielded.Dispose();
+    }
 }

@@ -26,34 +26,33 @@ internal sealed class ModelDownload(
     private readonly int[] _rangesLeft = new int[model.Files.Length];
     private readonly bool[] _isRangeIgnored = new bool[model.Files.Length];
     private readonly ConcurrentDictionary<int, int> _hashFailures = new();
-    private long _written;
+    private readonly ConcurrentDictionary<int, CommandException> _rejected = new();
+    private Dictionary<string, SpaceReservation> _reservations = [];
 
     private DownloadJob Job => attempt.Job;
 
     /// <summary>
-    /// Checks what is already downloaded, creates the other files, and returns the bytes left to download.
+    /// Waits for space, checks what is already downloaded, and creates the other files.
     /// A file that another model in the donated folder has is linked instead of downloaded.
     /// </summary>
-    public long Prepare()
+    public async Task PrepareAsync(CancellationToken cancellation)
     {
         var held = attempt.Space.GetHeldFiles(Job.Stored.Donation);
+        foreach (var file in model.Files)
+            if (held[file.Sha256].FirstOrDefault() is { } same)
+                HardLink.TryCreate(same, Path.Combine(attempt.Folder.Files, file.Path), file.Bytes);
+        _reservations = await attempt.ReserveAsync(model.Files, cancellation);
         Job.Progress.Set("downloading", 0, model.Bytes);
-        for (var file = 0; file < model.Files.Length; file++)
-        {
-            if (held[model.Files[file].Sha256].FirstOrDefault() is { } same)
-                HardLink.TryCreate(same, GetPath(file), model.Files[file].Bytes);
-            StartFile(file);
-        }
-        return model.Bytes - Job.Progress.Current.Done;
+        for (var file = 0; file < model.Files.Length; file++) StartFile(file);
     }
 
     /// <summary>Runs until every file is downloaded and verified, writing into the reserved space.</summary>
     /// <exception cref="CommandException">The server rejects a file or keeps sending corrupt data.</exception>
-    public async Task RunAsync(SpaceReservation reservation, CancellationToken cancellation)
+    public async Task RunAsync(CancellationToken cancellation)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         List<Task> work = [VerifyFilesAsync(ended.Token)];
-        for (var i = 0; i < OriginThrottle.MaxRequests; i++) work.Add(FetchAsync(reservation, ended.Token));
+        for (var i = 0; i < OriginThrottle.MaxRequests; i++) work.Add(FetchAsync(ended.Token));
         while (work.Count > 0)
         {
             var done = await Task.WhenAny(work);
@@ -64,6 +63,7 @@ internal sealed class ModelDownload(
             await Task.WhenAll(work).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await done;
         }
+        if (!_rejected.IsEmpty) throw _rejected.MinBy(file => file.Key).Value;
     }
 
     private static int CountRanges(long bytes) => (int)((bytes + RangeBytes - 1) / RangeBytes);
@@ -101,34 +101,45 @@ internal sealed class ModelDownload(
         if (missing.Count == 0) _complete.Writer.TryWrite(file);
     }
 
-    private async Task FetchAsync(SpaceReservation reservation, CancellationToken cancellation)
+    private async Task FetchAsync(CancellationToken cancellation)
     {
         await foreach (var (file, range) in _missing.Reader.ReadAllAsync(cancellation))
         {
             attempt.CheckCanContinue();
-            using (var target = File.OpenHandle(
-                GetPath(file), FileMode.Open, FileAccess.Write, FileShare.ReadWrite, FileOptions.Asynchronous))
+            try
             {
-                ValueTask Write(ReadOnlyMemory<byte> bytes, long offset) =>
-                    WriteAsync(file, target, bytes, offset, reservation, cancellation);
-
-                if (_isRangeIgnored[file]
-                    || !await source.FetchAsync(file, GetRemainder(file, range), Write, cancellation))
-                    _isRangeIgnored[file] = true;
-                if (Interlocked.Decrement(ref _rangesLeft[file]) > 0) continue;
-                // Only one task gets here, after all others have left the file.
-                if (_isRangeIgnored[file]) await source.FetchWholeAsync(file, Write, cancellation);
+                if (!_rejected.ContainsKey(file) && await FetchRangeAsync(file, range, cancellation))
+                    _complete.Writer.TryWrite(file);
             }
-            _complete.Writer.TryWrite(file);
+            catch (CommandException e) when (Job.Stored.IsFollowed && e.Code != DownloadSpace.DonationReturnedCode)
+            {
+                // The repository may be disappearing, so this is the last chance to get its other files.
+                if (_rejected.TryAdd(file, e)) _complete.Writer.TryWrite(file);
+            }
         }
+    }
+
+    /// <summary>Downloads one range, and returns whether that completed its file.</summary>
+    private async Task<bool> FetchRangeAsync(int file, int range, CancellationToken cancellation)
+    {
+        using var target = File.OpenHandle(
+            GetPath(file), FileMode.Open, FileAccess.Write, FileShare.ReadWrite, FileOptions.Asynchronous);
+        if (_isRangeIgnored[file] || !await source.FetchAsync(file, GetRemainder(file, range), Write, cancellation))
+            _isRangeIgnored[file] = true;
+        if (Interlocked.Decrement(ref _rangesLeft[file]) > 0) return false;
+        // Only one task gets here, after all others have left the file.
+        if (_isRangeIgnored[file]) await source.FetchWholeAsync(file, Write, cancellation);
+        return true;
+
+        ValueTask Write(ReadOnlyMemory<byte> bytes, long offset) =>
+            WriteAsync(file, target, bytes, offset, cancellation);
     }
 
     /// <summary>
     /// Writes received bytes, skipping any already written. Flushes and journals each completed range.
     /// </summary>
     private async ValueTask WriteAsync(
-        int file, SafeFileHandle target, ReadOnlyMemory<byte> bytes, long offset, SpaceReservation reservation,
-        CancellationToken cancellation)
+        int file, SafeFileHandle target, ReadOnlyMemory<byte> bytes, long offset, CancellationToken cancellation)
     {
         var end = offset + bytes.Length;
         for (var range = (int)(offset / RangeBytes); range * RangeBytes < end; range++)
@@ -139,7 +150,7 @@ internal sealed class ModelDownload(
             await RandomAccess.WriteAsync(
                 target, bytes.Slice((int)(missing.First - offset), count), missing.First, cancellation);
             Job.Progress.Add(count, isFetched: true);
-            var written = Interlocked.Add(ref _written, count);
+            _reservations[model.Files[file].Path].AddWritten(count);
             if (count < missing.Length)
             {
                 Job.PartialRanges[(file, range)] = missing.First + count - range * RangeBytes;
@@ -148,7 +159,6 @@ internal sealed class ModelDownload(
             await Task.Run(() => RandomAccess.FlushToDisk(target), cancellation);
             log.Add(file, range);
             Job.PartialRanges.Remove((file, range), out _);
-            reservation.ReportWritten(written);
             attempt.CheckCanContinue();
         }
     }
@@ -156,12 +166,18 @@ internal sealed class ModelDownload(
     /// <summary>Verifies each complete file, and restarts the download of one that fails.</summary>
     private async Task VerifyFilesAsync(CancellationToken cancellation)
     {
-        for (var verified = 0; verified < model.Files.Length;)
+        Job.VerifiedFiles = 0;
+        for (var rejected = 0; Job.VerifiedFiles + rejected < model.Files.Length;)
         {
             var file = await _complete.Reader.ReadAsync(cancellation);
+            if (_rejected.ContainsKey(file))
+            {
+                rejected++;
+                continue;
+            }
             if (await verifier.VerifyAsync(model.Files[file], GetPath(file), cancellation) is not { } fault)
             {
-                verified++;
+                Job.VerifiedFiles++;
                 continue;
             }
             File.Delete(GetPath(file));
@@ -177,5 +193,5 @@ internal sealed class ModelDownload(
         _missing.Writer.Complete();
     }
 
-    private string GetPath(int file) => Path.Combine(attempt.Folder.Files, model.Files[file].Path);
+    private string GetPath(int file) => attempt.Folder.Locate(model.Files[file].Path);
 }

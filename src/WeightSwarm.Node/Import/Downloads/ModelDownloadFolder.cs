@@ -18,6 +18,9 @@ internal sealed record ModelDownloadFolder(string Path)
     /// <summary>Folder that contains only the model's files.</summary>
     public string Files => System.IO.Path.Combine(Path, "files");
 
+    /// <summary>Folder for the files of a download whose own folder, which links to them, is on another disk.</summary>
+    public string Overflow => System.IO.Path.Combine(Path, "overflow");
+
     /// <summary>Path of the <see cref="DownloadedRangeLog"/>.</summary>
     public string Ranges => System.IO.Path.Combine(Path, "ranges");
 
@@ -83,6 +86,25 @@ internal sealed record ModelDownloadFolder(string Path)
         {
             return null;
         }
+    }
+
+    /// <summary>Returns where a file's data is, given its path in the model. The file need not exist.</summary>
+    public string Locate(string file)
+    {
+        var path = System.IO.Path.Combine(Files, file);
+        return new FileInfo(path).LinkTarget ?? path;
+    }
+
+    /// <summary>Makes a file without data continue in this folder, or in the overflow of another.</summary>
+    public void Redirect(string file, ModelDownloadFolder to)
+    {
+        var (link, old) = (new FileInfo(System.IO.Path.Combine(Files, file)), Locate(file));
+        var target = to == this ? link.FullName : System.IO.Path.Combine(to.Overflow, file);
+        if (old == target) return;
+        link.Directory!.Create();
+        link.Delete();
+        if (File.Exists(target)) File.Delete(target);
+        if (to != this) link.CreateAsSymbolicLink(target);
     }
 
     public void Delete()

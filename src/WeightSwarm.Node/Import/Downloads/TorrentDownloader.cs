@@ -19,8 +19,7 @@ internal sealed class TorrentDownloader(
     {
         var (job, folder) = (attempt.Job, attempt.Folder);
         var torrent = folder.ReadTorrent() ?? throw attempt.CreateFolderGoneError();
-        var missingBytes = Math.Max(0, job.Stored.Bytes - folder.GetAllocatedBytes());
-        var reservation = await attempt.ReserveAsync(missingBytes, cancellation);
+        var reservation = (await attempt.ReserveAsync([], cancellation)).Values.Single();
         try
         {
             await FetchAsync(torrent, folder.Files, job.Progress, OnPoll, cancellation);
@@ -38,7 +37,7 @@ internal sealed class TorrentDownloader(
         void OnPoll()
         {
             attempt.CheckCanContinue();
-            reservation.ReportWritten(missingBytes - (job.Stored.Bytes - job.Progress.Current.Done));
+            reservation.ReportWritten(reservation.Bytes - (job.Stored.Bytes - job.Progress.Current.Done));
         }
 
         void FlushFiles()

@@ -36,10 +36,13 @@ internal sealed class DonationLedger
         _donations = [.. store.List()];
         foreach (var donation in _donations) _space.Open(donation.Id);
         Cache = new CacheEvictionRequests(store.Cache);
+        Intake = new IntakeSpace(stateFolder);
         Rollbacks = new BackupRollbackDetector(store, this);
     }
 
     public CacheEvictionRequests Cache { get; }
+
+    public IntakeSpace Intake { get; }
 
     public UnfreedSpaceTracker Unfreed { get; }
 

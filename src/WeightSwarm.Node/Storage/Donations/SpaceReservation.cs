@@ -35,6 +35,12 @@ internal sealed class SpaceReservation : IDisposable
         }
     }
 
+    /// <summary>Records that this many more bytes were written.</summary>
+    public void AddWritten(long bytes)
+    {
+        lock (_lock) ReportWritten(_written + bytes);
+    }
+
     /// <summary>Records that all the reserved bytes were written.</summary>
     public void Complete()
     {

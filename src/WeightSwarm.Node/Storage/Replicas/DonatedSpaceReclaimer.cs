@@ -23,6 +23,7 @@ internal sealed class DonatedSpaceReclaimer(
 {
     private readonly LowSpacePolicy _lowSpace = new(store.Values, clock);
     private readonly SharedDataFilter _shared = new(table, ledger.Unfreed);
+    private readonly FollowedModelHandover _handover = new(store, ledger, swarm, table, trash, clock);
     // Folders whose usage is final: filled holes are punched and identical files are merged.
     private readonly HashSet<Guid> _measured = [];
     private ImmutableArray<FreeUpSpaceRequest> _lastDemands = [];
@@ -39,6 +40,7 @@ internal sealed class DonatedSpaceReclaimer(
         await mover.UpdateAsync(PublishDemands(donations, timings), stopping);
         await trash.UpdateAsync(
             donations.Where(d => IsMeasured(d) || d.VolumeFreeBytes < d.Donation.ReserveBytes), timings, stopping);
+        await _handover.UpdateAsync(timings, stopping);
     }
 
     /// <summary>Tells the planner how much space must be freed, without waiting for the next poll.</summary>
@@ -56,7 +58,8 @@ internal sealed class DonatedSpaceReclaimer(
         // Without a network there are no peers to drain to.
         var drain = store.Values.Drain.Get() is { } order && store.Membership.Get() is not null ? order : null;
         var planner = new SliceMovePlanner(table, donations, clock.Now.MonotonicMs, ledger.UsesSliceFiles);
-        List<FreeUpSpaceRequest?> all = [], catalogued = [];
+        // A later request for the same slice takes precedence, and may have a deadline.
+        List<FreeUpSpaceRequest?> all = [], catalogued = [.. _handover.Demands];
         var surveyMs = LowSpacePolicy.GetGracePeriodMs(timings);
         foreach (var status in donations)
         {

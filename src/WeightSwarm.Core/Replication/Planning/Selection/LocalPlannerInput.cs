@@ -14,6 +14,9 @@ internal sealed record LocalPlannerInput
     /// Bytes free for another model slice: the most on any one volume, after quota, reserve and running fetches.
     /// </summary>
     public required long FreeBytes { get; init; }
+
+    /// <summary>How many of the <see cref="FreeBytes"/> are kept for this node's own downloads.</summary>
+    public long IntakeBytes { get; init; }
     /// <summary>
     /// Overrides of <see cref="FreeBytes"/>, by model id, for models that cannot use all of this node's free space.
     /// </summary>

@@ -52,7 +52,8 @@ internal sealed class SliceFetchScheduler(
     /// replicas; 0 if space is scarce.
     /// </summary>
     public long SpareBytes => _spaceIsScarce ? 0
-        : (long)Int128.Max(0, _freeBytes - Int128.Max(_reserved + _reservedInLevel, _reservations.ReservedBytes));
+        : (long)Int128.Max(
+            0, _freeBytes - own.IntakeBytes - Int128.Max(_reserved + _reservedInLevel, _reservations.ReservedBytes));
 
     /// <summary>Returns one plan step per under-replicated model slice, in order of repair priority.</summary>
     public List<ReplicationPlanStep> Decide(List<ReplicaDeficit> deficits)
@@ -98,10 +99,17 @@ internal sealed class SliceFetchScheduler(
             return CreateStep(ReplicationPlanAction.Blocked, deficit, 0, deficit.Obstacle);
         if (Math.Min(_freeBytes, GetFreeBytes(deficit)) < deficit.Bytes)
             return CreateStep(ReplicationPlanAction.Blocked, deficit, 0, DescribeNoSpace(deficit));
+        if (_freeBytes - own.IntakeBytes < deficit.Bytes && !MayUseIntakeSpace(deficit))
+            return CreateStep(
+                ReplicationPlanAction.Blocked, deficit, 0, "the free space is kept for models that this node adds");
         if (FindHoldReason(deficit.Urgency) is { } gate)
             return CreateStep(ReplicationPlanAction.Wait, deficit, _timings.PlanMs, gate);
         return WaitOrTake(deficit);
     }
+
+    // Every new model starts with one replica, so its first copying is left to other nodes if there are any.
+    private bool MayUseIntakeSpace(ReplicaDeficit deficit) =>
+        deficit.Tally.Counts.IsExposed && (deficit.Candidates.Others == 0 || !IsFirstCopying(deficit));
 
     private long GetFreeBytes(ReplicaDeficit deficit) =>
         own.FreeBytesByModel.GetValueOrDefault(deficit.Model.ModelId, own.FreeBytes);

@@ -53,6 +53,24 @@ internal sealed class DonatedModelFolders(
     public async Task ImportAsync(
         ModelContent content, string source, Donation donation, CancellationToken stopping)
     {
+        var donations = ledger.GetStatus().Select(status => status.Donation).ToList();
+        var download = await HungFolderGuard.RunAsync(
+            donation.Path, () => new SpanningDownload(content, source, donations), HungFolderGuard.SlowSeconds);
+        var layout = ModelDiskLayout.Create(content, ledger.UsesSliceFiles(donation.Id));
+        if (download.IsOnlyIn(donation))
+            await ImportAsync(
+                content, donation, SliceSet.All(content.Entry.Slices).Slices,
+                folder => DownloadedFileMover.Place(source, folder, content.Metainfo, layout), stopping);
+        else
+            foreach (var each in download.Donations)
+                await ImportAsync(
+                    content, each, download.GetSlices(each), folder => download.Place(each, folder), stopping);
+    }
+
+    private async Task ImportAsync(
+        ModelContent content, Donation donation, IEnumerable<int> slices, Action<string> place,
+        CancellationToken stopping)
+    {
         var entry = content.Entry;
         var folder = DonationStructure.GetModelFolder(donation.Path, entry.ModelId);
         var key = new LocalModelKey(entry.ModelId, folder);
@@ -60,15 +78,11 @@ internal sealed class DonatedModelFolders(
         foreach (var slice in store.Scrubs.ListSuspect(key)) tracker.ClearSuspect(key, slice);
         store.Models.Remove(key);
         tracker.SaveEntry(entry);
-        var layout = ModelDiskLayout.Create(content, ledger.UsesSliceFiles(donation.Id));
-        await HungFolderGuard.RunAsync(
-            donation.Path, () => DownloadedFileMover.Place(source, folder, content.Metainfo, layout),
-            HungFolderGuard.NoLimit);
+        await HungFolderGuard.RunAsync(donation.Path, () => place(folder), HungFolderGuard.NoLimit);
         await OnCreatedAsync(content, donation.Id, folder, stopping);
         store.Models.Add(key, donation.Id, []);
         store.Unshared.Remove(entry.ModelId);
-        var all = SliceSet.All(entry.Slices);
-        foreach (var slice in all.Slices) store.Models.MarkSliceVerified(key, slice);
+        foreach (var slice in slices) store.Models.MarkSliceVerified(key, slice);
         ledger.Rollbacks.MarkChanged(donation.Id);
     }
 

@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
@@ -84,10 +85,8 @@ internal sealed partial class SliceTrashBin(
         foreach (var (donation, _) in shortage.Where(s => s.Value > 0)) await EmptyDroppedAsync(donation, stopping);
         await EmptyLeftByOthersAsync(stopping);
         var trash = store.Trash.List();
-        // A holder that died while this node was off or asleep seems to be online for the first minutes.
         var knowsPeers = trash.Any(item => now - item.TrashedMs >= timings.TrashMs)
-            && await swarm.GetSnapshotAsync(stopping) is { } snapshot
-            && snapshot.GetReachability(snapshot.Now)?.AwakeMs >= 2 * timings.StartupQuietMs;
+            && await swarm.GetSnapshotAsync(stopping) is { } snapshot && KnowsPeers(snapshot, timings);
         foreach (var model in trash.GroupBy(t => t.Key))
         {
             if (table.Find(model.Key) is not var (replica, folder) || !cleaner.CanErase(folder)) continue;
@@ -109,14 +108,19 @@ internal sealed partial class SliceTrashBin(
         }
     }
 
+    /// <summary>False in the first minutes after a start or a sleep, when a dead holder seems to be online.</summary>
+    public static bool KnowsPeers(SwarmSnapshot snapshot, TimingProfile timings) =>
+        snapshot.GetReachability(snapshot.Now)?.AwakeMs >= 2 * timings.StartupQuietMs;
+
     /// <summary>
     /// Frees space in a donated folder: first the partial data of cancelled fetches, then the trash, oldest first.
-    /// Returns whether <paramref name="bytes"/> is now available.
+    /// Returns whether <paramref name="bytes"/> is now available. <paramref name="only"/> limits the trash to delete.
     /// </summary>
-    public async Task<bool> FreeSpaceAsync(Guid donation, long bytes, CancellationToken stopping)
+    public async Task<bool> FreeSpaceAsync(
+        Guid donation, long bytes, CancellationToken stopping, IEnumerable<TrashedSlice>? only = null)
     {
         if (ledger.GetStatus(donation)?.AvailableBytes < bytes) await EmptyDroppedAsync(donation, stopping);
-        foreach (var item in store.Trash.List())
+        foreach (var item in only ?? store.Trash.List())
         {
             if (ledger.GetStatus(donation) is not { AcceptsSlices: true } status) return false;
             if (status.AvailableBytes >= bytes) return true;

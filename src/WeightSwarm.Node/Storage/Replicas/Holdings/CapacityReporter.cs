@@ -30,7 +30,8 @@ internal sealed class CapacityReporter(
 
     public void Report()
     {
-        var available = ledger.GetStatus().Where(d => d.AcceptsSlices).ToDictionary(
+        var donations = ledger.GetStatus().RemoveAll(d => !d.AcceptsSlices);
+        var available = donations.ToDictionary(
             d => d.Donation.Id,
             d => Math.Max(0, d.AvailableBytes + table.GetReclaimableBytes(d.Donation.Id)
                 - PlannedMoveBytes.GetValueOrDefault(d.Donation.Id)));
@@ -44,12 +45,15 @@ internal sealed class CapacityReporter(
             .ToImmutableSortedDictionary(m => m.Key, m => m.Min());
         var reserved = table.Models.Values.Where(c => !c.Reserved.IsEmpty)
             .ToImmutableSortedDictionary(c => c.Entry.ModelId, c => c.Reserved);
+        var offered = donations.Select(
+            d => Math.Max(0, available[d.Donation.Id] - ledger.Intake.GetKeptBytes(d.Donation))).ToList();
         // Report no space while paused, so that peers do not wait for this node's turn.
-        var free = gate.IsPaused ? 0 : available.Values.Sum();
+        var free = gate.IsPaused ? 0 : offered.Sum();
         swarm.Post(new CoreInput.CapacityChanged(largest, free, ledger.DonatedBytes)
         {
             AvailableByModel = constrained,
             Reserved = reserved,
+            IntakeBytes = largest - offered.DefaultIfEmpty(0).Max(),
             IsPaused = gate.IsPaused,
         });
     }

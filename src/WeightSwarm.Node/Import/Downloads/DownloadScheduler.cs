@@ -1,0 +1,189 @@
+using System.Collections.Concurrent;
+using System.Threading.RateLimiting;
+using WeightSwarm.Node.Import.Add;
+using WeightSwarm.Node.Networking.HuggingFace;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Donations;
+
+namespace WeightSwarm.Node.Import.Downloads;
+
+/// <summary>
+/// Gives downloads their disk space and then a slot. A backfill gives up its space, connections and bandwidth while any
+/// other download from a server can proceed. Thread-safe.
+/// </summary>
+internal sealed class DownloadScheduler(DownloadSpace space, DonationLedger ledger, SwarmHandle swarm, Clock clock)
+    : IDisposable
+{
+    private const string DonateRemedy = "To make room here, run `weightswarm donate SIZE`";
+
+    // Longer than any holder's night.
+    private static readonly TimeSpan _maxHandoverWait = TimeSpan.FromDays(1);
+
+    // A backfill on a hung disk never yields.
+    private static readonly TimeSpan _maxYieldWait = TimeSpan.FromSeconds(5);
+
+    // More concurrent downloads would only share the same bandwidth.
+    private readonly Dictionary<AddTrigger, ConcurrencyLimiter> _slots = Enum.GetValues<AddTrigger>().ToDictionary(
+        trigger => trigger,
+        _ => new ConcurrencyLimiter(
+            new() { PermitLimit = FileDescriptorBudget.DownloadEngines, QueueLimit = int.MaxValue }));
+
+    private readonly ConcurrentDictionary<DownloadAttempt, Task> _downloading = new();
+    private readonly IntakeSpace _intake = ledger.Intake;
+
+    public async Task<Donation> WaitForDonationAsync(DownloadJob job, CancellationToken cancellation)
+    {
+        while (true)
+        {
+            var status = ledger.GetStatus(job.Stored.Donation)
+                ?? throw DownloadSpace.CreateNotDonatedError(job, CommandExitCode.Failure, "donation-gone");
+            if (status.IsWritable) return status.Donation;
+            job.Progress.SetWaiting(status.Reason);
+            await Task.Delay(space.RetryInterval, clock.Time, cancellation);
+        }
+    }
+
+    /// <summary>Downloads the files. Returns null if the attempt yielded to a more urgent download.</summary>
+    public async Task<AddModelRequest?> RunAsync(
+        IDownloadSource source, DownloadAttempt attempt, CancellationToken cancellation)
+    {
+        var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, attempt.Yielded);
+        _downloading[attempt] = ended.Task;
+        try
+        {
+            return await source.DownloadAsync(attempt, either.Token);
+        }
+        catch (OperationCanceledException) when (attempt.Yielded.IsCancellationRequested)
+        {
+            attempt.Release();
+            return null;
+        }
+        finally
+        {
+            StopWaiting(attempt.Job);
+            _downloading.Remove(attempt, out _);
+            ended.SetResult();
+        }
+    }
+
+    public bool MustYield(DownloadJob job) => job.IsBackfill && _downloading.Any(other =>
+        other.Key.Job is { IsBackfill: false, Stored.IsTorrent: false, Progress.Current.WaitReason: "" });
+
+    /// <summary>Waits until the attempt has its space and a slot, and returns where its files go.</summary>
+    /// <exception cref="CommandException">The job's folder is no longer donated.</exception>
+    public async Task<DownloadLayout> AdmitAsync(
+        DownloadAttempt attempt, IReadOnlyList<HuggingFaceFile> files, CancellationToken cancellation)
+    {
+        var job = attempt.Job;
+        await InterruptBackfillAsync(job, cancellation);
+        var layout = await WaitForSpaceAsync(attempt, files, cancellation);
+        StopWaiting(job);
+        if (job.Stored.IsFollowed) space.Incoming[job] = layout;
+        // A torrent takes no slot: its peers may be offline for days, which would block other downloads.
+        if (job.Stored.IsTorrent) return layout;
+        foreach (var donation in ledger.GetStatus().Select(status => status.Donation))
+            foreach (var file in layout.Files.Where(file => file.Donation == donation.Id))
+                attempt.Folder.Redirect(file.Path, job.Stored.GetDownloadFolder(donation.Path));
+        var slot = _slots[job.Stored.Trigger].AcquireAsync(cancellationToken: cancellation);
+        if (!slot.IsCompleted) job.Progress.SetWaiting("other downloads must finish first");
+        attempt.Slot = await slot;
+        await InterruptBackfillAsync(job, cancellation);
+        return layout;
+    }
+
+    public void Dispose()
+    {
+        foreach (var slots in _slots.Values) slots.Dispose();
+    }
+
+    private async Task InterruptBackfillAsync(DownloadJob job, CancellationToken cancellation)
+    {
+        job.Progress.SetWaiting("");
+        var backfill = _downloading.Where(each => !each.Key.Reservations.IsEmpty && MustYield(each.Key.Job)).ToList();
+        foreach (var (other, _) in backfill) other.Yield();
+        await Task.WhenAll(backfill.Select(each => each.Value)).WaitAsync(_maxYieldWait, clock.Time, cancellation)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private async Task<DownloadLayout> WaitForSpaceAsync(
+        DownloadAttempt attempt, IReadOnlyList<HuggingFaceFile> files, CancellationToken cancellation)
+    {
+        var (job, started) = (attempt.Job, clock.Time.GetTimestamp());
+        for (; ; await Task.Delay(space.RetryInterval, clock.Time, cancellation))
+        {
+            await WaitForDonationAsync(job, cancellation);
+            space.CheckDonation(job, job.Stored.Donation);
+            if (MustYield(job))
+            {
+                job.Progress.SetWaiting("a new release or a model that you added is downloaded first");
+                continue;
+            }
+            var current = space.ReadLayout(job.Stored, files, attempt.Folder);
+            var layout = space.ListRoom(job.Stored).Select(room => space.Fit(job.Stored, current, room))
+                .FirstOrDefault(fitted => fitted is not null);
+            if (layout is not null && TryReserve(attempt, layout)) return layout;
+            if (layout is null) _intake.Requests.Remove(job.Number, out _);
+            ReportWait(job, current, canFit: layout is not null, clock.Time.GetElapsedTime(started));
+        }
+    }
+
+    /// <summary>Reserves all the space of a layout, or else asks for it to be freed.</summary>
+    private bool TryReserve(DownloadAttempt attempt, DownloadLayout layout)
+    {
+        var (job, needed) = (attempt.Job, layout.GetNeededBytes());
+        var donations = ledger.GetStatus().RemoveAll(d => !needed.ContainsKey(d.Donation.Id));
+        // A backfill that has data on disk must finish, because only then can that space be handed over.
+        var isLast = job.IsBackfill && layout.Files.All(file => file.MissingBytes == file.Bytes);
+        var wanted = donations.ToDictionary(d => d.Donation.Id, d => needed[d.Donation.Id]
+            + (job.Stored.IsFollowed && needed[d.Donation.Id] > 0 ? DownloadSpace.SlackBytes : 0)
+            // While more space is on its way, a new release need not wait for it.
+            + (isLast && _intake.IsHandingOver ? _intake.GetHeadroomBytes(d.Donation) / 2 : 0));
+        if (donations.All(d => wanted[d.Donation.Id] <= d.AvailableBytes) && !(isLast && IsBehindOthers(job)))
+            attempt.Reservations =
+                [.. needed.Select(d => ledger.TryReserve(d.Key, d.Value)).OfType<SpaceReservation>()];
+        var isReserved = attempt.Reservations.Length == needed.Count;
+        // The next model is probably as large as this one.
+        var isShort = !isReserved || job.Stored.IsFollowed
+            && (_intake.IsHandingOver || ledger.GetStatus().Sum(d => d.AvailableBytes) < job.Stored.Bytes);
+        if (isShort && (job.Stored.IsFollowed || _intake.IsFollowing))
+            _intake.HandOverUntilMs = clock.Now.MonotonicMs + swarm.Timings.IntentTtlMs;
+        if (isReserved) return true;
+        attempt.Release();
+        _intake.Requests[job.Number] = wanted;
+        foreach (var status in donations)
+            if (status.Donation.Id is var id && ledger.Cache.GetBytes(id) is > 0 and var cached)
+                ledger.Cache.Request(id, Math.Min(wanted[id], status.AvailableBytes + cached));
+        return false;
+    }
+
+    /// <summary>Whether a more urgent or older job is waiting for space that is being freed.</summary>
+    private bool IsBehindOthers(DownloadJob job) => _downloading.Select(each => each.Key.Job).Any(other =>
+        _intake.Requests.ContainsKey(other.Number)
+        && (!other.IsBackfill || other.Number < job.Number && !other.IsStalled));
+
+    private void ReportWait(DownloadJob job, DownloadLayout layout, bool canFit, TimeSpan waited)
+    {
+        var isBusy = ledger.GetStatus().Any(d => d.ReservedBytes > 0);
+        var (detail, isBlocked) = !canFit ? ("", true)
+            : _intake.IsHandingOver ? ("; followed models will be deleted once enough other nodes are online and " +
+                "prove their copies: see `weightswarm donations`", false)
+            : _intake.Obstacle is { Length: > 0 } obstacle ? ($". {obstacle}", true)
+            : isBusy ? ("; other downloads must finish first", false)
+            : ("; cached or released parts will be deleted once their copies elsewhere are verified", false);
+        // After a start, it takes a while to learn what this node and the others store.
+        var patience = isBlocked ? TimeSpan.FromMilliseconds(3 * swarm.Timings.StartupQuietMs) : _maxHandoverWait;
+        (job.IsWaitingForSpace, job.IsStalled) = (true, waited > patience && (isBlocked || !isBusy));
+        job.Progress.SetWaiting(
+            $"this node cannot yet spare {ByteSize.Format(layout.Files.Sum(file => file.MissingBytes))} of free space" +
+            detail + (isBlocked || job.IsStalled ? $". {DonateRemedy}" : ""));
+    }
+
+    private void StopWaiting(DownloadJob job)
+    {
+        _intake.Requests.Remove(job.Number, out _);
+        job.IsWaitingForSpace = job.IsStalled = false;
+    }
+}

@@ -1,0 +1,59 @@
+using System.Collections.Concurrent;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.State.Store;
+
+namespace WeightSwarm.Node.Storage.Donations;
+
+/// <summary>
+/// The state that downloads share with the replica loop: the space that they wait for, and the followed models that may
+/// be handed over to free it. Thread-safe.
+/// </summary>
+internal sealed class IntakeSpace
+{
+    // One empty file per followed model, so that the list survives the loss of the database.
+    private readonly string _folder;
+    private ImmutableHashSet<string> _followed;
+
+    public IntakeSpace(string stateFolder)
+    {
+        _folder = Path.Combine(stateFolder, "jobs", "followed");
+        _followed = Directory.Exists(_folder) ? [.. new DirectoryInfo(_folder).GetFiles().Select(f => f.Name)] : [];
+    }
+
+    /// <summary>Whether this node has a <c>follow</c> rule. Otherwise it keeps no headroom.</summary>
+    public bool IsFollowing { get; set; }
+
+    /// <summary>For each waiting job's number, the bytes that it needs in each donated folder.</summary>
+    public ConcurrentDictionary<int, IReadOnlyDictionary<Guid, long>> Requests { get; } = new();
+
+    /// <summary>Until when models are handed over to free the headroom, in monotonic milliseconds.</summary>
+    public long HandOverUntilMs { get; set; } = long.MinValue;
+
+    /// <summary>Whether other nodes are taking over some models.</summary>
+    public bool IsHandingOver { get; set; }
+
+    /// <summary>Why a handover cannot free the requested space, with a remedy; empty if it can.</summary>
+    public string Obstacle { get; set; } = "";
+
+    /// <summary>Returns the bytes to free ahead of need, because a release takes over half an hour.</summary>
+    public long GetHeadroomBytes(Donation donation) => IsFollowing ? donation.QuotaBytes / 4 : 0;
+
+    public long GetRequestedBytes(Guid donation) => Requests.Sum(request => request.Value.GetValueOrDefault(donation));
+
+    /// <summary>Returns the free bytes that ordinary repairs must leave in a donated folder.</summary>
+    public long GetKeptBytes(Donation donation) => GetRequestedBytes(donation.Id) + GetHeadroomBytes(donation);
+
+    /// <summary>Whether a <c>follow</c> rule, and not a user, added the model on this node.</summary>
+    public bool IsFollowed(Hash256 model) => _followed.Contains(model.ToString());
+
+    /// <exception cref="IOException">The state folder cannot be written.</exception>
+    public void SetFollowed(Hash256 model, bool isFollowed)
+    {
+        if (IsFollowed(model) == isFollowed) return;
+        var (name, folder) = (model.ToString(), Directory.CreateDirectory(_folder).FullName);
+        if (isFollowed) File.WriteAllBytes(Path.Combine(folder, name), []);
+        else File.Delete(Path.Combine(folder, name));
+        FileFlusher.FlushFolder(folder);
+        ImmutableInterlocked.Update(ref _followed, all => isFollowed ? all.Add(name) : all.Remove(name));
+    }
+}

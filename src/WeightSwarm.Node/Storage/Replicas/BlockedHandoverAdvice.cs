@@ -1,0 +1,41 @@
+using WeightSwarm.Core.Replication.Holdings;
+using WeightSwarm.Node.State.Diagnostics;
+
+namespace WeightSwarm.Node.Storage.Replicas;
+
+/// <summary>Explains why other nodes cannot take over some models, and which lower target would let them.</summary>
+internal static class BlockedHandoverAdvice
+{
+    /// <summary>
+    /// Returns sentences about one or more models. <paramref name="run"/> is the phrase before a founder's command.
+    /// </summary>
+    public static List<string> Build(IReadOnlyList<ModelBlockingDrain> obstacles, string run, Instant now)
+    {
+        List<string> advice = [];
+        if (obstacles.Where(o => o.ProbationEndMs is null).ToList() is [var first, ..] homeless)
+            advice.Add($"This node cannot finish handing over {FormatNames(homeless)}: " +
+                $"{Plural.Format(first.Target, "copy", "copies")} must remain on other nodes, and too few nodes can " +
+                "store one. It continues when another node joins, comes back online or donates more space");
+        if (obstacles.Where(o => o.ProbationEndMs is not null).ToList() is [_, ..] waiting)
+        {
+            var end = DateTimeOffset.FromUnixTimeMilliseconds(
+                now.UnixMs + waiting.Max(o => o.ProbationEndMs!.Value) - now.MonotonicMs);
+            advice.Add($"This node cannot finish handing over {FormatNames(waiting)} until " +
+                $"{end.ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture)}, when the probation of the " +
+                "new members ends and their copies count. It then continues by itself");
+        }
+        var reachable = obstacles.Min(o => o.ReachableTarget);
+        if (reachable > 0)
+            advice.Add($"To finish with fewer copies, {run} " +
+                string.Join(" and ", obstacles.Select(o => FormatSetCopies(o, reachable)).Distinct().Take(3)));
+        return advice;
+    }
+
+    private static string FormatNames(IEnumerable<ModelBlockingDrain> obstacles) =>
+        SentenceFormatter.JoinFirst([.. obstacles.Select(o => o.Entry.Model).Distinct()]);
+
+    private static string FormatSetCopies(ModelBlockingDrain obstacle, int networkCopies) => obstacle.Entry.Copies == 0
+        ? $"`weightswarm network set --copies {networkCopies}`"
+        : $"`weightswarm network set --model {obstacle.Entry.ModelId.ToString()[..12]} --copies " +
+            $"{obstacle.ReachableTarget}`";
+}
