@@ -29,6 +29,9 @@ internal sealed partial class DownloadJobManager(
     internal IEnumerable<string> Fetching =>
         _jobs.Values.Where(job => !job.IsFinished && !job.IsPreview).Select(job => job.Stored.Model);
 
+    /// <summary>Completes when the stored jobs are loaded.</summary>
+    internal Task Started => _started.Task;
+
     /// <summary>Lists all jobs, oldest first.</summary>
     internal IReadOnlyCollection<DownloadJob> List() => [.. _jobs.Values];
 
