@@ -58,6 +58,8 @@ internal static class CliCommandFactory
         ]),
         ("Curate the catalogue",
         [
+            new("follow", FollowCommand.Create),
+            new("unfollow", FollowCommand.CreateUnfollow),
             new("proposals", ProposalsCommand.Create),
             new("withdraw", WithdrawModelCommand.Create),
         ]),

@@ -301,6 +301,8 @@ public sealed class SwarmCore
     /// <summary>Returns the signed record that adds a model to the catalogue or withdraws it, or null.</summary>
     public Record? FindEntryRecord(Hash256 model) => _parts.Views.FindDecidingEntry(model) is { } entry
         ? FindRecord(RecordKey.Create(entry.Author, RecordKind.Entry, model.ToArray())) : null;
+    /// <summary>Lists the entries of the models that are currently withdrawn.</summary>
+    public IReadOnlyList<CatalogueEntry> ListWithdrawn() => [.. _parts.Views.ListWithdrawn()];
     /// <summary>Returns a model's withdrawal from the catalogue; null if it is not currently withdrawn.</summary>
     public ModelWithdrawal? FindWithdrawal(Hash256 model) =>
         _parts.Views.FindDecidingEntry(model) is { Entry.Active: false } withdrawn

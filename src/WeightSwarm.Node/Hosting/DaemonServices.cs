@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using WeightSwarm.Node.Api.Control;
 using WeightSwarm.Node.Hosting.Driver;
 using WeightSwarm.Node.Import.Downloads;
+using WeightSwarm.Node.Import.Follow;
 using WeightSwarm.Node.Lifecycle.Networks;
 using WeightSwarm.Node.Lifecycle.Recovery;
 using WeightSwarm.Node.Lifecycle.Upgrades;
@@ -64,6 +65,7 @@ internal static class DaemonServices
         .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<StartupNetworkJoiner>())
         .AddSingleton<IDiagnosticSource, PauseDiagnostics>()
         .AddSingleton<IDiagnosticSource, ProposedModelDiagnostics>()
+        .AddSingleton<IDiagnosticSource, FollowDiagnostics>()
         .AddSingleton<IDiagnosticSource, ScrubDiagnostics>()
         .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<NotificationFailureTracker>())
         .AddSingleton<DiagnosticCollector>()

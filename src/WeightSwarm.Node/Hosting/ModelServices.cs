@@ -6,6 +6,7 @@ using WeightSwarm.Node.Export.Restore;
 using WeightSwarm.Node.Import.Add;
 using WeightSwarm.Node.Import.Adopt;
 using WeightSwarm.Node.Import.Downloads;
+using WeightSwarm.Node.Import.Follow;
 using WeightSwarm.Node.Lifecycle.Networks;
 using WeightSwarm.Node.Lifecycle.Recovery;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
@@ -44,6 +45,12 @@ internal static class ModelServices
         .AddSingleton<HuggingFaceAddPlanner>()
         .AddSingleton<HuggingFaceAdder>()
         .AddSingleton<TorrentAddPlanner>()
+        .AddSingleton<FollowStore>()
+        .AddSingleton<FollowPlanner>()
+        .AddSingleton<CommitInspector>()
+        .AddSingleton<FollowHubReader>()
+        .AddSingleton<FollowDownloads>()
+        .AddSingleton<FollowService>()
         .AddSingleton<IDownloadSource, HuggingFaceDownloader>()
         .AddSingleton<IDownloadSource, TorrentDownloader>()
         .AddSingleton<DownloadSpace>()

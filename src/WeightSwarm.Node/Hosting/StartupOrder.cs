@@ -7,6 +7,7 @@ using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Export.Restore;
 using WeightSwarm.Node.Hosting.Driver;
 using WeightSwarm.Node.Import.Downloads;
+using WeightSwarm.Node.Import.Follow;
 using WeightSwarm.Node.Lifecycle.Networks;
 using WeightSwarm.Node.Lifecycle.Recovery;
 using WeightSwarm.Node.Lifecycle.Upgrades;
@@ -80,6 +81,7 @@ internal static class StartupOrder
             .AddHosted<WithdrawnModelDeleter>()
             .AddHosted<DownloadJobManager>()
             .AddHosted<StartupNetworkJoiner>()
+            .AddHosted<FollowLoop>()
             .AddHosted<ControlApiStartupGate>()
             .AddHosted<SettingsReloadLoop>()
             .AddHosted<DonationConfigApplier>()

@@ -4,6 +4,7 @@ using WeightSwarm.Cli.Output;
 using WeightSwarm.Cli.Service;
 using WeightSwarm.Core.Content.Metadata;
 using WeightSwarm.Node.Api.Control;
+using WeightSwarm.Node.Import.Follow;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -29,6 +30,9 @@ internal static class AddCommand
         /// <summary>Whether to also add this model's dependencies that the network does not have.</summary>
         public bool WithNeeded { get; init; }
 
+        /// <summary>The options that apply only to a pattern or a collection.</summary>
+        public FollowRequest Group { get; init; } = new() { Options = new() };
+
         public bool DryRun { get; init; }
 
         public bool Yes { get; init; }
@@ -38,7 +42,8 @@ internal static class AddCommand
     {
         var path = new Argument<string[]>("MODEL")
         {
-            Description = "One or more ORG/MODEL[@REVISION] to download from Hugging Face; or the PATH of a model " +
+            Description = "One or more ORG/MODEL[@REVISION] to download from Hugging Face; or 'ORG/GLOB' or a " +
+            "collection's URL, with --licence and --exclude as for 'follow'; or the PATH of a model " +
             "folder, a single file or a Hugging Face cache (never modified); or a magnet link or .torrent file",
             Arity = ArgumentArity.ZeroOrMore,
         };
@@ -50,7 +55,7 @@ internal static class AddCommand
         licence.Aliases.Add("--license");
         var revision = CreateTextOption(
             "--revision", "R", "Model revision (default: inferred from the folder, or a hash of the files)");
-        var copies = CommonOptions.Copies("Number of copies to keep, 1 to 64 (default: from the network rules)");
+        var (copies, hub, dryRun, yes) = CreateSharedOptions();
         var force = new Option<bool>("--force")
         {
             Description = "Add the model even if a file is broken or fails its checksum, or there are no weights",
@@ -62,22 +67,20 @@ internal static class AddCommand
         var include = CreateGlobOption(
             "--include", "Include skipped files, such as .env, or links to outside the model; may be repeated");
         var exclude = CreateGlobOption("--exclude", "Exclude matching files, such as original/; may be repeated");
-        var hub = CreateTextOption(
-            "--hub", "URL", "Hugging Face server or mirror to use (default: HF_ENDPOINT, or https://huggingface.co)");
         var files = CreateGlobOption("--files", "Download only matching files, such as '*Q4_K_M*'; may be repeated");
         var withNeeded = new Option<bool>("--with-needed")
         {
             Description = "Also add, from Hugging Face, any required models that the network does not have",
         };
-        var dryRun = new Option<bool>("--dry-run")
+        var limits = new FollowCommand.Limits(" (for a pattern or collection)");
+        var gated = new Option<bool>("--gated")
         {
-            Description = "Show what would be published without publishing it",
+            Description = "Also publish the gated models that your token can read (for a pattern or collection)",
         };
-        var yes = new Option<bool>("--yes", "-y") { Description = "Publish without asking for confirmation" };
         var command = new Command("add", "Add a model to the network's catalogue and share it in place")
         {
             path, from, name, licence, revision, copies, force, hub, files, origin, include, exclude, withNeeded,
-            dryRun, yes,
+            limits.Budget, limits.MaxSize, limits.MinLikes, gated, dryRun, yes,
         };
         return commandLine.Bind(command, parsed =>
         {
@@ -101,14 +104,29 @@ internal static class AddCommand
                 Hub = parsed.GetValue(hub) ?? "",
                 Files = parsed.GetValue(files) ?? [],
                 WithNeeded = parsed.GetValue(withNeeded),
+                Group = new() { Options = limits.Read(parsed), Gated = parsed.GetValue(gated) },
                 DryRun = parsed.GetValue(dryRun),
                 Yes = parsed.GetValue(yes),
             };
         }, (options, session) => RunAsync(options, session, commandLine.Machine));
     }
 
+    /// <summary>Creates the options that <c>follow</c> has too.</summary>
+    public static (Option<uint> Copies, Option<string> Hub, Option<bool> DryRun, Option<bool> Yes)
+        CreateSharedOptions() => (
+        CommonOptions.Copies("Number of copies to keep, 1 to 64 (default: from the network rules)"),
+        CreateTextOption(
+            "--hub", "URL", "Hugging Face server or mirror to use (default: HF_ENDPOINT, or https://huggingface.co)"),
+        new("--dry-run") { Description = "Show what would be published without publishing it" },
+        new("--yes", "-y") { Description = "Publish without asking for confirmation" });
+
     private static async Task<ExitCode> RunAsync(Options options, CliSession session, HostMachine machine)
     {
+        if (options.Models.Any(model => FollowSource.IsGroup(model, options.Hub)))
+            return await FollowCommand.AddOnceAsync(options, session);
+        if (options.Group.Gated || options.Group.Options.CalculateSize() > 0)
+            throw CliException.Usage(
+                "--budget, --max-size, --min-likes and --gated apply only to 'ORG/GLOB' or a collection's URL");
         if (options.Models.Length > 0) return await HuggingFaceAddRunner.RunAsync(options, session);
         if (options.Hub.Length > 0 && !options.WithNeeded || options.Files.Length > 0)
             throw CliException.Usage(
@@ -232,7 +250,7 @@ internal static class AddCommand
         DefaultValueFactory = _ => "",
     };
 
-    private static Option<string[]> CreateGlobOption(string name, string description) => new(name)
+    public static Option<string[]> CreateGlobOption(string name, string description) => new(name)
     {
         Description = description,
         HelpName = "GLOB",

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Grpc.Core;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Node.Import.Follow;
 using WeightSwarm.Node.Networking.HuggingFace;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
@@ -41,7 +42,8 @@ internal static class HuggingFaceAddRunner
         var models = name.Length > 0 ? []
             : arguments.Where(
                 argument => !Path.Exists(argument)
-                && (hasHub || HuggingFaceReferenceDetector.IsModelReference(argument)))
+                && (hasHub || HuggingFaceReferenceDetector.IsModelReference(argument)
+                    || FollowSource.IsGroup(argument, hub: "")))
                 .ToArray();
         if (models.Length == arguments.Length || arguments.Length == 1) return models;
         throw CliException.Usage(
@@ -224,22 +226,24 @@ internal static class HuggingFaceAddRunner
                 Path = "torrent:" + model,
                 FromTorrent = TorrentArgument.ToSource(model),
             };
-        var environment = session.CallerEnvironment;
-        var proxy = ProxyEnvironmentVariables.FromEnvironment(environment);
-        return new AddRequest(request)
+        var source = CreateSource(model, options.Hub, session);
+        source.Files.AddRange(options.Files);
+        // The path makes a daemon without Hugging Face support report an error.
+        return new AddRequest(request) { Path = model, FromHub = source };
+    }
+
+    /// <summary>Adds the user's mirror, token and proxy to a name. <paramref name="hub"/> may be empty.</summary>
+    public static HubSource CreateSource(string name, string hub, CliSession session)
+    {
+        var proxy = ProxyEnvironmentVariables.FromEnvironment(session.CallerEnvironment);
+        return new HubSource
         {
-            // Makes a daemon without Hugging Face support report an invalid path.
-            Path = model,
-            FromHub = new HubSource
-            {
-                Model = model,
-                Hub = options.Hub,
-                Endpoint = environment("HF_ENDPOINT") ?? "",
-                Files = { options.Files },
-                Token = HuggingFaceTokenFinder.Find(session, options.Hub.Length > 0),
-                Proxy = proxy == ProxyEnvironmentVariables.None ? null
-                    : new ProxyEnvironment { Https = proxy.Https, Http = proxy.Http, NoProxy = proxy.NoProxy },
-            },
+            Model = name,
+            Hub = hub,
+            Endpoint = session.CallerEnvironment("HF_ENDPOINT") ?? "",
+            Token = HuggingFaceTokenFinder.Find(session, hub.Length > 0),
+            Proxy = proxy == ProxyEnvironmentVariables.None ? null
+                : new ProxyEnvironment { Https = proxy.Https, Http = proxy.Http, NoProxy = proxy.NoProxy },
         };
     }
 }

@@ -6,7 +6,7 @@ namespace WeightSwarm.Cli.Output;
 /// <summary>Text output of <c>status</c>: a short summary for the node's owner.</summary>
 internal static class StatusSummaryPrinter
 {
-    private const int MaxFetches = 3;
+    private const int MaxFetches = 3, MaxFollowRules = 5;
 
     // Lower rates are just gossip traffic.
     private const ulong MinBytesPerSecond = 10_000;
@@ -24,6 +24,11 @@ internal static class StatusSummaryPrinter
         foreach (var fetch in reply.Fetches.Take(MaxFetches)) text.Field("Fetching", FormatFetch(fetch, text.Clock));
         if (reply.Fetches.Count > MaxFetches)
             text.Field("Fetching", $"{reply.Fetches.Count - MaxFetches} more: `weightswarm plan` lists them");
+        var rules = text.GetShownCount(reply.Following.Count, MaxFollowRules);
+        foreach (var rule in reply.Following.Take(rules))
+            text.Field("Following", $"{rule.Source}: {FollowFormatter.FormatProgress(rule, text.Now)}");
+        if (reply.Following.Count > rules)
+            text.Field("Following", $"{reply.Following.Count - rules} more: `weightswarm follow` lists them");
         if (reply.Limits?.Monthly is { } month) text.Field("This month", TrafficFormatter.FormatMonth(month));
         if (TrafficFormatter.FormatRelay(reply.Traffic?.Relay) is { } relay) text.Field("Relay", relay);
         text.Field("Network", FormatNetwork(reply));

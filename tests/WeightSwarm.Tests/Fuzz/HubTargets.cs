@@ -5,6 +5,7 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Export.Endpoint;
 using WeightSwarm.Node.Import.Downloads;
+using WeightSwarm.Node.Import.Follow;
 using WeightSwarm.Node.Networking.HuggingFace;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.Platform.Runtime;
@@ -53,6 +54,12 @@ internal static class HubTargets
             {"id":"org/m","sha":"{{Commit}}","gated":"auto","tags":["license:mit"],
              "cardData":{"license":["other"],"license_name":"own","base_model":"org/b","tags":["x"]} }
             """),
+        Json("hub-listing", row => RepositoryLister.Read(row), $$"""
+            {"id":"org/m","sha":"{{Commit}}","gated":false,"likes":3,"createdAt":"2024-04-15T10:00:00.000Z",
+             "tags":["license:mit"],"cardData":{"license":["other"],"license_name":"own"} }
+            """),
+        Url("follow-source", text => Accepts(() => FollowSource.Parse(text, "")),
+            "org/m-*", "https://huggingface.co/collections/org/all-0123?x=1"),
         Json("hub-files", ReadFiles, $$"""
             [{"type":"file","path":"a/w.bin","size":9,"oid":"{{Commit}}","lfs":{"oid":"ab","size":9} },
              {"type":"file","path":"c.json","size":1},{"type":"directory","path":"a"}]

@@ -196,6 +196,10 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     internal IReadOnlyCollection<AuthoredCatalogueEntry> GetEntries(Hash256 model) =>
         _models.TryGetValue(model, out var records) ? records.Entries.Values : [];
 
+    internal IEnumerable<CatalogueEntry> ListWithdrawn() => _models.Keys
+        .Where(model => GetEntries(model).Any(authored => !authored.Entry.Active))
+        .Select(model => FindDecidingEntry(model)?.Entry).OfType<CatalogueEntry>().Where(entry => !entry.Active);
+
     /// <summary>
     /// Finds the catalogue entry that is in effect for a model. If the model is no longer listed, returns the entry
     /// that withdrew it; null if there is neither.

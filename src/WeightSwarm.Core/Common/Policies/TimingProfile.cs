@@ -151,6 +151,8 @@ public sealed record TimingProfile
     /// this long times its position among them. Also the minimum interval between one node's checks.
     /// </summary>
     public required long OriginStepMs { get; init; }
+    /// <summary>Interval between checks of a followed organisation or collection for new releases.</summary>
+    public required long FollowMs { get; init; }
     /// <summary>Interval between periodic ticks of the protocol state machine.</summary>
     public required long TickMs { get; init; }
     /// <summary>Initial backoff after a failed dial; doubles each time, up to 16 times this value.</summary>
@@ -239,6 +241,7 @@ public sealed record TimingProfile
         OriginDistrustMs = Day,
         OriginCheckMs = 7 * Day,
         OriginStepMs = Hour,
+        FollowMs = 5 * Minute,
         TickMs = Second,
         DialRetryMs = 15 * Second,
         AnnounceMs = Second / 4,
@@ -298,6 +301,7 @@ public sealed record TimingProfile
         OriginDistrustMs = 5 * Minute,
         OriginCheckMs = 5 * Second,
         OriginStepMs = Second,
+        FollowMs = 5 * Second,
         TickMs = Second / 10,
         DialRetryMs = Second / 2,
         AnnounceMs = Second / 10,

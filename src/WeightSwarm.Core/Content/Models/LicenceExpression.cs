@@ -6,7 +6,7 @@ namespace WeightSwarm.Core.Content.Models;
 /// An immutable, parsed SPDX licence expression (ISO/IEC 5962 annex D), used to test whether a model's users are always
 /// bound by a given licence. With AND all licences apply, with OR any one may be chosen, and AND binds tighter.
 /// </summary>
-internal sealed class LicenceExpression
+public sealed class LicenceExpression
 {
     private const string And = "and", Or = "or", With = "with", Open = "(", Close = ")";
 
@@ -30,13 +30,19 @@ internal sealed class LicenceExpression
     /// lower case, with <c>*</c> and <c>?</c> wildcards. For an invalid expression, returns whether any identifier
     /// matches.
     /// </summary>
-    public bool RequiresLicence(string pattern)
+    public bool RequiresLicence(string pattern) => Requires(term => Matches(pattern, term));
+
+    /// <summary>Whether some choice of alternatives leaves only licences that match the lower-case patterns.</summary>
+    public bool IsCoveredBy(IEnumerable<string> patterns) =>
+        _isValid && !Requires(term => !patterns.Any(pattern => Matches(pattern, term)));
+
+    private bool Requires(Func<string, bool> matches)
     {
-        if (!_isValid) return _terms.Any(term => !IsOperator(term) && Matches(pattern, term));
+        if (!_isValid) return _terms.Any(term => !IsOperator(term) && matches(term));
         var bound = new Stack<bool>();
         foreach (var term in _terms)
         {
-            if (!IsOperator(term)) bound.Push(Matches(pattern, term));
+            if (!IsOperator(term)) bound.Push(matches(term));
             else if (term == And) bound.Push(bound.Pop() | bound.Pop());
             else bound.Push(bound.Pop() & bound.Pop());
         }

@@ -43,12 +43,19 @@ public sealed class ModelDeclineRuleSet(ImmutableArray<ModelDeclineRule> rules)
 }
 
 /// <summary>A model's size, name, licence and safety labels, prepared once for matching against many rules.</summary>
-public sealed class ModelFilterAttributes(CatalogueEntry model)
+public sealed class ModelFilterAttributes(string name, string licence, long bytes)
 {
-    internal ulong Prefix { get; } = ModelDeclineRule.GetPrefix(model.ModelId);
+    /// <summary>Describes a catalogued model, whose id and safety labels are known too.</summary>
+    public ModelFilterAttributes(CatalogueEntry model) : this(model.Model, model.Licence, model.Bytes) =>
+        (Prefix, Hazards) = (ModelDeclineRule.GetPrefix(model.ModelId), model.WeightMetadata?.Hazards ?? []);
 
-    internal long Bytes { get; } = model.Bytes;
-    internal string Name { get; } = AsciiCase.ToLower(model.Model);
-    internal ImmutableArray<string> Hazards { get; } = model.WeightMetadata?.Hazards ?? [];
-    internal LicenceExpression Licence { get; } = LicenceExpression.Parse(model.Licence);
+    internal ulong Prefix { get; }
+
+    internal long Bytes { get; } = bytes;
+
+    internal string Name { get; } = AsciiCase.ToLower(name);
+
+    internal ImmutableArray<string> Hazards { get; } = [];
+
+    internal LicenceExpression Licence { get; } = LicenceExpression.Parse(licence);
 }

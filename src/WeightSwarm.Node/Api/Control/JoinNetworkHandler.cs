@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Node.Import.Follow;
 using WeightSwarm.Node.Lifecycle.Networks;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
@@ -9,7 +10,7 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>Handles <c>network create</c> and <c>network join</c>.</summary>
 internal sealed class JoinNetworkHandler(
     NetworkMembershipManager membership, NetworkCommandHandler network, OfferHandler offers,
-    JoinConnectivityProbe probe, NodeStore store) : IControlHandler
+    JoinConnectivityProbe probe, NodeStore store, FollowStore follows) : IControlHandler
 {
     public IEnumerable<Rpc> Rpcs => [new("CreateNetwork", CreateNetworkAsync), new("JoinNetwork", JoinNetworkAsync)];
 
@@ -18,7 +19,9 @@ internal sealed class JoinNetworkHandler(
         if (request.Name.Length is 0 or > 64 || request.Name.Any(char.IsControl))
             throw CommandException.Usage("bad-name",
                 $"the network's name has {request.Name.Length} characters; it must have 1 to 64");
+        var predecessor = store.Membership.Get()?.Network;
         await membership.CreateAsync(request.Name, request.FromCurrent, basis => Apply(request, basis), cancellation);
+        if (request.FromCurrent) follows.MoveTo(store.Membership.Get()?.Network, predecessor);
         return await ShowNewNetworkAsync(cancellation);
     }
 

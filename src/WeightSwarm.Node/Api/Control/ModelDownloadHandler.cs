@@ -77,7 +77,7 @@ internal sealed class ModelDownloadHandler(
             new(request.FromTorrent.Magnet, request.FromTorrent.Metainfo.ToByteArray(), ToOptions(request)),
             cancellation);
 
-    private static HuggingFaceAddRequest ToHubRequest(AddRequest request)
+    public static HuggingFaceAddRequest ToHubRequest(AddRequest request)
     {
         var source = request.FromHub;
         // A clone URL may contain a token. It is never used, and must not reach a stored job.

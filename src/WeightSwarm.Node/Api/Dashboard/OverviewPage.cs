@@ -63,7 +63,8 @@ internal sealed class OverviewPage(
                 {DonatedSpaceSection.Render(node.Donations, controls)}
                 <section class="card adding" aria-labelledby="add"><h2 id="add">Add a model</h2>
                 {AddModelForm.Render(controls, FormValues.None)}
-                {DownloadJobsSection.RenderUnfinished(data.Jobs, controls)}</section>
+                {DownloadJobsSection.RenderUnfinished(data.Jobs, controls)}
+                {FollowPage.RenderSummary(node, now)}</section>
                 {TransferActivitySection.Render(node, fetches, controls, now)}
                 </div>
                 {RenderHeld(held, controls, now)}

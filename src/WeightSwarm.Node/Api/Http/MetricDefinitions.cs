@@ -66,6 +66,14 @@ internal static class MetricDefinitions
             "rate limit for relayed data; 0 if unlimited"),
         RelayMonth = new("weightswarm_relay_month_bytes", "bytes", "data relayed this calendar month");
 
+    public static readonly MetricDefinition
+        FollowModels = new("weightswarm_follow_models", "count", "preserved, queued and skipped repositories")
+        { Label = "rule, state" },
+        FollowQueued = new("weightswarm_follow_queued_bytes", "bytes", "size of the queued models") { Label = "rule" },
+        FollowIntake = new("weightswarm_follow_intake_bytes", "bytes", "added in the last 24 hours") { Label = "rule" },
+        FollowCheck = new("weightswarm_follow_check_timestamp_seconds", "Unix time", "the last successful check")
+        { Label = "rule" };
+
     /// <summary>All metrics, in output order.</summary>
     public static ImmutableArray<MetricDefinition> All { get; } =
     [
@@ -74,5 +82,6 @@ internal static class MetricDefinitions
         Donated, Used, Free, Held, Fetching, LastCheck, OldestCheck,
         Received, Sent, ProofRead,
         MonthTraffic, MonthCap, RelayOffered, RelayCircuits, RelayRate, RelayLimit, RelayMonth,
+        FollowModels, FollowQueued, FollowIntake, FollowCheck,
     ];
 }

@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Api.Control;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Donations;
@@ -8,7 +9,8 @@ namespace WeightSwarm.Node.Api.Http;
 
 /// <summary>Collects the daemon's metrics for Prometheus.</summary>
 internal sealed class MetricsCollector(
-    SwarmHandle swarm, DonationLedger ledger, ScrubProgressTracker scrub, RiskMetrics risks, TrafficMetrics traffic)
+    SwarmHandle swarm, DonationLedger ledger, ScrubProgressTracker scrub, RiskMetrics risks, TrafficMetrics traffic,
+    FollowHandler follows)
 {
     /// <summary>Returns all metrics in the text exposition format.</summary>
     public async Task<string> WriteAsync(CancellationToken cancellation)
@@ -26,7 +28,23 @@ internal sealed class MetricsCollector(
         page.Add(MetricDefinitions.Fetching, CountSlices(snapshot?.Fetching.Values));
         AddChecks(page);
         await traffic.AddAsync(page, cancellation);
+        AddFollowRules(page, (await follows.SummariseAsync(cancellation)).FindAll(rule => !rule.Once));
         return page.ToString();
+    }
+
+    private static void AddFollowRules(PrometheusTextBuilder page, List<V1.FollowRuleInfo> rules)
+    {
+        void Add(MetricDefinition metric, Func<V1.FollowRuleInfo, ulong> read) =>
+            page.Add(metric, rules.Select(rule => (new[] { rule.Source }, (long)read(rule))));
+
+        page.Add(MetricDefinitions.FollowModels, rules.SelectMany(rule => new (string[], long)[]
+        {
+            ([rule.Source, "preserved"], rule.Preserved), ([rule.Source, "queued"], rule.Queued),
+            ([rule.Source, "skipped"], rule.Skipped),
+        }));
+        Add(MetricDefinitions.FollowQueued, rule => rule.QueuedBytes);
+        Add(MetricDefinitions.FollowIntake, rule => rule.IntakeBytesPerDay);
+        Add(MetricDefinitions.FollowCheck, rule => rule.CheckedMs / 1000);
     }
 
     private static int CountSlices(IEnumerable<SliceSet>? sets) => sets?.Sum(set => set.Count) ?? 0;

@@ -19,6 +19,11 @@ internal static class CatalogueQueries
         this SwarmHandle swarm, CancellationToken cancellation) =>
         (await swarm.GetViewAsync(cancellation))?.Models.Select(model => model.Entry) ?? [];
 
+    /// <summary>Lists the entries of withdrawn models; none without a network.</summary>
+    public static Task<IReadOnlyList<CatalogueEntry>> ListWithdrawnAsync(
+        this SwarmHandle swarm, CancellationToken cancellation) =>
+        swarm.QueryAsync(core => core?.ListWithdrawn() ?? [], cancellation);
+
     /// <summary>Returns the entry of each key that currently lists the model.</summary>
     /// <exception cref="CommandException">The node has no network.</exception>
     public static Task<Dictionary<NodeId, CatalogueEntry>> GetEntriesByAuthorAsync(

@@ -206,18 +206,29 @@ internal sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swar
         return (entry, isFounder ? 0 : authors.Count - 1);
     }
 
-    /// <summary>Throws if the entry would exceed the curator's budget, the total size of models it may add.</summary>
-    public async Task CheckBudgetAsync(CatalogueSigningKey key, CatalogueEntry entry, CancellationToken cancellation)
+    /// <summary>Throws if a new model would exceed the curator's budget, the total size of models it may add.</summary>
+    public async Task CheckBudgetAsync(string model, long bytes, CancellationToken cancellation)
     {
-        if (key.Curator is not { BudgetBytes: > 0 } curator) return;
+        using var key = keys.FindForModel(model);
+        if (key?.Curator is not { BudgetBytes: > 0 } curator) return;
         var budgets = (await swarm.RequireSnapshotAsync(cancellation)).Curation;
         var used = budgets.Accounts.GetValueOrDefault(curator.Key)?.Bytes ?? 0;
-        if (entry.Bytes <= curator.BudgetBytes - used) return;
+        if (bytes <= curator.BudgetBytes - used) return;
         throw new CommandException(
             CommandExitCode.Refused, "over-budget",
-            $"{entry.Model} is {ByteSize.Format(entry.Bytes)}, and this node has already used " +
+            $"{model} is {ByteSize.Format(bytes)}, and this node has already used " +
             $"{ByteSize.Format((ulong)used)} of its {ByteSize.Format(curator.BudgetBytes)} budget: ask the founder " +
             "for a larger budget, or withdraw a model");
+    }
+
+    /// <summary>Throws if this node is no longer a curator, or the model was withdrawn during its download.</summary>
+    public async Task CheckUnattendedAsync(CatalogueEntry entry, CancellationToken cancellation)
+    {
+        using var key = keys.RequireForModel(entry.Model);
+        if ((await swarm.ListWithdrawnAsync(cancellation)).Any(withdrawn => withdrawn.ModelId == entry.ModelId
+            || withdrawn.Model.Equals(entry.Model, StringComparison.OrdinalIgnoreCase)))
+            throw new CommandException(
+                CommandExitCode.Refused, "withdrawn", $"{entry.Model} was withdrawn from the catalogue");
     }
 
     /// <summary>Whether the key that this node would sign with has an entry that lists the model.</summary>
@@ -247,11 +258,13 @@ internal sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swar
     /// Checks that a new model has a licence, and that this node may catalogue or propose it. Call it before the model
     /// is downloaded or hashed. <paramref name="cardProblem"/> says why the model card's licence cannot be used.
     /// </summary>
-    /// <exception cref="CommandException">There is no network or licence, or too many proposals are open.</exception>
-    public async Task CheckNewAsync(ModelName name, string licence, string cardProblem, CancellationToken cancellation)
+    /// <exception cref="CommandException">There is no network or licence, or a limit would be exceeded.</exception>
+    public async Task CheckNewAsync(
+        ModelName name, long bytes, string licence, string cardProblem, CancellationToken cancellation)
     {
         swarm.RequireCharter();
         if (licence.Length == 0) throw CreateNoLicenceError(name.ToString(), cardProblem);
+        await CheckBudgetAsync(name.ToString(), bytes, cancellation);
         using var key = keys.FindForModel(name.ToString());
         if (key is not null) return;
         var open = (await swarm.ListProposalsAsync(cancellation))

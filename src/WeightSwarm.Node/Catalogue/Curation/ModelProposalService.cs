@@ -22,7 +22,7 @@ internal sealed class ModelProposalService(
     {
         var entry = proposals[0].Entry;
         using var key = keys.RequireForModel(entry.Model);
-        await catalogue.CheckBudgetAsync(key, entry, cancellation);
+        await catalogue.CheckBudgetAsync(entry.Model, entry.Bytes, cancellation);
         var proposers = proposals.Select(p => p.Proposer).ToList();
         var (content, problem) = await contents.GetAsync(entry, proposers, cancellation);
         if (content is null)

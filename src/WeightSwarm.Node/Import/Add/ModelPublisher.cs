@@ -20,7 +20,7 @@ internal sealed class ModelPublisher(
 {
     /// <exception cref="CommandException">This node can neither catalogue nor propose the model.</exception>
     public Task CheckNewAsync(PendingModelAdd add, CancellationToken cancellation) =>
-        catalogue.CheckNewAsync(add.Name, add.Plan.Licence, add.Plan.CardProblem, cancellation);
+        catalogue.CheckNewAsync(add.Name, add.Scan.Bytes, add.Plan.Licence, add.Plan.CardProblem, cancellation);
 
     /// <summary>
     /// Seeds the files as a replica of the catalogue entry that they match. Returns the entry with any new aliases,
@@ -91,7 +91,8 @@ internal sealed class ModelPublisher(
                 $"rest, run `weightswarm add {ShellQuoting.Quote($"{entry.Model}@{entry.Revision}")}`");
         using var membership = await network.LockAsync(cancellation);
         if (network.Network != add.StartedIn) throw NetworkMembershipService.NetworkChanged(entry.Model);
-        if (key is not null) await catalogue.CheckBudgetAsync(key, entry, cancellation);
+        if (add.Options.Trigger != AddTrigger.Command) await catalogue.CheckUnattendedAsync(entry, cancellation);
+        await catalogue.CheckBudgetAsync(entry.Model, entry.Bytes, cancellation);
         await seeder.SeedNewAsync(add, entry, model, () => key is null
             ? submissions.ProposeAsync(entry, cancellation) : catalogue.WriteAsync(key, entry, cancellation));
         return entry;

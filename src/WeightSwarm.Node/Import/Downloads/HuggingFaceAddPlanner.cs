@@ -70,7 +70,7 @@ internal sealed class HuggingFaceAddPlanner(
         CancellationToken cancellation)
     {
         var (choice, access) = clients.Parse(request);
-        using var client = clients.Create(choice, access, waitForRateLimit);
+        using var client = clients.Create(choice, access, waitForRateLimit, request.Options.Trigger);
         // A user is waiting, but without the branches an old commit could become main.
         using var refsClient = clients.CreateQuick(choice, access, waitForRateLimit);
         var reader = new HuggingFaceModelReader(client, choice, access.Token.Length > 0) { RefsClient = refsClient };
@@ -83,7 +83,7 @@ internal sealed class HuggingFaceAddPlanner(
         if (model.IsGated) await CheckTermsAcceptedAsync(client, plan, cancellation);
         plan = await matcher.CompareAsync(plan, cancellation);
         if (plan.Known is null)
-            await catalogue.CheckNewAsync(plan.Name, plan.Licence, plan.LicenceProblem, cancellation);
+            await catalogue.CheckNewAsync(plan.Name, plan.Model.Bytes, plan.Licence, plan.LicenceProblem, cancellation);
         if (client.IsTokenRejected)
         {
             plan = plan with { Notes = plan.Notes.Add(HuggingFaceErrors.FormatRejectedTokenNote(access.Hub)) };

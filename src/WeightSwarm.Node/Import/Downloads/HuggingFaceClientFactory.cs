@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+using WeightSwarm.Node.Import.Add;
 using WeightSwarm.Node.Networking.HuggingFace;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Swarm;
@@ -10,6 +12,8 @@ internal sealed class HuggingFaceClientFactory(
 {
     private const long QuickTimeoutMs = 5_000;
 
+    private readonly ConcurrentDictionary<(string Hub, bool HasToken), HuggingFaceQuota> _quotas = new();
+
     /// <summary>Returns the model and the server that a request names, without network access.</summary>
     /// <exception cref="CommandException">The name is not a model, or the server is not allowed.</exception>
     public (HuggingFaceModelReference Choice, HuggingFaceConnection Access) Parse(HuggingFaceAddRequest request)
@@ -20,12 +24,23 @@ internal sealed class HuggingFaceClientFactory(
         return (choice, new(choice.Hub.ToString(), choice.FilterToken(request.Token), request.Proxy));
     }
 
+    /// <summary>Returns a server's request quota. Requests with a token have their own.</summary>
+    public HuggingFaceQuota GetQuota(HuggingFaceConnection access) =>
+        _quotas.GetOrAdd((access.Hub, access.Token.Length > 0), _ => new(clock));
+
+    /// <summary>Creates a client. Unless a command triggered it, it waits before the rate limit is reached.</summary>
     public HuggingFaceClient Create(
         HuggingFaceModelReference choice, HuggingFaceConnection access,
-        Func<TimeSpan, CancellationToken, Task>? waitForRateLimit) =>
+        Func<TimeSpan, CancellationToken, Task>? waitForRateLimit, AddTrigger trigger = AddTrigger.Command) =>
         new(choice, access.Token, options.WithCallerProxy(access.Proxy), () => swarm.Timings, clock)
         {
             WaitForRateLimit = waitForRateLimit,
+            Quota = GetQuota(access),
+            Pace = trigger == AddTrigger.Command || waitForRateLimit is null ? null : async cancellation =>
+            {
+                while (GetQuota(access).Take(trigger == AddTrigger.Backfill) is { Ticks: > 0 } wait)
+                    await waitForRateLimit(wait, cancellation);
+            },
         };
 
     /// <summary>Creates a client that gives each request one short attempt, but waits out a rate limit.</summary>
@@ -37,6 +52,7 @@ internal sealed class HuggingFaceClientFactory(
             () => swarm.Timings with { OriginStallMs = QuickTimeoutMs }, clock)
         {
             MaxAttempts = 1,
+            Quota = GetQuota(access),
             WaitForRateLimit = waitForRateLimit,
         };
 }

@@ -21,7 +21,9 @@ internal sealed class TorrentAddPlanner(
         var download = plan.ToDownload(request.Options);
         if (await FindPreservedAsync(download.Job, cancellation) is { } entry) return plan with { Preserved = entry };
         // Otherwise the licence comes from the model card, once it has been downloaded.
-        if (plan.Licence.Length > 0) await catalogue.CheckNewAsync(plan.Name, plan.Licence, "", cancellation);
+        if (plan.Licence.Length > 0)
+            await catalogue.CheckNewAsync(plan.Name, plan.Bytes, plan.Licence, "", cancellation);
+        else await catalogue.CheckBudgetAsync(plan.Name.ToString(), plan.Bytes, cancellation);
         space.Choose(download);
         return plan;
     }

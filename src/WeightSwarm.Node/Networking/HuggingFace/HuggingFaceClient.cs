@@ -32,6 +32,12 @@ internal sealed class HuggingFaceClient(
     /// </summary>
     public Func<TimeSpan, CancellationToken, Task>? WaitForRateLimit { get; init; }
 
+    /// <summary>Receives the rate limit that each response reports.</summary>
+    public HuggingFaceQuota? Quota { get; init; }
+
+    /// <summary>Awaited before each attempt, outside its timeout.</summary>
+    public Func<CancellationToken, Task>? Pace { get; init; }
+
     /// <summary>Whether the server has rejected the access token, so that requests are now anonymous.</summary>
     public bool IsTokenRejected { get; private set; }
 
@@ -74,6 +80,7 @@ internal sealed class HuggingFaceClient(
     {
         for (var (failures, rateLimits) = (0, 0); ;)
         {
+            if (Pace is not null) await Pace(cancellation);
             var (answer, error) = await TryRequestAsync(url, read, cancellation);
             if (error is null) return answer!;
             if (WaitForRateLimit is not null
@@ -102,6 +109,7 @@ internal sealed class HuggingFaceClient(
             using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
             var (received, isAnonymous) = await GetWithRedirectsAsync(url, linked.Token);
             using var response = received;
+            Quota?.Observe(response.Headers);
             if (HuggingFaceErrors.FromResponse(response, target, accessToken.Length > 0, isAnonymous) is { } error)
                 throw error;
             return response.IsSuccessStatusCode ? (await read(response, linked.Token), null)

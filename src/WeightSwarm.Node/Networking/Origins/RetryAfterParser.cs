@@ -26,7 +26,8 @@ internal static class RetryAfterParser
         return Math.Max(0, delayMs);
     }
 
-    private static int? ReadNumber(string quota, string key) =>
+    /// <summary>Reads a parameter of one quota in a RateLimit header; null if it is absent or invalid.</summary>
+    public static int? ReadNumber(string quota, string key) =>
         quota.Split(';', StringSplitOptions.TrimEntries)
             .FirstOrDefault(part => part.StartsWith(key, StringComparison.Ordinal)) is { } found
         && int.TryParse(found.AsSpan(key.Length), NumberStyles.None, CultureInfo.InvariantCulture, out var number)

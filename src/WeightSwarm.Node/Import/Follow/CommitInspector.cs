@@ -1,0 +1,86 @@
+using System.Security.Cryptography;
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Content.Formats;
+using WeightSwarm.Core.Content.Metadata;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Import.Add;
+using WeightSwarm.Node.Import.Downloads;
+using WeightSwarm.Node.Networking.HuggingFace;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Runtime;
+
+namespace WeightSwarm.Node.Import.Follow;
+
+/// <summary>Decides whether a repository's latest commit is a complete release that the catalogue lacks.</summary>
+internal sealed class CommitInspector(ModelContentProvider contents, Clock clock)
+{
+    private const long UploadPauseMs = 3_600_000, MinorChangeMs = 90 * 86_400_000L;
+
+    /// <summary>Returns the commit's size and verdict, given the repository's catalogued revisions.</summary>
+    /// <exception cref="CommandException">The server fails, or the commit cannot be a model.</exception>
+    public async Task<(long Bytes, FollowVerdict Verdict)> InspectAsync(
+        HuggingFaceClient client, HuggingFaceModelReference target, FollowedRepository repository,
+        IEnumerable<ModelView> catalogued, CancellationToken cancellation)
+    {
+        var listed = repository.Listed;
+        var files = await new HuggingFaceModelReader(client, target, hasToken: true)
+            .ReadFilesAsync(listed.Name, listed.Commit, cancellation);
+        var model = new HuggingFaceModel(listed.Name, listed.Commit, [], "", listed.IsGated, files);
+        if (!files.Any(file => ReleaseFiles.IsWeights(file.Path, file.Bytes)))
+            return (model.Bytes, new(FollowCodes.Incomplete, "has no weights yet"));
+        model = HuggingFaceAddPlan.Create(new(listed.Name, new AddOptions()), target, model).Model;
+
+        foreach (var revision in catalogued.OrderByDescending(revision => revision.AddedMs))
+            if (await CompareAsync(client, target, model, revision, cancellation) is { } unchanged)
+                return (model.Bytes, unchanged);
+        var missing = await new HuggingFaceModelInspector(client, target, model).DescribeMissingAsync(cancellation);
+        if (missing.FirstOrDefault() is { } first)
+            return (model.Bytes, new(FollowCodes.Incomplete, $"not completely uploaded; {PlainText.Sanitise(first)}"));
+        var settledMs = Math.Min(repository.SeenMs, listed.ModifiedMs > 0 ? listed.ModifiedMs : long.MaxValue)
+            + UploadPauseMs;
+        return settledMs > clock.Now.UnixMs && ReleaseFiles.FindExpectedFile([.. files.Select(f => f.Path)]) is { } kind
+            ? (model.Bytes, new(FollowCodes.Incomplete, $"has no {kind} yet; waiting up to an hour for it", settledMs))
+            : (model.Bytes, new(FollowCodes.Ready));
+    }
+
+    /// <summary>Returns why a catalogued revision makes the commit unnecessary; null if it does not.</summary>
+    private async Task<FollowVerdict?> CompareAsync(
+        HuggingFaceClient client, HuggingFaceModelReference target, HuggingFaceModel model, ModelView revision,
+        CancellationToken cancellation)
+    {
+        var (content, problem) = await contents.GetAsync(revision.Entry, cancellation);
+        var known = content?.Manifest.Files.ToDictionary(file => file.Path) ?? throw new CommandException(
+            CommandExitCode.Incomplete, "no-peer", $"cannot compare it with its catalogued revision: {problem}");
+        var origin = OriginUrl.Parse(target.Hub.GetFilesUrl(model.Name, model.Commit), out var fault)
+            ?? throw CommandException.Usage("bad-hub", $"the URL of its files {fault}");
+        var verdict = new FollowVerdict(FollowCodes.Unchanged, "only its documentation has changed");
+        foreach (var file in model.Files)
+        {
+            var isWeights = ReleaseFiles.IsWeights(file.Path, file.Bytes);
+            if (!isWeights && !ReleaseFiles.IsLoaderFile(file.Path)) continue;
+            if (!known.TryGetValue(file.Path, out var old))
+            {
+                // An entry lacks the files that contained a secret, and so would the next one.
+                if (isWeights || !await HasSecretAsync(file)) return null;
+            }
+            else if (old.Bytes != file.Bytes || $"{old.Sha256}" != await GetSha256Async(file))
+            {
+                if (isWeights || revision.AddedMs + MinorChangeMs <= clock.Now.UnixMs) return null;
+                verdict = new(
+                    FollowCodes.Unchanged, "the same weights; other changes are added every 90 days",
+                    revision.AddedMs + MinorChangeMs);
+            }
+        }
+        return verdict;
+
+        Task<ReadOnlyMemory<byte>> ReadAsync(HuggingFaceFile file) =>
+            client.GetBytesAsync(origin.GetFileUrl(file.Path), cancellation);
+
+        async Task<string> GetSha256Async(HuggingFaceFile file) => file.Sha256.Length > 0
+            ? file.Sha256 : Convert.ToHexStringLower(SHA256.HashData((await ReadAsync(file)).Span));
+
+        async Task<bool> HasSecretAsync(HuggingFaceFile file) =>
+            file.Bytes <= SecretScanner.MaxSearchedBytes && !SecretScanner.IsEssential(file.Path)
+            && SecretScanner.Find((await ReadAsync(file)).Span) is not null;
+    }
+}

@@ -1,0 +1,165 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Networking.HuggingFace;
+using WeightSwarm.Node.Platform.Linux;
+
+namespace WeightSwarm.Node.Import.Follow;
+
+internal enum FollowStatus
+{
+    Preserved,
+    Queued,
+    Skipped,
+}
+
+/// <summary>The decision about one repository. The code is a stable name for the reason; both may be empty.</summary>
+internal sealed record FollowDecision(FollowedRepository Repository, FollowStatus Status, string Code, string Reason)
+{
+    /// <summary>0 if unknown.</summary>
+    public long Bytes { get; init; } = Repository.Bytes;
+}
+
+/// <summary>Decides, without I/O, which of a rule's repositories to add and in which order. Immutable.</summary>
+internal sealed class FollowPlan
+{
+    private const long DayMs = 86_400_000;
+
+    private readonly FollowRule _rule;
+    private readonly FollowContext _context;
+    private readonly bool _hasToken;
+
+    public FollowPlan(FollowState state, FollowContext context, bool hasToken = false)
+    {
+        (_rule, _context, _hasToken) = (state.Rule, context, hasToken);
+        Suspension = state.Network != context.Network ? "this node is not in the network that the rule was made for"
+            : context.Scope is null ? "this node is no longer a curator" : "";
+        var charged = state.Repositories.Values.Where(repository => repository.ChargedBytes > 0).ToList();
+        UsedBytes = charged.Sum(GetUsedBytes);
+        IntakeBytes = charged.SelectMany(repository => context.Models[repository.Name])
+            .Where(model => model.AddedMs > context.NowMs - DayMs).Sum(model => model.Entry.Bytes);
+        var ordered = state.Repositories.Values.OrderBy(one => one.GetRank(context.NowMs))
+            .ThenBy(one => one.Name, StringComparer.Ordinal);
+        Decisions = [.. ApplyBudgets(ordered.Select(Decide))];
+    }
+
+    /// <summary>Why the rule may add nothing now; empty if it may.</summary>
+    public string Suspension { get; }
+
+    /// <summary>The part of the budget that is catalogued or being downloaded.</summary>
+    public long UsedBytes { get; }
+
+    /// <summary>The size of the models added in the last 24 hours.</summary>
+    public long IntakeBytes { get; }
+
+    /// <summary>One for each repository: new releases first, then by likes per byte.</summary>
+    public IReadOnlyList<FollowDecision> Decisions { get; }
+
+    public IEnumerable<FollowDecision> this[FollowStatus status] => Decisions.Where(one => one.Status == status);
+
+    public IEnumerable<FollowDecision> this[string code] => Decisions.Where(one => one.Code == code);
+
+    /// <summary>Returns the next repository to inspect or to download; null if there is none.</summary>
+    public FollowDecision? FindNext(bool isNew, bool mayDownload)
+    {
+        FollowDecision? First(string code) => this[code].FirstOrDefault(one => one.Repository.IsNew == isNew);
+
+        var ready = mayDownload ? First(FollowCodes.Ready) : null;
+        // The backfill cannot be ordered until every size is known.
+        return Suspension.Length > 0 ? null
+            : isNew ? ready ?? First(FollowCodes.Unchecked) : First(FollowCodes.Unchecked) ?? ready;
+    }
+
+    private long GetUsedBytes(FollowedRepository repository)
+    {
+        var catalogued = _context.Models[repository.Name].Select(model => model.Entry).ToList();
+        // After the loss of the database, the catalogue is incomplete until a peer is reached.
+        if (catalogued.Count == 0 && repository.WasCatalogued && !_context.IsWithdrawn(repository.Listed))
+            return repository.ChargedBytes;
+        return catalogued.Sum(entry => entry.Bytes) + _context.Jobs[repository.Name]
+            .Where(job => !job.IsFinished && !catalogued.Exists(entry => entry.Revision == job.Stored.Revision))
+            .Sum(job => job.Stored.Bytes);
+    }
+
+    private FollowDecision Decide(FollowedRepository repository)
+    {
+        var (listed, verdict) =
+            (repository.Listed, repository.Verdict?.UntilMs > _context.NowMs ? repository.Verdict : null);
+        var revisions = _context.Models[listed.Name];
+        var latest = revisions.MaxBy(model => model.AddedMs)?.Entry;
+        FollowDecision Queue(string code, string reason = "") => new(repository, FollowStatus.Queued, code, reason);
+        FollowDecision Keep(string code, string reason) =>
+            new(repository, FollowStatus.Preserved, code, reason) { Bytes = latest?.Bytes ?? repository.Bytes };
+        FollowDecision Skip(FollowVerdict why) => new(
+            repository, FollowStatus.Skipped, why.Code,
+            why.Reason + (latest is null ? "" : "; an earlier revision is catalogued"));
+
+        if (latest is not null && repository.IsGone) return Keep("gone", "no longer listed");
+        if (revisions.Any(model =>
+            model.Entry.Revision == listed.Commit && model.Entry.Completeness == ModelFileSetCompleteness.Commit))
+            return Keep("", "");
+        if (_context.IsWithdrawn(listed) || repository.WasCatalogued && latest is null)
+            return Skip(new("withdrawn", "withdrawn from the catalogue"));
+        if (verdict?.Code == FollowCodes.Unchanged) return Keep(verdict.Code, verdict.Reason);
+        if (FindObstacle(repository) is { } obstacle) return Skip(obstacle);
+        // This includes an earlier commit, with which the current one can be compared only once it is catalogued.
+        if (_context.Jobs[listed.Name].FirstOrDefault(job => !job.IsFinished) is { } running)
+            return Queue(FollowCodes.Downloading, running.WaitReason);
+        if (repository.IsGone || listed.Commit.Length == 0) return Skip(new("gone", "no longer available"));
+        if (listed.IsGated && !_hasToken)
+            return Skip(new("gated", "gated: if its terms allow redistribution, set HF_TOKEN and run " +
+                $"`weightswarm add {ShellQuoting.Quote(listed.Name)}" +
+                (_rule.Hub == $"{HuggingFaceServerUrl.Public}" ? "`" : $" --hub {ShellQuoting.Quote(_rule.Hub)}`")));
+        return verdict?.Code switch
+        {
+            null => Queue(FollowCodes.Unchecked),
+            FollowCodes.Ready when repository.Bytes > _context.LargestDownloadBytes => Skip(new(
+                FollowCodes.NoRoom,
+                $"larger than the {ByteSize.Format(_context.LargestDownloadBytes)} of donated space that this node " +
+                "can use for a download")),
+            FollowCodes.Ready or FollowCodes.Downloading => Queue(verdict.Code),
+            _ => Skip(verdict),
+        };
+    }
+
+    /// <summary>Applies the owner's and the founder's restrictions.</summary>
+    private FollowVerdict? FindObstacle(FollowedRepository repository)
+    {
+        var (name, commit, licence, _, likes, _, _) = repository.Listed;
+        if (_rule.Exclude.FirstOrDefault(pattern => FollowRule.Matches(pattern, name)) is { } excluded)
+            return new("excluded", $"matches --exclude {excluded}");
+        if (!name.StartsWith(_context.Scope ?? "", StringComparison.Ordinal))
+            return new("scope", $"outside this curator's scope, {_context.Scope}");
+        if (commit.Length > 0 && !_rule.Accepts(licence))
+            return new("licence", licence.Length == 0
+                ? "no recognised licence" : $"the licence {licence} is not accepted; see --licence");
+        if (likes < _rule.MinLikes) return new("likes", $"fewer than {Plural.Format(_rule.MinLikes, "like")}");
+        if (_rule.MaxModelBytes > 0 && repository.Bytes > _rule.MaxModelBytes)
+            return new("size", $"larger than --max-size {ByteSize.Format(_rule.MaxModelBytes)}");
+        if (_context.Declines.IsEmpty) return null;
+        var attributes = new ModelFilterAttributes(name, licence, repository.Bytes);
+        return _context.Declines.FindMatchingRule(attributes) is { } rule
+            ? new("declined", $"this node declines it ({rule.Describe()}); see `weightswarm declined`") : null;
+    }
+
+    private IEnumerable<FollowDecision> ApplyBudgets(IEnumerable<FollowDecision> decisions)
+    {
+        var queuedBytes = 0L;
+        foreach (var decision in decisions)
+        {
+            var bytes = queuedBytes + decision.Bytes;
+            if (decision.Code != FollowCodes.Ready) yield return decision;
+            else if (_rule.BudgetBytes > 0 && bytes > _rule.BudgetBytes - UsedBytes)
+                yield return new(
+                    decision.Repository, FollowStatus.Skipped, FollowCodes.Budget,
+                    $"does not fit in --budget {ByteSize.Format(_rule.BudgetBytes)}");
+            else if (bytes > _context.CuratorBytes)
+                yield return new(
+                    decision.Repository, FollowStatus.Skipped, FollowCodes.CuratorBudget,
+                    "does not fit in this curator's budget");
+            else
+            {
+                queuedBytes = bytes;
+                yield return decision;
+            }
+        }
+    }
+}

@@ -1,0 +1,108 @@
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Node.Catalogue.Curation;
+using WeightSwarm.Node.Import.Add.Formats;
+using WeightSwarm.Node.Import.Downloads;
+using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.Platform.Threading;
+using WeightSwarm.Node.State.Swarm;
+
+namespace WeightSwarm.Node.Import.Follow;
+
+/// <summary>Brings each rule's progress up to date with the catalogue and the download jobs, and plans it.</summary>
+internal sealed class FollowPlanner(
+    SwarmHandle swarm, NetworkMembershipService network, DownloadJobManager jobs, DownloadSpace space, Clock clock)
+{
+    private const long MaxRetryMs = 86_400_000;
+
+    /// <summary>Held while planning and acting on the plan, so that a budget cannot be spent twice.</summary>
+    public AsyncLock Lock { get; } = new();
+
+    /// <summary>Takes <see cref="Lock"/> and sets each rule's <see cref="Follower.Plan"/>.</summary>
+    public async Task<FollowContext> RefreshAsync(IEnumerable<Follower> followers, CancellationToken cancellation)
+    {
+        using (await Lock.EnterAsync(cancellation)) return await PlanAsync(followers, cancellation);
+    }
+
+    /// <summary>Like <see cref="RefreshAsync"/>, for a caller that holds <see cref="Lock"/>.</summary>
+    public async Task<FollowContext> PlanAsync(IEnumerable<Follower> followers, CancellationToken cancellation)
+    {
+        var context = await ReadContextAsync(cancellation);
+        foreach (var follower in followers)
+        {
+            follower.Update(state =>
+                state.Network == context.Network || state.Lineage is not null && state.Lineage == context.Lineage
+                    ? (state with { Network = context.Network, Lineage = context.Lineage })
+                        .Change(repository => Reconcile(repository, context))
+                    : state);
+            follower.Plan = new FollowPlan(follower.State, context, follower.Access.Token.Length > 0);
+        }
+        return context;
+    }
+
+    /// <summary>Records a failure. A fault in the files lasts until the next commit; others are retried.</summary>
+    public FollowedRepository Fail(FollowedRepository repository, CommandException error)
+    {
+        var retryMs = clock.Now.UnixMs + Backoff.Compute(swarm.Timings.FollowMs / 5, repository.Failures, MaxRetryMs);
+        var reason = PlainText.Sanitise(error.Message);
+        return repository with
+        {
+            Failures = repository.Failures + 1,
+            Verdict = error.Code == "network-changed" ? null
+                : error.Code == WeightFileValidator.IncompleteCode ? new(FollowCodes.Incomplete, reason)
+                : error.Exit == CommandExitCode.Usage ? new("unsuitable", reason)
+                : new(FollowCodes.Failed, reason, retryMs),
+        };
+    }
+
+    private FollowedRepository Reconcile(FollowedRepository repository, FollowContext context)
+    {
+        if (!repository.WasCatalogued
+            && (context.Models.Contains(repository.Name) || context.IsWithdrawn(repository.Listed)))
+            repository = repository with
+            {
+                WasCatalogued = true,
+                // Somebody else's entry may have the same weights.
+                Verdict = repository.Verdict?.Code == FollowCodes.Ready ? null : repository.Verdict,
+            };
+        if (repository.Verdict?.Code != FollowCodes.Downloading) return repository;
+        var job = context.Jobs[repository.Name].Select(one => one.Stored)
+            .LastOrDefault(one => one.Revision.StartsWith(repository.Listed.Commit, StringComparison.Ordinal));
+        return job switch
+        {
+            null => repository with
+            {
+                Verdict =
+                    new(FollowCodes.Cancelled, "its download was cancelled; to retry: `weightswarm follow --now`"),
+            },
+            { EndedMs: 0 } => repository,
+            { Exit: 0 } => repository with { Verdict = new(FollowCodes.Unchanged, "its files are catalogued") },
+            _ => Fail(repository, new((CommandExitCode)job.Exit, job.Code, job.Problem)),
+        };
+    }
+
+    private async Task<FollowContext> ReadContextAsync(CancellationToken cancellation)
+    {
+        await jobs.Started.WaitAsync(cancellation);
+        // Jobs are copied first, so that a model that is published meanwhile is counted in at least one place.
+        List<FollowJob> all =
+        [
+            .. jobs.List().Where(job => !job.IsPreview)
+                .Select(job => new FollowJob(job.Stored, job.Progress.Current.WaitReason)),
+        ];
+        var nowMs = clock.Now.UnixMs;
+        if (await swarm.GetSnapshotAsync(cancellation) is not { View: { } view, Charter: { } charter } snapshot)
+            return new FollowContext(nowMs, [], [], all);
+        var curator = network.IsFounder ? null : charter.FindCurator(snapshot.Self);
+        return new FollowContext(nowMs, view.Models, await swarm.ListWithdrawnAsync(cancellation), all)
+        {
+            Network = $"{snapshot.Network}",
+            Scope = network.IsFounder ? "" : curator?.IsExpiredAt(nowMs) == false ? curator.Scope : null,
+            CuratorBytes = curator is not { BudgetBytes: > 0 } ? long.MaxValue
+                : curator.BudgetBytes - (snapshot.Curation.Accounts.GetValueOrDefault(curator.Key)?.Bytes ?? 0)
+                    - all.Where(job => !job.IsFinished).Sum(job => job.Stored.Bytes),
+            LargestDownloadBytes = space.GetLargestDownloadBytes(),
+            Declines = snapshot.Declines,
+        };
+    }
+}

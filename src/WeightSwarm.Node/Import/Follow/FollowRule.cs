@@ -1,0 +1,92 @@
+using System.Security.Cryptography;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Import.Add;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
+
+namespace WeightSwarm.Node.Import.Follow;
+
+/// <summary>Selects the models to add from a server. The JSON names are a stored format.</summary>
+/// <param name="Source">ORG, ORG/GLOB or collections/OWNER/SLUG.</param>
+/// <param name="Hub">The server's URL without a trailing slash.</param>
+/// <param name="IsOnce">Whether <c>add</c> created the rule, which ends with the models listed then.</param>
+internal sealed record FollowRule(string Source, string Hub, bool IsOnce)
+{
+    public const string DefaultLicences = "default";
+
+    // These allow anyone to redistribute unchanged files, for any purpose.
+    private static readonly string[] _permissive =
+    [
+        "apache-2.0", "mit", "mit-0", "bsd-2-clause", "bsd-3-clause", "bsd-3-clause-clear", "0bsd", "isc", "unlicense",
+        "cc0-1.0", "cc-by-?.?", "cc-by-sa-?.?", "openmdw-1.0",
+    ];
+
+    /// <summary>The total size of the models that the rule may add; 0 is unlimited.</summary>
+    public long BudgetBytes { get; init; }
+
+    /// <summary>0 is unlimited.</summary>
+    public long MaxModelBytes { get; init; }
+
+    public uint MinLikes { get; init; }
+
+    /// <summary>Target number of replicas; 0 uses the network's default.</summary>
+    public uint Copies { get; init; }
+
+    public required IReadOnlyList<string> Licences { get; init; }
+
+    public required IReadOnlyList<string> Exclude { get; init; }
+
+    /// <summary>The command's proxy variables, without credentials.</summary>
+    public ProxyEnvironmentVariables? Proxy { get; init; }
+
+    /// <summary>Identifies the rule, and is safe as a file name.</summary>
+    internal string Key => Convert.ToHexStringLower(
+        SHA256.HashData(Encoding.UTF8.GetBytes($"{Source.ToLowerInvariant()} {IsOnce}")), 0, 8);
+
+    /// <summary>Null for a collection.</summary>
+    internal string? Organisation =>
+        Source.StartsWith(FollowSource.CollectionPrefix, StringComparison.Ordinal) ? null : Source.Split('/')[0];
+
+    /// <summary>The command that changes or resumes this rule.</summary>
+    internal string Command => $"weightswarm follow {ShellQuoting.Quote(Source)}";
+
+    public static FollowRule Create(string source, string hub, bool isOnce) =>
+        new(source, hub, isOnce) { Licences = [DefaultLicences], Exclude = [] };
+
+    /// <summary>Applies the options that are set. Exclusions accumulate, so that none is lifted by accident.</summary>
+    /// <exception cref="CommandException">An option is invalid.</exception>
+    public FollowRule With(V1.FollowOptions options) => this with
+    {
+        BudgetBytes = options.HasBudgetBytes ? long.CreateSaturating(options.BudgetBytes) : BudgetBytes,
+        MaxModelBytes = options.HasMaxModelBytes ? long.CreateSaturating(options.MaxModelBytes) : MaxModelBytes,
+        MinLikes = options.HasMinLikes ? options.MinLikes : MinLikes,
+        Copies = options.Copies == 0 ? Copies : options.Copies <= 64 ? options.Copies
+            : throw CommandException.Usage("bad-copies", $"--copies takes a number from 1 to 64, not {options.Copies}"),
+        Licences = SplitList(options.Licences) is [_, ..] licences ? [.. licences.Select(ParseLicence)] : Licences,
+        Exclude = [.. Exclude.Union(SplitList(options.Exclude).Select(ParseExclusion))],
+    };
+
+    public bool Covers(string name) =>
+        Organisation is null || Matches(Source == Organisation ? Source + "/*" : Source, name);
+
+    public bool Accepts(string licence) => LicenceExpression.Parse(licence).IsCoveredBy(Licences
+        .Select(pattern => pattern.ToLowerInvariant())
+        .SelectMany(pattern => pattern == DefaultLicences ? _permissive : [pattern, $"licenseref-{pattern}"]));
+
+    /// <summary>Matches ORG/MODEL, ignoring case. A pattern without a slash applies to MODEL.</summary>
+    public static bool Matches(string pattern, string name) =>
+        new FileGlob($"**/{pattern.ToLowerInvariant()}").Matches(name.ToLowerInvariant());
+
+    private static string[] SplitList(IEnumerable<string> values) =>
+        string.Join(',', values).Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+
+    private static string ParseLicence(string text) => text == DefaultLicences || text.AsSpan().ContainsAny('*', '?')
+        ? text : new AddOptions { Licence = text }.ParseLicence();
+
+    private static string ParseExclusion(string pattern) => pattern.Split('/') is { Length: <= 2 } parts
+        && parts.All(part => part.Length is > 0 and <= ModelName.MaxPartLength
+            && part.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-' or '*' or '?'))
+        ? pattern : throw CommandException.Usage(
+            "bad-pattern",
+            $"--exclude '{pattern}' cannot match a repository's name: use a pattern such as '*-GGUF', with * and ?");
+}

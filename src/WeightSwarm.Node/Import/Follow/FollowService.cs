@@ -1,0 +1,125 @@
+using WeightSwarm.Node.Catalogue.Curation;
+using WeightSwarm.Node.Import.Downloads;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Swarm;
+
+namespace WeightSwarm.Node.Import.Follow;
+
+/// <summary>Previews, saves and removes follow rules for the owner's commands.</summary>
+internal sealed class FollowService(
+    FollowStore store, FollowPlanner planner, FollowHubReader hub, FollowDownloads downloads, SwarmHandle swarm)
+{
+    // A preview of a large lab takes minutes of the rate limit, so the next preview and the confirmation continue it.
+    private volatile Follower? _draft;
+
+    /// <summary>Returns the rules with current plans.</summary>
+    public async Task<IReadOnlyList<Follower>> ListAsync(CancellationToken cancellation)
+    {
+        var followers = store.All;
+        if (followers.Count > 0) await planner.RefreshAsync(followers, cancellation);
+        return followers;
+    }
+
+    /// <summary>
+    /// Returns the rules with their last plans, without waiting for a download to start on a slow disk.
+    /// </summary>
+    public async Task<IReadOnlyList<Follower>> ListRecentAsync(CancellationToken cancellation) =>
+        store.All is var all && all.All(follower => follower.Plan is not null) ? all : await ListAsync(cancellation);
+
+    /// <summary>Checks every rule, and retries the repositories that failed or were cancelled.</summary>
+    public async Task CheckNowAsync(CancellationToken cancellation)
+    {
+        foreach (var follower in await ListAsync(cancellation))
+        {
+            if (!follower.Rule.IsOnce) await hub.CheckAsync(follower, cancellation);
+            follower.Update(state => state.Change(Retry));
+        }
+        downloads.Changed.Set();
+    }
+
+    /// <summary>Creates an unsaved rule, which starts with the options and progress of any existing one.</summary>
+    /// <exception cref="CommandException">The request is invalid, or this node is not a curator.</exception>
+    public async Task<Follower> DraftAsync(
+        HuggingFaceAddRequest source, V1.FollowOptions options, bool isOnce, CancellationToken cancellation)
+    {
+        var (name, server) = FollowSource.Parse(source.Model, source.Hub.Length > 0 ? source.Hub : source.Endpoint);
+        var saved = store.Find(FollowRule.Create(name, "", isOnce))?.State;
+        if (saved is not null && source.Hub.Length + server.Length == 0) source = source with { Hub = saved.Rule.Hub };
+        if (saved?.Rule.Proxy is { } proxy && source.Proxy == ProxyEnvironmentVariables.None)
+            source = source with { Proxy = proxy };
+        var access = hub.GetAccess(source, server);
+        var rule = (saved?.Rule ?? FollowRule.Create(name, "", isOnce)).With(options);
+        rule = rule with { Hub = access.Hub, Proxy = access.Proxy.WithoutCredentials() };
+
+        swarm.RequireCharter();
+        var context = await planner.RefreshAsync([], cancellation);
+        if (context.Scope is null)
+            throw new CommandException(
+                CommandExitCode.Refused, "no-curator",
+                $"only the founder and curators can add all of {name}; `weightswarm network curator list` shows " +
+                "them. To propose one model, run `weightswarm add ORG/MODEL`");
+        var previewed = _draft?.State is { } last && last.Network == context.Network
+            && (last.Rule.Key, last.Rule.Hub) == (rule.Key, rule.Hub) ? last.Change(Retry) : null;
+        var state = saved?.Network == context.Network
+            ? saved.WithInspections(previewed ?? saved) : previewed ?? new FollowState(rule, context.Network, []);
+        return _draft =
+            new Follower(state with { Rule = rule with { Source = state.Rule.Source } }) { Access = access };
+    }
+
+    /// <summary>Lists and inspects a draft's repositories, so that its plan has every size and reason.</summary>
+    /// <exception cref="CommandException">The server does not list the source.</exception>
+    public async Task PreviewAsync(Follower draft, CancellationToken cancellation)
+    {
+        if (await hub.CheckAsync(draft, cancellation) is { } error) throw error;
+        var context = await planner.RefreshAsync([draft], cancellation);
+        foreach (var next in draft.Plan![FollowCodes.Unchecked])
+        {
+            await hub.InspectAsync(draft, next.Repository, context, cancellation);
+            context = await planner.RefreshAsync([draft], cancellation);
+        }
+    }
+
+    /// <summary>Saves a draft. Returns the rule in use, and the models whose downloads it cancelled.</summary>
+    /// <exception cref="CommandException">The server does not list a new rule's source.</exception>
+    public async Task<(Follower Follower, IReadOnlyList<string> Cancelled)> SaveAsync(
+        Follower draft, CancellationToken cancellation)
+    {
+        // An existing rule can be restricted even while its server is down.
+        if (store.Find(draft.Rule)?.Rule.Hub != draft.Rule.Hub || draft.State.CheckedMs == 0)
+            if (await hub.CheckAsync(draft, cancellation) is { } error) throw error;
+        if (draft.Rule.IsOnce && draft.State.Repositories.IsEmpty)
+            throw new CommandException(
+                CommandExitCode.NotFound, "no-such-model",
+                $"{draft.Rule.Hub} lists no public model for {draft.Rule.Source}: check the name");
+        var follower = draft;
+        var cancelled = await downloads.ChangeRulesAsync(
+            () =>
+            {
+                follower = store.Find(draft.Rule) ?? draft;
+                store.Put(follower, old => old.Network == draft.State.Network
+                    ? old.WithInspections(draft.State) with { Rule = draft.Rule } : draft.State);
+                (follower.Access, follower.NextCheckMs, _draft) = (draft.Access, 0, null);
+            },
+            cancellation);
+        return (follower, cancelled);
+    }
+
+    /// <summary>Removes a source's rules, and returns the models whose downloads that cancelled.</summary>
+    /// <exception cref="CommandException">There is no such rule.</exception>
+    public Task<IReadOnlyList<string>> RemoveAsync(string text, CancellationToken cancellation)
+    {
+        var hubUrl = store.All.Select(one => one.Rule.Hub)
+            .FirstOrDefault(url => text.StartsWith(url, StringComparison.Ordinal));
+        var (source, _) = FollowSource.Parse(text, hubUrl ?? "");
+        var named = store.All.Where(one => one.Rule.Source.Equals(source, StringComparison.OrdinalIgnoreCase)).ToList();
+        _draft = null;
+        return named.Count > 0 ? downloads.ChangeRulesAsync(() => named.ForEach(store.Remove), cancellation)
+            : throw new CommandException(
+                CommandExitCode.NotFound, "no-such-rule",
+                $"{source} is not followed; `weightswarm follow` lists the rules");
+    }
+
+    private static FollowedRepository Retry(FollowedRepository repository) =>
+        repository.Verdict?.Code is FollowCodes.Failed or FollowCodes.Cancelled
+            ? repository with { Verdict = null } : repository;
+}

@@ -1,0 +1,112 @@
+namespace WeightSwarm.Node.Import.Follow;
+
+/// <summary>A rule, and what it has learnt about each repository. The JSON names are a stored format.</summary>
+/// <param name="Rule">The owner's choices.</param>
+/// <param name="Network">The id of the network in which the owner agreed to publish.</param>
+/// <param name="Repositories">Every repository that was ever listed, by name.</param>
+internal sealed record FollowState(
+    FollowRule Rule, string Network, ImmutableDictionary<string, FollowedRepository> Repositories)
+{
+    /// <summary>The network's <see cref="FollowContext.Lineage"/>, by which its successor is recognised.</summary>
+    public string? Lineage { get; init; }
+
+    /// <summary>The last successful check in Unix milliseconds; 0 before the first.</summary>
+    public long CheckedMs { get; init; }
+
+    public FollowState Change(Func<FollowedRepository, FollowedRepository> change) => this with
+    {
+        Repositories =
+            Repositories.SetItems(Repositories.Select(one => KeyValuePair.Create(one.Key, change(one.Value)))),
+    };
+
+    /// <summary>Takes over the results of a preview for the commits that have not been inspected here.</summary>
+    public FollowState WithInspections(FollowState preview) => Change(own => own.Verdict is null
+        && preview.Repositories.GetValueOrDefault(own.Name) is { Verdict.Code: FollowCodes.Ready } other
+        && (other.Listed.Commit, other.WasCatalogued) == (own.Listed.Commit, own.WasCatalogued)
+            ? own with { Bytes = other.Bytes, Verdict = other.Verdict } : own);
+
+    /// <summary>
+    /// Merges a complete listing. Dates cannot identify a release, because a repository may have been private for
+    /// weeks, so anything that was unavailable at the last check is one.
+    /// </summary>
+    public FollowState WithListing(IReadOnlyList<ListedRepository> listing, long nowMs)
+    {
+        var names = listing.Select(listed => listed.Name).ToHashSet();
+        return this with
+        {
+            CheckedMs = nowMs,
+            Repositories = Change(known => known with { IsGone = !names.Contains(known.Name) }).Repositories
+                .SetItems(listing.Select(listed => KeyValuePair.Create(listed.Name, Merge(listed)))),
+        };
+
+        FollowedRepository Merge(ListedRepository listed)
+        {
+            if (!Repositories.TryGetValue(listed.Name, out var known)) return new(listed, nowMs, IsNew: CheckedMs > 0);
+            var isNew = known.IsNew || known.Listed.IsGated && !listed.IsGated;
+            if (known.Listed.Commit == listed.Commit)
+                return known with { Listed = listed, IsNew = isNew, IsGone = false };
+            return new(listed, nowMs, isNew || known.WasCatalogued || known.Verdict?.Code == FollowCodes.Incomplete)
+            {
+                WasCatalogued = known.WasCatalogued,
+                ChargedBytes = known.ChargedBytes,
+            };
+        }
+    }
+}
+
+/// <summary>
+/// A public repository as its server lists it. The licence is an SPDX expression, or empty. Times are Unix
+/// milliseconds, or 0 if unknown. The commit is empty if the server does not serve the repository.
+/// </summary>
+internal sealed record ListedRepository(
+    string Name, string Commit, string Licence, bool IsGated, uint Likes, long CreatedMs, long ModifiedMs);
+
+/// <summary>A repository's latest commit, and the progress with it.</summary>
+/// <param name="Listed">The latest listing.</param>
+/// <param name="SeenMs">When this commit was first listed, in Unix milliseconds.</param>
+/// <param name="IsNew">Whether it was released after the rule's first check.</param>
+internal sealed record FollowedRepository(ListedRepository Listed, long SeenMs, bool IsNew)
+{
+    private const long RecentMs = 3 * 86_400_000;
+
+    internal string Name => Listed.Name;
+
+    public bool IsGone { get; init; }
+
+    /// <summary>
+    /// Whether any revision was ever catalogued. It keeps a withdrawal in force if the database is lost.
+    /// </summary>
+    public bool WasCatalogued { get; init; }
+
+    /// <summary>The size of the last download that this rule started; 0 if it started none.</summary>
+    public long ChargedBytes { get; init; }
+
+    /// <summary>The size of the commit; 0 until it has been inspected.</summary>
+    public long Bytes { get; init; }
+
+    /// <summary>Null until the commit has been inspected.</summary>
+    public FollowVerdict? Verdict { get; init; }
+
+    /// <summary>The number of failed attempts with this commit.</summary>
+    public int Failures { get; init; }
+
+    /// <summary>
+    /// Returns the download order, lowest first. A model from the last few days has no likes yet, but is the most
+    /// likely to be taken down.
+    /// </summary>
+    public (int Age, long BytesPerLike) GetRank(long nowMs) =>
+        (IsNew ? 0 : Listed.CreatedMs > nowMs - RecentMs ? 1 : 2, Bytes / (Listed.Likes + 1L));
+}
+
+/// <summary>
+/// One of the <see cref="FollowCodes"/>, and its reason. At the Unix time, the commit is inspected again.
+/// </summary>
+internal sealed record FollowVerdict(string Code, string Reason = "", long UntilMs = long.MaxValue);
+
+/// <summary>The codes that affect scheduling. They are stored, and appear in JSON output.</summary>
+internal static class FollowCodes
+{
+    public const string Unchecked = "unchecked", Ready = "ready", Downloading = "downloading", Unchanged = "unchanged",
+        Incomplete = "incomplete", Failed = "failed", Cancelled = "cancelled", Budget = "budget",
+        CuratorBudget = "curator-budget", NoRoom = "no-room";
+}

@@ -1,0 +1,45 @@
+using WeightSwarm.Node.Import.Downloads;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.Platform.Threading;
+
+namespace WeightSwarm.Node.Import.Follow;
+
+/// <summary>A rule in use, or one being previewed. Thread-safe.</summary>
+internal sealed class Follower(FollowState state)
+{
+    private FollowState _state = state;
+
+    public FollowState State => Volatile.Read(ref _state);
+
+    public FollowRule Rule => State.Rule;
+
+    /// <summary>The token is only for gated models. Neither it nor a proxy's password survives a restart.</summary>
+    public HuggingFaceConnection Access { get; set; } =
+        new(state.Rule.Hub, Token: "", state.Rule.Proxy ?? ProxyEnvironmentVariables.None);
+
+    /// <summary>The latest plan; null before the first.</summary>
+    public FollowPlan? Plan { get; set; }
+
+    /// <summary>When the next check is due, on the monotonic clock.</summary>
+    public long NextCheckMs { get; set; }
+
+    /// <summary>The number of consecutive failed checks.</summary>
+    public int Failures { get; set; }
+
+    /// <summary>Why the last check failed; empty if it succeeded.</summary>
+    public string Error { get; set; } = "";
+
+    /// <summary>Empty unless a request is waiting for the server's rate limit.</summary>
+    public string WaitReason { get; set; } = "";
+
+    /// <summary>Keeps a slow listing from overwriting a later one.</summary>
+    public AsyncLock Checking { get; } = new();
+
+    public void Update(Func<FollowState, FollowState> change) => ImmutableInterlocked.Update(ref _state, change);
+
+    /// <summary>Changes a repository, unless a newer commit has been listed meanwhile.</summary>
+    public void Update(FollowedRepository repository, Func<FollowedRepository, FollowedRepository> change) => Update(
+        all => all.Repositories.TryGetValue(repository.Name, out var now)
+            && now.Listed.Commit == repository.Listed.Commit
+            ? all with { Repositories = all.Repositories.SetItem(now.Name, change(now)) } : all);
+}

@@ -1,0 +1,142 @@
+using Grpc.Core;
+using WeightSwarm.Cli.Connection;
+using WeightSwarm.Cli.Output;
+using WeightSwarm.Node.Api.Control;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Cli.Commands;
+
+/// <summary><c>follow</c> and <c>unfollow</c>, and the single round of <c>add 'ORG/*'</c>.</summary>
+internal static class FollowCommand
+{
+    /// <summary>The options that <c>add</c> accepts too.</summary>
+    internal sealed class Limits(string suffix)
+    {
+        public Option<ulong> Budget { get; } =
+            CreateSizeOption("--budget", $"Add at most this much in total, such as 5TB; 0 is unlimited{suffix}");
+
+        public Option<ulong> MaxSize { get; } = CreateSizeOption("--max-size", $"Skip larger models{suffix}");
+
+        public Option<uint> MinLikes { get; } =
+            new("--min-likes") { Description = $"Skip models until they have this many likes{suffix}", HelpName = "N" };
+
+        public FollowOptions Read(ParseResult parsed)
+        {
+            var options = new FollowOptions();
+            if (parsed.GetResult(Budget) is not null) options.BudgetBytes = parsed.GetValue(Budget);
+            if (parsed.GetResult(MaxSize) is not null) options.MaxModelBytes = parsed.GetValue(MaxSize);
+            if (parsed.GetResult(MinLikes) is not null) options.MinLikes = parsed.GetValue(MinLikes);
+            return options;
+        }
+
+        private static Option<ulong> CreateSizeOption(string name, string description) =>
+            new(name) { Description = description, HelpName = "SIZE", CustomParser = CommonOptions.ParseSize };
+    }
+
+    public static Command Create(CommandLine commandLine)
+    {
+        var source = new Argument<string?>("SOURCE")
+        {
+            Description = "ORG, 'ORG/GLOB' or a collection's URL on Hugging Face; omit it to list the rules",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        var limits = new Limits("");
+        var licence = AddCommand.CreateGlobOption(
+            "--licence", "Accept only these licences, such as 'llama*'; may be repeated; 'default' means the " +
+            "permissive ones, such as MIT and Apache-2.0");
+        licence.Aliases.Add("--license");
+        var exclude =
+            AddCommand.CreateGlobOption("--exclude", "Skip matching names, such as '*-GGUF'; may be repeated");
+        var (copies, hub, dryRun, yes) = AddCommand.CreateSharedOptions();
+        var now = new Option<bool>("--now") { Description = "Check all rules now, and retry failed models" };
+        var command = new Command("follow", "Preserve a lab's models, including future releases")
+        {
+            source, limits.Budget, limits.MaxSize, limits.MinLikes, licence, exclude, copies, hub, now, dryRun, yes,
+        };
+        return commandLine.Bind(command, (parsed, session) =>
+        {
+            var options = limits.Read(parsed);
+            options.Copies = parsed.GetValue(copies);
+            options.Licences.AddRange(parsed.GetValue(licence) ?? []);
+            options.Exclude.AddRange(parsed.GetValue(exclude) ?? []);
+            var request = new FollowRequest { Options = options, DryRun = parsed.GetValue(dryRun) };
+            if (parsed.GetValue(source) is { } name)
+                return RunAsync(session, request, name, parsed.GetValue(hub) ?? "", parsed.GetValue(yes));
+            if (options.CalculateSize() > 0 || request.DryRun || parsed.GetValue(hub) is { Length: > 0 })
+                throw CliException.Usage("these options apply to one rule: name it, as in `weightswarm follow ORG`");
+            return ListAsync(session, parsed.GetValue(now));
+        });
+    }
+
+    public static Command CreateUnfollow(CommandLine commandLine)
+    {
+        var source = new Argument<string>("SOURCE") { Description = "A rule, as listed by 'weightswarm follow'" };
+        return commandLine.BindCall(
+            new Command("unfollow", "Remove a follow rule; its models stay in the catalogue") { source },
+            (daemon, parsed) =>
+                daemon.Client.UnfollowAsync(new() { Source = parsed.GetRequiredValue(source) }, daemon.Unary()),
+            (text, reply) =>
+            {
+                text.Line("Removed the rule. Its models stay in the catalogue.");
+                text.Notes(reply.Notes);
+            });
+    }
+
+    /// <summary>Adds the current models of a pattern or collection.</summary>
+    public static Task<ExitCode> AddOnceAsync(AddCommand.Options add, CliSession session)
+    {
+        var (given, request) = (add.Request, new FollowRequest(add.Group) { Once = true, DryRun = add.DryRun });
+        if (add.Models.Length > 1 || add.Files.Length > 0 || add.WithNeeded || given.Force
+            || given.Include.Count + given.Revision.Length + given.Origin.Length > 0)
+            throw CliException.Usage(
+                "add a pattern or collection by itself, without --files, --include, --revision, --origin, --force " +
+                "or --with-needed");
+        request.Options.MergeFrom(
+            new FollowOptions { Copies = given.Copies, Licences = { given.Licence }, Exclude = { given.Exclude } });
+        return RunAsync(session, request, add.Models[0], add.Hub, add.Yes);
+    }
+
+    private static async Task<ExitCode> ListAsync(CliSession session, bool now)
+    {
+        var reply = await session.CallAsync(
+            daemon => daemon.Client.FollowRulesAsync(new() { Now = now }, now ? daemon.Streaming() : daemon.Unary()));
+        session.Print(reply, text => FollowReport.Write(text, reply));
+        return now && reply.Rules.Any(rule => rule.Problem.Length > 0) ? ExitCode.Incomplete : ExitCode.Ok;
+    }
+
+    private static async Task<ExitCode> RunAsync(
+        CliSession session, FollowRequest request, string source, string hub, bool yes)
+    {
+        request.Source = HuggingFaceAddRunner.CreateSource(source, hub, session);
+        using var daemon = await session.ConnectAsync();
+        if (!request.DryRun && !yes && session.CanAsk)
+        {
+            var preview = await SendAsync(daemon, session, new FollowRequest(request) { DryRun = true });
+            FollowReport.Write(session.Terminal.CreateErrorOutput(), preview);
+            session.PrintMessage(PrePublishNotices.DescribeAudience(preview.Preview.PrivateNetwork));
+            if (!session.Confirm(request.Once ? "Publish them?" : "Follow and publish?"))
+                throw new CliException(ExitCode.Failure, "not-confirmed", "nothing was published");
+        }
+        if (!request.DryRun)
+            session.AfterInterrupt = "the daemon may still be adding models: `weightswarm follow` shows them, and " +
+                $"`weightswarm unfollow {ShellQuoting.Quote(source)}` stops it";
+        var reply = await SendAsync(daemon, session, request);
+        session.Print(reply, text => FollowReport.Write(text, reply));
+        return request is { Once: true, DryRun: false } && reply.Rules.SelectMany(rule => rule.Models).Any(
+            model => model.State == "queued" || model.Code is "failed" or "cancelled" or "no-room" or "curator-budget")
+            ? ExitCode.Incomplete : ExitCode.Ok;
+    }
+
+    private static Task<FollowReply> SendAsync(DaemonConnection daemon, CliSession session, FollowRequest request) =>
+        ProgressDisplay.ShowAsync(session.Terminal, async report =>
+        {
+            using var call = daemon.Client.Follow(request, daemon.Streaming());
+            await foreach (var step in call.ResponseStream.ReadAllAsync())
+            {
+                if (step.Result is { } result) return result;
+                report(step.Progress, 0, 0);
+            }
+            throw DaemonErrorMapper.NoResult(session.CommandName);
+        });
+}

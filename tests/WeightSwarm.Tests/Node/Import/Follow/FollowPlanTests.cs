@@ -1,0 +1,155 @@
+using Microsoft.Extensions.Time.Testing;
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Content.Formats;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Import.Downloads;
+using WeightSwarm.Node.Import.Follow;
+using WeightSwarm.Node.Networking.HuggingFace;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Tests.Core.Content.Models;
+
+namespace WeightSwarm.Tests.Node.Import.Follow;
+
+/// <summary>Tests which repositories a follow rule adds, and in which order.</summary>
+public sealed class FollowPlanTests
+{
+    private const long Now = 1_800_000_000_000;
+
+    private static readonly string _first = new('a', 40), _second = new('b', 40);
+    private static readonly FollowRule _rule = FollowRule.Create("lab", "https://hub.example", isOnce: false);
+
+    [Fact]
+    public void NewRelease_ComesFirst_ThenLikesPerByte()
+    {
+        ListedRepository[] old = [Listed("big", likes: 900), Listed("small", likes: 20), Listed("unloved")];
+        // It was created as long ago as the others, while it was private.
+        var state = Inspect(Start(old).WithListing([.. old, Listed("new")], Now), ("big", 10_000), ("new", 10_000));
+
+        var plan = new FollowPlan(state, Context());
+
+        Assert.Equal(["lab/new", "lab/small", "lab/big", "lab/unloved"], plan.Decisions.Select(d => d.Repository.Name));
+        Assert.Equal("lab/new", plan.FindNext(isNew: true, mayDownload: true)!.Repository.Name);
+        Assert.Equal("lab/small", plan.FindNext(isNew: false, mayDownload: true)!.Repository.Name);
+    }
+
+    [Fact]
+    public void CardEdit_OfAQueuedModel_DoesNotMakeItANewRelease() => Assert.False(
+        Inspect(Start(Listed("m"))).WithListing([Listed("m") with { Commit = _second }], Now)
+            .Repositories["lab/m"].IsNew);
+
+    [Theory]
+    [InlineData("default", "Apache-2.0", true)]
+    [InlineData("default", "CC-BY-SA-4.0", true)]
+    [InlineData("default", "CC-BY-NC-4.0", false)]
+    [InlineData("default", "LicenseRef-other", false)]
+    [InlineData("default", "MIT AND LicenseRef-llama3", false)]
+    [InlineData("default", "MIT OR LicenseRef-llama3", true)]
+    [InlineData("llama*", "LicenseRef-llama3.1", true)]
+    [InlineData("llama*", "MIT", false)]
+    [InlineData("default, llama*", "MIT AND LicenseRef-llama3", true)]
+    [InlineData("Apache 2.0", "Apache-2.0", true)]
+    [InlineData("*", "", false)]
+    public void Licence_MustBeCovered(string option, string licence, bool isAccepted) =>
+        Assert.Equal(isAccepted, _rule.With(new() { Licences = { option } }).Accepts(licence));
+
+    [Fact]
+    public void Budget_CountsCataloguedAndRunningModels_AndSmallerOnesStillFit()
+    {
+        var state = Inspect(Start(Listed("done"), Listed("running"), Listed("big", 99), Listed("small")), ("big", 101))
+            .Change(one => one.Name is "lab/done" or "lab/running" ? one with { ChargedBytes = 100 } : one);
+        var job = new StoredDownloadJob(1, "lab/running", _first, _rule.Hub, "MIT", 0, false, Guid.Empty, 100, Now);
+
+        var plan = new FollowPlan(
+            state with { Rule = _rule with { BudgetBytes = 300 } }, Context([Entry("done")], jobs: [new(job, "")]));
+
+        Assert.Equal((200, 100), (plan.UsedBytes, plan.IntakeBytes));
+        Assert.Equal("lab/big", plan["budget"].Single().Repository.Name);
+        Assert.Equal("lab/small", plan["ready"].Single().Repository.Name);
+    }
+
+    [Fact]
+    public void Withdrawal_CoversLaterCommits_ARename_AndALostCatalogue()
+    {
+        var state = Inspect(Start(
+                Listed("m") with { Commit = _second }, Listed("renamed"), Listed("lost") with { Commit = _second }))
+            .Change(one => one with { WasCatalogued = one.Name == "lab/lost" });
+
+        Assert.Equal(3, new FollowPlan(state, Context(withdrawn: [Entry("M")]))["withdrawn"].Count());
+    }
+
+    [Fact]
+    public void ChangingOneOption_KeepsTheOthers()
+    {
+        var rule = _rule.With(new() { BudgetBytes = 5, MinLikes = 2, Exclude = { "a*" } })
+            .With(new() { BudgetBytes = 0, Exclude = { "b*" } });
+
+        Assert.Equal((0, 2u), (rule.BudgetBytes, rule.MinLikes));
+        Assert.Equal(["a*", "b*"], rule.Exclude);
+    }
+
+    [Theory]
+    [InlineData("lab/*", "lab")]
+    [InlineData("https://huggingface.co/lab/models?p=1", "lab")]
+    [InlineData("hf.co/lab/M-*", "lab/M-*")]
+    [InlineData("https://mirror.example/hf/collections/lab/best-01ab/", "collections/lab/best-01ab")]
+    public void Source_IsNormalised(string text, string source) =>
+        Assert.Equal(source, FollowSource.Parse(text, "https://mirror.example/hf").Source);
+
+    [Theory]
+    [InlineData("*/*")]
+    [InlineData("lab&author=other")]
+    [InlineData("collections/../whoami")]
+    [InlineData("datasets/lab")]
+    [InlineData("lab\n")]
+    public void InvalidSource_IsRefused(string text) =>
+        Assert.Equal("bad-name", Assert.Throws<CommandException>(() => FollowSource.Parse(text, "")).Code);
+
+    [Theory]
+    [InlineData("README.md model.safetensors", "configuration")]
+    [InlineData("config.json model-00001-of-00002.safetensors model-00002-of-00002.safetensors", "shard index")]
+    [InlineData("config.json generation_config.json model.safetensors", "tokenizer")]
+    [InlineData("config.json generation_config.json model.safetensors tokenizer.model", null)]
+    [InlineData("m-Q4_K_M.gguf", null)]
+    public void UnfinishedUpload_IsRecognisedByItsNames(string paths, string? expected) =>
+        Assert.Equal(expected, ReleaseFiles.FindExpectedFile(paths.Split(' ')));
+
+    [Fact]
+    public void Backfill_LeavesPartOfTheRateLimit_UntilItResets()
+    {
+        var time = new FakeTimeProvider();
+        var quota = new HuggingFaceQuota(new Clock(time));
+        using var response = new HttpResponseMessage();
+        response.Headers.Add("RateLimit", "\"api\";r=499;t=299");
+        response.Headers.Add("RateLimit-Policy", "\"fixed window\";\"api\";q=500;w=300");
+        quota.Observe(response.Headers);
+        int Drain(bool isBackfill) => Enumerable.Range(0, 600).Count(_ => quota.Take(isBackfill) == TimeSpan.Zero);
+
+        Assert.Equal((349, 125), (Drain(isBackfill: true), Drain(isBackfill: false)));
+        time.Advance(quota.Take(isBackfill: true));
+        Assert.Equal(TimeSpan.Zero, quota.Take(isBackfill: true));
+    }
+
+    private static ListedRepository Listed(string name, uint likes = 0) =>
+        new($"lab/{name}", _first, "MIT", false, likes, 1, 1);
+
+    private static FollowState Start(params ListedRepository[] listing) =>
+        new FollowState(_rule, "network", []).WithListing(listing, Now);
+
+    private static FollowState Inspect(FollowState state, params (string Name, long Bytes)[] sizes) => state.Change(
+        one => one with
+        {
+            Bytes = sizes.Where(size => one.Name == $"lab/{size.Name}").Select(size => size.Bytes).FirstOrDefault(100),
+            Verdict = new(FollowCodes.Ready),
+        });
+
+    private static CatalogueEntry Entry(string name) =>
+        NamedEntry.Create(
+            $"lab/{name}", _first, 1) with { Bytes = 100, Completeness = ModelFileSetCompleteness.Commit };
+
+    private static FollowContext Context(
+        CatalogueEntry[]? active = null, CatalogueEntry[]? withdrawn = null, FollowJob[]? jobs = null)
+    {
+        var models = (active ?? []).Select(entry => new ModelView(entry, [], []) { AddedMs = Now });
+        return new(Now, [.. models], withdrawn ?? [], jobs ?? []) { Network = "network", Scope = "" };
+    }
+}
