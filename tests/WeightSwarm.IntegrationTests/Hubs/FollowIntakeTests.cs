@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using WeightSwarm.IntegrationTests.Daemon.Support;
+using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.IntegrationTests.Hubs;
@@ -68,10 +69,15 @@ public sealed class FollowIntakeTests
         await WaitForProblemAsync(swarm, "weightswarm network set --copies 2");
         Assert.DoesNotContain("to the trash", swarm[0].Log, Ordinal);
         await swarm[0].KillAsync();
-        foreach (var file in Directory.GetFiles(swarm[0].State, "*.db*")) File.Delete(file);
+        foreach (var suffix in new[] { "", "-wal", "-shm" })
+            File.Delete(Path.Combine(swarm[0].State, NodeStore.DatabaseName + suffix));
         await swarm[0].RestartAsync();
         await WaitForProblemAsync(swarm, "weightswarm network set --copies 2");
+        await swarm[2].KillAsync();
         await swarm[0].AskAsync("network", "set", "--copies", "2");
+        await WaitForProblemAsync(swarm, "2 copies must remain on other nodes");
+        Assert.DoesNotContain("to the trash", swarm[0].Log, Ordinal);
+        await swarm[2].RestartAsync();
 
         await WaitForModelsAsync(swarm, 5);
         Assert.DoesNotMatch("lab/(own|pinned): moved slice", swarm[0].Log);
@@ -86,7 +92,8 @@ public sealed class FollowIntakeTests
         var hold = HubFaults.Hold(request => request.Path.Contains("-of-00007", Ordinal), deleted.Task);
         hub.Misbehave = async request =>
         {
-            if (!deleted.Task.IsCompleted || !request.Path.Contains("00001-of-00007", Ordinal)) return await hold(request);
+            if (!deleted.Task.IsCompleted || !request.Path.Contains("00001-of-00007", Ordinal))
+                return await hold(request);
             request.Response.StatusCode = 404;
             return true;
         };

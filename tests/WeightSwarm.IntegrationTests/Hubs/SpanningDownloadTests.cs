@@ -32,6 +32,8 @@ public sealed class SpanningDownloadTests
         await swarm[0].KillAsync();
         await command;
         resumed.SetResult();
+        var files = Directory.GetDirectories(swarm.At(), "files", SearchOption.AllDirectories).Single();
+        File.CreateSymbolicLink(Path.Combine(files, "stray.txt"), ModelFolder.Write(swarm.At(), "own.txt", 9, seed: 2));
         await swarm[0].RestartAsync();
         await swarm[0].WaitForLogAsync("and added it");
 

@@ -31,7 +31,9 @@ internal static class BlockedDrainExplainer
         SwarmView view, List<(Hash256, int)> slices, List<string> deadlineCommands, bool isFounder, Instant now)
     {
         if (slices.Count == 0 || ModelBlockingDrain.Find(view, slices, now) is not [_, ..] obstacles) return [];
-        var advice = BlockedHandoverAdvice.Build(obstacles, isFounder ? "run" : "ask the founder to run", now);
+        var advice = BlockedHandoverAdvice.Explain(obstacles, now);
+        if (BlockedHandoverAdvice.SuggestTargets(obstacles, minCopies: 1) is { } commands)
+            advice.Add($"To finish with fewer copies, {(isFounder ? "run" : "ask the founder to run")} {commands}");
         var copies = ModelBlockingDrain.CountFewestOtherCopies(view, slices);
         if (deadlineCommands.Count > 0)
             advice.Add($"To finish without waiting, run {string.Join(" and ", deadlineCommands)}. " + (copies == 0

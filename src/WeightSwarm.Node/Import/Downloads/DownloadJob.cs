@@ -52,8 +52,8 @@ internal sealed class DownloadJob(StoredDownloadJob stored, HuggingFaceConnectio
     /// <summary>Whether the job cannot continue until donated space is freed.</summary>
     public bool IsWaitingForSpace { get; set; }
 
-    /// <summary>Whether the job is waiting for space that will not be freed unless somebody acts.</summary>
-    public bool IsStalled { get; set; }
+    /// <summary>The problem if the job is waiting for space that will not be freed unless somebody acts.</summary>
+    public Diagnostic? Stall { get; set; }
 
     public bool IsBackfill => Stored.Trigger == AddTrigger.Backfill;
 
@@ -83,9 +83,9 @@ internal sealed class DownloadJob(StoredDownloadJob stored, HuggingFaceConnectio
     public Diagnostic? Diagnose()
     {
         var problem = Stored.Exit != 0 && !IsPreview ? $"was not added: {Stored.Problem}"
-            : !IsFinished && (NeedsToken || IsStalled) ? $"cannot be downloaded: {Progress.Current.WaitReason}" : null;
+            : !IsFinished && NeedsToken ? $"cannot be downloaded: {Progress.Current.WaitReason}" : null;
         var files = Stored.IsFollowed ? " and delete its files" : "";
-        return problem is null ? null : new Diagnostic(
+        return problem is null ? Stall : new Diagnostic(
             DiagnosticKinds.ModelNotAdded, Stored.Model, $"{Stored.Model} {problem}",
             FormattableString.Invariant(
                 $"`weightswarm jobs` lists the job; to remove it{files}: `weightswarm jobs cancel {Number}`"));

@@ -3,6 +3,7 @@ using System.Threading.RateLimiting;
 using WeightSwarm.Node.Import.Add;
 using WeightSwarm.Node.Networking.HuggingFace;
 using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Donations;
@@ -16,8 +17,6 @@ namespace WeightSwarm.Node.Import.Downloads;
 internal sealed class DownloadScheduler(DownloadSpace space, DonationLedger ledger, SwarmHandle swarm, Clock clock)
     : IDisposable
 {
-    private const string DonateRemedy = "To make room here, run `weightswarm donate SIZE`";
-
     // Longer than any holder's night.
     private static readonly TimeSpan _maxHandoverWait = TimeSpan.FromDays(1);
 
@@ -162,28 +161,32 @@ internal sealed class DownloadScheduler(DownloadSpace space, DonationLedger ledg
     /// <summary>Whether a more urgent or older job is waiting for space that is being freed.</summary>
     private bool IsBehindOthers(DownloadJob job) => _downloading.Select(each => each.Key.Job).Any(other =>
         _intake.Requests.ContainsKey(other.Number)
-        && (!other.IsBackfill || other.Number < job.Number && !other.IsStalled));
+        && (!other.IsBackfill || other.Number < job.Number && other.Stall is null));
 
     private void ReportWait(DownloadJob job, DownloadLayout layout, bool canFit, TimeSpan waited)
     {
-        var isBusy = ledger.GetStatus().Any(d => d.ReservedBytes > 0);
+        var (isBusy, obstacle) = (ledger.GetStatus().Any(d => d.ReservedBytes > 0), _intake.Obstacle);
         var (detail, isBlocked) = !canFit ? ("", true)
             : _intake.IsHandingOver ? ("; followed models will be deleted once enough other nodes are online and " +
                 "prove their copies: see `weightswarm donations`", false)
-            : _intake.Obstacle is { Length: > 0 } obstacle ? ($". {obstacle}", true)
+            : obstacle is not null ? ($". {obstacle.Reason}", true)
             : isBusy ? ("; other downloads must finish first", false)
             : ("; cached or released parts will be deleted once their copies elsewhere are verified", false);
         // After a start, it takes a while to learn what this node and the others store.
         var patience = isBlocked ? TimeSpan.FromMilliseconds(3 * swarm.Timings.StartupQuietMs) : _maxHandoverWait;
-        (job.IsWaitingForSpace, job.IsStalled) = (true, waited > patience && (isBlocked || !isBusy));
-        job.Progress.SetWaiting(
-            $"this node cannot yet spare {ByteSize.Format(layout.Files.Sum(file => file.MissingBytes))} of free space" +
-            detail + (isBlocked || job.IsStalled ? $". {DonateRemedy}" : ""));
+        var bytes = ByteSize.Format(layout.Files.Sum(file => file.MissingBytes));
+        var reason = $"this node cannot yet spare {bytes} of free space{detail}";
+        var remedy = "Donate more with `weightswarm donate SIZE`"
+            + (obstacle?.Commands is { } commands ? $", or accept fewer copies: the founder runs {commands}" : "");
+        job.IsWaitingForSpace = true;
+        job.Progress.SetWaiting(isBlocked ? $"{reason}. {remedy}" : reason);
+        job.Stall = waited < patience || isBusy && !isBlocked ? null : new Diagnostic(
+            DiagnosticKinds.ModelNotAdded, job.Stored.Model, $"{job.Stored.Model} is waiting: {reason}", remedy);
     }
 
     private void StopWaiting(DownloadJob job)
     {
         _intake.Requests.Remove(job.Number, out _);
-        job.IsWaitingForSpace = job.IsStalled = false;
+        (job.IsWaitingForSpace, job.Stall) = (false, null);
     }
 }

@@ -114,6 +114,22 @@ internal sealed class DownloadSpace(
         return isUnited ? layout with { SliceBytes = 0 } : layout;
     }
 
+    /// <summary>Deletes the symbolic links in a download, except those to its own files on other disks.</summary>
+    public void DeleteStrayLinks(StoredDownloadJob job, ModelDownloadFolder folder)
+    {
+        var overflows = ledger.GetStatus().Select(d => job.GetDownloadFolder(d.Donation.Path).Overflow).ToList();
+        Visit(new DirectoryInfo(folder.Files));
+
+        void Visit(FileSystemInfo entry)
+        {
+            var path = Path.GetRelativePath(folder.Files, entry.FullName);
+            if (entry.LinkTarget is { } target && !overflows.Exists(other => target == Path.Combine(other, path)))
+                entry.Delete();
+            else if (entry is DirectoryInfo { LinkTarget: null } parent)
+                Array.ForEach(parent.GetFileSystemInfos(), Visit);
+        }
+    }
+
     /// <summary>Throws if the owner has ended or is ending the donation of one of the job's folders.</summary>
     public void CheckDonation(DownloadJob job, Guid donation)
     {

@@ -34,6 +34,7 @@ internal sealed class HuggingFaceDownloader(
         if (moved is null)
         {
             if (!Directory.Exists(folder.Files)) folder.Prepare(model);
+            attempt.Space.DeleteStrayLinks(stored, folder);
             await FetchFilesAsync(attempt, access, model, filesUrl, cancellation);
         }
         return attempt.CreateAddRequest(moved ?? folder.Files) with
@@ -41,7 +42,7 @@ internal sealed class HuggingFaceDownloader(
             Origin = model.IsGated || !IsAllowedOrigin(filesUrl) ? "" : filesUrl,
             HubModel = model,
             // The only links are this node's own, to files in its other donated folders.
-            FollowsAllLinks = true,
+            FollowsAllLinks = moved is null,
             Released = new(model.Files.Select(file => new ReleasedFile(file.Path, model.Commit, FileChecksum.FromEtag(
                 file.Sha256.Length > 0 ? file.Sha256 : file.GitId, "the server's file list")))),
             Extent = stored.Revision == model.Commit

@@ -4,6 +4,9 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Storage.Donations;
 
+/// <summary>Why other nodes cannot take over followed models, and the founder's commands, if any, that help.</summary>
+internal sealed record HandoverObstacle(string Reason, string? Commands);
+
 /// <summary>
 /// The state that downloads share with the replica loop: the space that they wait for, and the followed models that may
 /// be handed over to free it. Thread-safe.
@@ -32,8 +35,8 @@ internal sealed class IntakeSpace
     /// <summary>Whether other nodes are taking over some models.</summary>
     public bool IsHandingOver { get; set; }
 
-    /// <summary>Why a handover cannot free the requested space, with a remedy; empty if it can.</summary>
-    public string Obstacle { get; set; } = "";
+    /// <summary>Why a handover cannot free the requested space; null if it can.</summary>
+    public HandoverObstacle? Obstacle { get; set; }
 
     /// <summary>Returns the bytes to free ahead of need, because a release takes over half an hour.</summary>
     public long GetHeadroomBytes(Donation donation) => IsFollowing ? donation.QuotaBytes / 4 : 0;

@@ -6,10 +6,8 @@ namespace WeightSwarm.Node.Storage.Replicas;
 /// <summary>Explains why other nodes cannot take over some models, and which lower target would let them.</summary>
 internal static class BlockedHandoverAdvice
 {
-    /// <summary>
-    /// Returns sentences about one or more models. <paramref name="run"/> is the phrase before a founder's command.
-    /// </summary>
-    public static List<string> Build(IReadOnlyList<ModelBlockingDrain> obstacles, string run, Instant now)
+    /// <summary>Returns a sentence for each kind of obstacle.</summary>
+    public static List<string> Explain(IReadOnlyList<ModelBlockingDrain> obstacles, Instant now)
     {
         List<string> advice = [];
         if (obstacles.Where(o => o.ProbationEndMs is null).ToList() is [var first, ..] homeless)
@@ -24,12 +22,16 @@ internal static class BlockedHandoverAdvice
                 $"{end.ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture)}, when the probation of the " +
                 "new members ends and their copies count. It then continues by itself");
         }
-        var reachable = obstacles.Min(o => o.ReachableTarget);
-        if (reachable > 0)
-            advice.Add($"To finish with fewer copies, {run} " +
-                string.Join(" and ", obstacles.Select(o => FormatSetCopies(o, reachable)).Distinct().Take(3)));
         return advice;
     }
+
+    /// <summary>
+    /// Returns the founder's commands that lower the targets of one or more models far enough; null if that would be
+    /// below <paramref name="minCopies"/>.
+    /// </summary>
+    public static string? SuggestTargets(IReadOnlyList<ModelBlockingDrain> obstacles, int minCopies) =>
+        obstacles.Min(o => o.ReachableTarget) is var reachable && reachable >= minCopies
+            ? string.Join(" and ", obstacles.Select(o => FormatSetCopies(o, reachable)).Distinct().Take(3)) : null;
 
     private static string FormatNames(IEnumerable<ModelBlockingDrain> obstacles) =>
         SentenceFormatter.JoinFirst([.. obstacles.Select(o => o.Entry.Model).Distinct()]);

@@ -34,17 +34,17 @@ internal sealed class FollowedModelHandover(
         if (clock.Now.MonotonicMs < _dueMs) return;
         _dueMs = clock.Now.MonotonicMs + timings.PlanMs / UpdatesPerPlan;
         Demands.Clear();
-        string? obstacle = null;
+        HandoverObstacle? obstacle = null;
         if ((MayHandOver || !_intake.Requests.IsEmpty)
             && await swarm.GetSnapshotAsync(stopping) is { View: { } view } snapshot
             && SliceTrashBin.KnowsPeers(snapshot, timings))
             foreach (var status in ledger.GetStatus().Where(status => status.AcceptsSlices))
                 obstacle = await MakeRoomAsync(status, view, snapshot.Now, stopping) ?? obstacle;
-        (_intake.IsHandingOver, _intake.Obstacle) = (Demands.Count > 0, obstacle ?? "");
+        (_intake.IsHandingOver, _intake.Obstacle) = (Demands.Count > 0, obstacle);
     }
 
     /// <summary>Returns advice if the requested space cannot be freed for lack of other nodes; else null.</summary>
-    private async Task<string?> MakeRoomAsync(
+    private async Task<HandoverObstacle?> MakeRoomAsync(
         DonationStatus status, SwarmView view, Instant now, CancellationToken stopping)
     {
         var (id, pinned) = (status.Donation.Id, store.Pins.List());
@@ -74,8 +74,9 @@ internal sealed class FollowedModelHandover(
             Demands.Add(new(status.Donation.Path, ReleaseReason.Drain, long.MaxValue, DeadlineUnixMs: null, chosen));
         // A vanished model's target is raised, so the advice to lower it would not apply.
         var hosted = blocked.Where(model => !view.Find(model.Entry.ModelId)!.Origin.HasChanged).ToList();
-        return room + ledger.Cache.GetBytes(id) >= requested || hosted.Count == 0 ? null
-            : string.Join(". ", BlockedHandoverAdvice.Build(hosted, "the founder can run", now));
+        return room + ledger.Cache.GetBytes(id) >= requested || hosted.Count == 0 ? null : new(
+            string.Join(". ", BlockedHandoverAdvice.Explain(hosted, now)),
+            BlockedHandoverAdvice.SuggestTargets(hosted, minCopies: 2));
     }
 
     /// <summary>Whether a trashed slice still has its target of copies on other nodes that are online.</summary>
