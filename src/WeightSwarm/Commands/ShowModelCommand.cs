@@ -1,6 +1,7 @@
 using Google.Protobuf.Collections;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Core.Common.Names;
 using WeightSwarm.Node.Api.Control;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.V1;
@@ -117,7 +118,8 @@ internal static class ShowModelCommand
         text.Field("ID, v1", model.InfoHashV1);
         text.Field("Size", $"{ByteSize.FormatCompact(model.Bytes)} in {Plural.Format(model.Files, "file")}, stored as "
             + Plural.Format(model.Slices, "part"));
-        if (MissingFilesFormatter.DescribeExtent(model.Extent, model.Name, model.Revision) is { Length: > 0 } extent)
+        var repository = DatasetName.ToRepository(model.Name, model.Source);
+        if (MissingFilesFormatter.DescribeExtent(model.Extent, repository, model.Revision) is { Length: > 0 } extent)
             text.Field("Files", extent);
         text.WriteWeightMetadata(reply.Facts);
         foreach (var needed in reply.Needed)

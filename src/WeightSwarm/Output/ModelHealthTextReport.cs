@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Common.Names;
 using WeightSwarm.Node.Api.Control;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.V1;
@@ -187,7 +188,8 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
         // In a long list, one remark with a placeholder stands for all such models.
         var (name, revision) = reply.Models.Count > MaxShortList
             ? ("ORG/MODEL", "COMMIT") : (model.Name, model.Revision);
-        if (MissingFilesFormatter.DescribeExtent(model.Extent, name, revision) is { Length: > 0 } extent
+        var repository = DatasetName.ToRepository(name, model.Source);
+        if (MissingFilesFormatter.DescribeExtent(model.Extent, repository, revision) is { Length: > 0 } extent
             && !HasFullCommit(model))
             yield return extent;
         foreach (var needed in model.Needed.Where(ModelDependencyFormatter.IsMissing))

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using System.Text;
+using WeightSwarm.Core.Common.Names;
 using WeightSwarm.Core.Content.Torrents;
 
 namespace WeightSwarm.IntegrationTests.Hubs;
@@ -43,7 +44,7 @@ internal sealed record HubRepository(string Name, string Folder)
 
     public object GetInfo() => new Dictionary<string, object>
     {
-        ["id"] = Name,
+        ["id"] = DatasetName.GetId(Name),
         ["sha"] = Commit,
         ["private"] = IsPrivate,
         ["gated"] = IsGated ? "auto" : false,

@@ -7,6 +7,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging;
 using Microsoft.Net.Http.Headers;
+using WeightSwarm.Core.Common.Names;
 
 namespace WeightSwarm.IntegrationTests.Hubs;
 
@@ -111,6 +112,13 @@ internal sealed class HubUnderTest : IAsyncDisposable
     {
         var target = context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget.Split('?')[0];
         var parts = target.Trim('/').Split('/').Select(Uri.UnescapeDataString).ToArray();
+        // A dataset is served like a model of the organisation "datasets/ORG".
+        if (Array.IndexOf(parts, "datasets") is var kind and (0 or 1) && parts.Length > kind + 2)
+            parts =
+            [
+                .. parts[0] == "api" ? ["api", "models"] : parts[..kind], $"datasets/{parts[kind + 1]}",
+                .. parts[(kind + 2)..],
+            ];
         var task = parts switch
         {
             ["api", "models"] => ServeListAsync(context),
@@ -175,7 +183,7 @@ internal sealed class HubUnderTest : IAsyncDisposable
         if (Renamed.TryGetValue(name, out var currentName))
         {
             context.Response.StatusCode = 307;
-            context.Response.Headers.Location = $"/api/models/{currentName}";
+            context.Response.Headers.Location = $"/api/{DatasetName.GetTypedPath(currentName)}";
         }
         else if (!_models.TryGetValue(name, out var model))
             await SendErrorAsync(context, 401, "RepoNotFound", "Invalid username or password.");

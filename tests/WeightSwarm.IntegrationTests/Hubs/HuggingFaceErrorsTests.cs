@@ -23,7 +23,8 @@ public sealed class HuggingFaceErrorsTests
         }
 
         (await swarm[0].RunAsync("add", "org/none", "--hub", hub.Url)).Failed(3, "no-such-model", "org/none");
-        (await swarm[0].RunAsync("add", "datasets/org/none", "--hub", hub.Url)).Failed(2, "no-model", "datasets");
+        (await swarm[0].RunAsync("add", "datasets/org/none", "--hub", hub.Url)).Failed(3, "no-such-model", "dataset");
+        (await swarm[0].RunAsync("add", "spaces/org/none", "--hub", hub.Url)).Failed(2, "no-model", "spaces");
         (await AddAsync(repository with { IsPrivate = true })).Failed(5, "private");
         (await AddAsync(repository with { IsDisabled = true })).Failed(5, "disabled");
         (await AddAsync(repository with { IsGated = true })).Failed(5, "gated", $"{hub.Url}/{Model}", "HF_TOKEN");

@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Common.Names;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Formats;
 
@@ -78,6 +79,12 @@ public sealed record CatalogueEntry
         get;
         init => field = [.. value.Where(tag => tag.Length is > 0 and <= 48).Distinct().Take(24)];
     } = [];
+
+    /// <summary>Whether the files are a dataset. See <see cref="DatasetName"/>.</summary>
+    public bool IsDataset => DatasetName.IsDataset(Model, Source);
+
+    /// <summary>The name on Hugging Face: ORG/MODEL or datasets/ORG/NAME.</summary>
+    public string Repository => DatasetName.ToRepository(Model, Source);
 
     /// <summary>Number of slices: runs of torrent pieces that nodes fetch and store as a unit.</summary>
     public int Slices => SliceLeaves.Length;

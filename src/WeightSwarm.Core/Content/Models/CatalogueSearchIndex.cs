@@ -36,7 +36,7 @@ public sealed class CatalogueSearchIndex
         string[] terms =
         [
             ModelPath.GetFileName(text.Split('@')[0]),
-            ModelPath.GetFileName(address.Name),
+            ModelPath.GetFileName(DatasetName.ToCatalogueName(address.Name)),
             // The search parses a name again if its revision is unknown.
             ModelPath.GetFileName(ModelReference.Parse(address.Name).Name),
             address.Name, GetStart(text), GetStart(address.Name), GetStart(address.Revision),

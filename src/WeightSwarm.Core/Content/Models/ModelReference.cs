@@ -1,10 +1,12 @@
+using WeightSwarm.Core.Common.Names;
+
 namespace WeightSwarm.Core.Content.Models;
 
 /// <summary>
 /// A user's reference to a model: ORG/MODEL or MODEL, optionally with @REVISION; a page or repository address such as
 /// https://huggingface.co/ORG/MODEL/tree/main or git@hf.co:ORG/MODEL; or a cache folder name, models--ORG--MODEL.
 /// </summary>
-/// <param name="Name">The name as written: ORG/MODEL, or a single word without the '/'.</param>
+/// <param name="Name">The name as written: ORG/MODEL or a single word, after "datasets/" for a dataset.</param>
 /// <param name="Revision">The revision, or empty if none is given.</param>
 public sealed record ModelReference(string Name, string Revision)
 {
@@ -28,8 +30,19 @@ public sealed record ModelReference(string Name, string Revision)
         if (path is null) return SplitRevision(ParseCacheFolder(text.Trim('/')));
         var end = path.AsSpan().IndexOfAny('?', '#');
         var parts = (end < 0 ? path : path[..end]).Split('/', StringSplitOptions.RemoveEmptyEntries);
-        if (parts is ["api", "models", _, ..]) parts = parts[1..];
-        if (parts is ["models", _, ..]) parts = parts[1..];
+        if (parts is ["api", "models" or "datasets", _, ..]) parts = parts[1..];
+        var name = ParseAddress(
+            parts is ["models" or "datasets", _, ..] ? parts[1..] : parts,
+            hasPageName: !text.StartsWith("hf:", StringComparison.OrdinalIgnoreCase));
+        if (parts is ["datasets", _, ..]) name = name with { Name = DatasetName.Prefix + name.Name };
+        return end >= 0 && FindFileInQuery(path[end..]) is { } shown ? name with { Path = shown } : name;
+    }
+
+    /// <summary>Whether a text is the address of a page or repository, rather than a name.</summary>
+    public static bool IsAddress(string text) => GetRemotePath(text.Trim()) is not null;
+
+    private static ModelReference ParseAddress(string[] parts, bool hasPageName)
+    {
         if (parts.Length < 2) return SplitRevision(string.Join('/', parts));
         // The pages of early models have no organisation.
         var isBare = parts is [_, "tree" or "blob" or "resolve", var next, ..] && !_pages.Contains(next);
@@ -41,11 +54,10 @@ public sealed record ModelReference(string Name, string Revision)
         {
             // Pull requests and conversions are refs/pr/N and refs/convert/NAME, escaped or not.
             var pathAt = rest is [_, "refs", "pr" or "convert", _, ..] ? 4 : 2;
-            name = name with { Revision = Decode(rest[1..pathAt]), Path = Decode(rest[pathAt..]) };
+            return name with { Revision = Decode(rest[1..pathAt]), Path = Decode(rest[pathAt..]) };
         }
         // hf://ORG/MODEL[@REVISION]/PATH has no page name.
-        else if (text.StartsWith("hf:", StringComparison.OrdinalIgnoreCase)) name = name with { Path = Decode(rest) };
-        return end >= 0 && FindFileInQuery(path[end..]) is { } shown ? name with { Path = shown } : name;
+        return hasPageName ? name : name with { Path = Decode(rest) };
     }
 
     /// <summary>
@@ -74,6 +86,7 @@ public sealed record ModelReference(string Name, string Revision)
     private static string ParseCacheFolder(string text)
     {
         const string Prefix = "models--";
+        if (text.Split("--") is ["datasets", _, _] dataset) return string.Join('/', dataset);
         if (text.StartsWith(Prefix, StringComparison.Ordinal)) text = text[Prefix.Length..];
         var at = text.Contains('/', StringComparison.Ordinal) ? -1 : text.IndexOf("--", StringComparison.Ordinal);
         return at > 0 ? $"{text[..at]}/{text[(at + 2)..]}" : text;

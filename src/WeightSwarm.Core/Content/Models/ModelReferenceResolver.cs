@@ -25,6 +25,9 @@ public static class ModelReferenceResolver
         if (!exact.IsEmpty) return exact;
         if (hash is not null) return [.. entries.Where(entry => entry.Aliases.Torrents.Contains(hash))];
         var address = ModelReference.Parse(text);
+        if (DatasetName.IsDataset(address.Name) || ModelReference.IsAddress(text))
+            entries = [.. entries.Where(entry => entry.IsDataset == DatasetName.IsDataset(address.Name))];
+        address = address with { Name = DatasetName.ToCatalogueName(address.Name) };
         var named = FindByName(address.Name, entries);
         var found = FilterByRevision(named, address.Revision);
         if (named.Count == 0 || address.Revision.Length > 0 && GitRef.Shorten(address.Revision) != GitRef.Main
@@ -83,7 +86,7 @@ public static class ModelReferenceResolver
 
     /// <summary>Returns the commit with an entry's files that a reference names; null if there is none.</summary>
     public static CommitAlias? FindCommitAlias(CatalogueEntry entry, ModelReference reference) =>
-        entry.Aliases.Commits.FirstOrDefault(one => IsSame(one.Model, reference.Name)
+        entry.Aliases.Commits.FirstOrDefault(one => IsSame(one.Model, DatasetName.ToCatalogueName(reference.Name))
             && GitRef.Shorten(reference.Revision) switch
             {
                 "" => one.Model != entry.Model,
@@ -102,7 +105,7 @@ public static class ModelReferenceResolver
         if (address.Revision.Length > 0 && Find(address.Name, entries) is { IsEmpty: false } others)
             return [.. others.Select(FormatShortName).Distinct().Take(MaxSuggestions)];
         // Some programs name one file of a repository as "ORG/MODEL:Q4_K_M".
-        var wanted = address.Name.Split(':')[0];
+        var wanted = DatasetName.ToCatalogueName(address.Name.Split(':')[0]);
         var hasSlash = wanted.Contains('/', StringComparison.Ordinal);
         return NameSuggestions.Find(
             wanted, entries.Select(entry => entry.Model), name => ComputeDistance(name, wanted, hasSlash));

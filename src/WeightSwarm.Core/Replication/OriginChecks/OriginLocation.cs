@@ -6,7 +6,7 @@ namespace WeightSwarm.Core.Replication.OriginChecks;
 
 /// <summary>A revision of a repository on Hugging Face or a compatible server.</summary>
 /// <param name="Root">The server's base address; its path ends with a slash.</param>
-/// <param name="Model">ORG/MODEL.</param>
+/// <param name="Model">ORG/MODEL or datasets/ORG/NAME.</param>
 /// <param name="Revision">A commit, a branch or a tag.</param>
 public sealed record HuggingFaceRevisionLocation(Uri Root, string Model, string Revision);
 
@@ -22,11 +22,14 @@ public sealed record OriginLocation(OriginUrl Files, HuggingFaceRevisionLocation
         if (address is null || OriginUrl.Parse(address, out _) is not { } files) return null;
         return new OriginLocation(files, files.ToString().Split('/') switch
         {
-            [.. { Length: >= 3 } root, var org, var model, "resolve", var revision, ""] =>
-                new HuggingFaceRevisionLocation(
-                new Uri(string.Join('/', root) + "/"), $"{org}/{model}", Uri.UnescapeDataString(revision)),
+            [.. { Length: >= 3 } root, "datasets", var org, var name, "resolve", var at, ""] when entry.IsDataset =>
+                Locate(root, $"{DatasetName.Prefix}{org}/{name}", at),
+            [.. { Length: >= 3 } root, var org, var name, "resolve", var at, ""] => Locate(root, $"{org}/{name}", at),
             _ => null,
         });
+
+        static HuggingFaceRevisionLocation Locate(string[] root, string repository, string revision) =>
+            new(new Uri(string.Join('/', root) + "/"), repository, Uri.UnescapeDataString(revision));
     }
 
     /// <summary>
@@ -35,8 +38,8 @@ public sealed record OriginLocation(OriginUrl Files, HuggingFaceRevisionLocation
     /// whose names are fictitious.
     /// </summary>
     private static string? InferAddress(CatalogueEntry entry, ReplicationPolicy policy) =>
-        !policy.IsPrivate && policy.Timings == TimingProfile.Real && entry.Source.Length == 0
+        !policy.IsPrivate && policy.Timings == TimingProfile.Real && (entry.Source.Length == 0 || entry.IsDataset)
         && entry.Revision.Split('+')[0] is var commit && ModelName.IsCommit(commit)
-        && ModelName.Parse(entry.Model, out _) is { } name
-            ? $"https://huggingface.co/{name}/resolve/{commit}/" : null;
+        && ModelName.Parse(entry.Model, out _) is not null
+            ? $"https://huggingface.co/{entry.Repository}/resolve/{commit}/" : null;
 }

@@ -14,7 +14,7 @@ internal static class AddModelPreviewMapper
     public static PreviewInfo Map(HuggingFaceAddPlan plan) => new()
     {
         Path = plan.Choice.Hub.GetPageUrl($"{plan.Model.Name}/tree/{plan.Model.Commit}"),
-        Name = plan.Model.Name,
+        Name = plan.Name.ToString(),
         Revision = plan.Revision,
         Licence = plan.Licence,
         Files = (uint)plan.Model.Files.Length,

@@ -30,7 +30,8 @@ internal sealed class LocateModelFilesHandler(
         reply.Model.Name = alias?.Model ?? entry.Model;
         reply.Commit = alias?.Commit ?? CataloguedModelRevision.GetCommit(entry);
         var catalogue = await library.GetCatalogueAsync(cancellation);
-        var revisions = CataloguedModelRevision.FindAll(reply.Model.Name, catalogue);
+        var revisions = CataloguedModelRevision.FindAll(
+            DatasetName.ToRepository(reply.Model.Name, entry.Source), catalogue);
         reply.Newest = revisions.Count == 0 ? !CommitEntryRanking.IsOffMain([entry])
             : CataloguedModelRevision.Find(revisions, "main")?.Commit == reply.Commit;
         reply.Refs.AddRange(revisions.Where(revision => revision.Commit == reply.Commit)

@@ -99,6 +99,7 @@ internal sealed class ModelHealthHandler(
     {
         Name = health.Entry.Model,
         Revision = health.Entry.Revision,
+        Source = health.Entry.Source,
         InfoHashV2 = health.Entry.ModelId.ToString(),
         Bytes = (ulong)health.Entry.Bytes,
         Slices = (uint)health.Entry.Slices,

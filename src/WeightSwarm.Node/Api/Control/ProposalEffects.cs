@@ -16,12 +16,12 @@ internal static class ProposalEffects
         if (wasWithdrawn) yield return "was withdrawn from the catalogue before";
         foreach (var hash in entry.Aliases.Torrents) yield return $"answers for the torrent {hash}";
 
-        var before = CataloguedModelRevision.FindAll(entry.Model, view.Models);
+        var before = CataloguedModelRevision.FindAll(entry.Repository, view.Models);
         if (DescribeName(entry.Model, view, before) is { } clash) yield return clash;
         if (before.Count == 0) yield break;
         // The endpoint's own lookup decides, so that the prediction cannot differ from what it will serve.
         var after = CataloguedModelRevision.FindAll(
-            entry.Model, view.Models.Add(new ModelView(entry, [], []) { AddedMs = long.MaxValue }));
+            entry.Repository, view.Models.Add(new ModelView(entry, [], []) { AddedMs = long.MaxValue }));
         var commit = CataloguedModelRevision.GetCommit(entry);
         if (before.Any(revision => revision.Commit == commit))
             yield return $"claims the catalogued commit {commit[..12]}, and may be served for it";

@@ -6,7 +6,7 @@ using WeightSwarm.Core.Content.Provenance;
 namespace WeightSwarm.Node.Export.Endpoint;
 
 /// <summary>A revision of a model, identified by commit as client tools expect.</summary>
-/// <param name="Model">ORG/MODEL.</param>
+/// <param name="Model">ORG/MODEL or datasets/ORG/NAME.</param>
 /// <param name="Commit">The Git commit or, if there is none, the first 40 hex digits of the info-hash.</param>
 /// <param name="AddedMs">When it was catalogued, in Unix milliseconds; 0 counts as the oldest.</param>
 /// <param name="Entries">More than one if different files of the commit were added separately.</param>
@@ -14,6 +14,9 @@ internal sealed record CataloguedModelRevision(
     string Model, string Commit, long AddedMs, ImmutableArray<CatalogueEntry> Entries)
 {
     private const int CommitLength = 40, MinPrefix = 7, BranchLength = 8;
+
+    /// <summary>The ORG/NAME that clients use for the repository.</summary>
+    public string Id => Entries[0].IsDataset ? DatasetName.GetId(Model) : Model;
 
     /// <summary>The generated branch name by which clients can select a revision other than main.</summary>
     public string Branch => $"ws/{Commit[..BranchLength]}";
@@ -33,11 +36,15 @@ internal sealed record CataloguedModelRevision(
     /// <summary>
     /// Returns a model's revisions: that of <c>main</c>, if any, then the others, newest first. Empty if
     /// <paramref name="name"/> is unknown or ambiguous. The name may differ in case, be a former name, or omit the
-    /// organisation.
+    /// organisation. A dataset is found only by its repository, datasets/ORG/NAME.
     /// </summary>
     public static IReadOnlyList<CataloguedModelRevision> FindAll(
         string name, ImmutableArray<ModelView> catalogue)
     {
+        // A folder may have been added under the organisation "datasets".
+        var isDataset = DatasetName.IsDataset(name) && !catalogue.Any(model => model.Entry.Model == name);
+        if (isDataset) name = DatasetName.ToCatalogueName(name);
+        catalogue = catalogue.RemoveAll(model => model.Entry.IsDataset != isDataset);
         var named = catalogue.Where(model => model.Entry.Model == name).ToList();
         if (named.Count == 0)
         {
@@ -60,8 +67,8 @@ internal sealed record CataloguedModelRevision(
             .. named.Select(model => (model, alias: new CommitAlias(name, GetCommit(model.Entry), false)))
                 .Concat(aliases).GroupBy(one => one.alias.Commit)
                 .Select(same => new CataloguedModelRevision(
-                    same.First().alias.Model, same.Key, same.Max(one => one.model.AddedMs),
-                    [.. same.Select(one => one.model.Entry)])
+                    DatasetName.ToRepository(same.First().alias.Model, same.First().model.Entry.Source), same.Key,
+                    same.Max(one => one.model.AddedMs), [.. same.Select(one => one.model.Entry)])
                 {
                     Refs = [.. refs[same.Key].Where(one => one.Name != GitRef.Main)],
                     IsOffMain = own.Contains(same.Key) ? CommitEntryRanking.IsOffMain([.. own[same.Key]])

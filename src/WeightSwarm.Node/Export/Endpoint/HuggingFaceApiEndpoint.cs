@@ -143,7 +143,7 @@ internal sealed class HuggingFaceApiEndpoint(
 
     // Hugging Face lists a gated model's files to everyone, but a client without access cannot download them.
     private static string[]? GetAccessCheck(CataloguedModelRevision revision, HuggingFaceRequestPath target) =>
-        target.IsApi ? ["api", "models", .. revision.Model.Split('/'), "auth-check"] : null;
+        target.IsApi ? ProxiedHuggingFaceRoutes.GetApiPath(revision.Model, "auth-check") : null;
 
     private void WriteTree(Utf8JsonWriter json, HttpContext context, ServedModelRevision revision, string folder)
     {
@@ -191,8 +191,8 @@ internal sealed class HuggingFaceApiEndpoint(
     {
         switch (parts)
         {
-            case ["api", "models"]:
-                var models = await ListAsync(context);
+            case ["api", "models" or "datasets"]:
+                var models = await ListAsync(context, datasets: parts[1] == "datasets");
                 await HuggingFaceResponseWriter.WriteJsonAsync(
                     context, json => HuggingFaceApiJsonWriter.WriteList(json, models));
                 break;
@@ -208,7 +208,7 @@ internal sealed class HuggingFaceApiEndpoint(
         }
     }
 
-    private async Task<List<CataloguedModelRevision>> ListAsync(HttpContext context)
+    private async Task<List<CataloguedModelRevision>> ListAsync(HttpContext context, bool datasets)
     {
         var query = context.Request.Query;
         var (search, author) = (query["search"].ToString(), query["author"].ToString());
@@ -219,12 +219,12 @@ internal sealed class HuggingFaceApiEndpoint(
         var catalogue = await library.GetCatalogueAsync(context.RequestAborted);
         return
         [
-            .. catalogue.GroupBy(model => model.Entry.Model)
+            .. catalogue.Where(model => model.Entry.IsDataset == datasets).GroupBy(model => model.Entry.Model)
                 .Where(model => model.Key.Contains(search, StringComparison.OrdinalIgnoreCase))
                 .Where(model => author.Length == 0
                     || model.Key.StartsWith($"{author}/", StringComparison.OrdinalIgnoreCase))
                 .OrderBy(model => model.Key, StringComparer.Ordinal)
-                .Select(model => CataloguedModelRevision.FindAll(model.Key, [.. model])[0])
+                .Select(model => CataloguedModelRevision.FindAll(model.First().Entry.Repository, [.. model])[0])
                 .Where(revision => tags.IsSubsetOf(revision.Tags)).Take(maxCount),
         ];
     }

@@ -96,7 +96,7 @@ internal static class HuggingFaceApiJsonWriter
         json.WriteString("message", "");
         json.WriteStartArray("authors");
         json.WriteStartObject();
-        json.WriteString("user", revision.Model.Split('/')[0]);
+        json.WriteString("user", revision.Id.Split('/')[0]);
         json.WriteEndObject();
         json.WriteEndArray();
         json.WriteEndObject();
@@ -200,9 +200,9 @@ internal static class HuggingFaceApiJsonWriter
     {
         var (entry, time) = (revision.Best, FormatTime(revision));
         json.WriteString("_id", entry.ModelId.ToString()[..24]);
-        json.WriteString("id", revision.Model);
-        json.WriteString("modelId", revision.Model);
-        json.WriteString("author", revision.Model.Split('/')[0]);
+        json.WriteString("id", revision.Id);
+        json.WriteString("modelId", revision.Id);
+        json.WriteString("author", revision.Id.Split('/')[0]);
         json.WriteString("sha", revision.Commit);
         json.WriteString("lastModified", time);
         json.WriteString("createdAt", time);

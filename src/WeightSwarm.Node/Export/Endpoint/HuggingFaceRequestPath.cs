@@ -5,7 +5,7 @@ namespace WeightSwarm.Node.Export.Endpoint;
 
 /// <summary>
 /// A parsed Hugging Face URL. <c>Operation</c> is resolve, raw, revision, tree, refs or similar, and is empty for the
-/// model itself. <c>Model</c> is ORG/MODEL or just MODEL, and <c>Path</c> is a '/'-separated path within it. Parts that
+/// model itself. <c>Model</c> is [datasets/][ORG/]NAME, and <c>Path</c> is a '/'-separated path within it. Parts that
 /// the URL omits are empty.
 /// </summary>
 internal sealed record HuggingFaceRequestPath(string Operation, string Model, string Revision, string Path)
@@ -14,15 +14,17 @@ internal sealed record HuggingFaceRequestPath(string Operation, string Model, st
     private static readonly string[] _apiOperations =
         ["revision", "tree", "paths-info", "commits", "xet-read-token", "refs", "auth-check"];
 
-    /// <summary>Whether the path is a metadata request under /api/models rather than a file download.</summary>
+    /// <summary>Whether the path is a metadata request under /api rather than a file download.</summary>
     public bool IsApi => !_fileOperations.Contains(Operation);
 
-    /// <summary>Parses decoded path segments; returns null if they name no model.</summary>
-    public static HuggingFaceRequestPath? Parse(string[] parts)
+    /// <summary>Parses decoded path segments; returns null if they name no model or dataset.</summary>
+    public static HuggingFaceRequestPath? Parse(string[] parts) => parts switch
     {
-        if (parts is ["api", "models", .. var named]) return ParseOperation(named, _apiOperations) ?? ParseModel(named);
-        return ParseOperation(parts, _fileOperations);
-    }
+        ["api", "models", .. var named] => ParseOperation(named, _apiOperations) ?? ParseModel(named),
+        ["api", "datasets", .. var named] => ToDataset(ParseOperation(named, _apiOperations) ?? ParseModel(named)),
+        ["datasets", .. var named] => ToDataset(ParseOperation(named, _fileOperations)),
+        _ => ParseOperation(parts, _fileOperations),
+    };
 
     /// <summary>
     /// Splits a request path into URL-decoded segments, ignoring the query string. The path must be undecoded, or the
@@ -37,6 +39,9 @@ internal sealed record HuggingFaceRequestPath(string Operation, string Model, st
     /// <summary>Returns the URL-decoded segments of a request's path.</summary>
     public static string[] GetSegments(HttpRequest request) =>
         GetSegments(request.HttpContext.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget);
+
+    private static HuggingFaceRequestPath? ToDataset(HuggingFaceRequestPath? path) =>
+        path is null ? null : path with { Model = DatasetName.Prefix + path.Model };
 
     private static HuggingFaceRequestPath? ParseModel(string[] parts) =>
         parts is [_] or [_, _] && parts[0].Length > 0 ? new HuggingFaceRequestPath("", string.Join('/', parts), "", "")

@@ -37,7 +37,7 @@ internal sealed class ModelEndpointException(int status, string code, string mes
         $"no model '{name}' is catalogued in this node's network; `weightswarm ls` lists the available models");
 
     public static ModelEndpointException RouteNotFound(string path) => CreateUncatalogued(
-        RepoNotFoundCode, $"'{path}' not found: a WeightSwarm node serves only models, not datasets or spaces");
+        RepoNotFoundCode, $"'{path}' not found: a WeightSwarm node serves only models and datasets");
 
     public static ModelEndpointException RevisionNotFound(CataloguedModelRevision other, string revision) =>
         CreateUncatalogued(

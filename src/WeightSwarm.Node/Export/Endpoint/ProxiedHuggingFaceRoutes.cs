@@ -31,11 +31,13 @@ internal static class ProxiedHuggingFaceRoutes
     /// <summary>Returns a request's URL path segments with the model name and revision replaced.</summary>
     public static string[] Pin(HuggingFaceRequestPath target, string name, string revision)
     {
-        var model = name.Split('/');
-        if (!target.IsApi) return [.. model, target.Operation, revision, .. target.Path.Split('/')];
-        string[] api = ["api", "models", .. model, target.Operation is "" ? "revision" : target.Operation];
+        if (!target.IsApi) return [.. name.Split('/'), target.Operation, revision, .. target.Path.Split('/')];
+        var api = GetApiPath(name, target.Operation is "" ? "revision" : target.Operation);
         return target.Path.Length > 0 ? [.. api, revision, target.Path] : [.. api, revision];
     }
+
+    public static string[] GetApiPath(string repository, string operation) =>
+        ["api", .. DatasetName.GetTypedPath(repository).Split('/'), operation];
 
     // A server that decodes a segment could otherwise be led to another route.
     private static bool IsPlain(string part) => part.Split('/', '\\').All(name => name is not ("" or "." or ".."));

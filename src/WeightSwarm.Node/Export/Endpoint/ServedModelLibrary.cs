@@ -36,7 +36,7 @@ internal sealed class ServedModelLibrary(
     {
         var revisions = CataloguedModelRevision.FindAll(model, await GetCatalogueAsync(cancellation));
         // On Hugging Face, a name without an organisation means one particular model, not any model with that name.
-        return revisions.Count > 0 && (!fallback.IsEnabled || IsHubName(model, revisions))
+        return revisions.Count > 0 && (!fallback.IsEnabled || IsHubName(DatasetName.ToCatalogueName(model), revisions))
             ? revisions : throw ModelEndpointException.ModelNotFound(model);
     }
 

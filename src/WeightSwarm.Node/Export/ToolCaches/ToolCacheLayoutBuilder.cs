@@ -15,7 +15,8 @@ public static class ToolCacheLayoutBuilder
     /// <summary>Builds the layout of the cache that Hugging Face clients share, for the selected files.</summary>
     public static ToolCacheLayout CreateForHubCache(LocateReply model, IEnumerable<LocatedFileInfo> files)
     {
-        var repository = HuggingFaceCache.GetRepositoryName(model.Model.Name);
+        var hubName = DatasetName.ToRepository(model.Model.Name, model.Model.Source);
+        var repository = HuggingFaceCache.GetRepositoryName(hubName);
         return new ToolCacheLayout(
             [
                 .. files.Select(file => new ToolCacheFile(
@@ -27,7 +28,7 @@ public static class ToolCacheLayoutBuilder
                     new ToolCacheMetadataFile(
                         $"{repository}/refs/{name}", model.Commit, [model.Commit], IsRequired: false)),
             ],
-            model.Model.Name);
+            DatasetName.GetId(hubName));
     }
 
     /// <summary>Builds LM Studio's layout, with one folder per model, for the selected files.</summary>

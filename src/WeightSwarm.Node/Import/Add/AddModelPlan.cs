@@ -3,6 +3,7 @@ using WeightSwarm.Core.Content.Metadata;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Node.Import.Add.Formats;
+using WeightSwarm.Node.Import.Add.Hashing;
 using WeightSwarm.Node.Import.Add.Scanning;
 using WeightSwarm.Node.Platform.Runtime;
 
@@ -70,6 +71,7 @@ internal sealed record AddModelPlan(
             FollowsAllLinks = request.FollowsAllLinks,
         };
         var scan = ModelFolderScanner.Run(source.Path, filter, cancellation);
+        ModelSizeLimits.Check(scan);
         var name = request.Options.ParseName()
             ?? (source.IsNameGuessed && request.IsNameUnconfirmed ? null : ModelName.Parse(source.Name, out _));
         List<string> notes =

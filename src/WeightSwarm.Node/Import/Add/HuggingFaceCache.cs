@@ -14,8 +14,9 @@ internal static class HuggingFaceCache
 {
     private const string Prefix = "models--", Snapshots = "snapshots", Blobs = "blobs";
 
-    /// <summary>Returns the name of the cache folder for ORG/MODEL.</summary>
-    public static string GetRepositoryName(string model) => Prefix + model.Replace("/", "--", StringComparison.Ordinal);
+    /// <summary>Returns the name of the cache folder for ORG/MODEL or datasets/ORG/NAME.</summary>
+    public static string GetRepositoryName(string model) =>
+        DatasetName.GetTypedPath(model).Replace("/", "--", StringComparison.Ordinal);
 
     /// <summary>Returns a blob's path relative to its repository folder.</summary>
     public static string GetBlobPath(string blob) => $"{Blobs}/{blob}";

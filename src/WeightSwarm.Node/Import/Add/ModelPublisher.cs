@@ -73,7 +73,7 @@ internal sealed class ModelPublisher(
         {
             WeightMetadata = inspection.WeightMetadata,
             KeepsHiddenFiles = true,
-            Source = request.Source,
+            Source = DatasetName.ToSource(request.HubModel?.Name ?? "") ?? request.Source,
             OllamaLayers = request.OllamaLayers,
             Copies = add.Options.Copies,
             Origin = request.Origin,

@@ -2,6 +2,7 @@ using WeightSwarm.Core.Content.Formats;
 using WeightSwarm.Core.Content.Metadata;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Import.Add;
+using WeightSwarm.Node.Import.Add.Hashing;
 using WeightSwarm.Node.Import.Add.Scanning;
 using WeightSwarm.Node.Networking.HuggingFace;
 using WeightSwarm.Node.Platform.Runtime;
@@ -23,7 +24,12 @@ internal sealed record HuggingFaceAddPlan(
 {
     private const int MaxListed = 5, MaxListedTags = 40;
 
-    public ModelName Name { get; } = ModelName.Parse(Model.Name, out _)!;
+    /// <summary>The catalogue name. It can be invalid only because a dataset's suffix makes it too long.</summary>
+    public ModelName Name { get; } = ModelName.Parse(DatasetName.ToCatalogueName(Model.Name), out _)
+        ?? throw CommandException.Usage(
+            "bad-name",
+            $"the name of {Model.Name} exceeds the limit of {ModelName.MaxPartLength - DatasetName.Suffix.Length} " +
+            "characters; download it, and add its folder with a shorter --name");
 
     /// <summary>Why the licence listed on Hugging Face was not used; empty if it was used or none is listed.</summary>
     public string LicenceProblem { get; init; } = "";
@@ -47,7 +53,7 @@ internal sealed record HuggingFaceAddPlan(
     /// Selects the files and determines the name and licence. <paramref name="required"/> lists the files without which
     /// the file in the URL does not load.
     /// </summary>
-    /// <exception cref="CommandException">No files are selected, or the licence is invalid.</exception>
+    /// <exception cref="CommandException">No files or too many are selected, or the licence is invalid.</exception>
     public static HuggingFaceAddPlan Create(
         HuggingFaceAddRequest request, HuggingFaceModelReference choice, HuggingFaceModel model,
         IEnumerable<string>? required = null)
@@ -58,6 +64,7 @@ internal sealed record HuggingFaceAddPlan(
             AddModelPlan.CreateFilter([], request.Options.Exclude).WithReleased(selected.Select(file => file.Path)));
         var keptPaths = kept.Select(file => file.Path).ToHashSet();
         var wanted = selected.RemoveAll(file => !keptPaths.Contains(file.Path));
+        ModelSizeLimits.Check(model.Name, kept, "add it in several parts, selecting each with --files");
         List<string> notes =
         [
             .. ExcludedFileMessages.Format(skipped),

@@ -42,12 +42,12 @@ internal sealed class HuggingFaceModelInspector(
             cancellation)));
 
     /// <summary>
-    /// Throws if the commit has no weights. A repository that supplies a tokenizer, code or a pipeline to other models
+    /// Throws if a model has no weights. A repository that supplies a tokenizer, code or a pipeline to other models
     /// is accepted, unless it has weights on another branch.
     /// </summary>
     public async Task CheckHasWeightsAsync(HuggingFaceModelReader reader, CancellationToken cancellation)
     {
-        if (HasWeights(model)) return;
+        if (choice.IsDataset || HasWeights(model)) return;
         var branches = (await reader.ReadRefsAsync(model.Name, cancellation))
             .Where(one => !one.Ref.IsTag && one.Commit != model.Commit).Select(one => one.Ref.Name)
             .Where(name => ModelName.ValidateRevision(name) is null).ToList();

@@ -32,8 +32,8 @@ internal static class HuggingFaceErrors
             // Hubs do not reveal to outsiders whether a private model exists.
             HttpStatusCode.NotFound or HttpStatusCode.Unauthorized => new CommandException(
                 CommandExitCode.NotFound, "no-such-model",
-                $"{target.Hub} has no model {target.Model} that is public: it never existed, or was removed or made " +
-                "private; check the name" + (hasToken ? " and your token" : "")),
+                $"{target.Hub} has no {target.Kind} {target.Model} that is public: it never existed, or was removed " +
+                "or made private; check the name" + (hasToken ? " and your token" : "")),
             HttpStatusCode.Forbidden or HttpStatusCode.UnavailableForLegalReasons => new CommandException(
                 CommandExitCode.Refused, "refused",
                 $"{target.Hub} denied access to {target.Model} with status {(int)response.StatusCode}"
@@ -44,7 +44,7 @@ internal static class HuggingFaceErrors
 
     public static CommandException Gated(HuggingFaceModelReference target, bool hasToken) => new(
         CommandExitCode.Refused, "gated",
-        $"{target.Model} is a gated model: accept its terms on {target.Hub.GetPageUrl(target.Model)}"
+        $"{target.Model} is a gated {target.Kind}: accept its terms on {target.Hub.GetPageUrl(target.Model)}"
             + (hasToken ? " with the account that your token belongs to"
                 : target.IsTrusted ? ", set HF_TOKEN to your token (with HF_HUB_DISABLE_IMPLICIT_TOKEN unset)"
                 : ", set HF_TOKEN to a token for that site, specify the site with --hub " +
@@ -54,8 +54,8 @@ internal static class HuggingFaceErrors
     /// <summary>The error for a gated model if the hub does not recognise the user's token.</summary>
     public static CommandException GatedWithRejectedToken(HuggingFaceModelReference target) => new(
         CommandExitCode.Refused, "gated",
-        $"{target.Model} is a gated model, and {target.Hub} rejected your token, which may have expired: " +
-        $"{RenewToken}, accept the model's terms on {target.Hub.GetPageUrl(target.Model)}, and add it again");
+        $"{target.Model} is a gated {target.Kind}, and {target.Hub} rejected your token, which may have expired: " +
+        $"{RenewToken}, accept its terms on {target.Hub.GetPageUrl(target.Model)}, and add it again");
 
     /// <summary>The note for a public model that was read anonymously after the hub rejected the token.</summary>
     public static string FormatRejectedTokenNote(string hub) =>

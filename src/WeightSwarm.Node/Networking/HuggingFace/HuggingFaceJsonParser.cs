@@ -41,6 +41,7 @@ internal static class HuggingFaceJsonParser
         var (name, commit) = (LegacyModelNames.Resolve(ReadString(root, "id")), ReadString(root, "sha"));
         if (ModelName.Parse(name, out _) is null || !ModelName.IsCommit(commit))
             throw NotAHubError(target, $"invalid model name '{name}' or commit '{commit}'");
+        if (target.IsDataset) name = DatasetName.Prefix + name;
         if (GetValue(root, "private").ValueKind == JsonValueKind.True)
             throw new CommandException(
                 CommandExitCode.Refused, "private",

@@ -13,7 +13,7 @@ namespace WeightSwarm.Node.Networking.HuggingFace;
 internal sealed record HuggingFaceFile(string Path, long Bytes, string Sha256, string GitId);
 
 /// <summary>One commit of a model, as described by Hugging Face or a compatible server.</summary>
-/// <param name="Name">The hub's current spelling of ORG/MODEL, which may differ from the requested name.</param>
+/// <param name="Name">The hub's current ORG/MODEL or datasets/ORG/NAME; the requested name may differ.</param>
 /// <param name="Commit">40 hexadecimal digits.</param>
 /// <param name="Licences">The card's "license"; may be empty.</param>
 /// <param name="LicenceName">The card's "license_name"; may be empty.</param>

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using WeightSwarm.Core.Content.Metadata;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Networking.HuggingFace;
@@ -8,7 +9,7 @@ namespace WeightSwarm.Node.Networking.HuggingFace;
 /// <summary>Reads a model's current commit, licence and file list from Hugging Face or a compatible server.</summary>
 internal sealed class HuggingFaceModelReader(HuggingFaceClient client, HuggingFaceModelReference target, bool hasToken)
 {
-    private const int MaxFiles = 200_000, MaxPages = 4_000, MaxLicenceFiles = 4, MaxLicenceBytes = 1 << 20;
+    private const int MaxPages = 4_000, MaxLicenceFiles = 4, MaxLicenceBytes = 1 << 20;
 
     /// <summary>
     /// The client used to list branches and tags. It may stop retrying sooner than the main client, because not every
@@ -33,7 +34,7 @@ internal sealed class HuggingFaceModelReader(HuggingFaceClient client, HuggingFa
         var main = refs.FirstOrDefault(one => one.Ref.Name == GitRef.Main).Commit;
         var isRenamed = !target.Model.Equals(model.Name, StringComparison.OrdinalIgnoreCase);
         var aliases = ModelAliases.Create(
-            ListRefs(model.Commit, refs), isRenamed ? [target.Model] : [],
+            ListRefs(model.Commit, refs), isRenamed ? [DatasetName.ToCatalogueName(target.Model)] : [],
             isOffMain: main is not null && ModelName.IsCommit(main) && main != model.Commit);
         return model with
         {
@@ -56,6 +57,8 @@ internal sealed class HuggingFaceModelReader(HuggingFaceClient client, HuggingFa
     {
         using var info = await ReadInfoAsync(cancellation);
         var model = HuggingFaceJsonParser.ReadModel(info.RootElement, target, hasToken);
+        // This list may be truncated, but it can save hundreds of requests for pages of the full one.
+        CheckFileCount(model.Name, HuggingFaceJsonParser.GetItems(info.RootElement, "siblings").Length);
         return model with { Files = await ReadFilesAsync(model.Name, model.Commit, cancellation) };
     }
 
@@ -129,10 +132,17 @@ internal sealed class HuggingFaceModelReader(HuggingFaceClient client, HuggingFa
                 throw HuggingFaceJsonParser.NotAHubError(target, $"the file list has more than {MaxPages} pages");
             var (list, next) = await client.GetJsonAsync(page, cancellation);
             using (list) files.AddRange(HuggingFaceJsonParser.ReadFiles(list.RootElement, target));
-            if (files.Count > MaxFiles)
-                throw CommandException.Usage("too-many-files", $"{name} exceeds the limit of {MaxFiles} files");
+            CheckFileCount(name, files.Count);
             page = next;
         }
         return files.ToImmutable();
+    }
+
+    private static void CheckFileCount(string name, int files)
+    {
+        if (files > Metainfo.MaxFiles)
+            throw CommandException.Usage(
+                "too-many-files",
+                $"{name} exceeds the limit of {Metainfo.MaxFiles} files; download it, and add its folders separately");
     }
 }

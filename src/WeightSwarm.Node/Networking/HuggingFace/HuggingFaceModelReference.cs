@@ -7,7 +7,8 @@ namespace WeightSwarm.Node.Networking.HuggingFace;
 
 /// <summary>
 /// The requested model and the server to get it from, determined without any network request. <c>Model</c> is ORG/MODEL
-/// (or MODEL, for old repositories) as the user wrote it. An empty revision means the main branch.
+/// (or MODEL, for old repositories) as the user wrote it, after "datasets/" for a dataset. An empty revision means the
+/// main branch.
 /// </summary>
 internal sealed record HuggingFaceModelReference(HuggingFaceServerUrl Hub, string Model, string Revision)
 {
@@ -16,6 +17,11 @@ internal sealed record HuggingFaceModelReference(HuggingFaceServerUrl Hub, strin
 
     /// <summary>The file or folder that the model's URL points at; empty for the whole repository.</summary>
     public string Path { get; init; } = "";
+
+    public bool IsDataset => DatasetName.IsDataset(Model);
+
+    /// <summary>The noun for the repository in messages.</summary>
+    public string Kind => IsDataset ? "dataset" : "model";
 
     /// <summary>The quantisation in ORG/MODEL:Q4_K_M; empty if there is none.</summary>
     public string Tag { get; init; } = "";
@@ -43,11 +49,11 @@ internal sealed record HuggingFaceModelReference(HuggingFaceServerUrl Hub, strin
         var root = (hubOption.Length > 0 ? hubOption : endpoint).TrimEnd('/') + "/";
         var isOnRoot = root.Length > 1 && model.StartsWith(root, StringComparison.Ordinal);
         var (address, tag) = ModelReference.Parse(isOnRoot ? $"hf.co/{model[root.Length..]}" : model).SplitTag();
-        var parts = address.Name.Split('/');
+        var parts = DatasetName.GetId(address.Name).Split('/');
         if (_otherKinds.Contains(parts[0]))
             throw CommandException.Usage(
                 "no-model",
-                $"'{model}' is listed under '{parts[0]}' on Hugging Face and is not a model; only models can be added");
+                $"'{model}' is listed under '{parts[0]}' on Hugging Face; only a model or one dataset can be added");
         // This is often an unset shell variable, so it must not select every quantisation.
         if (model.EndsWith(':'))
             throw CommandException.Usage(

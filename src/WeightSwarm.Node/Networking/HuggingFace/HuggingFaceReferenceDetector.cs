@@ -8,11 +8,11 @@ public static class HuggingFaceReferenceDetector
 {
     private static readonly string[] _schemes = ["hf:", "http://", "https://"];
 
-    /// <summary>Whether a text is [ORG/]MODEL, with or without a revision and a quantisation, or a page URL.</summary>
+    /// <summary>Whether a text is [datasets/][ORG/]NAME[@REVISION][:QUANTISATION] or a page URL.</summary>
     public static bool IsModelReference(string text) =>
         _schemes.Any(scheme => text.StartsWith(scheme, StringComparison.OrdinalIgnoreCase))
             || text is not ([] or ['/' or '.' or '~', ..])
-                && ModelReference.Parse(text.TrimEnd(':')).SplitTag().Reference.Name is var name
+                && DatasetName.GetId(ModelReference.Parse(text.TrimEnd(':')).SplitTag().Reference.Name) is var name
                 && ModelName.Parse(IsSingleWord(name, text) ? $"x/{name}" : name, out _) is not null;
 
     // Early models have no organisation. A trailing slash or the extension of a weight file marks a path.

@@ -10,11 +10,12 @@ internal sealed record HuggingFaceServerUrl(Uri Root)
 
     /// <summary>Returns the URL of a model's metadata at a branch, tag or commit (empty: the main branch).</summary>
     public Uri GetInfoUrl(string model, string revision) => Combine(
-        $"api/models/{model}" + (revision.Length == 0 ? "" : $"/revision/{Uri.EscapeDataString(revision)}"));
+        $"api/{DatasetName.GetTypedPath(model)}"
+        + (revision.Length == 0 ? "" : $"/revision/{Uri.EscapeDataString(revision)}"));
 
     /// <summary>Returns the URL that lists all files of a commit.</summary>
     public Uri GetTreeUrl(string model, string commit) =>
-        Combine($"api/models/{model}/tree/{commit}?recursive=true&expand=false");
+        Combine($"api/{DatasetName.GetTypedPath(model)}/tree/{commit}?recursive=true&expand=false");
 
     /// <summary>Returns the base URL for downloading the files of a commit.</summary>
     public string GetFilesUrl(string model, string commit) => $"{Root.AbsoluteUri}{model}/resolve/{commit}/";

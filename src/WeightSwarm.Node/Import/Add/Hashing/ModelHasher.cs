@@ -34,15 +34,7 @@ internal sealed class ModelHasher
         long? pieceLength = null, ImportHashCache? hashCache = null, CancellationToken cancellation = default)
     {
         var length = pieceLength ?? PieceLength.Choose(scan.Bytes);
-        var pieces = scan.Files.Sum(file => PieceLength.CountPieces(file.Bytes, length));
-        if (pieces > Metainfo.MaxPieces)
-            throw Unsuitable(
-                $"'{scan.Root}' has {pieces} pieces of {length} bytes; the limit is {Metainfo.MaxPieces}; " +
-                "split the model");
-        if (EstimateMetainfoBytes(scan, length) is > Metainfo.MaxBytes and var bytes)
-            throw Unsuitable(
-                $"'{scan.Root}' has {scan.Files.Length} files, so its .torrent would be about {bytes} bytes; the " +
-                $"limit is {Metainfo.MaxBytes}; pack some of the files into an archive");
+        ModelSizeLimits.Check(scan);
         var journal = hashCache is null
             ? null
             : new FileHashJournal(hashCache, new ImportHashCacheKey(torrentName, length, scan.Files.Length > 1));
@@ -81,7 +73,7 @@ internal sealed class ModelHasher
     {
         var hashed = pipeline.GetHashedFiles();
         var built = MetainfoBuilder.Build(torrentName, pieceLength, hashed, pipeline.PiecesV1.Span, out var bytes);
-        if (built.Metainfo is null) throw Unsuitable(built.Reason);
+        if (built.Metainfo is null) throw CommandException.Usage("unsuitable", built.Reason);
         var manifest = Manifest.Create(built.Metainfo, pipeline.GetSha256Hashes());
         return new HashedModel(bytes, built.Metainfo, manifest, files)
         {
@@ -91,17 +83,4 @@ internal sealed class ModelHasher
             PiecesV1 = pipeline.PiecesV1,
         };
     }
-
-    /// <summary>
-    /// Estimates the size of the .torrent in bytes. Each file appears in both the v1 and the v2 file list, and adds a
-    /// padding entry. The manifest needs no estimate: it has the same size limit and is always smaller.
-    /// </summary>
-    private static long EstimateMetainfoBytes(FolderScanResult scan, long pieceLength) => scan.Files.Sum(file =>
-    {
-        var pieces = PieceLength.CountPieces(file.Bytes, pieceLength);
-        return 165 + 2L * System.Text.Encoding.UTF8.GetByteCount(file.Path) + pieces * Sha1.Size
-            + (pieces > 1 ? 45 + pieces * Hash256.Size : 0);
-    });
-
-    private static CommandException Unsuitable(string reason) => CommandException.Usage("unsuitable", reason);
 }

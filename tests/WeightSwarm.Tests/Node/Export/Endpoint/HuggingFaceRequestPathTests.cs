@@ -12,6 +12,8 @@ public class HuggingFaceRequestPathTests
     [InlineData("/api/models/org/tree/tree/main/a%2Fb", "tree", "org/tree", "main", "a/b")]
     [InlineData("/api/models/org/model/refs?include_prs=1", "refs", "org/model", "", "")]
     [InlineData("/api/models/gpt2/revision/main", "revision", "gpt2", "main", "")]
+    [InlineData("/api/datasets/org/data", "", "datasets/org/data", "", "")]
+    [InlineData("/datasets/org/data/resolve/main/x", "resolve", "datasets/org/data", "main", "x")]
     public void Parse_ModelUrl_ReturnsItsFields(
         string target, string operation, string model, string revision, string path) =>
         Assert.Equal(new HuggingFaceRequestPath(operation, model, revision, path), Parse(target));
@@ -22,8 +24,8 @@ public class HuggingFaceRequestPathTests
     [InlineData("/org/model/resolve")]
     [InlineData("/api/models")]
     [InlineData("/api/models/")]
-    [InlineData("/api/datasets/org/data")]
-    [InlineData("/datasets/org/data/resolve/main/x")]
+    [InlineData("/api/spaces/org/app")]
+    [InlineData("/spaces/org/app/resolve/main/x")]
     public void Parse_OtherUrl_ReturnsNull(string target) => Assert.Null(Parse(target));
 
     private static HuggingFaceRequestPath? Parse(string target) =>

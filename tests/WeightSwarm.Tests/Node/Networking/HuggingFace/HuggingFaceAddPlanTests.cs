@@ -38,6 +38,22 @@ public class HuggingFaceAddPlanTests
     public void NamesDifferingOnlyInCase_AreRejected() => Assert.Equal(
         "unsuitable", Assert.Throws<CommandException>(() => CreatePlan([], "a/M-q4.gguf")).Code);
 
+    [Theory]
+    [InlineData(1_000, 44L << 30, "pieces")]
+    [InlineData(34_000, 1L, ".torrent")]
+    public void RepositoryBeyondTheLimits_IsRejected_ButAPartOfItIsNot(int files, long bytes, string limit)
+    {
+        var folder = string.Concat(Enumerable.Repeat(new string('d', 230) + "/", 4));
+        var model = new HuggingFaceModel(
+            "datasets/org/d", Commit, ["mit"], "", false,
+            [.. Enumerable.Range(0, files).Select(n => new HuggingFaceFile($"{folder}{n}.csv", bytes, "", ""))]);
+        var choice = new HuggingFaceModelReference(HuggingFaceServerUrl.Public, model.Name, "");
+        var error = Assert.Throws<CommandException>(() => HuggingFaceAddPlan.Create(new("", new()), choice, model));
+        Assert.Contains(limit, error.Message, StringComparison.Ordinal);
+        var part = HuggingFaceAddPlan.Create(new("", new()) { Files = ["7.csv"] }, choice, model);
+        Assert.Equal("org/d.dataset", part.Name.ToString());
+    }
+
     private static IEnumerable<string> GetPaths(HuggingFaceAddPlan plan) => plan.Model.Files.Select(file => file.Path);
 
     private static HuggingFaceAddPlan CreatePlan(string[] files, params string[] more)
