@@ -256,7 +256,9 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
     /// </summary>
     private static string DescribeOriginChange(ModelHealth model, DateTimeOffset now) =>
         $"{model.Origin.Words}, first noticed {DisplayFormatter.FormatAge(model.Origin.SinceMs, now)}. The network " +
-            $"now aims for {model.TargetCopies} copies instead of {model.TargetCopies - model.Origin.ExtraCopies}.";
+            $"now aims for {model.TargetCopies} copies instead of {model.TargetCopies - model.Origin.ExtraCopies}." +
+            (!model.MakingRoom ? "" : " Nodes are making room for it by deleting copies of models that are still " +
+                "hosted. Each of those keeps at least 3 copies.");
 
     /// <summary>Formats the model's status at its download origin for a table cell; a dash if unknown.</summary>
     private static string FormatOriginState(ModelHealth model) => model.Origin?.State.Replace('-', ' ') ?? "-";

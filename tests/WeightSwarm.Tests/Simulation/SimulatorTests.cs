@@ -101,6 +101,7 @@ public sealed class SimulatorTests
     [InlineData("full-pinned", 9)]
     [InlineData("full-off", 9)]
     [InlineData("full-three", 3)]
+    [InlineData("vanished", 8)]
     [InlineData("drain", 9)]
     [InlineData("drain-30", 20)]
     [InlineData("one-as", 20)]

@@ -34,6 +34,12 @@ public sealed class OriginAvailabilityVerdict
     /// <summary>Whether the model has changed or vanished at the URL that it was downloaded from.</summary>
     public bool HasChanged => Verdict is { State: > OriginStatus.There };
 
+    /// <summary>Whether the model is known to be at its origin, unchanged.</summary>
+    public bool IsHosted => Verdict is { State: OriginStatus.There };
+
+    /// <summary>Whether the origin has changed by more than a new name, so that it cannot be relied on.</summary>
+    public bool HasVanished => HasChanged && Verdict is not { State: OriginStatus.Moved };
+
     /// <summary>
     /// Scores a node that stores a model. The nodes with the lowest scores check the model's download URL.
     /// </summary>

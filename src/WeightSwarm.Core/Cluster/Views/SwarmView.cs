@@ -167,6 +167,13 @@ public sealed record ModelView(
         var catalogued = GetCataloguedTarget(policy);
         return Origin.HasChanged ? catalogued + Math.Min(2, (catalogued + 2) / 3) : catalogued;
     }
+
+    /// <summary>
+    /// Returns the sort key by which slices get scarce space, lowest first. The fewest replicas win, except that a
+    /// vanished model precedes all others that have <see cref="ReplicationPolicy.RebalanceFloor"/> replicas.
+    /// </summary>
+    public (int Level, int Copies) GetSpacePriority(int copies, ReplicationPolicy policy) =>
+        (Origin.HasVanished ? Math.Min(copies, policy.RebalanceFloor - 1) : copies, copies);
 }
 
 /// <summary>The slices of a model that one node reports storing.</summary>

@@ -26,6 +26,9 @@ public sealed record ReplicationPolicy(int Copies, TimingProfile Timings, Failur
     /// </summary>
     public bool RescuesSingleCopies { get; init; }
 
+    /// <summary>The fewest replicas that making room leaves, except in a rescue: half the target, or three.</summary>
+    public int RebalanceFloor => Math.Max(3, (Copies + 1) / 2);
+
     /// <summary>Whether replicas count only on members that the founder or a curator has approved.</summary>
     public bool RequiresApproval { get; init; }
 

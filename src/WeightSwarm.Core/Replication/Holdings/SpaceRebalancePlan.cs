@@ -11,12 +11,23 @@ namespace WeightSwarm.Core.Replication.Holdings;
 /// </summary>
 internal sealed record DeletableReplica(Hash256 Model, int Slice, long Bytes, int Others, int Floor)
 {
+    /// <summary>Whether the model is still at its origin, and the one that needs the space has vanished.</summary>
+    public bool YieldsToVanished { get; init; }
+
     /// <summary>
     /// Returns how many replicas must remain elsewhere, in favour of a slice that has <paramref name="copies"/>. A
     /// replica is listed despite its floor only for a rescue, which ends as soon as the other slice has a second copy.
     /// </summary>
     public int GetCopiesToLeave(int copies) =>
-        copies <= 1 && Others < Floor ? SpaceRebalancePlan.RescueFloor : Math.Max(Floor, copies + 1);
+        copies <= 1 && Others < Floor ? SpaceRebalancePlan.RescueFloor
+        : YieldsToVanished ? Floor : Math.Max(Floor, copies + 1);
+
+    /// <summary>Applies the current origin verdicts on this replica's model and on the beneficiary.</summary>
+    public DeletableReplica InFavourOf(Hash256 beneficiary, SwarmView view) => this with
+    {
+        YieldsToVanished =
+            view.Find(beneficiary) is { Origin.HasVanished: true } && view.Find(Model) is { Origin.IsHosted: true },
+    };
 }
 
 /// <summary>The slices of one model to fetch, and the local replicas to delete to free space for them.</summary>
@@ -35,7 +46,7 @@ internal sealed record SpaceRebalancePlan(
     /// model's, because an attacker with a stolen catalogue signing key could lower the model's.
     /// </summary>
     public static int GetFloor(ModelView model, ReplicationPolicy policy) =>
-        Math.Max(3, (Math.Max(model.GetCataloguedTarget(policy), policy.Copies) + 1) / 2);
+        Math.Max(policy.RebalanceFloor, (model.GetCataloguedTarget(policy) + 1) / 2);
 
     /// <summary>
     /// Lists the local slices that have at least <see cref="GetFloor"/> replicas elsewhere, or enough for a rescue.

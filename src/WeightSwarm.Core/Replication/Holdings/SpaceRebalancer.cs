@@ -14,7 +14,7 @@ namespace WeightSwarm.Core.Replication.Holdings;
 /// <summary>
 /// Frees space for an under-replicated model when all nodes are full, in one round (<see cref="SpaceRebalancePlan"/>)
 /// at a time. First, other nodes prove that they can supply the needed slices. Then this node safely deletes
-/// better-replicated slices, and fetches the needed ones into the freed space. See docs/internals/releases.md.
+/// slices that are at less risk, and fetches the needed ones into the freed space. See docs/internals/releases.md.
 /// </summary>
 internal sealed class SpaceRebalancer(
     CoreOutbox outbox, ReplicationState replication, ReadOnlyMemory<byte> secret, SplitMix64 random)
@@ -54,7 +54,7 @@ internal sealed class SpaceRebalancer(
     public IEnumerable<(DeletableReplica Slice, int CopiesToLeave)> GetReleases(SwarmView view) =>
         _round is { Unproven.Count: 0 } round && round.Policy == view.Policy
             ? round.Exchange.Releases.Where(slice => view.Find(slice.Model) is { Origin.HasChanged: false })
-                .Select(slice => (slice, slice.GetCopiesToLeave(round.Copies)))
+                .Select(slice => (slice, slice.InFavourOf(round.Model, view).GetCopiesToLeave(round.Copies)))
             : [];
 
     /// <summary>
@@ -101,14 +101,18 @@ internal sealed class SpaceRebalancer(
         var finder = new PeerReplicaFinder(view, view.Self, now);
         var spare = SpaceRebalancePlan.ListSpare(view, replication, finder);
         var mostCopies = spare.Count == 0 ? 0 : spare.Max(slice => slice.Others);
-        foreach (var group in shortages.Where(s => s.Copies < mostCopies && !_retryMs.ContainsKey(s.Model))
-            .GroupBy(s => (s.Copies, s.Model)).OrderBy(group => group.Key))
+        var hasHosted = spare.Exists(slice => slice.Others >= slice.Floor && view.Find(slice.Model)!.Origin.IsHosted);
+        foreach (var group in shortages.Where(s => !_retryMs.ContainsKey(s.Model)).GroupBy(s => (s.Copies, s.Model))
+            .OrderBy(group => (view.Find(group.Key.Model)?.GetSpacePriority(group.Key.Copies, view.Policy), group.Key)))
         {
+            var mayDisplaceHosted = hasHosted && view.Find(group.Key.Model) is { Origin.HasVanished: true };
+            if (group.Key.Copies >= mostCopies && !mayDisplaceHosted) continue;
+            var offered = mayDisplaceHosted ? spare.Select(slice => slice.InFavourOf(group.Key.Model, view)) : spare;
             var sources = group.OrderBy(s => s.Slice).Take(SpaceRebalancePlan.MaxSlices)
                 .Select(s => (Slice: s, Holders: finder.Read(s.Model, s.Slice)!.Holders.RemoveAll(h => !h.Counts)))
                 .Where(source => !source.Holders.IsEmpty).ToList();
             if (sources.Count == 0 || CountCopies(view, group.Key.Model, group.Key.Copies, now.UnixMs) is not { } copies
-                || SpaceRebalancePlan.Create([.. sources.Select(s => s.Slice)], copies, spare, replication.FreeBytes)
+                || SpaceRebalancePlan.Create([.. sources.Select(s => s.Slice)], copies, offered, replication.FreeBytes)
                     is not { } plan) continue;
             _round = new RebalanceRound(plan, copies, view.Policy, now);
             foreach (var (slice, holders) in sources.Take(plan.Fetches.Length))

@@ -187,6 +187,7 @@ internal sealed class PlannerPass
             Stall = obstacle is null ? _stalls.Get(_view, _own, counter.Model, slice) : default,
             JitterMs = _ranker.GetJitterMs(slice, _nodes.Timings.GetFetchDelays(tally.Urgency).StepMs / 5),
             Obstacle = obstacle,
+            Priority = counter.Model.GetSpacePriority(tally.Copies, _view.Policy),
             IsAddition = _nodes.IsAddition(counter.Model),
         });
         _allocator.Add(counter, slice, tally);

@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Replication.Planning.Forecasts;
@@ -70,6 +71,7 @@ internal sealed class ModelHealthHandler(
         var unwanted = new UnplaceableSliceFinder(view, now, reach.Connectivity);
         var sharesSubnet = SharedSubnetCheck.Check(view, now, isFounder: false) is not null;
         var needed = reports.FindDependencies(report, requested.Watched);
+        var gettingRoom = ListBeneficiariesOfHostedModels(view);
         var next = new NextReplicaTimeEstimator(view, now);
         var loss = isEstimated ? new ModelDurabilityEstimator(view, now, lifetime.Days, reach.Connectivity) : null;
         foreach (var health in ModelHealthReport.Compute(reach.WithView(requested)).Models)
@@ -78,6 +80,8 @@ internal sealed class ModelHealthHandler(
             var info = Map(health);
             info.Verified = (uint)verified[health.Entry.ModelId];
             info.Origin = OriginStatusMapper.Map(model, view.Policy);
+            info.MakingRoom = model.Origin.HasVanished && health.Counted < health.Target
+                && gettingRoom.Contains(health.Entry.ModelId);
             var failure = unwanted.Find(model);
             info.WantedByNobody = failure?.Text ?? "";
             info.StalledBy = failure is { LacksPath: true } ? UnreachableNodeFormatter.NoPath
@@ -94,6 +98,15 @@ internal sealed class ModelHealthHandler(
         }
         return reply;
     }
+
+    /// <summary>Lists the models for which nodes have announced deletions of hosted models, rescues aside.</summary>
+    private static HashSet<Hash256?> ListBeneficiariesOfHostedModels(SwarmView view) =>
+    [
+        .. view.Watched.Where(model => view.Policy.RebalancesWhenFull && model.Origin.IsHosted)
+            .SelectMany(model => model.Intents.Where(intent => view.Policy.RebalanceFloor <= model.Holders.Count(
+                holder => holder.Node != intent.Ticket.Node && holder.Verified.Contains(intent.Slice))))
+            .Select(intent => intent.Beneficiary),
+    ];
 
     private static V1.ModelHealth Map(ModelHealth health) => new()
     {

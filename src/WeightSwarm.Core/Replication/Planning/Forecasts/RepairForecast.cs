@@ -21,7 +21,7 @@ public sealed record ModelRepairForecast(
 
 /// <summary>
 /// Predicts the outcome of all pending repairs by applying the planner's rules to every node, ignoring time. Replicas
-/// are placed in rounds, starting with the model slices that have the fewest, and each uses up free space.
+/// are placed in rounds, ordered by <see cref="ModelView.GetSpacePriority"/>, and each uses up free space.
 /// Deterministic and not thread-safe.
 /// </summary>
 internal sealed class RepairForecast(PlannerNodeTable nodes)
@@ -62,15 +62,19 @@ internal sealed class RepairForecast(PlannerNodeTable nodes)
         var needs = new List<(SliceAwaitingReplicas Want, ModelTotals Sum)>();
         foreach (var model in nodes.View.Watched) allTotals.Add(CollectNeeds(model, needs));
         needs.Sort((a, b) => Compare(a.Want, b.Want));
-        for (var level = 0; needs.Count > 0; level++)
+        while (needs.Count > 0)
         {
+            var level = needs.Min(w => GetPriority(w.Want));
             foreach (var (need, totals) in needs)
-                if (need.Copies == level)
+                if (GetPriority(need) == level)
                     PlaceOne(need, totals);
             needs.RemoveAll(w => w.Want.Remaining == 0);
         }
         return [.. allTotals.Select(ToForecast)];
     }
+
+    private (int, int) GetPriority(SliceAwaitingReplicas need) =>
+        need.Tally.Model.GetSpacePriority(need.Copies, nodes.View.Policy);
 
     private ModelTotals CollectNeeds(ModelView model, List<(SliceAwaitingReplicas, ModelTotals)> needs)
     {

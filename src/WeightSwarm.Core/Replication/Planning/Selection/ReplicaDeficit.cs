@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.Planning.Counting;
@@ -25,6 +26,8 @@ internal sealed record ReplicaDeficit
     /// <summary>Whether this node has recently made progress in fetching the model.</summary>
     public bool IsStarted { get; init; }
     public FetchStall Stall { get; init; }
+    /// <inheritdoc cref="ModelView.GetSpacePriority"/>
+    public required (int Level, int Copies) Priority { get; init; }
     public required long JitterMs { get; init; }
     /// <summary>Why this node cannot store the model slice, free space aside; null if it can.</summary>
     public required string? Obstacle { get; init; }
@@ -36,19 +39,19 @@ internal sealed record ReplicaDeficit
 
     /// <summary>Whether this model slice has a strictly higher repair priority than the other.</summary>
     public bool IsBefore(ReplicaDeficit other) => Stall != other.Stall ? Stall.CompareTo(other.Stall) < 0
-        : (IsAddition, Urgency, Copies).CompareTo((other.IsAddition, other.Urgency, other.Copies)) < 0;
+        : (IsAddition, Urgency, Priority).CompareTo((other.IsAddition, other.Urgency, other.Priority)) < 0;
 
     /// <summary>
     /// Orders model slices by repair priority. Slices that are likely to stall come last, and before them recently
-    /// added models, whoever added them. Otherwise the criteria are, in order: highest urgency, fewest replicas, models
-    /// that this node is already fetching, and fewest online replicas. Ties are broken by this node's placement rank
-    /// and score, so that different nodes start on different models.
+    /// added models, whoever added them. Otherwise the criteria are, in order: highest urgency, <see cref="Priority"/>,
+    /// models that this node is already fetching, and fewest online replicas. Ties are broken by this node's placement
+    /// rank and score, so that different nodes start on different models.
     /// </summary>
     public static int Compare(ReplicaDeficit a, ReplicaDeficit b)
     {
         if (a.Stall != b.Stall) return a.Stall.CompareTo(b.Stall);
-        var order = (a.IsAddition, a.Urgency, a.Copies, !a.IsStarted, a.Tally.Counts.Online, a.Candidates.Rank)
-            .CompareTo((b.IsAddition, b.Urgency, b.Copies, !b.IsStarted, b.Tally.Counts.Online, b.Candidates.Rank));
+        var order = (a.IsAddition, a.Urgency, a.Priority, !a.IsStarted, a.Tally.Counts.Online, a.Candidates.Rank)
+            .CompareTo((b.IsAddition, b.Urgency, b.Priority, !b.IsStarted, b.Tally.Counts.Online, b.Candidates.Rank));
         if (order == 0) order = a.Order.CompareTo(b.Order);
         if (order != 0) return order;
         var model = a.Model.ModelId.CompareTo(b.Model.ModelId);

@@ -10,7 +10,7 @@ namespace WeightSwarm.Core.Replication.Planning.Selection;
 /// <para>
 /// Normally nodes avoid duplicate work by announcing their fetches, but announcements take time to spread. Nearly full
 /// nodes that plan at the same moment would fill up with the same slices, while other slices never got a second
-/// replica. Each node therefore computes the whole allocation: slices with the fewest replicas first, each to the first
+/// replica. Each node therefore computes the whole allocation: slices in the order of their priority, each to the first
 /// node in its placement order that still has space. Free space is read from the published node records, so all nodes
 /// get the same result.
 /// </para>
@@ -20,7 +20,7 @@ internal sealed class ScarceSpaceAllocator(PlannerNodeTable nodes, ReplicaPlacem
     private readonly List<UnderReplicatedSlice> _needs = [];
 
     private readonly record struct UnderReplicatedSlice(
-        ModelReplicaCounter Tally, int Slice, (bool IsAddition, RepairUrgency Urgency, int Copies) Level);
+        ModelReplicaCounter Tally, int Slice, (bool IsAddition, RepairUrgency Urgency, (int, int) Priority) Level);
 
     /// <summary>
     /// Adds a slice to be allocated, if it needs more replicas and can be downloaded. Call it even for slices that this
@@ -30,8 +30,9 @@ internal sealed class ScarceSpaceAllocator(PlannerNodeTable nodes, ReplicaPlacem
     public void Add(ModelReplicaCounter counter, int slice, SliceReplicaTally tally)
     {
         var isHere = tally.Sources > 0 || nodes.Self >= 0 && nodes.IsHolding(nodes.Self);
+        var priority = counter.Model.GetSpacePriority(tally.Copies, nodes.View.Policy);
         if (tally.Need > 0 && isHere)
-            _needs.Add(new(counter, slice, (nodes.IsAddition(counter.Model), GetUrgency(tally), tally.Copies)));
+            _needs.Add(new(counter, slice, (nodes.IsAddition(counter.Model), GetUrgency(tally), priority)));
     }
 
     /// <summary>

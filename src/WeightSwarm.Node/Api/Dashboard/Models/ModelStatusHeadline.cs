@@ -50,6 +50,7 @@ internal static class ModelStatusHeadline
                 : $" Only {health.Online} {(health.Online == 1 ? "is" : "are")} online.";
         var fetching = health.StalledBy == UnreachableNodeFormatter.NoPath ? 0 : health.Fetching;
         var next = fetching == 1 ? " Another copy is being made." : fetching > 1 ? " More copies are being made."
+            : health.MakingRoom ? " Nodes are making room for it by deleting copies of models that are still hosted."
             : counted >= wanted || health.WantedByNobody.Length == 0 ? ""
             : $" No node is making another copy: {health.WantedByNobody}.";
         return (health.Origin is { ExtraCopies: > 0 } origin ? $"It {origin.Words}. " : "") + state + next
