@@ -43,6 +43,29 @@ public sealed class OriginMonitorTests
     }
 
     [Fact]
+    [Trait("takes", "long")]
+    public async Task ModelDeletedFromHub_TakesTheSpaceOfAHostedOne()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 4, copies: 4, slice: "8MiB", start: _withLocalOrigins);
+        var kept = new HubRepository("org/Kept", ModelFolder.Create(swarm.At("a"), 1, shards: 1, 4 << 20));
+        var doomed = new HubRepository("org/Doomed", ModelFolder.Create(swarm.At("b"), 2, shards: 1, 4 << 20));
+        await using var hub = await HubUnderTest.StartAsync(doomed, kept);
+        for (var node = 1; node < 4; node++) await swarm.DonateAsync(node, node < 3 ? "100MB" : "7MiB");
+        await AddAsync(swarm, hub, kept);
+        await swarm.WaitForCopiesAsync(swarm[0], kept.Name, 4);
+        await swarm[0].AskAsync("add", doomed.Name, "--hub", hub.Url);
+        await swarm.WaitForCopiesAsync(swarm[0], doomed.Name, 3);
+
+        hub.Remove(doomed.Name);
+        await swarm.UntilAsync(
+            async () => (await CommandLineUnderTest.RunAsync(["--state", swarm[0].State, "health", doomed.Name]))
+                .Output.Contains("Nodes are making room for it", StringComparison.Ordinal),
+            "health to say that room is being made", doomed.Name);
+        await swarm.WaitForCopiesAsync(swarm[0], doomed.Name, 4);
+        await swarm.WaitForCopiesAsync(swarm[0], kept.Name, 3);
+    }
+
+    [Fact]
     public async Task EachChangeOnHub_IsReportedWithItsState()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1, start: _withLocalOrigins);

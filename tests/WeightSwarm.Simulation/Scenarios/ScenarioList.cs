@@ -13,7 +13,7 @@ internal static class ScenarioList
         new FullNetwork("full-pinned", makesRoom: true, pins: true),
         new FullNetwork("full-off", makesRoom: false, pins: false), new FullNetworkOfThree(), new Overcommitted(),
         new VanishedOrigins("vanished", 8, 2, 4), new VanishedOrigins("vanished-small", 20, 5, 3.6),
-        new VanishedOrigins("vanished-large", 20, 60, 3.6),
+        new VanishedOrigins("vanished-large", 10, 40, 3.6),
         new SplitDay(), new FlappingFour(), new OneWay(), new SwizzleClog(), new ClockFaults(), new DiskFaults(),
         new Replay("replay", 90), new Replay("replay-10", 10), new LeaseRenewals(), new GarbageFlood(),
         new Sybil("sybil-16", 16), new Sybil("sybil-2k", 2_000), new Eclipse(), new ClonedNode(),

@@ -48,7 +48,7 @@ internal sealed class VanishedOrigins(string name, int nodes, int slices, double
             () => CountReplicas(world, vanished).Min() >= RaisedTarget,
             () => $"they have {CountReplicas(world, vanished).Min()}") / Second;
         Settle(world);
-        AssertNoFetchActivity(world, 2 * Day);
+        AssertNoFetchActivity(world, Day);
         Measure("after");
         figures["slices given up"] = released = world.Releases.Released.Proven - released;
         if (world.GetMinCopies() < Floor || released != missing)

@@ -63,7 +63,9 @@ internal static class CatalogueFuzzySearch
             CatalogueMatchKind.OtherRevision =>
                 address.Revision.Length > 0 ? ModelReferenceResolver.Find(address.Name, entries) : [],
             CatalogueMatchKind.Source => [.. entries.Where(entry => HasSource(entry, address.Name))],
-            CatalogueMatchKind.Words => FindByWords(SplitWords(address.Name), entries),
+            // ORG/NAME asks for a model, which the dataset of that name is no substitute for.
+            CatalogueMatchKind.Words => FindByWords(SplitWords(address.Name), entries)
+                .RemoveAll(entry => entry.IsDataset && address.Name.Contains('/', StringComparison.Ordinal)),
             _ => [.. entries.Where(
                 entry => ListRelatives(entry).Contains(address.Name, StringComparer.OrdinalIgnoreCase))],
         };

@@ -18,10 +18,11 @@ internal sealed class GitCommitCatalogueMatcher(
     SwarmHandle swarm, ModelContentProvider contents, ModelAliasRecorder aliases, CatalogueService catalogue)
 {
     /// <summary>Adds to a download plan the catalogue entries that already have all or some of its files.</summary>
-    /// <exception cref="CommandException">This node has no network.</exception>
+    /// <exception cref="CommandException">This node has no network, or the name is taken.</exception>
     internal async Task<HuggingFaceAddPlan> CompareAsync(HuggingFaceAddPlan plan, CancellationToken cancellation)
     {
         var snapshot = await swarm.RequireSnapshotAsync(cancellation);
+        CheckNameIsFree(snapshot, plan);
         var seenMs = GetSeenMs(snapshot, plan);
         plan = plan with { Model = plan.Model with { Aliases = plan.Model.Aliases?.WithTimes(_ => seenMs) } };
         var entries = (snapshot.View?.Models ?? []).Select(model => model.Entry)
@@ -76,8 +77,20 @@ internal sealed class GitCommitCatalogueMatcher(
         // The download can turn out to equal an older entry, if the files that it lacked contain secrets.
         if (plan.Partial.Any(older => older.ModelId == added.ModelId))
             added = await RecordAsync(added, ModelFileSetCompleteness.Commit, cancellation);
-        if (plan.Model.Aliases is { } seen && added.Model == plan.Model.Name)
+        if (plan.Model.Aliases is { } seen && added.Repository == plan.Model.Name)
             await aliases.RecordSameFilesAsync(added, plan.Model.Commit, seen, cancellation);
+    }
+
+    // A dataset NAME and a model NAME.dataset would be taken for revisions of each other.
+    private static void CheckNameIsFree(SwarmSnapshot snapshot, HuggingFaceAddPlan plan)
+    {
+        var name = plan.Name.ToString();
+        if (snapshot.View?.Models.FirstOrDefault(model => model.Entry.IsDataset != plan.Choice.IsDataset
+            && model.Entry.Model.Equals(name, StringComparison.OrdinalIgnoreCase)) is { Entry: var other })
+            throw new CommandException(
+                CommandExitCode.Refused, "name-taken",
+                $"the catalogue uses the name {name} for the {(other.IsDataset ? "dataset" : "model")} " +
+                $"{other.Repository}; download the {plan.Choice.Kind}, and add its folder with another --name");
     }
 
     // An entry from an older version has no recorded branch, and would lose `main` to the commit being added.
@@ -98,7 +111,7 @@ internal sealed class GitCommitCatalogueMatcher(
         .SelectMany(entry => entry.Aliases.Refs).Select(one => one.SeenMs + 1).Append(snapshot.Now.UnixMs).Max();
 
     private static IEnumerable<CatalogueEntry> ListEntries(SwarmSnapshot snapshot, HuggingFaceAddPlan plan) =>
-        (snapshot.View?.Models ?? []).Select(model => model.Entry).Where(entry => entry.Model == plan.Model.Name);
+        (snapshot.View?.Models ?? []).Select(model => model.Entry).Where(entry => entry.Repository == plan.Model.Name);
 
     private async Task<CatalogueEntry> RecordAsync(
         CatalogueEntry entry, ModelFileSetCompleteness extent, CancellationToken cancellation)

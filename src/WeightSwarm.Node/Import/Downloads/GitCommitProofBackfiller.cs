@@ -31,7 +31,8 @@ internal sealed class GitCommitProofBackfiller(
         var folder = Directory.CreateTempSubdirectory("weightswarm-git-").FullName;
         var (hash, note) = await proofs.BuildAsync(
             entry.Revision, content.Manifest,
-            (commit, paths, ended) => commits.FetchAsync(access, entry.Model, commit, paths, folder, _ => { }, ended),
+            (commit, paths, ended) =>
+                commits.FetchAsync(access, entry.Repository, commit, paths, folder, _ => { }, ended),
             file => (resolve ??= LocalModelFileLocator.CreatePathResolver(storedModels, entry.ModelId))(file),
             isHashed: false, cancellation);
         if (hash is not null) await catalogue.TryAmendAsync(entry with { ProofHash = hash }, cancellation);

@@ -19,6 +19,10 @@ public sealed class DatasetReferenceTests
         SwarmFixture.Model(4, slices: 1) with { Model = "other/z.dataset", Source = "hf://datasets/org/x" },
     ];
 
+    [Fact]
+    public void Search_ForAMissingModel_DoesNotOfferTheDataset() =>
+        Assert.Empty(new CatalogueSearchIndex(_entries.RemoveAt(0)).Find("https://huggingface.co/org/x", out _));
+
     [Theory]
     [InlineData("https://huggingface.co/datasets/org/x/blob/main/a.csv", "org/x.dataset")]
     [InlineData("https://huggingface.co/datasets/org/x/viewer/default/train", "org/x.dataset")]
