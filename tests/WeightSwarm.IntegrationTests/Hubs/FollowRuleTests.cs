@@ -53,12 +53,12 @@ public sealed class FollowRuleTests
         await swarm[0].AskAsync("follow", "lab", "--hub", hub.Url);
         await ExpectAsync(swarm, 0, "a= b=");
 
-        await swarm[0].AskAsync("withdraw", "lab/b", "--yes");
+        await swarm[0].AskAsync("withdraw", "lab/b");
         hub.Add(Create(swarm, "a", 1, extra: "README.md"));
         hub.Add(Create(swarm, "b", 3));
         await ExpectAsync(swarm, 0, "a=unchanged b=withdrawn");
 
-        await swarm[0].AskAsync("network", "create", "next", "--from-current");
+        await swarm[0].AskAsync("network", "create", "next", "--from-current", "--yes");
         hub.Add(Create(swarm, "a", 1, extra: "tokenizer.json"));
         await ExpectAsync(swarm, 0, "a= b=withdrawn");
 
@@ -121,7 +121,7 @@ public sealed class FollowRuleTests
         Assert.DoesNotContain(hub.Log, line => line.Contains("of-00004", StringComparison.Ordinal));
 
         await swarm.WaitForCopiesAsync(swarm[0], "lab/a", 1);
-        await swarm[0].AskAsync("network", "create", "next", "--from-current");
+        await swarm[0].AskAsync("network", "create", "next", "--from-current", "--yes");
         await swarm[1].AskAsync("network", "join", await swarm.InviteAsync(), "--yes");
         await swarm.WaitForPeersAsync(swarm[0], 1);
         await swarm[0].AskAsync("network", "curator", "add", swarm[1].Id);

@@ -2,12 +2,14 @@ using Grpc.Core;
 using WeightSwarm.Node.Import.Follow;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>follow</c>, <c>unfollow</c>, and <c>add</c> for a pattern or a collection.</summary>
-internal sealed class FollowHandler(FollowService service, FollowDownloads downloads, SwarmHandle swarm, Clock clock)
+internal sealed class FollowHandler(
+    FollowService service, FollowDownloads downloads, DonationLedger ledger, SwarmHandle swarm, Clock clock)
     : IControlHandler, IStatusSource
 {
     private static readonly TimeSpan _progressInterval = TimeSpan.FromMilliseconds(500);
@@ -15,12 +17,8 @@ internal sealed class FollowHandler(FollowService service, FollowDownloads downl
     public IEnumerable<Rpc> Rpcs =>
         [new("Follow", StreamAsync), new("FollowRules", ListAsync), new("Unfollow", UnfollowAsync)];
 
-    public async Task AddStatusAsync(StatusReply reply, CancellationToken cancellation) =>
-        reply.Following.AddRange(await SummariseAsync(cancellation));
-
-    /// <summary>Lists the rules without their models.</summary>
-    public async Task<List<FollowRuleInfo>> SummariseAsync(CancellationToken cancellation) =>
-        [.. (await service.ListRecentAsync(cancellation)).Select(follower => Map(follower, withModels: false))];
+    public async Task AddStatusAsync(StatusReply reply, CancellationToken cancellation) => reply.Following.AddRange(
+        (await service.ListRecentAsync(cancellation)).Select(follower => Map(follower, withModels: false)));
 
     public async Task<FollowReply> ListAsync(FollowRulesRequest request, CancellationToken cancellation)
     {
@@ -90,17 +88,19 @@ internal sealed class FollowHandler(FollowService service, FollowDownloads downl
         var (reply, rule) = (Map([draft], cancelled: []), draft.Rule);
         var (copies, bytes) =
             (rule.Copies > 0 ? rule.Copies : (uint)view.Policy.Copies, (long)reply.Rules[0].QueuedBytes);
-        var donors = view.Nodes.Values
+        // This node's own record may be a few minutes old.
+        var free = view.Nodes.Values
             .Where(node => node is { IsCounted: true, Draining: false, AcceptsNothingNew: false, DonatedBytes: > 0 })
-            .ToList();
+            .Where(node => node.Id != view.Self).Select(node => node.FreeBytes)
+            .Append(ledger.GetRecentStatus().Sum(donation => donation.AvailableBytes)).ToList();
         reply.Preview = new FollowPreview
         {
             Copies = copies,
             // A node holds at most one copy, however much space it has.
-            LackingBytes = (ulong)Math.Max(0, bytes * copies - donors.Sum(node => Math.Min(bytes, node.FreeBytes))),
+            LackingBytes = (ulong)Math.Max(0, bytes * copies - free.Sum(room => Math.Min(bytes, room))),
             PrivateNetwork = view.Policy.IsPrivate,
         };
-        var others = donors.Count(node => node.Id != view.Self);
+        var others = free.Count - 1;
         if (others < copies && bytes > 0)
             reply.Notes.Add(
                 $"each copy needs its own node, and there {(others == 1 ? "is" : "are")} " +

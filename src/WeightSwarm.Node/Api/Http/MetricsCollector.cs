@@ -1,5 +1,5 @@
 using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Node.Api.Control;
+using WeightSwarm.Node.Import.Follow;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Donations;
@@ -10,7 +10,7 @@ namespace WeightSwarm.Node.Api.Http;
 /// <summary>Collects the daemon's metrics for Prometheus.</summary>
 internal sealed class MetricsCollector(
     SwarmHandle swarm, DonationLedger ledger, ScrubProgressTracker scrub, RiskMetrics risks, TrafficMetrics traffic,
-    FollowHandler follows)
+    FollowService follows)
 {
     /// <summary>Returns all metrics in the text exposition format.</summary>
     public async Task<string> WriteAsync(CancellationToken cancellation)
@@ -28,23 +28,20 @@ internal sealed class MetricsCollector(
         page.Add(MetricDefinitions.Fetching, CountSlices(snapshot?.Fetching.Values));
         AddChecks(page);
         await traffic.AddAsync(page, cancellation);
-        AddFollowRules(page, (await follows.SummariseAsync(cancellation)).FindAll(rule => !rule.Once));
+        AddFollowRules(page, [.. (await follows.ListRecentAsync(cancellation)).Where(one => !one.Rule.IsOnce)]);
         return page.ToString();
     }
 
-    private static void AddFollowRules(PrometheusTextBuilder page, List<V1.FollowRuleInfo> rules)
+    private static void AddFollowRules(PrometheusTextBuilder page, List<Follower> rules)
     {
-        void Add(MetricDefinition metric, Func<V1.FollowRuleInfo, ulong> read) =>
-            page.Add(metric, rules.Select(rule => (new[] { rule.Source }, (long)read(rule))));
+        void Add(MetricDefinition metric, Func<Follower, long> read) =>
+            page.Add(metric, rules.Select(one => (new[] { one.Rule.Source }, read(one))));
 
-        page.Add(MetricDefinitions.FollowModels, rules.SelectMany(rule => new (string[], long)[]
-        {
-            ([rule.Source, "preserved"], rule.Preserved), ([rule.Source, "queued"], rule.Queued),
-            ([rule.Source, "skipped"], rule.Skipped),
-        }));
-        Add(MetricDefinitions.FollowQueued, rule => rule.QueuedBytes);
-        Add(MetricDefinitions.FollowIntake, rule => rule.IntakeBytesPerDay);
-        Add(MetricDefinitions.FollowCheck, rule => rule.CheckedMs / 1000);
+        page.Add(MetricDefinitions.FollowModels, rules.SelectMany(one => Enum.GetValues<FollowStatus>().Select(
+            status => (new[] { one.Rule.Source, $"{status}".ToLowerInvariant() }, one.Plan![status].LongCount()))));
+        Add(MetricDefinitions.FollowQueued, one => one.Plan![FollowStatus.Queued].Sum(model => model.Bytes));
+        Add(MetricDefinitions.FollowIntake, one => one.Plan!.IntakeBytes);
+        Add(MetricDefinitions.FollowCheck, one => one.State.CheckedMs / 1000);
     }
 
     private static int CountSlices(IEnumerable<SliceSet>? sets) => sets?.Sum(set => set.Count) ?? 0;
