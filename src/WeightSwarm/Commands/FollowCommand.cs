@@ -110,7 +110,8 @@ internal static class FollowCommand
     {
         request.Source = HuggingFaceAddRunner.CreateSource(source, hub, session);
         using var daemon = await session.ConnectAsync();
-        if (!request.DryRun && !yes && session.CanAsk)
+        var asks = !request.DryRun && !yes && session.CanAsk;
+        if (asks)
         {
             var preview = await SendAsync(daemon, session, new FollowRequest(request) { DryRun = true });
             FollowReport.Write(session.Terminal.CreateErrorOutput(), preview);
@@ -122,6 +123,8 @@ internal static class FollowCommand
             session.AfterInterrupt = "the daemon may still be adding models: `weightswarm follow` shows them, and " +
                 $"`weightswarm unfollow {ShellQuoting.Quote(source)}` stops it";
         var reply = await SendAsync(daemon, session, request);
+        // The confirmation has just listed them.
+        if (asks && !request.Once) reply.Rules[0].Models.Clear();
         session.Print(reply, text => FollowReport.Write(text, reply));
         return request is { Once: true, DryRun: false } && reply.Rules.SelectMany(rule => rule.Models).Any(
             model => model.State == "queued" || model.Code is "failed" or "cancelled" or "no-room" or "curator-budget")

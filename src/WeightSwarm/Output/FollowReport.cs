@@ -27,10 +27,10 @@ internal static class FollowReport
     {
         var models = rule.Models.OrderBy(model => model.State == "preserved").ThenBy(model => model.State != "queued");
         var (table, shown) = (new Table("MODEL", ">SIZE", "STATE"), text.GetShownCount(rule.Models.Count, maxShown));
-        foreach (var model in models.Take(shown))
+        foreach (var (model, state) in models.Take(shown).Select(one => (one, FollowFormatter.FormatState(one))))
             table.Add(
                 model.Name, model.Bytes == 0 ? "-" : ByteSize.FormatCompact(model.Bytes),
-                FollowFormatter.FormatState(model));
+                text.Commands?.Complete(state) ?? state);
         if (shown > 0) text.Table(table);
         if (shown < rule.Models.Count) text.Line($"--wide lists all {rule.Models.Count} repositories.");
     }

@@ -151,5 +151,6 @@ public sealed class FollowRuleTests
 
     private static async Task<IEnumerable<string?>> ListAsync(DaemonProcess node) =>
         (await node.AskAsync("ls")).GetProperty("models").EnumerateArray()
+            .Where(model => model.GetProperty("state").GetString() == "active")
             .Select(model => model.GetProperty("name").GetString()).Order(StringComparer.Ordinal);
 }

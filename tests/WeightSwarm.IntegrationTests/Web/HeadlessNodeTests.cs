@@ -73,6 +73,34 @@ public sealed partial class HeadlessNodeTests(BrowserFixture fixture) : IClassFi
     }
 
     [Fact]
+    public async Task Follow_PreviewsARule_ThenAddsAndRemovesIt()
+    {
+        await using var hub = await HubUnderTest.StartAsync();
+        await using var swarm = await StartAsync(hub);
+        Publish(hub, swarm, seed: 1);
+        await using var tab = await SignInAsync(swarm[0]);
+
+        await tab.PressAsync("Follow a lab");
+        await tab.Page.GetByLabel("Organisation").FillAsync("org");
+        await tab.Page.GetByLabel("Budget").FillAsync("lots");
+        await tab.PressAsync("Preview");
+        await tab.ExpectRefusalAsync("is not a size");
+        await tab.Page.GetByLabel("Budget").FillAsync("50 MB");
+        await tab.PressAsync("Preview");
+        await tab.ExpectAsync("1 model to add, 4.2 MB");
+        Assert.Empty(await ListAsync(swarm[0], "follow", "rules"));
+
+        await tab.PressAsync("Follow and publish");
+        await tab.ExpectAsync("1 preserved, 0 queued");
+        await tab.ExpectAsync("4.2 MB of 50.0 MB used");
+        await tab.CheckLayoutAsync("follow");
+        await tab.Page.GetByText("Unfollow", new() { Exact = true }).ClickAsync();
+        await tab.PressAsync("Stop following");
+        await Assertions.Expect(tab.Page.GetByText("1 preserved")).ToHaveCountAsync(0);
+        Assert.Single(await ListAsync(swarm[0], "ls", "models"));
+    }
+
+    [Fact]
     public async Task Remove_KeepsTheLastCopy_UntilItsLossIsAccepted()
     {
         await using var hub = await HubUnderTest.StartAsync();

@@ -106,6 +106,10 @@ internal sealed class FollowHandler(
                 $"each copy needs its own node, and there {(others == 1 ? "is" : "are")} " +
                 $"{Plural.Format(others, "other donor")}, so this node keeps every model, and stops when it is full" +
                 (others < 2 ? "" : $"; with --copies {others} it can hand models over"));
+        if (draft.Plan![FollowCodes.NoRoom].Select(one => one.Bytes).ToList() is [_, ..] large)
+            reply.Notes.Add(
+                $"{Plural.Format(large.Count, "more model")}, {ByteSize.Format(large.Sum())}, would be added if this " +
+                $"node had {ByteSize.Format(large.Max())} of donated space for downloads");
         reply.Notes.AddRange(rule.Exclude
             .Where(pattern => !draft.State.Repositories.Keys.Any(name => FollowRule.Matches(pattern, name)))
             .Select(pattern => $"--exclude '{pattern}' matches no repository's name; it does not apply to files"));

@@ -8,13 +8,17 @@ using WeightSwarm.Node.Import.Downloads;
 using WeightSwarm.Node.Networking.HuggingFace;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Import.Follow;
 
 /// <summary>Decides whether a repository's latest commit is a complete release that the catalogue lacks.</summary>
-internal sealed class CommitInspector(ModelContentProvider contents, Clock clock)
+internal sealed class CommitInspector(ModelContentProvider contents, SwarmHandle swarm, Clock clock)
 {
-    private const long UploadPauseMs = 3_600_000, MinorChangeMs = 90 * 86_400_000L;
+    private const long MinorChangeMs = 90 * 86_400_000L;
+
+    /// <summary>After this long without a commit, an upload is taken to have finished: an hour.</summary>
+    private long UploadPauseMs => 12 * swarm.Timings.FollowMs;
 
     /// <summary>Returns the commit's size and verdict, given the repository's catalogued revisions.</summary>
     /// <exception cref="CommandException">The server fails, or the commit cannot be a model.</exception>

@@ -52,5 +52,5 @@ internal sealed class FollowContext(
         _withdrawn.Contains(listed.Name) || _withdrawn.Contains(listed.Commit);
 
     private static IEnumerable<string> ListNames(CatalogueEntry entry) =>
-        entry.Aliases.Commits.Select(alias => alias.Model).Union(entry.Aliases.Names.Add(entry.Model));
+        entry.Aliases.Commits.Select(alias => alias.Model).Union(entry.Aliases.Names.Add(entry.Repository));
 }

@@ -96,8 +96,9 @@ internal sealed class FollowPlan
         if (revisions.Any(model =>
             model.Entry.Revision == listed.Commit && model.Entry.Completeness == ModelFileSetCompleteness.Commit))
             return Keep("", "");
-        if (_context.IsWithdrawn(listed) || repository.WasCatalogued && latest is null)
-            return Skip(new("withdrawn", "withdrawn from the catalogue"));
+        if (_context.IsWithdrawn(listed)) return Skip(new("withdrawn", "withdrawn from the catalogue"));
+        if (repository.WasCatalogued && latest is null)
+            return Skip(new("missing", "was catalogued earlier, but this node has no entry for it now"));
         if (verdict?.Code == FollowCodes.Unchanged) return Keep(verdict.Code, verdict.Reason);
         if (FindObstacle(repository) is { } obstacle) return Skip(obstacle);
         // This includes an earlier commit, with which the current one can be compared only once it is catalogued.

@@ -61,8 +61,9 @@ internal sealed class FollowPage(FollowHandler handler, LiveSettings settings, S
             <h1 class="title">Follow a lab</h1>
             <div class="stack">
             {Html.Each(reply.Rules, rule => RenderRule(rule, rule.Source == selected, controls))}
-            <section class="card" aria-labelledby="follow"><h2 id="follow">Preserve its models, now and in future</h2>
-            <p>You see the models and their size before anything is downloaded.</p>
+            <section class="card" aria-labelledby="follow"><h2 id="follow">Add a rule</h2>
+            <p>A rule preserves past and future releases.
+            You see the models and their size before anything is downloaded.</p>
             {controls.Form("follow", "Preview", "weightswarm follow ORG", Html.Of($"""
                 {DashboardActionControls.Field("source", "Organisation, pattern or collection", form["source"], "ORG")}
                 {Html.Each(_options, one => DashboardActionControls.OptionalField(
@@ -98,6 +99,7 @@ internal sealed class FollowPage(FollowHandler handler, LiveSettings settings, S
         return DashboardActionResult.Show(new DashboardPage($"Follow {rule.Source}", Html.Of($"""
             <h1 class="title">Follow {rule.Source}?</h1>
             <div class="stack"><section class="card" aria-label="Summary">
+            <p class="small">From {rule.Hub}; {FollowFormatter.FormatOptions(rule)}</p>
             <p>{FollowFormatter.FormatPreview(rule, reply.Preview)}</p>
             {RenderNotes(reply.Notes)}
             <p>{PrePublishNotices.DescribeAudience(reply.Preview.PrivateNetwork)}</p>

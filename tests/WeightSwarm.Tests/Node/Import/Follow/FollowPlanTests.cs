@@ -74,7 +74,9 @@ public sealed class FollowPlanTests
                 Listed("m") with { Commit = _second }, Listed("renamed"), Listed("lost") with { Commit = _second }))
             .Change(one => one with { WasCatalogued = one.Name == "lab/lost" });
 
-        Assert.Equal(3, new FollowPlan(state, Context(withdrawn: [Entry("M")]))["withdrawn"].Count());
+        Assert.Equal(
+            ["missing", "withdrawn", "withdrawn"],
+            new FollowPlan(state, Context(withdrawn: [Entry("M")]))[FollowStatus.Skipped].Select(one => one.Code));
     }
 
     [Fact]
@@ -143,8 +145,11 @@ public sealed class FollowPlanTests
         });
 
     private static CatalogueEntry Entry(string name) =>
-        NamedEntry.Create(
-            $"lab/{name}", _first, 1) with { Bytes = 100, Completeness = ModelFileSetCompleteness.Commit };
+        NamedEntry.Create($"lab/{name}", _first, 1) with
+        {
+            Bytes = 100,
+            Completeness = ModelFileSetCompleteness.Commit,
+        };
 
     private static FollowContext Context(
         CatalogueEntry[]? active = null, CatalogueEntry[]? withdrawn = null, FollowJob[]? jobs = null)
