@@ -7,7 +7,7 @@ namespace WeightSwarm.IntegrationTests.Hubs;
 
 public sealed class DatasetTests
 {
-    private const string Data = "data/train-00000-of-00001.parquet";
+    private const string Data = "data/train.csv";
 
     [Fact]
     public async Task Dataset_IsPreservedBesideTheModelOfTheSameName()
@@ -21,7 +21,8 @@ public sealed class DatasetTests
         await using var hub = await HubUnderTest.StartAsync(dataset, model, model with { Name = "org/x.dataset" });
         var url = $"{hub.Url}/datasets/org/x";
         await swarm.DonateAsync(0, "100MB");
-        await node.AskAsync("add", url);
+        Assert.DoesNotContain("no weights", $"{await node.AskAsync("add", url, "--dry-run")}");
+        Assert.DoesNotContain("no weights", $"{await node.AskAsync("add", url)}");
         await node.AskAsync("add", "org/x", "--hub", hub.Url);
         (await node.RunAsync("add", "org/x.dataset", "--hub", hub.Url)).Failed(5, "name-taken", "datasets/org/x");
 
@@ -47,6 +48,20 @@ public sealed class DatasetTests
         }
         using var asModel = await web.GetAsync(At("api/models/org/x.dataset"));
         Assert.Equal(HttpStatusCode.NotFound, asModel.StatusCode);
+    }
+
+    [Fact]
+    public async Task FolderBeyondTheLimits_IsRefusedByADryRun()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
+        var folder = Directory.CreateDirectory(swarm.At("huge")).FullName;
+        for (var part = 0; part < 40; part++)
+        {
+            using var sparse = File.Create($"{folder}/{part}.parquet");
+            sparse.SetLength(1L << 40);
+        }
+        (await swarm[0].RunAsync("add", folder, "--name", "org/huge", "--licence", "MIT", "--dry-run"))
+            .Failed(2, "unsuitable", "pieces");
     }
 
     private static Task WaitForOriginAsync(Swarm swarm, string url, string state) => swarm.UntilAsync(

@@ -3,6 +3,7 @@ using WeightSwarm.Core.Content.Metadata;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Catalogue.Provenance;
+using WeightSwarm.Node.Import.Add.Formats;
 using WeightSwarm.Node.Import.Add.Hashing;
 using WeightSwarm.Node.Import.Add.Scanning;
 using WeightSwarm.Node.Networking.Gossip;
@@ -83,6 +84,7 @@ internal sealed class ModelPublisher(
             Aliases = add.Plan.Aliases with { Torrents = request.SourceTorrents },
             IsOldCommit = request.HubModel?.IsOldCommit == true,
         };
+        if (entry.IsDataset) notes.Remove(ModelFileProblemFormatter.NoWeightsWarning);
         if (key?.Curator is { } curator)
             notes.AddRange(entry.Aliases.Names.Except(entry.Aliases.LimitToScope(curator.Scope).Names)
                 .Select(other => $"the model's former name {other} is ignored: it is outside this curator's scope"));

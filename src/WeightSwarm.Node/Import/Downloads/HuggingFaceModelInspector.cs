@@ -39,7 +39,8 @@ internal sealed class HuggingFaceModelInspector(
     public async Task<IEnumerable<string>> DescribeMissingAsync(CancellationToken cancellation) =>
         ModelFileProblemFormatter.FormatMissing(ModelInspectionResult.Combine(await InspectAsync(
             path => IsIndex(path) || ChecksumListParser.IsList(path) || Path.GetFileName(path) == "model_index.json",
-            cancellation)));
+            cancellation)))
+        .Where(note => !choice.IsDataset || note != ModelFileProblemFormatter.NoWeightsWarning);
 
     /// <summary>
     /// Throws if a model has no weights. A repository that supplies a tokenizer, code or a pipeline to other models

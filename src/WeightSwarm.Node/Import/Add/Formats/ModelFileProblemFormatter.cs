@@ -5,6 +5,8 @@ namespace WeightSwarm.Node.Import.Add.Formats;
 /// <summary>Formats the results of inspecting a model's weights as notes for its owner.</summary>
 internal static class ModelFileProblemFormatter
 {
+    public const string NoWeightsWarning = "warning: there are no weights among these files";
+
     private const int MaxPerKind = 8;
 
     public static IEnumerable<string> Format(ModelInspectionResult inspection) =>
@@ -19,7 +21,7 @@ internal static class ModelFileProblemFormatter
 
     public static IEnumerable<string> FormatMissing(ModelInspectionResult inspection) =>
         Truncate(inspection.MissingShards.Select(path => $"missing: '{path}'"))
-            .Concat(inspection.LacksWeights ? ["warning: there are no weights among these files"] : []);
+            .Concat(inspection.LacksWeights ? [NoWeightsWarning] : []);
 
     private static List<string> Truncate(IEnumerable<string> notes)
     {
