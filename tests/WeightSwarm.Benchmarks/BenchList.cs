@@ -2,6 +2,7 @@ using BenchmarkDotNet.Running;
 using WeightSwarm.Benchmarks.Bandwidth;
 using WeightSwarm.Benchmarks.Copies;
 using WeightSwarm.Benchmarks.Flood;
+using WeightSwarm.Benchmarks.Follow;
 using WeightSwarm.Benchmarks.Ingest;
 using WeightSwarm.Benchmarks.Lines;
 using WeightSwarm.Benchmarks.Loading;
@@ -55,6 +56,18 @@ internal static class BenchList
             {Folder}
             {Json}
             """, FloodBench.Run),
+        ["follow"] = new("a followed lab's backfill, compared with `hf download`, and idle rounds; needs root", $"""
+              --models N        repositories to download; one in twenty is large (200)
+              --bytes SIZE      their total size; the folder needs three times as much (2G)
+              --mbit N          speed of the mock hub, in Mbit/s (200)
+              --latency MS      delay of each of its responses (20)
+              --jobs N          hf processes at once; hf is in out/clients or CLIENTS_UNDER_TEST (4)
+              --rules N         rules in an idle round (50)
+              --listed N        repositories in an idle round, including the downloaded ones (2000)
+              --cut SECONDS     fails if the backfill takes longer (600)
+            {Folder}
+            {Json}
+            """, FollowBench.Run),
         ["ingest"] = new("hashing a model: ours, libtorrent, and sha256sum as the processor's limit", $"""
               --size SIZE       model size (2G)
               --rounds N        rounds per program (5)

@@ -61,7 +61,8 @@ internal static class HubGit
         git.StandardInput.Close();
         git.WaitForExit();
         read.Wait();
-        Assert.True(git.ExitCode == 0, $"git {string.Join(' ', arguments)}: {errors.Result}");
+        if (git.ExitCode != 0)
+            throw new InvalidOperationException($"git {string.Join(' ', arguments)}: {errors.Result}");
         return output.ToArray();
     }
 }
