@@ -15,7 +15,6 @@ public sealed class OverlaySimulationTests
     /// </summary>
     [Theory]
     [InlineData(100, 5, 1_000)]
-    [InlineData(1_000, 2, 2_000)]
     public void Broadcast_ReachesAllNodesInTime_AndSurvivorsAfterACrash(int nodes, int seeds, long p99Ms)
     {
         var reached = 0L;
@@ -33,6 +32,11 @@ public sealed class OverlaySimulationTests
     }
 
     [Fact]
+    [Trait("takes", "long")]
+    public void Broadcast_ToAThousandNodes_ArrivesInTime() =>
+        Broadcast_ReachesAllNodesInTime_AndSurvivorsAfterACrash(nodes: 1_000, seeds: 2, p99Ms: 2_000);
+
+    [Fact]
     public void Broadcast_AfterHalfOfTheNodesCrash_ReachesSurvivors()
     {
         var figures = CreateFigures();
@@ -41,6 +45,7 @@ public sealed class OverlaySimulationTests
     }
 
     [Fact]
+    [Trait("takes", "long")]
     public void PartitionOfOneDay_ConvergesWithinFiveMinutes()
     {
         var figures = CreateFigures();

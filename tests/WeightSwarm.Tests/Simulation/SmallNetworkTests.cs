@@ -20,9 +20,7 @@ public sealed class SmallNetworkTests : IDisposable
     [Theory]
     [InlineData(2, 4)]
     [InlineData(3, 1)]
-    [InlineData(3, 2)]
     [InlineData(5, 3)]
-    [InlineData(5, 4)]
     public void FewFriends_ShortStory_Passes(int nodes, ulong seed)
     {
         var failure = Runner.Run(ScenarioList.Find("friends-short")[0], seed, nodes).Failure;
@@ -30,6 +28,12 @@ public sealed class SmallNetworkTests : IDisposable
         Assert.True(
             failure is null, $"tests/simulate run friends-short --seeds {seed}..{seed} --nodes {nodes}: {failure}");
     }
+
+    [Theory]
+    [InlineData(3, 2)]
+    [InlineData(5, 4)]
+    [Trait("takes", "long")]
+    public void FewFriends_WithMoreSeeds_Passes(int nodes, ulong seed) => FewFriends_ShortStory_Passes(nodes, seed);
 
     [Theory]
     [InlineData(false, 1)]
@@ -85,7 +89,6 @@ public sealed class SmallNetworkTests : IDisposable
     [Theory]
     [InlineData(5, 15)]
     [InlineData(10, 15)]
-    [InlineData(24, 45)]
     public void AllButTwoGoOff_TheTwoKeepCopying_AndNoticeTheNextFailure(int nodes, int withinMinutes)
     {
         Start(nodes, copies: 5, donors: [1]);
@@ -101,6 +104,11 @@ public sealed class SmallNetworkTests : IDisposable
         _world.RunFor(5 * Minute);
         Assert.False(_world.Nodes[1].Core.GetReachability(_world.Nodes[1].Now)!.IsOnline(_world.Nodes[0].Id));
     }
+
+    [Fact]
+    [Trait("takes", "long")]
+    public void AllButTwoOfManyGoOff_TheTwoKeepCopying() =>
+        AllButTwoGoOff_TheTwoKeepCopying_AndNoticeTheNextFailure(nodes: 24, withinMinutes: 45);
 
     [Theory]
     [InlineData(0, true)]

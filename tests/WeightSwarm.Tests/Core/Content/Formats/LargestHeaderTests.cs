@@ -14,6 +14,7 @@ public class LargestHeaderTests(ITestOutputHelper output)
     /// With the maximum number of tensors in a header, the parser keeps 32 bytes for each and no names.
     /// </summary>
     [Fact]
+    [Trait("takes", "long")]
     public void Parse_LargestHeader_RetainsLittlePerTensor()
     {
         const int Tensors = 1_500_000;

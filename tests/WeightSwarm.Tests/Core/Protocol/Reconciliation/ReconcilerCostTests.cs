@@ -10,8 +10,7 @@ public sealed class ReconcilerCostTests(ITestOutputHelper output)
     [Theory]
     [InlineData(10_000, 3, 369)]
     [InlineData(100_000, 3, 369)]
-    [InlineData(1_000_000, 3, 369)]
-    [InlineData(1_000_000, 400, 369)]
+    [InlineData(100_000, 400, 369)]
     public void Reconcile_EqualSets_CostsAtMost400Bytes(int count, int days, int model)
     {
         List<RecordIndexItem> items = Items.CreateMany(new SplitMix64(31), count, days);
@@ -24,7 +23,6 @@ public sealed class ReconcilerCostTests(ITestOutputHelper output)
     [Theory]
     [InlineData(10_000, 1_200)]
     [InlineData(100_000, 1_800)]
-    [InlineData(1_000_000, 2_100)]
     public void Reconcile_100RecentDifferences_CostsAtMost3000BytesAnd40PerRecord(int count, int model)
     {
         var random = new SplitMix64(32);
@@ -45,7 +43,6 @@ public sealed class ReconcilerCostTests(ITestOutputHelper output)
     [Theory]
     [InlineData(10_000, 42_000)]
     [InlineData(100_000, 114_000)]
-    [InlineData(1_000_000, 176_000)]
     public void Reconcile_100RandomDifferences_CostsAtMostAFifthMoreThanTheModel(int count, int model)
     {
         var random = new SplitMix64(33);
@@ -56,6 +53,16 @@ public sealed class ReconcilerCostTests(ITestOutputHelper output)
         Print($"{count} items, 100 random differences", pair, model);
         pair.AssertEqual([.. items, .. left, .. right]);
         Assert.InRange(pair.Bytes, 1, model * 6 / 5);
+    }
+
+    [Fact]
+    [Trait("takes", "long")]
+    public void Reconcile_MillionRecords_StaysWithinTheSameLimits()
+    {
+        Reconcile_EqualSets_CostsAtMost400Bytes(1_000_000, days: 3, model: 369);
+        Reconcile_EqualSets_CostsAtMost400Bytes(1_000_000, days: 400, model: 369);
+        Reconcile_100RecentDifferences_CostsAtMost3000BytesAnd40PerRecord(1_000_000, model: 2_100);
+        Reconcile_100RandomDifferences_CostsAtMostAFifthMoreThanTheModel(1_000_000, model: 176_000);
     }
 
     [Theory]

@@ -27,7 +27,6 @@ public sealed class PlannerLoopTests(ITestOutputHelper output)
     [Theory]
     [InlineData(1, 5, 10)]
     [InlineData(5, 5, 10)]
-    [InlineData(5, 20, 30)]
     public void Loop_ViewsThatDifferAndDeadCandidates_MakesExactlyWhatIsNeeded(int need, int missing, int dead)
     {
         var surplus = new List<int>();
@@ -48,6 +47,11 @@ public sealed class PlannerLoopTests(ITestOutputHelper output)
             $"{surplus.Average():F3}, max {surplus.Max()}; need-th claim after p50 {last[12]} s, p99 {last[^1]} s");
         Assert.True(surplus.Average() <= need * missing / (100.0 - missing) + 1, $"{surplus.Average()} surplus claims");
     }
+
+    [Fact]
+    [Trait("takes", "long")]
+    public void Loop_ViewsThatDifferWidely_MakesExactlyWhatIsNeeded() =>
+        Loop_ViewsThatDifferAndDeadCandidates_MakesExactlyWhatIsNeeded(need: 5, missing: 20, dead: 30);
 
     /// <summary>One slice at class U2, with a step of 10 s and delays below 1 s.</summary>
     private static LoopOptions WithInconsistentViews(ulong seed, int need, int missing, int dead) => new()

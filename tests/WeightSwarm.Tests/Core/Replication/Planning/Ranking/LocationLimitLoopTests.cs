@@ -10,12 +10,14 @@ public sealed class LocationLimitLoopTests(ITestOutputHelper output)
     private static readonly ImmutableArray<(uint Asn, string Country)> _mostInOne =
         [.. Enumerable.Range(0, 20).Select(n => n < 16 ? (1u, "DE") : n < 18 ? (2u, "FR") : (3u, "NL"))];
 
+    private ulong _seeds = 2;
+
     [Theory]
     [InlineData(0)]
     [InlineData(600)]
     public void MostSpaceInOneAs_GetsAtMostHalfOfTheCopies(long delayMs)
     {
-        for (ulong seed = 1; seed <= 10; seed++)
+        for (ulong seed = 1; seed <= _seeds; seed++)
         {
             var loop = new ClosedLoop(CreateOptions(seed, _mostInOne) with { MaxDelayMs = delayMs });
             loop.Run(120_000);
@@ -30,7 +32,7 @@ public sealed class LocationLimitLoopTests(ITestOutputHelper output)
     public void MostSpaceInOneCountry_GetsAtMostTwoThirdsOfTheCopies()
     {
         var locations = _mostInOne.Select((p, n) => (p.Asn == 1 ? (uint)(100 + n) : p.Asn, p.Country));
-        for (ulong seed = 1; seed <= 10; seed++)
+        for (ulong seed = 1; seed <= _seeds; seed++)
         {
             var loop = new ClosedLoop(CreateOptions(seed, [.. locations]));
             loop.Run(120_000);
@@ -43,13 +45,24 @@ public sealed class LocationLimitLoopTests(ITestOutputHelper output)
     [Fact]
     public void SingleAs_GetsAllCopies()
     {
-        for (ulong seed = 1; seed <= 10; seed++)
+        for (ulong seed = 1; seed <= _seeds; seed++)
         {
             var loop = new ClosedLoop(CreateOptions(seed, [.. Enumerable.Repeat((1u, "DE"), 20)]));
             loop.Run(120_000);
             Assert.True(loop.CopiesBySlice.All(c => c == 5), $"seed {seed}: {string.Join(' ', loop.CopiesBySlice)}");
             Assert.True(loop.OpenClaims == 0, $"seed {seed}: the nodes keep claiming");
         }
+    }
+
+    [Fact]
+    [Trait("takes", "long")]
+    public void Limits_HoldWithMoreSeeds()
+    {
+        _seeds = 10;
+        MostSpaceInOneAs_GetsAtMostHalfOfTheCopies(delayMs: 0);
+        MostSpaceInOneAs_GetsAtMostHalfOfTheCopies(delayMs: 600);
+        MostSpaceInOneCountry_GetsAtMostTwoThirdsOfTheCopies();
+        SingleAs_GetsAllCopies();
     }
 
     /// <summary>The only node outside AS 1 takes one copy, and nodes in AS 1 make the rest.</summary>
