@@ -42,14 +42,7 @@ public sealed class SimulatorTests
     [InlineData("clock-skew")]
     [InlineData("stolen-key")]
     [InlineData("garbage")]
-    public void Scenario_Passes(string name)
-    {
-        for (ulong seed = 1; seed <= 2; seed++)
-        {
-            var result = Runner.Run(GetScenario(name), seed, null);
-            Assert.True(result.Failure is null, $"tests/simulate run {name} --seeds {seed}..{seed}: {result.Failure}");
-        }
-    }
+    public void Scenario_Passes(string name) => AssertPasses(name, firstSeed: 1, lastSeed: 1);
 
     /// <summary>
     /// No slice is left short of copies, whichever node plans first and however late its claims arrive.
@@ -57,9 +50,24 @@ public sealed class SimulatorTests
     [Theory]
     [InlineData("small-disks")]
     [InlineData("small-disks-slow")]
-    public void SmallDisks_CopiesAreSpreadEvenly(string name)
+    public void SmallDisks_CopiesAreSpreadEvenly(string name) => AssertPasses(name, firstSeed: 1, lastSeed: 5);
+
+    [Theory]
+    [InlineData("five-drill", 2, 2)]
+    [InlineData("restart", 2, 2)]
+    [InlineData("partition", 2, 2)]
+    [InlineData("clock-skew", 2, 2)]
+    [InlineData("stolen-key", 2, 2)]
+    [InlineData("garbage", 2, 2)]
+    [InlineData("small-disks", 6, 25)]
+    [InlineData("small-disks-slow", 6, 25)]
+    [Trait("takes", "long")]
+    public void Scenario_WithMoreSeeds_Passes(string name, ulong firstSeed, ulong lastSeed) =>
+        AssertPasses(name, firstSeed, lastSeed);
+
+    private static void AssertPasses(string name, ulong firstSeed, ulong lastSeed)
     {
-        for (ulong seed = 1; seed <= 25; seed++)
+        for (var seed = firstSeed; seed <= lastSeed; seed++)
         {
             var result = Runner.Run(GetScenario(name), seed, null);
             Assert.True(result.Failure is null, $"tests/simulate run {name} --seeds {seed}..{seed}: {result.Failure}");
@@ -72,19 +80,14 @@ public sealed class SimulatorTests
     [Theory]
     [InlineData("split-day", 12)]
     [InlineData("flap-4", 12)]
-    [InlineData("one-way", 16)]
     [InlineData("swizzle-clog", 12)]
     [InlineData("clock-faults", 16)]
     [InlineData("backup-5", 10)]
     [InlineData("replay-10", 8)]
     [InlineData("renewals", 10)]
-    [InlineData("sybil-16", 8)]
-    [InlineData("sybil-2k", 8)]
-    [InlineData("eclipse", 10)]
     [InlineData("clone", 10)]
     [InlineData("squatters", 8)]
     [InlineData("liars-3", 16)]
-    [InlineData("outsource", 14)]
     [InlineData("crash-30", 12)]
     [InlineData("kill-40", 6)]
     [InlineData("power-cut", 10)]
@@ -104,10 +107,8 @@ public sealed class SimulatorTests
     [InlineData("vanished", 8)]
     [InlineData("drain", 9)]
     [InlineData("drain-30", 20)]
-    [InlineData("one-as", 20)]
     [InlineData("whole-copies", 9)]
     [InlineData("consolidate", 8)]
-    [InlineData("buckets-cross", 28)]
     public void MultiDayFaultScenario_Passes(string name, int nodes)
     {
         var result = Runner.Run(GetScenario(name), 1, nodes);
@@ -115,9 +116,17 @@ public sealed class SimulatorTests
             result.Failure is null, $"tests/simulate run {name} --seeds 1..1 --nodes {nodes}: {result.Failure}");
     }
 
-    [Fact]
+    [Theory]
+    [InlineData("squatters-lie", 8)]
+    [InlineData("sybil-16", 8)]
+    [InlineData("sybil-2k", 8)]
+    [InlineData("eclipse", 10)]
+    [InlineData("one-way", 16)]
+    [InlineData("outsource", 14)]
+    [InlineData("one-as", 20)]
+    [InlineData("buckets-cross", 28)]
     [Trait("takes", "long")]
-    public void LyingSquattersScenario_Passes() => MultiDayFaultScenario_Passes("squatters-lie", 8);
+    public void SlowFaultScenario_Passes(string name, int nodes) => MultiDayFaultScenario_Passes(name, nodes);
 
     [Fact]
     public void CommandLine_FailingRun_PrintsReplayCommand()
@@ -154,6 +163,7 @@ public sealed class SimulatorTests
     /// Runs until all buckets have their copies, a model request has succeeded and daemons have restarted.
     /// </summary>
     [Fact]
+    [Trait("takes", "long")]
     public void ShardedNetwork_KeepsItsCopiesAndRecords()
     {
         var result = Runner.Run(GetScenario("buckets"), 1, 44, seconds: 140_000);
