@@ -49,7 +49,8 @@ public sealed class FollowRuleTests
     {
         await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
         await swarm.DonateAsync(0, "100MB");
-        await using var hub = await HubUnderTest.StartAsync(Create(swarm, "a", 1), Create(swarm, "b", 2));
+        var first = Create(swarm, "a", 1);
+        await using var hub = await HubUnderTest.StartAsync(first, Create(swarm, "b", 2));
         await swarm[0].AskAsync("follow", "lab", "--hub", hub.Url);
         await ExpectAsync(swarm, 0, "a= b=");
 
@@ -57,6 +58,12 @@ public sealed class FollowRuleTests
         hub.Add(Create(swarm, "a", 1, extra: "README.md"));
         hub.Add(Create(swarm, "b", 3));
         await ExpectAsync(swarm, 0, "a=unchanged b=withdrawn");
+
+        ModelFolder.Create(swarm.At("mixed"), seed: 1, shards: 2, ShardBytes);
+        ModelFolder.Write(swarm.At("mixed"), "model-00001-of-00002.bin", ShardBytes, seed: 9);
+        hub.Add(new("lab/a", swarm.At("mixed")) { Modified = DateTimeOffset.UtcNow });
+        await ExpectAsync(swarm, 0, "a=incomplete b=withdrawn");
+        hub.Add(first);
 
         await swarm[0].AskAsync("network", "create", "next", "--from-current", "--yes");
         hub.Add(Create(swarm, "a", 1, extra: "tokenizer.json"));
@@ -102,6 +109,31 @@ public sealed class FollowRuleTests
         release.SetResult();
         Assert.Equal(1, (await swarm[0].AskAsync("jobs")).GetProperty("jobs").GetArrayLength());
         Assert.Equal(["lab/new"], await ListAsync(swarm[0]));
+    }
+
+    [Fact]
+    public async Task Download_StaysCancelled_UnderOverlappingRules_AndStopsWhenItsLicenceChanges()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
+        await swarm.DonateAsync(0, "100MB");
+        var relicensed = Create(swarm, "b", 2);
+        await using var hub = await HubUnderTest.StartAsync(Create(swarm, "a", 1), relicensed);
+        hub.Misbehave = HubFaults.Hold(
+            request => request.Path.EndsWith(".bin", StringComparison.Ordinal), new TaskCompletionSource().Task);
+        await swarm[0].AskAsync("follow", "lab", "--hub", hub.Url);
+        await swarm[0].AskAsync("follow", "lab/a*", "--hub", hub.Url);
+        await ExpectAsync(swarm, 0, "a=downloading a=downloading b=downloading");
+
+        hub.Add(Create(swarm, "a", 1, extra: "README.md"));
+        hub.Add(relicensed with { Licence = "cc-by-nc-4.0" });
+        await ExpectAsync(swarm, 0, "a=downloading a=downloading b=licence");
+        await swarm[0].AskAsync("jobs", "cancel", "lab/a");
+
+        await swarm.UntilAsync(
+            async () => (await swarm[0].AskAsync("jobs")).GetProperty("jobs").EnumerateArray()
+                .Select(job => job.GetProperty("code").GetString()).SequenceEqual(["unwanted"]),
+            "both downloads to end");
+        Assert.Equal("a=cancelled a=cancelled b=licence", Describe(await swarm[0].AskAsync("follow")));
     }
 
     [Fact]

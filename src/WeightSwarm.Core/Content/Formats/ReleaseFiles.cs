@@ -15,10 +15,17 @@ public static class ReleaseFiles
         && (bytes >= MinUnknownWeightBytes || ModelFileClassifier.IsWeightsName(path)
             && (!WeightFileSelector.IsSideFile(path) || HasWord(path, "adapter", "lora", "mmproj")));
 
-    /// <summary>Whether a file other than the weights may be needed to load the model.</summary>
-    public static bool IsLoaderFile(string path) => path[0] != '.'
-        && (ModelFileClassifier.IsConfigOrScriptName(path) || path.EndsWith(".jinja", StringComparison.Ordinal))
-        && (HasWord(path, _tokenizers) || HasWord(path, "config", "params", "index", "model", "template", "process"));
+    /// <summary>Whether a file other than the weights is neither configuration, code nor a licence.</summary>
+    public static bool IsDocumentation(string path) => path[0] == '.'
+        || !ModelFileClassifier.IsConfigOrScriptName(path) && !HasWord(path, ".jinja", "license", "licence", "notice");
+
+    /// <summary>Whether a file other than the weights is probably needed to load the model.</summary>
+    public static bool IsLoaderFile(string path) => !IsDocumentation(path) && !HasWord(path, "licen")
+        && (HasWord(path, _tokenizers) || !path.Contains('/') && HasWord(path, ".py")
+            || HasWord(path, "config", "params", "index", "model", "modules", "template", "process"));
+
+    /// <summary>Returns a key that the shards of one set of weights share.</summary>
+    public static string GetShardSet(string path) => WeightFileSelector.GetSetKey(path);
 
     /// <summary>
     /// Names a file that releases of this kind nearly always have, but this one lacks; null if there is none. Unlike

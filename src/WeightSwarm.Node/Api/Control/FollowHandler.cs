@@ -64,7 +64,7 @@ internal sealed class FollowHandler(
         while ((await service.ListAsync(cancellation)).Contains(follower)
             && follower.Plan is { Suspension.Length: 0 } plan && plan[FollowStatus.Queued].Any())
             await Task.Delay(_progressInterval, clock.Time, cancellation);
-        await downloads.TidyAsync(cancellation);
+        await downloads.TidyAsync(follower, cancellation);
     }
 
     private async Task WatchAsync(Task work, Follower follower, Func<string, Task> report)

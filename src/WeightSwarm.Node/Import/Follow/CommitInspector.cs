@@ -34,46 +34,53 @@ internal sealed class CommitInspector(ModelContentProvider contents, SwarmHandle
             return (model.Bytes, new(FollowCodes.Incomplete, "has no weights yet"));
         model = HuggingFaceAddPlan.Create(new(listed.Name, new AddOptions()), target, model).Model;
 
+        var awaited = ReleaseFiles.FindExpectedFile([.. files.Select(file => file.Path)]);
         foreach (var revision in catalogued.OrderByDescending(revision => revision.AddedMs))
-            if (await CompareAsync(client, target, model, revision, cancellation) is { } unchanged)
+        {
+            var (content, problem) = await contents.GetAsync(revision.Entry, cancellation);
+            var known = content?.Manifest.Files.ToDictionary(file => file.Path) ?? throw new CommandException(
+                CommandExitCode.Incomplete, "no-peer", $"cannot compare it with its catalogued revision: {problem}");
+            if (await CompareAsync(client, target, model, known, revision.AddedMs, cancellation) is { } unchanged)
                 return (model.Bytes, unchanged);
+            if (IsPartlyReplaced(model, known)) awaited = "other new shards";
+        }
         var missing = await new HuggingFaceModelInspector(client, target, model).DescribeMissingAsync(cancellation);
         if (missing.FirstOrDefault() is { } first)
             return (model.Bytes, new(FollowCodes.Incomplete, $"not completely uploaded; {PlainText.Sanitise(first)}"));
         var settledMs = Math.Min(repository.SeenMs, listed.ModifiedMs > 0 ? listed.ModifiedMs : long.MaxValue)
             + UploadPauseMs;
-        return settledMs > clock.Now.UnixMs && ReleaseFiles.FindExpectedFile([.. files.Select(f => f.Path)]) is { } kind
-            ? (model.Bytes, new(FollowCodes.Incomplete, $"has no {kind} yet; waiting up to an hour for it", settledMs))
+        return settledMs > clock.Now.UnixMs && awaited is not null
+            ? (model.Bytes, new(FollowCodes.Incomplete, $"waiting up to an hour for its {awaited}", settledMs))
             : (model.Bytes, new(FollowCodes.Ready));
     }
 
+    /// <summary>Whether a set of shards mixes old and new files, as it does while it is being uploaded again.</summary>
+    private static bool IsPartlyReplaced(HuggingFaceModel model, Dictionary<string, ManifestFile> known) => model.Files
+        .Where(file => file.Sha256.Length > 0 && known.ContainsKey(file.Path))
+        .GroupBy(file => ReleaseFiles.GetShardSet(file.Path), file => file.Sha256 == $"{known[file.Path].Sha256}")
+        .Any(areSame => areSame.Distinct().Count() > 1);
+
     /// <summary>Returns why a catalogued revision makes the commit unnecessary; null if it does not.</summary>
     private async Task<FollowVerdict?> CompareAsync(
-        HuggingFaceClient client, HuggingFaceModelReference target, HuggingFaceModel model, ModelView revision,
-        CancellationToken cancellation)
+        HuggingFaceClient client, HuggingFaceModelReference target, HuggingFaceModel model,
+        Dictionary<string, ManifestFile> known, long addedMs, CancellationToken cancellation)
     {
-        var (content, problem) = await contents.GetAsync(revision.Entry, cancellation);
-        var known = content?.Manifest.Files.ToDictionary(file => file.Path) ?? throw new CommandException(
-            CommandExitCode.Incomplete, "no-peer", $"cannot compare it with its catalogued revision: {problem}");
         var origin = OriginUrl.Parse(target.Hub.GetFilesUrl(model.Name, model.Commit), out var fault)
             ?? throw CommandException.Usage("bad-hub", $"the URL of its files {fault}");
         var verdict = new FollowVerdict(FollowCodes.Unchanged, "only its documentation has changed");
         foreach (var file in model.Files)
         {
             var isWeights = ReleaseFiles.IsWeights(file.Path, file.Bytes);
-            if (!isWeights && !ReleaseFiles.IsLoaderFile(file.Path)) continue;
-            if (!known.TryGetValue(file.Path, out var old))
-            {
-                // An entry lacks the files that contained a secret, and so would the next one.
-                if (isWeights || !await HasSecretAsync(file)) return null;
-            }
-            else if (old.Bytes != file.Bytes || $"{old.Sha256}" != await GetSha256Async(file))
-            {
-                if (isWeights || revision.AddedMs + MinorChangeMs <= clock.Now.UnixMs) return null;
-                verdict = new(
-                    FollowCodes.Unchanged, "the same weights; other changes are added every 90 days",
-                    revision.AddedMs + MinorChangeMs);
-            }
+            if (!isWeights && ReleaseFiles.IsDocumentation(file.Path)) continue;
+            // An entry lacks the files that contained a secret, and so would the next one.
+            if (known.TryGetValue(file.Path, out var old)
+                ? old.Bytes == file.Bytes && $"{old.Sha256}" == await GetSha256Async(file)
+                : !isWeights && await HasSecretAsync(file)) continue;
+            if (isWeights || old is null && ReleaseFiles.IsLoaderFile(file.Path)
+                || addedMs + MinorChangeMs <= clock.Now.UnixMs) return null;
+            verdict = new(
+                FollowCodes.Unchanged, "the same weights; other changes are added every 90 days",
+                addedMs + MinorChangeMs);
         }
         return verdict;
 

@@ -41,6 +41,10 @@ internal sealed class FollowDiagnostics(FollowStore store, FollowLoop loop) : ID
                     ? "Add the models again" : $"Once this node is a curator here, resume it with `{rule.Command}`");
         const string Retry = "Fix the cause and retry with `weightswarm follow --now`";
         if (follower.Failures >= MinFailures) return Create($"keeps failing: {follower.Error}", Retry);
+        if (plan[FollowCodes.Missing].ToList() is [_, ..] missing)
+            return Create(
+                $"has lost the catalogue entries of {FormatNames(missing)}",
+                "If they do not return from other nodes, add them again with `weightswarm follow --now`");
         var failed = plan[FollowCodes.Failed].Where(one => one.Repository.Failures >= MinFailures).ToList();
         return failed.Count > 0 ? Create($"keeps failing for {FormatNames(failed)}: {failed[0].Reason}", Retry) : null;
     }

@@ -2,6 +2,7 @@ using WeightSwarm.Node.Import.Add;
 using WeightSwarm.Node.Import.Downloads;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Networking.Pausing;
+using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.Platform.Threading;
 
 namespace WeightSwarm.Node.Import.Follow;
@@ -19,9 +20,21 @@ internal sealed class FollowDownloads(
 
     public bool IsPaused => gate.IsPaused;
 
-    public bool HasCapacity(string hub, AddTrigger trigger) =>
-        jobs.List().Count(job => job is { IsFinished: false, NeedsToken: false } && job.Stored.Trigger == trigger
-            && job.Stored.Source == hub) < (trigger == AddTrigger.Backfill ? MaxBackfills : MaxNewReleases);
+    /// <summary>Whether a rule's job is running, as it may be after a crash during <c>unfollow</c>.</summary>
+    public async Task<bool> HasJobsAsync(CancellationToken cancellation)
+    {
+        await jobs.Started.WaitAsync(cancellation);
+        return jobs.List().Any(job => job is { IsFinished: false, Stored.IsFollowed: true });
+    }
+
+    public bool HasCapacity(string hub, AddTrigger trigger)
+    {
+        var running = jobs.List()
+            .Where(job => !job.IsFinished && job.Stored.Trigger == trigger && job.Stored.Source == hub).ToList();
+        var max = trigger == AddTrigger.Backfill ? MaxBackfills : MaxNewReleases;
+        // A smaller model may still fit beside those that wait for the owner, but each of those is a reported problem.
+        return running.Count(job => job is { NeedsToken: false, Stall: null }) < max && running.Count < 2 * max;
+    }
 
     /// <summary>Keeps space free for downloads for as long as a rule is in force.</summary>
     public void UpdateHeadroom() =>
@@ -42,14 +55,16 @@ internal sealed class FollowDownloads(
         store.Put(follower, state => state.Change(
             one => one.Name == repository.Name ? one with { ChargedBytes = plan.Job.Bytes } : one));
         var job = await jobs.StartAsync(plan, lookup: null, cancellation);
-        follower.Update(repository, now => now with { Verdict = new(FollowCodes.Downloading) });
+        follower.Update(state => state.Change(
+            one => one.Name == repository.Name ? one with { JobRevision = plan.Job.Revision } : one));
         SignalAfter(job.Done);
     }
 
     /// <summary>
-    /// Saves the progress, and removes the completed rounds of <c>add</c> and the older successful jobs.
+    /// Saves the progress, and removes the completed rounds of <c>add</c> and the older successful jobs. A round keeps
+    /// retrying its failures, unless they have been reported to its command.
     /// </summary>
-    public async Task TidyAsync(CancellationToken cancellation)
+    public async Task TidyAsync(Follower? reported, CancellationToken cancellation)
     {
         using var planning = await planner.Lock.EnterAsync(cancellation);
         var old = jobs.List().Where(job => job is { IsFinished: true, Stored: { IsFollowed: true, Exit: 0 } })
@@ -57,9 +72,33 @@ internal sealed class FollowDownloads(
         await planner.PlanAsync(store.All, cancellation);
         store.Flush();
         old.ForEach(jobs.Forget);
-        foreach (var follower in store.All.Where(one => one.Rule.IsOnce && !one.Plan![FollowStatus.Queued].Any()))
-            store.Remove(follower);
+        foreach (var round in store.All.Where(one => one.Rule.IsOnce && !one.Plan![FollowStatus.Queued].Any()))
+            if (round == reported || !round.Plan![FollowCodes.Failed].Any())
+                store.Remove(round);
+        UpdateHeadroom();
     }
+
+    /// <summary>Lists the running jobs that no rule wants any more, going by the latest plans.</summary>
+    public List<DownloadJob> ListUnwanted(FollowContext context) =>
+    [
+        .. jobs.List().Where(job => job is { IsFinished: false, Stored.IsFollowed: true }
+            && !context.Models[job.Stored.Model].Any(model => model.Entry.Revision == job.Stored.Revision)
+            && !store.All.Any(follower => follower.Plan?.Wants(job.Stored.Model) ?? true)),
+    ];
+
+    /// <summary>Lists the downloads of broken or incomplete commits that a catalogued one has replaced.</summary>
+    public List<DownloadJob> ListSuperseded(FollowContext context) =>
+    [
+        .. jobs.List().Where(job => job.Stored is { IsFollowed: true } stored
+            && FollowPlanner.IsFaultOfCommit((CommandExitCode)stored.Exit, stored.Code)
+            && context.Models[stored.Model].Any(model => model.AddedMs > stored.EndedMs)),
+    ];
+
+    /// <summary>Keeps a job from publishing its model.</summary>
+    public Task StopAsync(DownloadJob job, bool deleteFiles) => deleteFiles
+        ? jobs.CancelAsync(FormattableString.Invariant($"{job.Number}"))
+        : job.StopAsync(new CommandException(
+            CommandExitCode.Refused, "unwanted", "no rule accepts it any more; see `weightswarm follow`"));
 
     /// <summary>
     /// Applies the owner's change to the rules, and cancels the downloads that no rule wants any more, because they
@@ -67,22 +106,14 @@ internal sealed class FollowDownloads(
     /// </summary>
     public async Task<IReadOnlyList<string>> ChangeRulesAsync(Action change, CancellationToken cancellation)
     {
+        // The part of a vanished model that has arrived may exist nowhere else.
+        var gone = store.All.SelectMany(one => one.State.Repositories.Values).Where(one => one.IsGone)
+            .Select(one => one.Name).ToHashSet();
         using var planning = await planner.Lock.EnterAsync(cancellation);
-        var before = await ListWantedAsync();
         change();
         Changed.Set();
-        var dropped = before.Except(await ListWantedAsync()).ToList();
-        var unwanted = jobs.List()
-            .Where(job => job is { IsFinished: false, Stored.IsFollowed: true } && dropped.Contains(job.Stored.Model))
-            .ToList();
-        foreach (var job in unwanted) await jobs.CancelAsync(FormattableString.Invariant($"{job.Number}"));
+        var unwanted = ListUnwanted(await planner.PlanAsync(store.All, CancellationToken.None));
+        await Task.WhenAll(unwanted.Select(job => StopAsync(job, deleteFiles: !gone.Contains(job.Stored.Model))));
         return [.. unwanted.Select(job => job.Stored.Model)];
-
-        async Task<List<string>> ListWantedAsync()
-        {
-            await planner.PlanAsync(store.All, CancellationToken.None);
-            return [.. store.All.SelectMany(one => one.Plan!.Decisions)
-                .Where(one => one.Status != FollowStatus.Skipped).Select(one => one.Repository.Name)];
-        }
     }
 }

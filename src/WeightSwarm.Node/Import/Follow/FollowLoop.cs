@@ -33,13 +33,18 @@ internal sealed class FollowLoop(
         }
         var followers = store.All;
         downloads.UpdateHeadroom();
-        if (followers.Count == 0) return;
+        if (followers.Count == 0 && !await downloads.HasJobsAsync(stopping)) return;
         var context = await planner.RefreshAsync(followers, stopping);
         if (Clock.Now.MonotonicMs >= _flushDueMs)
         {
             _flushDueMs = Clock.Now.MonotonicMs + IntervalMs / 2;
-            await SaveAsync(() => downloads.TidyAsync(stopping));
+            await SaveAsync(() => downloads.TidyAsync(reported: null, stopping));
+            foreach (var job in downloads.ListSuperseded(context))
+                StartWorker(
+                    "", $"stop {job.Number}", () => SaveAsync(() => downloads.StopAsync(job, deleteFiles: true)));
         }
+        foreach (var job in downloads.ListUnwanted(context))
+            StartWorker("", $"stop {job.Number}", () => downloads.StopAsync(job, deleteFiles: false));
         if (downloads.IsPaused) return;
 
         foreach (var rules in followers.Where(one => one.Plan!.Suspension.Length == 0).GroupBy(one => one.Rule.Hub))
@@ -93,7 +98,7 @@ internal sealed class FollowLoop(
             await save();
             SaveError = "";
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (Exception e) when (e is CommandException or IOException or UnauthorizedAccessException)
         {
             SaveError = e.Message;
         }

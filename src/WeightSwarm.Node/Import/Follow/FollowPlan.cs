@@ -57,6 +57,12 @@ internal sealed class FollowPlan
 
     public IEnumerable<FollowDecision> this[string code] => Decisions.Where(one => one.Code == code);
 
+    /// <summary>
+    /// Whether a running download may continue. A catalogue that is still arriving is no reason to stop.
+    /// </summary>
+    public bool Wants(string name) => Decisions.Any(
+        one => one.Repository.Name == name && (one.Status != FollowStatus.Skipped || one.Code == FollowCodes.Missing));
+
     /// <summary>Returns the next repository to inspect or to download; null if there is none.</summary>
     public FollowDecision? FindNext(bool isNew, bool mayDownload)
     {
@@ -72,7 +78,7 @@ internal sealed class FollowPlan
     {
         var catalogued = _context.Models[repository.Name].Select(model => model.Entry).ToList();
         // After the loss of the database, the catalogue is incomplete until a peer is reached.
-        if (catalogued.Count == 0 && repository.WasCatalogued && !_context.IsWithdrawn(repository.Listed))
+        if (catalogued.Count == 0 && repository.WasCatalogued && !repository.WasWithdrawn)
             return repository.ChargedBytes;
         return catalogued.Sum(entry => entry.Bytes) + _context.Jobs[repository.Name]
             .Where(job => !job.IsFinished && !catalogued.Exists(entry => entry.Revision == job.Stored.Revision))
@@ -92,13 +98,15 @@ internal sealed class FollowPlan
             repository, FollowStatus.Skipped, why.Code,
             why.Reason + (latest is null ? "" : "; an earlier revision is catalogued"));
 
-        if (latest is not null && repository.IsGone) return Keep("gone", "no longer listed");
         if (revisions.Any(model =>
             model.Entry.Revision == listed.Commit && model.Entry.Completeness == ModelFileSetCompleteness.Commit))
-            return Keep("", "");
-        if (_context.IsWithdrawn(listed)) return Skip(new("withdrawn", "withdrawn from the catalogue"));
+            return repository.IsGone ? Keep("gone", "no longer listed") : Keep("", "");
+        if (repository.WasWithdrawn || _context.IsWithdrawn(listed))
+            return Skip(new("withdrawn", "withdrawn from the catalogue"));
         if (repository.WasCatalogued && latest is null)
-            return Skip(new("missing", "was catalogued earlier, but this node has no entry for it now"));
+            return Skip(new(FollowCodes.Missing, "was catalogued earlier, but this node has no entry for it now"));
+        if (repository is { IsGone: true, Verdict.Code: FollowCodes.Unchanged })
+            return Keep("gone", "no longer listed");
         if (verdict?.Code == FollowCodes.Unchanged) return Keep(verdict.Code, verdict.Reason);
         if (FindObstacle(repository) is { } obstacle) return Skip(obstacle);
         // This includes an earlier commit, with which the current one can be compared only once it is catalogued.
@@ -116,7 +124,7 @@ internal sealed class FollowPlan
                 FollowCodes.NoRoom,
                 $"larger than the {ByteSize.Format(_context.LargestDownloadBytes)} of donated space that this node " +
                 "can use for a download")),
-            FollowCodes.Ready or FollowCodes.Downloading => Queue(verdict.Code),
+            FollowCodes.Ready => Queue(verdict.Code),
             _ => Skip(verdict),
         };
     }

@@ -15,6 +15,9 @@ internal sealed class FollowPlanner(
 {
     private const long MaxRetryMs = 86_400_000;
 
+    private static readonly FollowVerdict _cancelled =
+        new(FollowCodes.Cancelled, "its download was cancelled; to retry: `weightswarm follow --now`");
+
     /// <summary>Held while planning and acting on the plan, so that a budget cannot be spent twice.</summary>
     public AsyncLock Lock { get; } = new();
 
@@ -40,6 +43,10 @@ internal sealed class FollowPlanner(
         return context;
     }
 
+    /// <summary>Whether an error is about the commit's files, so that only another commit can fix it.</summary>
+    public static bool IsFaultOfCommit(CommandExitCode exit, string code) =>
+        exit == CommandExitCode.Usage || code is WeightFileValidator.IncompleteCode or "broken-weights";
+
     /// <summary>Records a failure. A fault in the files lasts until the next commit; others are retried.</summary>
     public FollowedRepository Fail(FollowedRepository repository, CommandException error)
     {
@@ -50,35 +57,32 @@ internal sealed class FollowPlanner(
             Failures = repository.Failures + 1,
             Verdict = error.Code == "network-changed" ? null
                 : error.Code == WeightFileValidator.IncompleteCode ? new(FollowCodes.Incomplete, reason)
-                : error.Exit == CommandExitCode.Usage ? new("unsuitable", reason)
+                : IsFaultOfCommit(error.Exit, error.Code) ? new("unsuitable", reason)
                 : new(FollowCodes.Failed, reason, retryMs),
         };
     }
 
     private FollowedRepository Reconcile(FollowedRepository repository, FollowContext context)
     {
-        if (!repository.WasCatalogued
-            && (context.Models.Contains(repository.Name) || context.IsWithdrawn(repository.Listed)))
-            repository = repository with
-            {
-                WasCatalogued = true,
-                // Somebody else's entry may have the same weights.
-                Verdict = repository.Verdict?.Code == FollowCodes.Ready ? null : repository.Verdict,
-            };
-        if (repository.Verdict?.Code != FollowCodes.Downloading) return repository;
-        var job = context.Jobs[repository.Name].Select(one => one.Stored)
-            .LastOrDefault(one => one.Revision.StartsWith(repository.Listed.Commit, StringComparison.Ordinal));
-        return job switch
+        var revisions = context.Models[repository.Name].Count();
+        // The verdict came from a comparison with the catalogued revisions.
+        var isStale = repository.Verdict?.Code == FollowCodes.Ready && revisions != repository.Revisions
+            || repository.Verdict?.Code == FollowCodes.Unchanged && revisions < repository.Revisions;
+        var all = context.Jobs[repository.Name].Select(one => one.Stored);
+        var job = all.FirstOrDefault(one => one is { IsFollowed: true, EndedMs: 0 })
+            ?? all.LastOrDefault(one => one.Revision == repository.JobRevision);
+        var updated = repository with
         {
-            null => repository with
-            {
-                Verdict =
-                    new(FollowCodes.Cancelled, "its download was cancelled; to retry: `weightswarm follow --now`"),
-            },
-            { EndedMs: 0 } => repository,
-            { Exit: 0 } => repository with { Verdict = new(FollowCodes.Unchanged, "its files are catalogued") },
-            _ => Fail(repository, new((CommandExitCode)job.Exit, job.Code, job.Problem)),
+            Revisions = revisions,
+            WasCatalogued = repository.WasCatalogued || revisions > 0,
+            WasWithdrawn = context.IsWithdrawn(repository.Listed) || repository.WasWithdrawn && revisions == 0,
+            JobRevision = job is { EndedMs: 0 } ? job.Revision : null,
+            Verdict = isStale ? null : repository.Verdict,
         };
+        if (job is null && repository.JobRevision is not null) return updated with { Verdict = _cancelled };
+        if (job is not { EndedMs: > 0 } || job.Revision.Split('+')[0] != repository.Listed.Commit) return updated;
+        return job.Exit == 0 ? updated with { Verdict = new(FollowCodes.Unchanged, "its files are catalogued") }
+            : Fail(updated, new((CommandExitCode)job.Exit, job.Code, job.Problem));
     }
 
     private async Task<FollowContext> ReadContextAsync(CancellationToken cancellation)

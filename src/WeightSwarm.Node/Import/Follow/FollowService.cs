@@ -26,13 +26,13 @@ internal sealed class FollowService(
     public async Task<IReadOnlyList<Follower>> ListRecentAsync(CancellationToken cancellation) =>
         store.All is var all && all.All(follower => follower.Plan is not null) ? all : await ListAsync(cancellation);
 
-    /// <summary>Checks every rule, and retries the repositories that failed or were cancelled.</summary>
+    /// <summary>Checks every rule, and retries the repositories that failed, were cancelled or went missing.</summary>
     public async Task CheckNowAsync(CancellationToken cancellation)
     {
         foreach (var follower in await ListAsync(cancellation))
         {
             if (!follower.Rule.IsOnce) await hub.CheckAsync(follower, cancellation);
-            follower.Update(state => state.Change(Retry));
+            follower.Update(state => state.Change(one => Retry(one) with { WasCatalogued = one.Revisions > 0 }));
         }
         downloads.Changed.Set();
     }

@@ -22,7 +22,7 @@ internal sealed record FollowState(
     /// <summary>Takes over the results of a preview for the commits that have not been inspected here.</summary>
     public FollowState WithInspections(FollowState preview) => Change(own => own.Verdict is null
         && preview.Repositories.GetValueOrDefault(own.Name) is { Verdict.Code: FollowCodes.Ready } other
-        && (other.Listed.Commit, other.WasCatalogued) == (own.Listed.Commit, own.WasCatalogued)
+        && (other.Listed.Commit, other.Revisions) == (own.Listed.Commit, own.Revisions)
             ? own with { Bytes = other.Bytes, Verdict = other.Verdict } : own);
 
     /// <summary>
@@ -32,6 +32,8 @@ internal sealed record FollowState(
     public FollowState WithListing(IReadOnlyList<ListedRepository> listing, long nowMs)
     {
         var names = listing.Select(listed => listed.Name).ToHashSet();
+        var withdrawn = Repositories.Values.Where(known => known.WasWithdrawn)
+            .SelectMany(known => new[] { known.Listed.Commit, known.Listed.Id }).Where(id => id is [_, ..]).ToHashSet();
         return this with
         {
             CheckedMs = nowMs,
@@ -41,14 +43,21 @@ internal sealed record FollowState(
 
         FollowedRepository Merge(ListedRepository listed)
         {
-            if (!Repositories.TryGetValue(listed.Name, out var known)) return new(listed, nowMs, IsNew: CheckedMs > 0);
-            var isNew = known.IsNew || known.Listed.IsGated && !listed.IsGated;
-            if (known.Listed.Commit == listed.Commit)
-                return known with { Listed = listed, IsNew = isNew, IsGone = false };
-            return new(listed, nowMs, isNew || known.WasCatalogued || known.Verdict?.Code == FollowCodes.Incomplete)
+            if (!Repositories.TryGetValue(listed.Name, out var known))
+                return new(listed, nowMs, IsNew: CheckedMs > 0)
+                {
+                    // It may be a renamed one.
+                    WasWithdrawn = withdrawn.Contains(listed.Commit) || withdrawn.Contains(listed.Id),
+                };
+            var isUngated = known.Listed.IsGated && !listed.IsGated;
+            var merged = known with { Listed = listed, IsNew = known.IsNew || isUngated, IsGone = false };
+            return known.Listed.Commit == listed.Commit ? merged : merged with
             {
-                WasCatalogued = known.WasCatalogued,
-                ChargedBytes = known.ChargedBytes,
+                SeenMs = nowMs,
+                IsNew = merged.IsNew || known.WasCatalogued || known.Verdict?.Code == FollowCodes.Incomplete,
+                Bytes = 0,
+                Failures = 0,
+                Verdict = known.Verdict?.Code == FollowCodes.Cancelled ? known.Verdict : null,
             };
         }
     }
@@ -59,7 +68,11 @@ internal sealed record FollowState(
 /// milliseconds, or 0 if unknown. The commit is empty if the server does not serve the repository.
 /// </summary>
 internal sealed record ListedRepository(
-    string Name, string Commit, string Licence, bool IsGated, uint Likes, long CreatedMs, long ModifiedMs);
+    string Name, string Commit, string Licence, bool IsGated, uint Likes, long CreatedMs, long ModifiedMs)
+{
+    /// <summary>The server's own id, which survives a rename; may be null or empty.</summary>
+    public string? Id { get; init; }
+}
 
 /// <summary>A repository's latest commit, and the progress with it.</summary>
 /// <param name="Listed">The latest listing.</param>
@@ -73,10 +86,17 @@ internal sealed record FollowedRepository(ListedRepository Listed, long SeenMs, 
 
     public bool IsGone { get; init; }
 
-    /// <summary>
-    /// Whether any revision was ever catalogued. It keeps a withdrawal in force if the database is lost.
-    /// </summary>
+    /// <summary>The number of catalogued revisions at the last plan.</summary>
+    public int Revisions { get; init; }
+
+    /// <summary>Prevents a second download while the catalogue is incomplete after the loss of the database.</summary>
     public bool WasCatalogued { get; init; }
+
+    /// <summary>Keeps a withdrawal in force after a rename or the loss of the database.</summary>
+    public bool WasWithdrawn { get; init; }
+
+    /// <summary>The revision that some rule is downloading, until its job's result is recorded; else null.</summary>
+    public string? JobRevision { get; init; }
 
     /// <summary>The size of the last download that this rule started; 0 if it started none.</summary>
     public long ChargedBytes { get; init; }
@@ -108,5 +128,5 @@ internal static class FollowCodes
 {
     public const string Unchecked = "unchecked", Ready = "ready", Downloading = "downloading", Unchanged = "unchanged",
         Incomplete = "incomplete", Failed = "failed", Cancelled = "cancelled", Budget = "budget",
-        CuratorBudget = "curator-budget", NoRoom = "no-room";
+        CuratorBudget = "curator-budget", NoRoom = "no-room", Missing = "missing";
 }

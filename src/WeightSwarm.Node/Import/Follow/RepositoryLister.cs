@@ -67,7 +67,10 @@ internal sealed class RepositoryLister(HuggingFaceClient client, HuggingFaceMode
             && number.TryGetUInt32(out var count) ? count : 0;
         return new ListedRepository(
             name.ToString(), ModelName.IsCommit(commit) && !IsSet("disabled") ? commit : "", licence ?? "",
-            IsSet("gated"), likes, ReadTime("createdAt"), ReadTime("lastModified"));
+            IsSet("gated"), likes, ReadTime("createdAt"), ReadTime("lastModified"))
+        {
+            Id = ReadString(row, "_id") is { Length: <= 64 } id ? id : null,
+        };
     }
 
     private IEnumerable<JsonElement> ReadRows(JsonElement root)

@@ -80,7 +80,7 @@ internal sealed class FollowPage(FollowHandler handler, LiveSettings settings, S
         <p class="small">{SentenceFormatter.Capitalise(FollowFormatter.FormatOptions(rule))}</p>
         {RenderNotes(rule.Problem.Length > 0 ? [rule.Problem] : [])}
         {(isSelected ? RenderModels(rule) : Html.Of($"""
-            <p><a href="{Path}?rule={Uri.EscapeDataString(rule.Source)}#rule-{rule.Source}">Show its models</a></p>
+            <p><a href="{$"{Path}?rule={Uri.EscapeDataString(rule.Source)}#rule-{rule.Source}"}">Show its models</a></p>
             """))}
         <details><summary>Unfollow</summary><p>This cancels its downloads. Its models stay in the catalogue.</p>
         {controls.Form(

@@ -80,6 +80,23 @@ public sealed class FollowPlanTests
     }
 
     [Fact]
+    public void Withdrawal_FollowsARepository_ThatIsRenamedAndEdited()
+    {
+        var state = Start(Listed("old") with { Id = "1" }).Change(one => one with { WasWithdrawn = true })
+            .WithListing([Listed("new") with { Id = "1", Commit = _second }], Now);
+
+        Assert.Equal(2, new FollowPlan(state, Context())["withdrawn"].Count());
+    }
+
+    [Fact]
+    public void DeletedRepository_IsNotPreserved_ByItsOlderWeights()
+    {
+        var state = Inspect(Start(Listed("m") with { Commit = _second })).WithListing([], Now);
+
+        Assert.Equal(FollowStatus.Skipped, new FollowPlan(state, Context([Entry("m")])).Decisions[0].Status);
+    }
+
+    [Fact]
     public void ChangingOneOption_KeepsTheOthers()
     {
         var rule = _rule.With(new() { BudgetBytes = 5, MinLikes = 2, Exclude = { "a*" } })
