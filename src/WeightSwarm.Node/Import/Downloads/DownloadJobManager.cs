@@ -44,7 +44,8 @@ internal sealed partial class DownloadJobManager(
     {
         var job = _jobs.Values.LastOrDefault(
             job => FormattableString.Invariant($"{job.Number}") == name
-                || ModelReference.Parse(name).Name.Equals(job.Stored.Model, StringComparison.OrdinalIgnoreCase))
+                || DatasetName.ToCatalogueName(ModelReference.Parse(name).Name)
+                    .Equals(DatasetName.ToCatalogueName(job.Stored.Model), StringComparison.OrdinalIgnoreCase))
             ?? throw new CommandException(
                 CommandExitCode.NotFound, "no-such-job", $"there is no job '{name}'; `weightswarm jobs` lists them");
         await job.StopAsync(reason: null);

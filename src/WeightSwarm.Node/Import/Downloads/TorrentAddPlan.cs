@@ -2,6 +2,7 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Import.Add;
+using WeightSwarm.Node.Import.Add.Hashing;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Torrent;
 
@@ -64,6 +65,9 @@ internal sealed record TorrentAddPlan(
         var torrent = ThirdPartyTorrent.Parse(metainfo, out var reason)
             ?? throw CommandException.Usage("bad-torrent", $"this torrent cannot be downloaded: {reason}");
         Validate(request, torrent.Name);
+        ModelSizeLimits.Check(
+            "this torrent", [.. torrent.Files.Select(file => (file.Path, file.Bytes))],
+            "download it, and add its folders separately");
         var licence = request.Options.ParseLicence();
         if (licence.Length == 0 && !torrent.Files.Any(file => ModelCardReader.IsCard(file.Path)))
             throw CatalogueService.CreateNoLicenceError(request.Options.Name, "");
