@@ -23,16 +23,20 @@ public sealed class FollowIntakeTests
         await using var hub = await HubUnderTest.StartAsync(
             [.. models, hidden with { IsPrivate = true }, secret with { IsPrivate = true }]);
         await swarm[0].AskAsync("follow", "lab", "--hub", hub.Url, "--copies", "2", "--yes");
-        await WaitForModelsAsync(swarm, 6);
+        await WaitForModelsAsync(swarm, 7);
         await swarm[0].KillAsync();
         await swarm[0].RestartAsync();
         await WaitForModelsAsync(swarm, models.Count);
 
         var upload = CreateModel(swarm, "upload");
         foreach (var absent in new[] { "model-", "model-00002" })
+        {
             await CommitAsync(swarm, hub, Copy(swarm, upload, path => !path.Contains(absent, Ordinal)));
+            await WaitForCodeAsync(swarm, upload, "incomplete");
+        }
         var abandoned = CreateModel(swarm, "abandoned");
         await CommitAsync(swarm, hub, Copy(swarm, abandoned, path => !path.Contains("-00001-", Ordinal)));
+        await WaitForCodeAsync(swarm, abandoned, "incomplete");
         await CommitAsync(swarm, hub, upload);
         await CommitAsync(swarm, hub, Copy(swarm, models[0], _ => true, card: "A corrected card."));
         await CommitAsync(swarm, hub, hidden);
@@ -84,7 +88,7 @@ public sealed class FollowIntakeTests
     }
 
     [Fact]
-    public async Task NewRelease_TakesTheSpaceAndConnectionsOfABackfill_WhoseFilesAreKeptWhenItFails()
+    public async Task NewRelease_TakesTheSpaceOfABackfill_WhoseFilesAreKeptWhenItFails()
     {
         await using var swarm = await StartAsync(nodes: 1, copies: 1);
         var (old, deleted) = (CreateModel(swarm, "old", shards: 7), new TaskCompletionSource());
@@ -98,7 +102,7 @@ public sealed class FollowIntakeTests
             return true;
         };
         await swarm[0].AskAsync("follow", "lab", "--hub", hub.Url, "--yes");
-        await swarm.UntilAsync(() => Task.FromResult(hub.CountFileRequests(upTo: 1) >= 4), "all connections in use");
+        await swarm.UntilAsync(() => Task.FromResult(hub.CountFileRequests(upTo: 1) >= 7), "the backfill's requests");
 
         await CommitAsync(swarm, hub, CreateModel(swarm, "new"));
         await WaitForModelsAsync(swarm, 1);
@@ -106,6 +110,10 @@ public sealed class FollowIntakeTests
         deleted.SetResult();
         await swarm.DonateAsync(0, "20MiB");
         await WaitForProblemAsync(swarm, $"{old.Paths.Count - 1} of {old.Paths.Count} files arrived");
+        hub.Remove(old.Name);
+        await swarm[0].RunAsync("follow", "--now");
+        await WaitForCodeAsync(swarm, old, "gone");
+        await WaitForProblemAsync(swarm, "the download is kept in");
         await swarm[0].KillAsync();
         foreach (var job in Directory.GetFiles(Path.Combine(swarm[0].State, "jobs"), "*.json"))
         {
@@ -158,6 +166,11 @@ public sealed class FollowIntakeTests
             return (await ListAsync(swarm[0])).Count >= count;
         },
         $"{count} models");
+
+    private static Task WaitForCodeAsync(Swarm swarm, HubRepository model, string code) => swarm.UntilAsync(
+        async () => (await swarm[0].AskAsync("follow")).GetProperty("rules")[0].GetProperty("models").EnumerateArray()
+            .Any(one => one.GetProperty("name").ValueEquals(model.Name) && one.GetProperty("code").ValueEquals(code)),
+        $"{model.Name} to be {code}");
 
     private static Task WaitForProblemAsync(Swarm swarm, string text) => swarm.UntilAsync(
         async () => (await swarm[0].AskAsync("status")).GetProperty("troubles").EnumerateArray()

@@ -62,6 +62,7 @@ internal sealed class DownloadScheduler(DownloadSpace space, DonationLedger ledg
         }
         finally
         {
+            attempt.Slot?.Dispose();
             StopWaiting(attempt.Job);
             _downloading.Remove(attempt, out _);
             ended.SetResult();
@@ -121,26 +122,33 @@ internal sealed class DownloadScheduler(DownloadSpace space, DonationLedger ledg
                 continue;
             }
             var current = space.ReadLayout(job.Stored, files, attempt.Folder);
-            var layout = space.ListRoom(job.Stored).Select(room => space.Fit(job.Stored, current, room))
-                .FirstOrDefault(fitted => fitted is not null);
-            if (layout is not null && TryReserve(attempt, layout)) return layout;
+            // A backfill that has data on disk must finish, because only then can that space be handed over.
+            var isLast = job.IsBackfill && current.Files.All(file => file.MissingBytes == file.Bytes);
+            // Otherwise it leaves room for a new release, unless it would then never fit.
+            var spared = ledger.GetStatus().Where(_ => isLast)
+                .ToDictionary(d => d.Donation.Id, d => _intake.GetHeadroomBytes(d.Donation) / 2);
+            var layout = FindLayout(job.Stored, current, spared) ?? FindLayout(job.Stored, current, spared = []);
+            if (layout is not null && TryReserve(attempt, layout, spared, isLast && IsBehindOthers(job))) return layout;
             if (layout is null) _intake.Requests.Remove(job.Number, out _);
             ReportWait(job, current, canFit: layout is not null, clock.Time.GetElapsedTime(started));
         }
     }
 
+    private DownloadLayout? FindLayout(StoredDownloadJob job, DownloadLayout current, Dictionary<Guid, long> spared) =>
+        space.ListRoom(job)
+            .Select(room => room.ToDictionary(d => d.Key, d => d.Value - spared.GetValueOrDefault(d.Key)))
+            .Select(room => space.Fit(job, current, room)).FirstOrDefault(fitted => fitted is not null);
+
     /// <summary>Reserves all the space of a layout, or else asks for it to be freed.</summary>
-    private bool TryReserve(DownloadAttempt attempt, DownloadLayout layout)
+    private bool TryReserve(
+        DownloadAttempt attempt, DownloadLayout layout, Dictionary<Guid, long> spared, bool mustWait)
     {
         var (job, needed) = (attempt.Job, layout.GetNeededBytes());
         var donations = ledger.GetStatus().RemoveAll(d => !needed.ContainsKey(d.Donation.Id));
-        // A backfill that has data on disk must finish, because only then can that space be handed over.
-        var isLast = job.IsBackfill && layout.Files.All(file => file.MissingBytes == file.Bytes);
         var wanted = donations.ToDictionary(d => d.Donation.Id, d => needed[d.Donation.Id]
             + (job.Stored.IsFollowed && needed[d.Donation.Id] > 0 ? DownloadSpace.SlackBytes : 0)
-            // While more space is on its way, a new release need not wait for it.
-            + (isLast && _intake.IsHandingOver ? _intake.GetHeadroomBytes(d.Donation) / 2 : 0));
-        if (donations.All(d => wanted[d.Donation.Id] <= d.AvailableBytes) && !(isLast && IsBehindOthers(job)))
+            + spared.GetValueOrDefault(d.Donation.Id));
+        if (donations.All(d => wanted[d.Donation.Id] <= d.AvailableBytes) && !mustWait)
             attempt.Reservations =
                 [.. needed.Select(d => ledger.TryReserve(d.Key, d.Value)).OfType<SpaceReservation>()];
         var isReserved = attempt.Reservations.Length == needed.Count;
@@ -160,8 +168,8 @@ internal sealed class DownloadScheduler(DownloadSpace space, DonationLedger ledg
 
     /// <summary>Whether a more urgent or older job is waiting for space that is being freed.</summary>
     private bool IsBehindOthers(DownloadJob job) => _downloading.Select(each => each.Key.Job).Any(other =>
-        _intake.Requests.ContainsKey(other.Number)
-        && (!other.IsBackfill || other.Number < job.Number && other.Stall is null));
+        _intake.Requests.ContainsKey(other.Number) && other.Stall is null
+        && (!other.IsBackfill || other.Number < job.Number));
 
     private void ReportWait(DownloadJob job, DownloadLayout layout, bool canFit, TimeSpan waited)
     {

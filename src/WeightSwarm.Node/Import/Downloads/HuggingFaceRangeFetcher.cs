@@ -34,7 +34,7 @@ internal sealed class HuggingFaceRangeFetcher(
         {
             await WaitForBackoffAsync(cancellation);
             var (received, error) =
-                await source.CopyAsync(server, files, file, range, timings, WriteAsync, cancellation);
+                await source.CopyAsync(server.JobSlots, files, file, range, timings, WriteAsync, cancellation);
             range = range with { First = range.First + received };
             if (error is null) server.Health.RecordSuccess(clock.Now.MonotonicMs);
             else if (error.Kind == OriginErrorKind.RangeIgnored) return false;

@@ -31,7 +31,7 @@ internal sealed record DownloadPlan(
     StoredDownloadJob Job, HuggingFaceConnection Access, IReadOnlyList<HuggingFaceFile> Files,
     Action<ModelDownloadFolder> Prepare);
 
-/// <summary>One attempt to download a job's files. Disposal releases the reserved space and the slot.</summary>
+/// <summary>One attempt to download a job's files. Disposal releases the reserved space.</summary>
 internal sealed class DownloadAttempt(
     DownloadJob job, Donation donation, DownloadSpace space, DownloadScheduler scheduler) : IDisposable
 {
@@ -46,6 +46,7 @@ internal sealed class DownloadAttempt(
     /// <summary>One reservation for each donated folder that the files are in; empty while the job waits.</summary>
     public ImmutableArray<SpaceReservation> Reservations { get; set; } = [];
 
+    /// <summary>Released by the scheduler when the files have arrived, so that the link is not left idle.</summary>
     public IDisposable? Slot { get; set; }
 
     /// <summary>Cancelled by <see cref="Yield"/>.</summary>
@@ -93,7 +94,6 @@ internal sealed class DownloadAttempt(
     public void Dispose()
     {
         Release();
-        Slot?.Dispose();
         lock (_yielded) _yielded.Dispose();
     }
 }

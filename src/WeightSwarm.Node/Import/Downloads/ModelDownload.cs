@@ -52,7 +52,7 @@ internal sealed class ModelDownload(
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         List<Task> work = [VerifyFilesAsync(ended.Token)];
-        for (var i = 0; i < OriginThrottle.MaxRequests; i++) work.Add(FetchAsync(ended.Token));
+        for (var i = 0; i < OriginThrottle.MaxJobRequests; i++) work.Add(FetchAsync(ended.Token));
         while (work.Count > 0)
         {
             var done = await Task.WhenAny(work);

@@ -66,10 +66,10 @@ internal sealed class HttpRangeDownloader(RestrictedHttpClient client, Clock clo
     /// range is incomplete.
     /// </summary>
     public async Task<(long Bytes, OriginError? Error)> CopyAsync(
-        OriginThrottle server, OriginFileUrls files, int file, ByteRange range, Func<TimingProfile> timings,
+        SemaphoreSlim slots, OriginFileUrls files, int file, ByteRange range, Func<TimingProfile> timings,
         Func<ReadOnlyMemory<byte>, long, ValueTask<bool>> write, CancellationToken cancellation)
     {
-        await server.Slots.WaitAsync(cancellation);
+        await slots.WaitAsync(cancellation);
         var buffer = ArrayPool<byte>.Shared.Rent(BufferBytes);
         try
         {
@@ -92,7 +92,7 @@ internal sealed class HttpRangeDownloader(RestrictedHttpClient client, Clock clo
         finally
         {
             ArrayPool<byte>.Shared.Return(buffer);
-            server.Slots.Release();
+            slots.Release();
         }
     }
 

@@ -30,7 +30,7 @@ internal sealed partial class WebSeedRangeProxy(
             {
                 if (!await WaitForBackoffAsync(model, until, cancellation)) return false;
                 var (received, error) = await _downloader.CopyAsync(
-                    model.Server, model.Files, file, range with { First = verifier.Offset }, timings, WriteAsync,
+                    model.Server.Slots, model.Files, file, range with { First = verifier.Offset }, timings, WriteAsync,
                     cancellation);
                 if (error is not null && verifier.BadPiece is null) RecordFailure(model, error);
                 if (received > 0) until = ComputeDeadline();

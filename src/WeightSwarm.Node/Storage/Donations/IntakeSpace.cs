@@ -44,7 +44,8 @@ internal sealed class IntakeSpace
     public long GetRequestedBytes(Guid donation) => Requests.Sum(request => request.Value.GetValueOrDefault(donation));
 
     /// <summary>Returns the free bytes that ordinary repairs must leave in a donated folder.</summary>
-    public long GetKeptBytes(Donation donation) => GetRequestedBytes(donation.Id) + GetHeadroomBytes(donation);
+    public long GetKeptBytes(Donation donation) =>
+        GetHeadroomBytes(donation) + (Obstacle is null || IsHandingOver ? GetRequestedBytes(donation.Id) : 0);
 
     /// <summary>Whether a <c>follow</c> rule, and not a user, added the model on this node.</summary>
     public bool IsFollowed(Hash256 model) => _followed.Contains(model.ToString());

@@ -66,7 +66,7 @@ internal sealed class FollowedModelHandover(
         var chosen = held.Clear();
         foreach (var model in oldest.Except(blocked.Select(model => model.Entry.ModelId)))
         {
-            if (room >= _intake.GetKeptBytes(status.Donation)) break;
+            if (room >= requested + _intake.GetHeadroomBytes(status.Donation)) break;
             room += GetBytes(view, model, held[model].Slices);
             chosen = chosen.Add(model, held[model]);
         }

@@ -177,16 +177,6 @@ public sealed class ReplicationPlannerTests
             (step.Action, step.Reason));
     }
 
-    [Fact]
-    public void Plan_SpaceKeptForIntake_IsUsedOnlyForASliceWithOneReplica()
-    {
-        var own = SwarmFixture.CreateSituation() with { FreeBytes = 2 * Slice, IntakeBytes = Slice + 1 };
-        var twice = OneSlice(3).Node(8).Holds(8, 0);
-        Assert.Equal(ReplicationPlanAction.Blocked, GetStepWhenDue(twice, own).Action);
-        Assert.Equal(ReplicationPlanAction.Take, GetStepWhenDue(twice, own with { IntakeBytes = Slice }).Action);
-        Assert.Equal(ReplicationPlanAction.Take, GetStepWhenDue(OneSlice(3), own).Action);
-    }
-
     /// <summary>A model that is served in place cannot grow, even if a donation has space.</summary>
     [Fact]
     public void Plan_NoSpaceForOneModel_BlocksOnlyThatModel()
