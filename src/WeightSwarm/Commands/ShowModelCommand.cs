@@ -121,7 +121,7 @@ internal static class ShowModelCommand
         var repository = DatasetName.ToRepository(model.Name, model.Source);
         if (MissingFilesFormatter.DescribeExtent(model.Extent, repository, model.Revision) is { Length: > 0 } extent)
             text.Field("Files", extent);
-        text.WriteWeightMetadata(reply.Facts);
+        text.WriteWeightMetadata(model, reply.Facts);
         foreach (var needed in reply.Needed)
             text.Field("Needs", $"{ModelDependencyFormatter.FormatName(needed)}: "
                 + (ModelDependencyFormatter.IsMissing(needed)

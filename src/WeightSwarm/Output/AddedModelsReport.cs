@@ -35,7 +35,7 @@ internal static class AddedModelsReport
         text.Field("ID", model.InfoHashV2);
         text.Field("Size", $"{ByteSize.FormatCompact(model.Bytes)} in {Plural.Format(model.Files, "file")}, "
             + Plural.Format(model.Slices, "part"));
-        text.WriteWeightMetadata(result.Facts);
+        text.WriteWeightMetadata(model, result.Facts);
         text.Field("Holders", $"{Plural.Format(result.Holders, "node")} online with a complete copy"
             + (result.Preserved && !result.Held ? "" : ", including this one"));
         text.Field("Copies", result.Proposed

@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Common.Names;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
@@ -6,9 +7,14 @@ namespace WeightSwarm.Cli.Output;
 internal static class WeightMetadataPrinter
 {
     /// <summary>Writes the metadata as text, or nothing if the files were not inspected.</summary>
-    public static void WriteWeightMetadata(this TextOutput text, ModelFactsInfo? facts)
+    public static void WriteWeightMetadata(this TextOutput text, ModelInfo model, ModelFactsInfo? facts)
     {
         if (facts is null) return;
+        if (facts.ShardsExpected == 0 && DatasetName.IsDataset(model.Name, model.Source))
+        {
+            text.Field("Hazards", string.Join(", ", facts.Hazards));
+            return;
+        }
         text.Field("Weights", $"{DisplayFormatter.OrDash(facts.Architecture)}, "
             + (facts.Parameters == 0 ? "parameter count unknown" : $"{FormatGrouped(facts.Parameters)} parameters"));
         if (facts.Dtypes.Count > 0) text.Field("Dtypes", string.Join(", ", facts.Dtypes.Select(FormatDtype)));

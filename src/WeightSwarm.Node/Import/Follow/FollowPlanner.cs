@@ -1,4 +1,3 @@
-using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Import.Add.Formats;
 using WeightSwarm.Node.Import.Downloads;

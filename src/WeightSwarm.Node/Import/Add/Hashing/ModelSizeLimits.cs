@@ -1,4 +1,3 @@
-using System.Text;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Import.Add.Scanning;
 using WeightSwarm.Node.Platform.Runtime;
