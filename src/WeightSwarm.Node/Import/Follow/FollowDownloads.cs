@@ -12,8 +12,8 @@ internal sealed class FollowDownloads(
     FollowStore store, FollowPlanner planner, DownloadJobManager jobs, NetworkMembershipService network,
     DownloadSpace space, WorkPauseGate gate)
 {
-    // The queue stays in the plans, where it can still be reordered.
-    private const int MaxBackfills = 2, MaxNewReleases = 8, MaxListedSuccesses = 20;
+    // The queue stays in the plans, where it can still be reordered. Two backfills transfer while two get ready.
+    private const int MaxBackfills = 4, MaxNewReleases = 8, MaxListedSuccesses = 20;
 
     /// <summary>Set when a rule, a worker or a job has changed.</summary>
     public WakeSignal Changed { get; } = new();
