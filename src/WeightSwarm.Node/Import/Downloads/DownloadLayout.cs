@@ -1,5 +1,3 @@
-using WeightSwarm.Node.State.Store;
-
 namespace WeightSwarm.Node.Import.Downloads;
 
 /// <summary>A file of a download: its size, the bytes not yet on disk, and the donated folder that it is in.</summary>
