@@ -181,14 +181,14 @@ internal sealed class DownloadScheduler(DownloadSpace space, DonationLedger ledg
             : isBusy ? ("; other downloads must finish first", false)
             : ("; cached or released parts will be deleted once their copies elsewhere are verified", false);
         // After a start, it takes a while to learn what this node and the others store.
-        var patience = isBlocked ? TimeSpan.FromMilliseconds(3 * swarm.Timings.StartupQuietMs) : _maxHandoverWait;
+        var timeout = isBlocked ? TimeSpan.FromMilliseconds(3 * swarm.Timings.StartupQuietMs) : _maxHandoverWait;
         var bytes = ByteSize.Format(layout.Files.Sum(file => file.MissingBytes));
         var reason = $"this node cannot yet spare {bytes} of free space{detail}";
         var remedy = "Donate more with `weightswarm donate SIZE`"
             + (obstacle?.Commands is { } commands ? $", or accept fewer copies: the founder runs {commands}" : "");
         job.IsWaitingForSpace = true;
         job.Progress.SetWaiting(isBlocked ? $"{reason}. {remedy}" : reason);
-        job.Stall = waited < patience || isBusy && !isBlocked ? null : new Diagnostic(
+        job.Stall = waited < timeout || isBusy && !isBlocked ? null : new Diagnostic(
             DiagnosticKinds.ModelNotAdded, job.Stored.Model, $"{job.Stored.Model} is waiting: {reason}", remedy);
     }
 

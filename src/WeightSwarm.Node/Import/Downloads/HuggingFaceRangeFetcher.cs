@@ -19,7 +19,7 @@ internal sealed class HuggingFaceRangeFetcher(
 
     private readonly HuggingFaceModelReference _target = new(job.Access.Server, job.Stored.Model, job.Stored.Revision);
 
-    // Once one file is gone for good, the others are not retried.
+    // Once one file has failed permanently, the others are not retried.
     private volatile bool _hasGivenUp;
 
     /// <summary>
