@@ -85,6 +85,28 @@ internal sealed class NodeKey : ISigner, IDisposable
         lock (_lock) return _key.SignData(data, HashAlgorithmName.SHA256, p1363);
     }
 
+    /// <summary>
+    /// Derives the key that signs a network's published site. The founder's own key cannot: any signature reveals the
+    /// public key, whose hash lets anyone join. A derived key needs no backup of its own.
+    /// </summary>
+    public NodeKey DeriveSiteKey(NetworkId network)
+    {
+        var secret = Use(key => key.ExportParameters(includePrivateParameters: true).D!);
+        var scalar = new byte[secret.Length];
+        try
+        {
+            HKDF.DeriveKey(HashAlgorithmName.SHA256, secret, scalar, network.Hash.ToArray(), "weightswarm site/1"u8);
+            // Keeps the scalar below the order of the curve.
+            scalar[0] &= 0x7F;
+            return new NodeKey(ECDsa.Create(new ECParameters { Curve = ECCurve.NamedCurves.nistP256, D = scalar }));
+        }
+        finally
+        {
+            CryptographicOperations.ZeroMemory(secret);
+            CryptographicOperations.ZeroMemory(scalar);
+        }
+    }
+
     /// <summary>Runs a function with exclusive access to the key.</summary>
     internal T Use<T>(Func<ECDsa, T> work)
     {
