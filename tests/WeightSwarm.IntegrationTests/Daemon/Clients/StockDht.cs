@@ -1,0 +1,35 @@
+using WeightSwarm.IntegrationTests.Daemon.Support;
+using WeightSwarm.IntegrationTests.Torrent;
+
+namespace WeightSwarm.IntegrationTests.Daemon.Clients;
+
+/// <summary>A DHT of stock nodes on one machine, large enough for Transmission to use.</summary>
+internal sealed class StockDht(string[] addresses, ExternalProgram program) : IAsyncDisposable
+{
+    public const int Port = 6881;
+
+    /// <summary>The nodes' IPv4 addresses.</summary>
+    public IReadOnlyList<string> Addresses => addresses;
+
+    /// <summary>A node to bootstrap from, as HOST:PORT.</summary>
+    public string Bootstrap => $"{addresses[0]}:{Port}";
+
+    public static async Task<StockDht> StartAsync(PrivateInternet internet, int machine)
+    {
+        var wrapper = internet.GetWrapper(machine);
+        string[] addresses = [.. Enumerable.Range(10, 12).Select(host => $"{PrivateInternet.V4(machine)[..^1]}{host}")];
+        foreach (var address in addresses)
+            (await RunResult.RunAsync(
+                wrapper[0], [.. wrapper[1..], "ip", "addr", "add", $"{address}/24", "dev", "wan"])).Succeeded();
+        var program = ExternalProgram.Start(
+            wrapper[0], [.. wrapper[1..], "/usr/bin/python3", StockClient.GetScriptPath("dht_crowd.py"), .. addresses]);
+        await program.WaitForLineAsync("ready");
+        return new StockDht(addresses, program);
+    }
+
+    /// <summary>Waits until a machine has announced an info-hash, given as 40 hex digits.</summary>
+    public Task WaitForAnnounceAsync(string infoHash, int machine) =>
+        program.WaitForLineAsync($"announced {infoHash} {PrivateInternet.V4(machine)}");
+
+    public ValueTask DisposeAsync() => program.DisposeAsync();
+}
