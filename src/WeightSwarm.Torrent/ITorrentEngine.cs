@@ -246,6 +246,9 @@ public sealed record TorrentSpec
     /// <see cref="ITorrentEngine.ConnectPeerAsync"/> and incoming connections.
     /// </summary>
     public bool Private { get; init; }
+
+    /// <summary>Whether to request each peer's pieces in order instead of rarest first.</summary>
+    public bool Sequential { get; init; }
     /// <summary>URLs of HTTP or UDP trackers to use. Those in <see cref="Metainfo"/> are never used.</summary>
     public IReadOnlyList<string> Trackers { get; init; } = [];
     /// <summary>

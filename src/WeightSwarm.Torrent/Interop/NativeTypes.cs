@@ -129,7 +129,7 @@ internal struct NativeSaveFolder
 [StructLayout(LayoutKind.Sequential)]
 internal unsafe struct NativeAddTorrentParams
 {
-    public const int ReadOnly = 1, Private = 2, NoCheck = 4;
+    public const int ReadOnly = 1, Private = 2, NoCheck = 4, Sequential = 8;
 
     public ulong Tag;
     public NativeSpan Metainfo;

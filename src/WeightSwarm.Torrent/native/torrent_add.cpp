@@ -94,6 +94,8 @@ lt::add_torrent_params make_params(ws_add const& add)
     set_flags(params, (add.flags & WS_ADD_READ_ONLY) != 0, (add.flags & WS_ADD_PRIVATE) != 0);
     if ((add.flags & WS_ADD_NO_CHECK) != 0)
         params.flags |= lt::torrent_flags::no_verify_files;
+    if ((add.flags & WS_ADD_SEQUENTIAL) != 0)
+        params.flags |= lt::torrent_flags::sequential_download;
     set_priorities(params, add.priorities);
     set_have(params, add.have);
     return params;

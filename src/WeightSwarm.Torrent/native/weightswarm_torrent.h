@@ -92,7 +92,8 @@ typedef struct ws_alert {
 enum ws_add_flags {
     WS_ADD_READ_ONLY = 1, /* never request a piece, never create or write a file */
     WS_ADD_PRIVATE = 2, /* no DHT, no peer exchange, no local discovery */
-    WS_ADD_NO_CHECK = 4 /* trust the have-bitmap without checking the files; peers are accepted immediately */
+    WS_ADD_NO_CHECK = 4, /* trust the have-bitmap without checking the files; peers are accepted immediately */
+    WS_ADD_SEQUENTIAL = 8 /* request pieces in order instead of rarest first */
 };
 
 /* One of the save folders of a torrent that spans several (spanning_disk.hpp). */
