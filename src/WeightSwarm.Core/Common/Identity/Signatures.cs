@@ -48,7 +48,7 @@ public sealed class EcdsaVerifier : ISignatureVerifier
             }
             return imported.Key.VerifyData(data, signature, HashAlgorithmName.SHA256);
         }
-        catch (CryptographicException)
+        catch (Exception e) when (e is CryptographicException or PlatformNotSupportedException)
         {
             return false;
         }
@@ -60,6 +60,7 @@ public sealed class EcdsaVerifier : ISignatureVerifier
 
     /// <summary>Imports a P-256 public key; null if it is on another curve or has trailing bytes.</summary>
     /// <exception cref="CryptographicException">The bytes are not a key.</exception>
+    /// <exception cref="PlatformNotSupportedException">The key names an unknown curve.</exception>
     private static ECDsa? Import(ReadOnlySpan<byte> publicKey)
     {
         var (key, isValid) = (ECDsa.Create(), false);

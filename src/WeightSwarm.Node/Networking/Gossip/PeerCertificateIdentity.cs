@@ -32,13 +32,12 @@ internal static class PeerCertificateIdentity
     public static NodeId? GetNodeId(X509Certificate? presented)
     {
         if (presented is not X509Certificate2 certificate) return null;
-        using var key = certificate.GetECDsaPublicKey();
-        if (key is null || key.KeySize != 256) return null;
         try
         {
-            return NodeId.FromPublicKey(key.ExportSubjectPublicKeyInfo());
+            using var key = certificate.GetECDsaPublicKey();
+            return key is { KeySize: 256 } ? NodeId.FromPublicKey(key.ExportSubjectPublicKeyInfo()) : null;
         }
-        catch (CryptographicException)
+        catch (Exception e) when (e is CryptographicException or PlatformNotSupportedException)
         {
             return null;
         }

@@ -2,7 +2,7 @@ using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Node.Networking.Sites;
 
-/// <summary>The paths of a published site that programs read; see docs/reference/formats.md.</summary>
+/// <summary>The paths of a published site that programs read; see docs/reference/site.md.</summary>
 internal static class SiteLayout
 {
     public const string Catalogue = "catalogue.json";

@@ -55,7 +55,7 @@ internal sealed class NodeKey : ISigner, IDisposable
             if (key.ExportParameters(includePrivateParameters: true).Curve.Oid.Value == P256) return new NodeKey(key);
             throw new CryptographicException("the curve is not P-256");
         }
-        catch (Exception e) when (e is CryptographicException or ArgumentException)
+        catch (Exception e) when (e is CryptographicException or ArgumentException or PlatformNotSupportedException)
         {
             key.Dispose();
             throw new DaemonSetupException(

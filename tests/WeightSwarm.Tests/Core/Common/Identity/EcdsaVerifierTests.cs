@@ -10,6 +10,20 @@ public sealed class EcdsaVerifierTests
     private readonly EcdsaVerifier _verifier = new();
 
     [Fact]
+    public void DamagedKey_IsRejectedWithoutThrowing()
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var (publicKey, signature) = (key.ExportSubjectPublicKeyInfo(), key.SignData([1], HashAlgorithmName.SHA256));
+
+        for (var at = 0; at < publicKey.Length; at++)
+        {
+            publicKey[at] ^= 0x10;
+            Assert.False(new EcdsaVerifier().Verify(publicKey, [1], signature), Convert.ToHexString(publicKey));
+            publicKey[at] ^= 0x10;
+        }
+    }
+
+    [Fact]
     public void Verify_AcceptsOnlyValidSignature()
     {
         using var key = new EcdsaKey();
