@@ -8,8 +8,11 @@ using WeightSwarm.Node.Import.Downloads;
 using WeightSwarm.Node.Import.Follow;
 using WeightSwarm.Node.Networking.HuggingFace;
 using WeightSwarm.Node.Networking.Origins;
+using WeightSwarm.Node.Networking.Sites;
 using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
 using WeightSwarm.Simulation.Fuzz;
+using WeightSwarm.Tests.Node.Networking.Sites;
 
 namespace WeightSwarm.Tests.Fuzz;
 
@@ -30,6 +33,7 @@ internal static class HubTargets
         "..", "?", "#", " ", "99999", "file:", "refs/pr/", new('a', 70),
     ];
 
+    private static readonly NodeKey _siteKey = NodeKey.Generate();
     private static readonly Uri _from = new("https://hub.example/org/m/resolve/main/w.bin");
     private static readonly HuggingFaceModelReference _reference = new(HuggingFaceServerUrl.Public, "org/m", "");
     private static readonly DaemonOptions _options = new() { StateFolder = "/nowhere" };
@@ -60,11 +64,28 @@ internal static class HubTargets
             """),
         Url("follow-source", text => Accepts(() => FollowSource.Parse(text, "")),
             "org/m-*", "https://huggingface.co/collections/org/all-0123?x=1"),
+        Url("site-url", text => Accepts(() => _ = new Uri(SiteAddress.Parse(text).Root, SiteLayout.Catalogue).IdnHost),
+            $"https://site.example/a/index.html#key={SiteCatalogueCodec.GetFingerprint([])}", "http://[::1]:80"),
+        CreateSiteCatalogue(),
         Json("hub-files", ReadFiles, $$"""
             [{"type":"file","path":"a/w.bin","size":9,"oid":"{{Commit}}","lfs":{"oid":"ab","size":9} },
              {"type":"file","path":"c.json","size":1},{"type":"directory","path":"a"}]
             """),
     ];
+
+    /// <summary>Signs every input, as a hostile publisher would, to reach the code behind the signature.</summary>
+    private static FuzzTarget CreateSiteCatalogue()
+    {
+        const int BodyOffset = 142;
+        var body = SiteCatalogueCodec.Write(SiteCatalogueCodecTests.Sample, _siteKey)[BodyOffset..];
+        return new("site-catalogue", [body], bytes => SiteCatalogueCodec.Read(Sign(bytes), out _) is not null)
+        {
+            Tokens = JsonTokens,
+        };
+
+        static byte[] Sign(byte[] bytes) =>
+            [.. "{\"signature\":\""u8, .. Encoding.ASCII.GetBytes(Convert.ToHexString(_siteKey.Sign(bytes))), .. bytes];
+    }
 
     private static FuzzTarget Url(string name, Func<string, bool> read, params string[] samples) =>
         new(name, [.. samples.Select(Encoding.UTF8.GetBytes)], bytes => read(Encoding.UTF8.GetString(bytes)))
