@@ -39,7 +39,8 @@ internal sealed class QBittorrent(string[] wrapper, ExternalProgram program) : I
             """);
         var program = ExternalProgram.Start(wrapper[0],
         [
-            .. wrapper[1..], "unshare", "--mount", "sh", "-ec", "mount --bind \"$0\" /etc/hosts; exec \"$@\"", hosts,
+            .. wrapper[1..], "unshare", "--mount", "sh", "-ec",
+            "cat /etc/hosts >>\"$0\"; mount --bind \"$0\" /etc/hosts; exec \"$@\"", hosts,
             "qbittorrent-nox", $"--profile={profile}",
         ]);
         var client = new QBittorrent(wrapper, program);
