@@ -62,6 +62,7 @@ internal static class CliCommandFactory
             new("unfollow", FollowCommand.CreateUnfollow),
             new("proposals", ProposalsCommand.Create),
             new("withdraw", WithdrawModelCommand.Create),
+            new("publish", PublishCommand.Create),
         ]),
         ("Inspect copy placement",
         [

@@ -8,6 +8,8 @@ using WeightSwarm.Node.Api.Dashboard.Limits;
 using WeightSwarm.Node.Api.Dashboard.Listing;
 using WeightSwarm.Node.Api.Dashboard.Models;
 using WeightSwarm.Node.Api.Http;
+using WeightSwarm.Node.Api.Publishing;
+using WeightSwarm.Node.State.Diagnostics;
 
 namespace WeightSwarm.Node.Hosting;
 
@@ -62,6 +64,11 @@ internal static class ApiServices
         .Add<TransferStatusMapper>()
         .Add<VerifyHandler>()
         .Add<WhatIfHandler>()
+        .Add<SiteRequestValidator>()
+        .Add<SiteModelWriter>()
+        .Add<SiteWriter>()
+        .Add<SitePublisher>()
+        .AddSingleton<IDiagnosticSource>(provider => provider.GetRequiredService<SitePublisher>())
         .Add<ControlService>()
         .Add<TestRestoreRunner>()
         .Add<DashboardSignInEndpoint>()

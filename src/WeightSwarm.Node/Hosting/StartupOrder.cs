@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using WeightSwarm.Node.Api.Control;
 using WeightSwarm.Node.Api.Dashboard.Models;
 using WeightSwarm.Node.Api.Http;
+using WeightSwarm.Node.Api.Publishing;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Export.Restore;
@@ -83,6 +84,7 @@ internal static class StartupOrder
             .AddHosted<StartupNetworkJoiner>()
             .AddHosted<FollowLoop>()
             .AddHosted<ControlApiStartupGate>()
+            .AddHosted<SitePublisher>()
             .AddHosted<SettingsReloadLoop>()
             .AddHosted<DonationConfigApplier>()
             .AddHosted<DatabaseBackupLoop>()

@@ -63,6 +63,8 @@ internal sealed class Browser : IAsyncDisposable
 /// <summary>Window width in pixels and colour scheme of a browser.</summary>
 internal sealed record DisplayProfile(int Width, bool IsDark)
 {
+    public bool RunsScripts { get; init; } = true;
+
     public static DisplayProfile Phone { get; } = new(360, IsDark: true);
     public static DisplayProfile Desktop { get; } = new(1400, IsDark: false);
 }

@@ -41,6 +41,7 @@ internal sealed class Tab : IAsyncDisposable
             BaseURL = address.AbsoluteUri,
             ViewportSize = new ViewportSize { Width = display.Width, Height = 800 },
             ColorScheme = display.IsDark ? ColorScheme.Dark : ColorScheme.Light,
+            JavaScriptEnabled = display.RunsScripts,
             ReducedMotion = ReducedMotion.Reduce,
             Permissions = ["clipboard-read", "clipboard-write"],
         });

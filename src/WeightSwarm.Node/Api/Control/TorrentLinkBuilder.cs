@@ -32,15 +32,18 @@ internal sealed class TorrentLinkBuilder(DaemonOptions options, SwarmHandle swar
     /// Builds a BEP 9 magnet link with both hashes of the hybrid torrent (BEP 52: multihash 1220… for v2), or with only
     /// the hash of the v1 torrent.
     /// </summary>
-    public static string BuildMagnetLink(ModelContent content, TorrentSourceHints hints, bool version1)
+    public static string BuildMagnetLink(ModelContent content, TorrentSourceHints hints, bool version1) =>
+        BuildMagnetLink(content.Entry, hints, version1 ? ComputeV1Hash(content.Metainfo) : null);
+
+    /// <summary>Builds the link of the hybrid torrent, which needs no metadata, unless a v1 hash is given.</summary>
+    public static string BuildMagnetLink(CatalogueEntry entry, TorrentSourceHints hints, string? version1Hash = null)
     {
-        var link = new StringBuilder("magnet:?xt=urn:btih:").Append(version1
-            ? ComputeV1Hash(content.Metainfo)
-            : $"{Convert.ToHexStringLower(content.Entry.InfoHashV1.AsSpan())}&xt=urn:btmh:1220{content.Entry.ModelId}");
+        var link = new StringBuilder("magnet:?xt=urn:btih:").Append(
+            version1Hash ?? $"{Convert.ToHexStringLower(entry.InfoHashV1.AsSpan())}&xt=urn:btmh:1220{entry.ModelId}");
         // Clients may use this as a folder name.
-        var name = content.Entry.Model.Replace("/", "--", StringComparison.Ordinal);
+        var name = entry.Model.Replace("/", "--", StringComparison.Ordinal);
         link.Append("&dn=").Append(Uri.EscapeDataString(name));
-        link.Append(CultureInfo.InvariantCulture, $"&xl={content.Entry.Bytes}");
+        link.Append(CultureInfo.InvariantCulture, $"&xl={entry.Bytes}");
         foreach (var peer in hints.Peers) link.Append(CultureInfo.InvariantCulture, $"&x.pe={peer}");
         if (hints.WebSeed is { } url) link.Append("&ws=").Append(Uri.EscapeDataString(url.AbsoluteUri));
         return link.ToString();

@@ -20,6 +20,8 @@ internal sealed class DashboardAssets : IHttpRouteProvider
     /// <summary>Returns an asset's URL, which changes with its content so that browsers can cache it.</summary>
     public static string GetUrl(string name) => $"/assets/{name}?{_assets[name].Version}";
 
+    public static byte[] GetBytes(string name) => _assets[name].Bytes;
+
     public void Map(WebApplication app) => app.MapGet("/assets/{name}", context =>
     {
         if (context.Request.RouteValues["name"] is not string name || !_assets.TryGetValue(name, out var asset))

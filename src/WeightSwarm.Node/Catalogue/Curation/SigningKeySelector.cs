@@ -47,6 +47,13 @@ internal sealed class SigningKeySelector(
     /// <exception cref="CommandException">The node has no network.</exception>
     public RecordSigner CreateOwnSigner() => new(own, network.Network ?? throw SwarmHandle.NoNetwork(), store.Sequence);
 
+    /// <summary>Derives the key that signs a published site: from the founder's key if this node has it.</summary>
+    public NodeKey DeriveSiteKey(NetworkId id)
+    {
+        using var founder = network.IsFounder ? NodeKey.Load(state.GetFounderKeyPath(id)) : null;
+        return (founder ?? own).DeriveSiteKey(id);
+    }
+
     /// <summary>Loads the founder's key. Throws <see cref="CommandException"/> if this node does not have it.</summary>
     public CatalogueSigningKey LoadFounder()
     {

@@ -26,6 +26,9 @@ internal static class Libc
     [DllImport("libc", EntryPoint = "fsync", SetLastError = true)]
     internal static extern int Fsync(SafeHandle file);
 
+    [DllImport("libc", EntryPoint = "flock", SetLastError = true)]
+    internal static extern int Flock(SafeHandle file, int operation);
+
     [DllImport("libc", EntryPoint = "fallocate", SetLastError = true)]
     internal static extern int Fallocate(SafeHandle file, int mode, long offset, long bytes);
 

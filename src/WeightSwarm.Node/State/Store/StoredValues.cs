@@ -1,3 +1,5 @@
+using Google.Protobuf;
+
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>One value in the database. Thread-safe.</summary>
@@ -48,6 +50,11 @@ internal sealed class StoredValues(Database database)
         BlockedKey,
         text => [.. text.Split(' ').SelectMany(id => NodeId.TryParse(id, out var node) ? new[] { node } : [])],
         nodes => $"{string.Join(' ', nodes)}");
+
+    /// <summary>The published site that the daemon keeps current.</summary>
+    public StoredValue<V1.KeptSite?> KeptSite => Text<V1.KeptSite>(
+        "kept_site", text => V1.KeptSite.Parser.ParseFrom(Convert.FromBase64String(text)),
+        site => $"{Convert.ToBase64String(site.ToByteArray())}");
 
     /// <summary>When this node first ran a version that observes locations, in Unix milliseconds.</summary>
     public StoredValue<long?> LocatingSince => Number("locating_since_ms");

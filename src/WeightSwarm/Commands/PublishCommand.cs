@@ -1,0 +1,97 @@
+using WeightSwarm.Cli.Output;
+using WeightSwarm.Cli.Service;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Cli.Commands;
+
+/// <summary><c>publish</c>: writes the catalogue as a static web site, which the daemon can keep current.</summary>
+internal static class PublishCommand
+{
+    public static Command Create(CommandLine commandLine)
+    {
+        var folder = new Argument<string>("DIR")
+        {
+            Description = "Folder for the site (default: show the site that is kept current)",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        var url = new Option<string>("--url")
+        {
+            Description = "Address at which the site is served, for its commands and feeds; it is remembered",
+        };
+        var seeders = new Option<string[]>("--seeder")
+        {
+            Description = "List this BitTorrent address, so that visitors do not need the DHT; may be repeated",
+            HelpName = "HOST:PORT",
+        };
+        var invite = new Option<bool>("--invite")
+        {
+            Description = "Show an invite, which lets anyone join and contains members' addresses",
+        };
+        var keep = new Option<bool>("--keep") { Description = "Have the daemon keep the site current" };
+        var stop = new Option<bool>("--stop") { Description = "Stop keeping the site current; its files stay" };
+        var yes = new Option<bool>("--yes", "-y") { Description = "Give the service access to DIR without asking" };
+        var command = new Command("publish", "Write the catalogue as a static web site")
+        {
+            folder, url, seeders, invite, keep, stop, yes,
+        };
+        return commandLine.Bind(command, (parsed, session) =>
+        {
+            var request = new PublishRequest
+            {
+                Folder = CommonOptions.ToAbsolute(parsed.GetValue(folder)) ?? "",
+                Seeders = { parsed.GetValue(seeders) ?? [] },
+                Invite = parsed.GetValue(invite),
+                Keep = parsed.GetValue(keep),
+                Stop = parsed.GetValue(stop),
+            };
+            if (parsed.GetValue(url) is { } address) request.Url = address;
+            if (parsed.GetValue(folder) is "") throw CliException.Usage("DIR is empty; specify a folder for the site");
+            return RunAsync(request, session, new(session, commandLine.Machine, parsed.GetValue(yes)));
+        });
+    }
+
+    private static async Task<ExitCode> RunAsync(PublishRequest request, CliSession session, FolderAccessGranter access)
+    {
+        var writes = request.Folder.Length > 0;
+        if (writes && request.Stop) throw CliException.Usage("--stop takes no DIR: run `weightswarm publish --stop`");
+        if (!writes && (request.HasUrl || request.Invite || request.Keep || request.Seeders.Count > 0))
+            throw CliException.Usage("--url, --seeder, --invite and --keep require DIR, the folder for the site");
+        session.AfterInterrupt = "run the same command again to finish the update";
+        var reply = await access.WriteAsync(request.Folder, folder => ProgressDisplay.ShowAsync(
+            session.Terminal, report =>
+            {
+                if (writes) report("publishing", 0, 0);
+                return session.CallAsync(
+                    daemon => daemon.Client.PublishAsync(new(request) { Folder = folder }, daemon.Streaming()));
+            }));
+        return session.Print(reply, text => WriteText(text, reply));
+    }
+
+    private static void WriteText(TextOutput text, PublishReply site)
+    {
+        if (site.Stopped.Length > 0) text.Line($"Stopped updating {site.Stopped}. Its files are still there.");
+        if (site.Folder.Length == 0) text.Line("No site is kept current. Start with `weightswarm publish DIR --keep`.");
+        else if (site.Problem.Length > 0) text.Line($"The site in {site.Folder} is not being updated: {site.Problem}");
+        else if (site.CheckedMs == 0) text.Line($"The daemon has just started, and will update {site.Folder} shortly.");
+        else WriteSite(text, site);
+    }
+
+    private static void WriteSite(TextOutput text, PublishReply site)
+    {
+        text.Line($"Published {Plural.Format(site.Models, "model")} in {site.Folder}: " +
+            (site.FilesWritten + site.FilesRemoved == 0 ? "no change."
+                : $"{Plural.Format(site.FilesWritten, "file")} written, {site.FilesRemoved} removed."));
+        if (site.ModelsWithoutMetadata > 0)
+            text.Line($"No online node supplied the metadata of {Plural.Format(site.ModelsWithoutMetadata, "model")}" +
+                "; a later update adds the file lists and torrents.");
+        if (site.Link.Length > 0) text.Unwrapped($"Link to share: {site.Link}");
+        else
+            text.Line("Serve this folder with any web server. With --url URL, the feeds link to .torrent files " +
+                "instead of magnets, and the pages' commands are complete without JavaScript.");
+        text.Line($"The site shows {(site.Invite ? "an invite, with members' addresses," : "no invite")} and " +
+            (site.Seeders.Count > 0 ? $"these seeders: {string.Join(", ", site.Seeders)}."
+                : "no seeder's address; visitors find seeders through the DHT."));
+        text.Line(site.KeptCurrent ? "The daemon keeps it current until you run `weightswarm publish --stop`."
+            : "Add --keep to have the daemon keep it current.");
+    }
+}

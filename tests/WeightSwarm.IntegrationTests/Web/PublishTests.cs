@@ -1,0 +1,120 @@
+using System.Xml.Linq;
+using WeightSwarm.IntegrationTests.Daemon;
+using WeightSwarm.IntegrationTests.Daemon.Faults;
+using WeightSwarm.IntegrationTests.Daemon.Support;
+using WeightSwarm.Node.Api.Publishing;
+using WeightSwarm.Node.Networking.Sites;
+using WeightSwarm.Tests.Support;
+
+namespace WeightSwarm.IntegrationTests.Web;
+
+/// <summary>The files that <c>publish</c> writes, and those that it leaves alone.</summary>
+public sealed class PublishTests : IDisposable
+{
+    private readonly WorkFolder _folder = new();
+
+    private string Site => _folder.At("www", "site");
+
+    public void Dispose() => _folder.Dispose();
+
+    [Fact]
+    public async Task Site_IsIncrementalAndRepaired_AndRevealsNoMember()
+    {
+        await using var node = await StartAsync();
+        var id = await AddAsync(node, 1, "--origin", "http://192.168.7.7/home/alice/");
+        await SyntheticCatalogue.HoldModelsAsync(node, 0, 1);
+        var first = await node.AskAsync("publish", Site);
+        Assert.Equal(1, first.GetProperty("models_without_metadata").GetInt32());
+        Assert.All(ReadEnclosures("feed.xml"), url => Assert.StartsWith("magnet:?", url, StringComparison.Ordinal));
+        Assert.All(ReadCatalogue().Models, model => Assert.Empty(model.Entry.Origin));
+        var swarm = (await node.GetInboxAsync()).Current!;
+        var invite = (await node.AskAsync("invite")).GetProperty("invite").GetString()!;
+        var text = string.Concat(Directory.GetFiles(Site, "*", SearchOption.AllDirectories).Select(File.ReadAllText));
+        string[] secrets = ["192.168", "127.0.0", _folder.Path, $"{swarm.Network}", $"{swarm.Self}", invite];
+        foreach (var secret in secrets) Assert.DoesNotContain(secret, text, StringComparison.Ordinal);
+
+        await PublishAsync(node, "--url", "https://example.org/a/b", "--invite");
+        Assert.Contains(invite, File.ReadAllText($"{Site}/index.html"), StringComparison.Ordinal);
+        Assert.Equal(1, await PublishAsync(node));
+        Assert.Equal([$"https://example.org/a/b/models/{id}/model-v1.torrent"], ReadEnclosures("feed-v1.xml"));
+        Assert.Equal(0, await PublishAsync(node));
+
+        File.Delete($"{Site}/models/{id}/manifest.pb");
+        File.WriteAllText($"{Site}/models/{id}/model.torrent", "damaged");
+        File.WriteAllText($"{Site}/catalogue.json", "damaged");
+        Assert.Equal(3, await PublishAsync(node));
+
+        File.Delete($"{Site}/{SiteFolder.RecordName}");
+        File.WriteAllText($"{Site}/models/{id}/notes.txt", "mine");
+        await node.AskAsync("withdraw", "lab/m1", "--yes");
+        await PublishAsync(node);
+        Assert.Equal([$"{Site}/models/{id}/notes.txt"], Directory.GetFiles($"{Site}/models/{id}"));
+        Assert.Equal("acme/m-0", Assert.Single(ReadCatalogue().Models).Entry.Model);
+    }
+
+    [Fact]
+    public async Task OtherFiles_AreNeverOverwrittenFollowedOrRemoved()
+    {
+        await using var node = await StartAsync();
+        await AddAsync(node, 1);
+        (await node.RunAsync("publish", node.State)).Failed(5, "unsafe-folder");
+        (await node.RunAsync("publish", Site, "--url", "https://me:secret@example.org/")).Failed(2, "bad-url");
+        (await node.RunAsync("publish", Site, "--seeder", "a&b:1")).Failed(2, "usage", "HOST:PORT");
+        var mine = ModelFolder.Write(Site, "index.html", 10, seed: 1);
+        (await node.RunAsync("publish", Site)).Failed(5, "exists", mine);
+        Assert.Equal([mine], Directory.GetFileSystemEntries(Site));
+
+        File.Move(mine, $"{Site}/mine.html");
+        var elsewhere = Directory.CreateDirectory(_folder.At("elsewhere"));
+        File.CreateSymbolicLink($"{Site}/models", elsewhere.FullName);
+        (await node.RunAsync("publish", Site)).Failed(5, "exists", $"{Site}/models");
+        Assert.Empty(elsewhere.GetFileSystemInfos());
+        File.Delete($"{Site}/models");
+
+        using (new SiteFolder(Site)) (await node.RunAsync("publish", Site)).Failed(1, "failure", "another process");
+        File.AppendAllText($"{Site}/{SiteFolder.RecordName}", "mine.html\t\nmodels/../mine.html\t\n");
+        await PublishAsync(node);
+        Assert.True(File.Exists($"{Site}/mine.html"));
+    }
+
+    [Fact]
+    public async Task KeptSite_SurvivesARestart_AndNeverListsAnotherNetwork()
+    {
+        await using (var first = await StartAsync()) await PublishAsync(first, "--keep");
+        await using var node = await InProcessDaemon.StartAsync(_folder.At("state"));
+        await AddAsync(node, 1);
+        await Eventually.True(() => ReadCatalogue().Models.Count == 1, TimeSpan.FromSeconds(60), () => node.Log);
+
+        await node.AskAsync("network", "leave", "--yes");
+        await node.AskAsync("network", "create", "secret", "--private", "--pace", "drill");
+        await Eventually.True(
+            async () => !(await node.AskAsync("publish")).GetProperty("kept_current").GetBoolean(),
+            TimeSpan.FromSeconds(60), () => node.Log);
+        (await node.RunAsync("publish", Site)).Failed(5, "private-network");
+        Assert.Equal("archive", ReadCatalogue().Name);
+        Assert.Equal(Site, (await node.AskAsync("publish", "--stop")).GetProperty("stopped").GetString());
+    }
+
+    private async Task<InProcessDaemon> StartAsync()
+    {
+        var node = await InProcessDaemon.StartAsync(_folder.At("state"));
+        await node.AskAsync("network", "create", "archive", "--pace", "drill");
+        return node;
+    }
+
+    private async Task<string> AddAsync(InProcessDaemon node, int seed, params string[] options)
+    {
+        var files = ModelFolder.Create(_folder.At($"m{seed}"), seed, shards: 1, 1000);
+        var added = await node.AskAsync(["add", files, "--name", $"lab/m{seed}", "--licence", "MIT", .. options]);
+        return added.GetProperty("model").GetProperty("info_hash_v2").GetString()!;
+    }
+
+    private async Task<int> PublishAsync(InProcessDaemon node, params string[] options) =>
+        (await node.AskAsync(["publish", Site, .. options])).GetProperty("files_written").GetInt32();
+
+    private SiteCatalogue ReadCatalogue() =>
+        SiteCatalogueCodec.Read(File.ReadAllBytes($"{Site}/catalogue.json"), out _)!;
+
+    private string[] ReadEnclosures(string feed) =>
+        [.. XDocument.Load($"{Site}/{feed}").Descendants("enclosure").Select(one => one.Attribute("url")!.Value)];
+}
