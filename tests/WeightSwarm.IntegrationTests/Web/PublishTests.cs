@@ -21,7 +21,7 @@ public sealed class PublishTests : IDisposable
     public async Task Site_IsIncrementalAndRepaired_AndRevealsNoMember()
     {
         await using var node = await StartAsync();
-        var id = await AddAsync(node, 1, "--origin", "http://192.168.7.7/home/alice/");
+        var id = await AddAsync(node, 1, "--origin", "http://nas.lan/home/alice/");
         await SyntheticCatalogue.HoldModelsAsync(node, 0, 1);
         var first = await node.AskAsync("publish", Site);
         Assert.Equal(1, first.GetProperty("models_without_metadata").GetInt32());
@@ -30,7 +30,7 @@ public sealed class PublishTests : IDisposable
         var swarm = (await node.GetInboxAsync()).Current!;
         var invite = (await node.AskAsync("invite")).GetProperty("invite").GetString()!;
         var text = string.Concat(Directory.GetFiles(Site, "*", SearchOption.AllDirectories).Select(File.ReadAllText));
-        string[] secrets = ["192.168", "127.0.0", _folder.Path, $"{swarm.Network}", $"{swarm.Self}", invite];
+        string[] secrets = ["nas.lan", "127.0.0", _folder.Path, $"{swarm.Network}", $"{swarm.Self}", invite];
         foreach (var secret in secrets) Assert.DoesNotContain(secret, text, StringComparison.Ordinal);
 
         await PublishAsync(node, "--url", "https://example.org/a/b", "--invite");
@@ -46,7 +46,7 @@ public sealed class PublishTests : IDisposable
 
         File.Delete($"{Site}/{SiteFolder.RecordName}");
         File.WriteAllText($"{Site}/models/{id}/notes.txt", "mine");
-        await node.AskAsync("withdraw", "lab/m1", "--yes");
+        await node.AskAsync("withdraw", "lab/m1");
         await PublishAsync(node);
         Assert.Equal([$"{Site}/models/{id}/notes.txt"], Directory.GetFiles($"{Site}/models/{id}"));
         Assert.Equal("acme/m-0", Assert.Single(ReadCatalogue().Models).Entry.Model);

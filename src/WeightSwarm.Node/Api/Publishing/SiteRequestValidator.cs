@@ -41,7 +41,7 @@ internal sealed class SiteRequestValidator(StateFolder state)
         var real = Path.GetFullPath(Path.GetRelativePath(nearest, path), existing);
         if (SymlinkPathResolver.ListParents(nearest).Prepend(nearest).Any(IsOtherUsersLink))
             throw Refuse("leads through another user's symbolic link");
-        var own = SymlinkPathResolver.Resolve(state.FullPath);
+        var own = SymlinkPathResolver.Resolve(state.FolderPath);
         if (IsWithin(own, real) || IsWithin(real, own) || DonationStructure.IsDonation(real))
             throw Refuse("overlaps the state folder or is a donated folder, which a web server must not expose");
         if (Posix.GetWriteError(existing) is { } error)

@@ -59,7 +59,7 @@ public sealed class SiteListingTests
 
     private ListedModel List(SwarmFixture swarm, long awakeMs)
     {
-        var reach = PeerReachability.FromView(swarm.View(1), Now);
+        var reach = PeerReachability.FromView(swarm.SeenBy(1), Now);
         return Assert.Single(SiteListing.Create(
             new(reach.View, reach.Connectivity, Now) { AwakeMs = awakeMs }, _redactor, isCaughtUp: false));
     }
