@@ -36,7 +36,7 @@ public sealed class LibtorrentEngine : ITorrentEngine
         (_session, _utp, _binder) = NetworkInterfaceBinder.CreateSession(options);
         _externalPort = options.ExternalPort;
         _torrents = new TorrentTable(_session, options.Memory);
-        _scheduler = new TorrentLoadScheduler(_session, _torrents, _utp, options.Memory);
+        _scheduler = new TorrentLoadScheduler(_session, _torrents, options.Memory);
         _network = new DhtAndPortMappingClient(_session, _alerts, options);
         _reader = new LibtorrentAlertReader(_session, _torrents, _alerts, _scheduler, _events);
         _reader.Start();

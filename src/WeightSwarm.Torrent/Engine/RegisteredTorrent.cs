@@ -27,7 +27,6 @@ internal sealed class RegisteredTorrent
     private volatile LoadedTorrent? _loaded;
     private LoadedTorrent? _unloading;
     private Task _unloaded = Task.CompletedTask;
-    private NativeTorrent? _placeholder;
     private (long Downloaded, long Uploaded) _earlier;
     // Where the search for files to fetch starts, so that each gets a turn at the tree budget.
     private int _firstPiece;
@@ -148,7 +147,6 @@ internal sealed class RegisteredTorrent
         lock (_lock)
         {
             _isRemoved = true;
-            RemovePlaceholder();
             var torrent = _loaded ?? _unloading;
             _loaded = null;
             return torrent?.RemoveAsync() ?? Task.CompletedTask;
@@ -267,20 +265,6 @@ internal sealed class RegisteredTorrent
         }
     }
 
-    /// <summary>
-    /// Adds or removes the info-hash-only torrent that stands in for this one while it is unloaded. See
-    /// <see cref="InfoHashOnlyTorrentManager"/>.
-    /// </summary>
-    public void SetPlaceholder(bool isWanted)
-    {
-        lock (_lock)
-        {
-            if (!isWanted) RemovePlaceholder();
-            else if (_placeholder is null && _loaded is null && _unloading is null && _isStarted && !_isRemoved)
-                _placeholder = _table.AddPlaceholder(this);
-        }
-    }
-
     /// <summary>Returns the size in bytes of the Merkle trees of files that are no longer being downloaded.</summary>
     public long MeasureStaleTrees()
     {
@@ -321,7 +305,6 @@ internal sealed class RegisteredTorrent
 
     private void Load(ReadOnlyMemory<byte> metainfo, bool checksFiles, IPAddress? requester)
     {
-        RemovePlaceholder();
         var torrent = _table.Create(this, _spec);
         if (Stored is not null) torrent.MarkVerified(_have, checksFiles);
         (torrent.Usage.Requester, torrent.Usage.EarlierBytes) = (requester, _earlier.Downloaded + _earlier.Uploaded);
@@ -380,11 +363,5 @@ internal sealed class RegisteredTorrent
             var isNeeded = reloads || _pendingPeers.Count > 0 || IsFetchingIn(0, Pieces);
             if (isNeeded && EnsureLoaded(requester: null) is null) _table.RetryLater(this);
         }
-    }
-
-    private void RemovePlaceholder()
-    {
-        if (_placeholder is { } placeholder) _table.RemovePlaceholder(placeholder);
-        _placeholder = null;
     }
 }

@@ -14,11 +14,6 @@ internal sealed class TorrentActivityTracker(TimeProvider time)
     public long EarlierBytes { get; set; }
 
     /// <summary>
-    /// Whether the torrent was loaded for a peer that is expected to reconnect, which may take a few minutes.
-    /// </summary>
-    public bool AwaitsPeer { get; set; }
-
-    /// <summary>
     /// When it was decided to unload the torrent because other downloads are waiting for its Merkle tree memory; null
     /// if it may stay loaded.
     /// </summary>

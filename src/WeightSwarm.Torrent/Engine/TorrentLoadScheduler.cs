@@ -1,5 +1,4 @@
 using System.Net;
-using System.Runtime.InteropServices;
 using WeightSwarm.Torrent.Interop;
 
 namespace WeightSwarm.Torrent.Engine;
@@ -8,19 +7,14 @@ namespace WeightSwarm.Torrent.Engine;
 internal sealed class TorrentLoadScheduler : IDisposable
 {
     private readonly Lock _updating = new();
-    private readonly TorrentTable _torrents;
-    private readonly InfoHashOnlyTorrentManager _placeholders;
     private readonly ITimer _timer;
     private bool _isDisposed;
 
-    public TorrentLoadScheduler(
-        NativeTorrentSession session, TorrentTable torrents, OutgoingUtpToggle utp, TorrentMemoryLimits limits)
+    public TorrentLoadScheduler(NativeTorrentSession session, TorrentTable torrents, TorrentMemoryLimits limits)
     {
-        _torrents = torrents;
         Loader = new TorrentLoader(torrents, limits);
         Announcer = new IdleTorrentAnnouncer(session, torrents, Loader, limits);
-        _placeholders = new InfoHashOnlyTorrentManager(torrents, Loader, utp, limits);
-        session.HandleUnknownTorrents(OnUnknownTorrent);
+        session.HandleUnknownTorrents(OnUnknownTorrent, torrents.ResolveObfuscatedHash);
         var interval = limits.IdleTimeout / 30;
         _timer = limits.Time.CreateTimer(_ => Update(), null, interval, interval);
     }
@@ -29,24 +23,11 @@ internal sealed class TorrentLoadScheduler : IDisposable
 
     public IdleTorrentAnnouncer Announcer { get; }
 
-    /// <summary>Handles libtorrent's alerts about incoming peers and DHT results, and ignores all others.</summary>
+    /// <summary>Handles libtorrent's alerts about DHT results, and ignores all others.</summary>
     public void Observe(in NativeAlert alert)
     {
-        switch (alert.Type)
-        {
-            case NativeAlertType.PeerAccepted:
-                _placeholders.OnAccepted(ReadPeer(in alert).Address);
-                break;
-            case NativeAlertType.PeerAttached when _torrents.FindByPlaceholder(alert.Tag) is { } torrent:
-                _placeholders.OnPlaceholderReached(torrent, ReadPeer(in alert));
-                break;
-            case NativeAlertType.PeerAttached:
-                _placeholders.OnNamed(ReadPeer(in alert).Address);
-                break;
-            case NativeAlertType.DhtPeers:
-                Announcer.OnPeersFound(Convert.ToHexStringLower(alert.DhtKey), alert.ReadDhtPeers());
-                break;
-        }
+        if (alert.Type == NativeAlertType.DhtPeers)
+            Announcer.OnPeersFound(Convert.ToHexStringLower(alert.DhtKey), alert.ReadDhtPeers());
     }
 
     public void Dispose()
@@ -55,13 +36,9 @@ internal sealed class TorrentLoadScheduler : IDisposable
         _timer.Dispose();
     }
 
-    private static IPEndPoint ReadPeer(in NativeAlert alert) =>
-        MemoryMarshal.Read<NativeEndpoint>(alert.Data.Bytes).ToEndPoint();
-
     private void OnUnknownTorrent(string infoHash, IPEndPoint peer)
     {
         if (Volatile.Read(ref _isDisposed)) return;
-        _placeholders.OnNamed(peer.Address);
         Loader.OnHandshake(infoHash, peer.Address);
         if (Loader.IsOverSoftLimit) ThreadPool.QueueUserWorkItem(_ => Update());
     }
@@ -71,7 +48,6 @@ internal sealed class TorrentLoadScheduler : IDisposable
         if (!_updating.TryEnter()) return;
         try
         {
-            _placeholders.Update();
             Announcer.Update();
             Loader.Update();
         }

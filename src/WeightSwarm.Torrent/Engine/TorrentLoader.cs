@@ -11,8 +11,8 @@ internal sealed class TorrentLoader(TorrentTable torrents, TorrentMemoryLimits l
 {
     // Smaller trees are not worth a reload of a torrent that would otherwise stay in memory.
     private const long NegligibleTreeBytes = 1 << 20;
-    // Multiples of the idle timeout: with peers, while a peer is awaited, and for one turn at the tree budget.
-    private const int PeersFactor = 4, AwaitedFactor = 10, TurnFactor = 4;
+    // Multiples of the idle timeout: with peers, and for one turn at the tree budget.
+    private const int PeersFactor = 4, TurnFactor = 4;
 
     // All transfers stop while the network thread waits for a .torrent, and a sleeping disk takes ten seconds.
     private static readonly TimeSpan _handshakeReadTimeout = TimeSpan.FromSeconds(2);
@@ -33,7 +33,7 @@ internal sealed class TorrentLoader(TorrentTable torrents, TorrentMemoryLimits l
         torrent.Loaded is not null || HasMemoryFor(requester) && torrent.TryLoad(requester);
 
     /// <summary>
-    /// Tries to load a torrent into memory when a peer asks for it in an unencrypted BitTorrent handshake. Runs on
+    /// Tries to load a torrent into memory when a peer asks for it in a BitTorrent handshake. Runs on
     /// libtorrent's network thread.
     /// </summary>
     public void OnHandshake(string infoHash, IPAddress requester)
@@ -117,11 +117,9 @@ internal sealed class TorrentLoader(TorrentTable torrents, TorrentMemoryLimits l
         if (isTurnOver || stale >= limits.StaleTreeBytes && (isFetching || usage.SinceFetching >= limits.IdleTimeout))
             return owner.TryUnload(status, reloads: isFetching || status.Peers > 0);
         // Its peers have come and gone, and others may be waiting for the memory.
-        if (isOverSoftLimit && status.Peers == 0 && usage.HasTransferred && !torrent.Reservations.Any
-            && !usage.AwaitsPeer)
+        if (isOverSoftLimit && status.Peers == 0 && usage.HasTransferred && !torrent.Reservations.Any)
             return owner.TryUnload(status, reloads: false);
-        var timeout = isOverSoftLimit ? limits.IdleTimeout / (status.Peers > 0 || usage.AwaitsPeer ? 2 : 10)
-            : usage.AwaitsPeer ? limits.IdleTimeout * AwaitedFactor
+        var timeout = isOverSoftLimit ? limits.IdleTimeout / (status.Peers > 0 ? 2 : 10)
             : status.Peers > 0 && stale < NegligibleTreeBytes ? limits.IdleTimeout * PeersFactor : limits.IdleTimeout;
         return usage.IdleTime >= timeout && usage.SinceFetching >= timeout && owner.TryUnload(status, reloads: false);
     }

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Security.Cryptography;
 using WeightSwarm.Torrent.Interop;
@@ -17,7 +18,7 @@ internal sealed class TorrentTable(NativeTorrentSession session, TorrentMemoryLi
     private readonly ConcurrentDictionary<string, RegisteredTorrent> _byKey = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, RegisteredTorrent> _byInfoHash = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<ulong, LoadedTorrent> _byTag = new();
-    private readonly ConcurrentDictionary<ulong, RegisteredTorrent> _byPlaceholder = new();
+    private readonly ConcurrentDictionary<UInt128, string> _obfuscatedHashes = new();
     private readonly ConcurrentDictionary<RegisteredTorrent, bool> _retries = new();
     private readonly Lock _adding = new();
     private ulong _lastTag;
@@ -52,7 +53,12 @@ internal sealed class TorrentTable(NativeTorrentSession session, TorrentMemoryLi
     /// <summary>Finds a torrent by the tag in a libtorrent alert; null if libtorrent no longer has it.</summary>
     public LoadedTorrent? FindByTag(ulong tag) => _byTag.GetValueOrDefault(tag);
 
-    public RegisteredTorrent? FindByPlaceholder(ulong tag) => _byPlaceholder.GetValueOrDefault(tag);
+    /// <summary>
+    /// Returns the info-hash of the <see cref="Stored"/> torrent that an encrypted handshake names by these 20 bytes;
+    /// null if there is none.
+    /// </summary>
+    public string? ResolveObfuscatedHash(ReadOnlySpan<byte> obfuscated) =>
+        _obfuscatedHashes.GetValueOrDefault(BitConverter.ToUInt128(obfuscated));
 
     public RegisteredTorrent GetRequired(string key) =>
         FindByKey(key) ?? throw new TorrentEngineException($"Torrent {key} is unknown; add it first.");
@@ -65,7 +71,9 @@ internal sealed class TorrentTable(NativeTorrentSession session, TorrentMemoryLi
     {
         if (!_byKey.TryRemove(key, out var torrent)) return null;
         if (torrent.Stored is not { } stored) return torrent;
-        foreach (var infoHash in GetInfoHashes(stored)) _byInfoHash.TryRemove(KeyValuePair.Create(infoHash, torrent));
+        foreach (var infoHash in GetInfoHashes(stored))
+            if (_byInfoHash.TryRemove(KeyValuePair.Create(infoHash, torrent)))
+                _obfuscatedHashes.TryRemove(Obfuscate(infoHash), out _);
         Interlocked.Add(ref _storedBytes, -torrent.Bytes);
         Interlocked.Decrement(ref _storedCount);
         return torrent;
@@ -111,7 +119,7 @@ internal sealed class TorrentTable(NativeTorrentSession session, TorrentMemoryLi
             {
                 var isIdle = !torrent.Start(spec);
                 foreach (var infoHash in spec.Stored is { } stored ? GetInfoHashes(stored) : [])
-                    _byInfoHash[infoHash] = torrent;
+                    (_byInfoHash[infoHash], _obfuscatedHashes[Obfuscate(infoHash)]) = (torrent, infoHash);
                 return (key, isIdle);
             }
             catch (TorrentEngineException)
@@ -127,22 +135,6 @@ internal sealed class TorrentTable(NativeTorrentSession session, TorrentMemoryLi
     {
         var native = session.GetTorrent(Interlocked.Increment(ref _lastTag));
         return _byTag[native.Tag] = new LoadedTorrent(native, owner, spec, Trees, limits);
-    }
-
-    public NativeTorrent AddPlaceholder(RegisteredTorrent owner)
-    {
-        var (native, stored) = (session.GetTorrent(Interlocked.Increment(ref _lastTag)), owner.Stored!);
-        _byPlaceholder[native.Tag] = owner;
-        native.AddPlaceholder(
-            Convert.FromHexString(stored.InfoHashV1),
-            stored.Key == stored.InfoHashV1 ? [] : Convert.FromHexString(stored.Key));
-        return native;
-    }
-
-    public void RemovePlaceholder(NativeTorrent placeholder)
-    {
-        _byPlaceholder.TryRemove(placeholder.Tag, out _);
-        placeholder.Remove();
     }
 
     /// <exception cref="TorrentEngineException">The count differs from the number of pieces, or a priority is above
@@ -163,9 +155,14 @@ internal sealed class TorrentTable(NativeTorrentSession session, TorrentMemoryLi
     {
         if (_acceptsPeers) return;
         session.GetTorrent(Interlocked.Increment(ref _lastTag))
-            .AddPlaceholder(RandomNumberGenerator.GetBytes(InfoHashDigits / 2), v2: default);
+            .AddPlaceholder(RandomNumberGenerator.GetBytes(InfoHashDigits / 2));
         _acceptsPeers = true;
     }
+
+    // The first 16 bytes of the digest are enough for a key.
+    [SuppressMessage("Security", "CA5350", Justification = "Message Stream Encryption prescribes SHA-1")]
+    private static UInt128 Obfuscate(string infoHash) =>
+        BitConverter.ToUInt128(SHA1.HashData([.. "req2"u8, .. Convert.FromHexString(infoHash)]));
 
     private static void CheckFolder(TorrentSpec spec)
     {

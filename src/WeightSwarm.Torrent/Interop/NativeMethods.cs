@@ -5,7 +5,7 @@ namespace WeightSwarm.Torrent.Interop;
 /// <summary>Declarations of the functions in native/weightswarm_torrent.h.</summary>
 internal static unsafe partial class NativeMethods
 {
-    public const int AbiVersion = 6;
+    public const int AbiVersion = 7;
 
     private const string Library = "weightswarm_torrent";
 
@@ -48,12 +48,12 @@ internal static unsafe partial class NativeMethods
 
     [LibraryImport(Library)]
     public static partial int ws_session_on_unknown_torrent(
-        LibtorrentSessionHandle session, delegate* unmanaged<nint, byte*, NativeEndpoint*, void> callback, nint context,
-        out NativeError error);
+        LibtorrentSessionHandle session, delegate* unmanaged<nint, byte*, NativeEndpoint*, void> callback,
+        delegate* unmanaged<nint, byte*, int> resolve, nint context, out NativeError error);
 
     [LibraryImport(Library)]
     public static partial int ws_placeholder_add(
-        LibtorrentSessionHandle session, ulong tag, NativeSpan v1, NativeSpan v2, out NativeError error);
+        LibtorrentSessionHandle session, ulong tag, NativeSpan infoHash, out NativeError error);
 
     [LibraryImport(Library)]
     public static partial void ws_trim_memory();

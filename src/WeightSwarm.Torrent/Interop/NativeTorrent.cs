@@ -44,11 +44,11 @@ internal sealed unsafe class NativeTorrent(LibtorrentSessionHandle session, ulon
         foreach (var tracker in spec.Trackers) AddTracker(tracker);
     }
 
-    /// <summary>Adds a torrent that has only its info-hashes. <paramref name="v2"/> may be empty.</summary>
-    public void AddPlaceholder(ReadOnlyMemory<byte> v1, ReadOnlyMemory<byte> v2)
+    /// <summary>Adds a torrent that has only a 20-byte info-hash.</summary>
+    public void AddPlaceholder(ReadOnlyMemory<byte> infoHash)
     {
         using var pins = new PinnedMemoryScope();
-        var result = ws_placeholder_add(session, tag, pins.Pin(v1), pins.Pin(v2), out var error);
+        var result = ws_placeholder_add(session, tag, pins.Pin(infoHash), out var error);
         Check(result, error, "add a torrent by its info-hash only");
     }
 

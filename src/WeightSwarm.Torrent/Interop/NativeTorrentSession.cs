@@ -10,7 +10,7 @@ namespace WeightSwarm.Torrent.Interop;
 internal sealed unsafe class NativeTorrentSession : IDisposable
 {
     private readonly LibtorrentSessionHandle _handle;
-    private GCHandle<Action<string, IPEndPoint>> _onUnknownTorrent;
+    private GCHandle<Handlers> _onUnknownTorrent;
 
     private NativeTorrentSession(LibtorrentSessionHandle handle) => _handle = handle;
 
@@ -28,7 +28,7 @@ internal sealed unsafe class NativeTorrentSession : IDisposable
     {
         _handle.Dispose();
         // The session outlives this call if another one is still using the handle, so the GC handle is never freed.
-        if (_onUnknownTorrent.IsAllocated) _onUnknownTorrent.Target = static (_, _) => { };
+        if (_onUnknownTorrent.IsAllocated) _onUnknownTorrent.Target = new(static (_, _) => { }, static _ => null);
     }
 
     /// <summary>
@@ -36,12 +36,13 @@ internal sealed unsafe class NativeTorrentSession : IDisposable
     /// hex digits, and may add the torrent without checking its files. It runs on libtorrent's network thread, so it
     /// must not throw or wait for a thread that uses the session. Call at most once.
     /// </summary>
-    public void HandleUnknownTorrents(Action<string, IPEndPoint> handler)
+    /// <param name="handler">Also gets the peer's address.</param>
+    /// <param name="resolve">Maps the obfuscated hash in an encrypted handshake to an info-hash, or to null.</param>
+    public void HandleUnknownTorrents(Action<string, IPEndPoint> handler, Func<ReadOnlySpan<byte>, string?> resolve)
     {
-        _onUnknownTorrent = new GCHandle<Action<string, IPEndPoint>>(handler);
+        _onUnknownTorrent = new GCHandle<Handlers>(new Handlers(handler, resolve));
         var result = ws_session_on_unknown_torrent(
-            _handle, &OnUnknownTorrent, GCHandle<Action<string, IPEndPoint>>.ToIntPtr(_onUnknownTorrent),
-            out var error);
+            _handle, &OnUnknownTorrent, &ResolveHash, GCHandle<Handlers>.ToIntPtr(_onUnknownTorrent), out var error);
         Check(result, error, "enable on-demand loading of torrents");
     }
 
@@ -143,6 +144,17 @@ internal sealed unsafe class NativeTorrentSession : IDisposable
 
     [UnmanagedCallersOnly]
     private static void OnUnknownTorrent(nint context, byte* infoHash, NativeEndpoint* peer) =>
-        GCHandle<Action<string, IPEndPoint>>.FromIntPtr(context).Target(
+        GCHandle<Handlers>.FromIntPtr(context).Target.Load(
             Convert.ToHexStringLower(new ReadOnlySpan<byte>(infoHash, 20)), peer->ToEndPoint());
+
+    [UnmanagedCallersOnly]
+    private static int ResolveHash(nint context, byte* hash)
+    {
+        var bytes = new Span<byte>(hash, 20);
+        if (GCHandle<Handlers>.FromIntPtr(context).Target.Resolve(bytes) is not { } infoHash) return 0;
+        Convert.FromHexString(infoHash).CopyTo(bytes);
+        return 1;
+    }
+
+    private sealed record Handlers(Action<string, IPEndPoint> Load, Func<ReadOnlySpan<byte>, string?> Resolve);
 }

@@ -94,8 +94,6 @@ internal enum NativeAlertType
     NotListening = 17,
     Dropped = 18,
     ResumeRejected = 19,
-    PeerAccepted = 20,
-    PeerAttached = 21,
 }
 
 [StructLayout(LayoutKind.Sequential)]

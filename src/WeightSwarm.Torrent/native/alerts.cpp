@@ -65,10 +65,6 @@ private:
             listen(WS_ALERT_LISTENING, listening->port, listening->socket_type);
         else if (auto const* deaf = alert_cast<listen_failed_alert>(alert))
             failed(listen(WS_ALERT_NOT_LISTENING, deaf->port, deaf->socket_type), deaf->error);
-        else if (auto const* accepted = alert_cast<incoming_connection_alert>(alert))
-            plain(WS_ALERT_PEER_ACCEPTED).data = keep(accepted->endpoint);
-        else if (auto const* attached = alert_cast<peer_connect_alert>(alert))
-            torrent(WS_ALERT_PEER_ATTACHED, *attached).data = keep(attached->endpoint);
         else if (alert_cast<alerts_dropped_alert>(alert))
             plain(WS_ALERT_DROPPED);
     }

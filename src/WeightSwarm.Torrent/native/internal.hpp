@@ -9,6 +9,7 @@
 #include <cstring>
 #include <deque>
 #include <exception>
+#include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -68,7 +69,7 @@ namespace ws {
 
 constexpr auto alert_categories = lt::alert_category::error | lt::alert_category::status
     | lt::alert_category::storage | lt::alert_category::piece_progress | lt::alert_category::port_mapping
-    | lt::alert_category::dht_operation | lt::alert_category::peer | lt::alert_category::connect;
+    | lt::alert_category::dht_operation;
 
 // An error raised by this library rather than by libtorrent. It has only a message.
 struct failure : std::runtime_error {
@@ -114,6 +115,11 @@ lt::tcp::endpoint from_endpoint(ws_endpoint const& endpoint);
 // Must be called before a session is created. Afterwards, libtorrent's time points have no relation to the wall clock,
 // and must not be compared with lt::clock_type::now() in this library.
 void install_overrides();
+
+// Sets what the calling network thread does when an encrypted handshake matches none of its session's torrents. The
+// function gets the obfuscated info-hash. If it returns a torrent, the peer is attached by that torrent's info-hash.
+using encrypted_fallback = std::function<lt::torrent const*(lt::sha1_hash)>;
+void set_encrypted_fallback(lt::session_handle const& session, encrypted_fallback fallback);
 
 lt::settings_pack parse_settings(std::string_view lines);
 

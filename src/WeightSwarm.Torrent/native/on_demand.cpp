@@ -6,6 +6,7 @@
 #include <malloc.h>
 #endif
 
+#include <boost/asio/post.hpp>
 #include <libtorrent/add_torrent_params.hpp>
 #include <libtorrent/extensions.hpp>
 #include <libtorrent/peer_connection_handle.hpp>
@@ -13,12 +14,47 @@
 
 namespace ws {
 
+static lt::add_torrent_params describe_placeholder(lt::sha1_hash const& hash)
+{
+    lt::add_torrent_params params;
+    params.info_hashes.v1 = hash;
+    // Even if a peer sends the metadata, nothing is requested, and nothing can be created below this path.
+    params.flags = lt::torrent_flags::default_dont_download | lt::torrent_flags::upload_mode
+        | lt::torrent_flags::duplicate_is_error | lt::torrent_flags::disable_dht | lt::torrent_flags::disable_pex
+        | lt::torrent_flags::disable_lsd;
+    params.save_path = "/dev/null";
+    return params;
+}
+
+// Returns a torrent that has this info-hash but is not in the session, and is valid until the network thread's current
+// handler returns. Attaching a peer to it calls on_unknown_torrent, as a plaintext handshake does.
+static lt::torrent const* create_detached_torrent(lt::session_handle session, lt::sha1_hash const& hash)
+{
+    lt::error_code error;
+    auto const handle = session.add_torrent(describe_placeholder(hash), error);
+    if (error)
+        return nullptr;
+    auto const torrent = handle.native_handle();
+    session.remove_torrent(handle);
+    boost::asio::post(session.get_context(), [torrent] {});
+    return torrent.get();
+}
+
 // Runs on libtorrent's network thread, where calls to the session take effect before they return.
 class unknown_torrent_plugin final : public lt::plugin {
 public:
-    unknown_torrent_plugin(lt::session_handle session, ws_unknown_torrent callback, void* context)
-        : session_(std::move(session)), callback_(callback), context_(context)
+    unknown_torrent_plugin(ws_unknown_torrent callback, ws_resolve_hash resolve, void* context)
+        : callback_(callback), resolve_(resolve), context_(context)
     {
+    }
+
+    void added(lt::session_handle const& session) override
+    {
+        session_ = session;
+        set_encrypted_fallback(session, [session, resolve = resolve_, context = context_](lt::sha1_hash hash) {
+            auto const is_known = resolve(context, reinterpret_cast<std::uint8_t*>(hash.data())) != 0;
+            return is_known ? create_detached_torrent(session, hash) : nullptr;
+        });
     }
 
     bool on_unknown_torrent(
@@ -49,6 +85,7 @@ private:
 
     lt::session_handle session_;
     ws_unknown_torrent callback_;
+    ws_resolve_hash resolve_;
     void* context_;
 };
 
@@ -56,8 +93,8 @@ private:
 
 extern "C" {
 
-int32_t ws_session_on_unknown_torrent(ws_session* session, ws_unknown_torrent callback, void* context,
-    ws_error* error) noexcept
+int32_t ws_session_on_unknown_torrent(ws_session* session, ws_unknown_torrent callback, ws_resolve_hash resolve,
+    void* context, ws_error* error) noexcept
 {
     return ws::guarded(error, [&] {
 #ifdef __GLIBC__
@@ -65,27 +102,17 @@ int32_t ws_session_on_unknown_torrent(ws_session* session, ws_unknown_torrent ca
         mallopt(M_MMAP_THRESHOLD, 4 << 20);
         mallopt(M_TRIM_THRESHOLD, 4 << 20);
 #endif
-        session->session->add_extension(
-            std::make_shared<ws::unknown_torrent_plugin>(*session->session, callback, context));
+        session->session->add_extension(std::make_shared<ws::unknown_torrent_plugin>(callback, resolve, context));
         return 0;
     });
 }
 
-int32_t ws_placeholder_add(ws_session* session, uint64_t tag, ws_span v1, ws_span v2, ws_error* error) noexcept
+int32_t ws_placeholder_add(ws_session* session, uint64_t tag, ws_span info_hash, ws_error* error) noexcept
 {
     return ws::guarded(error, [&] {
-        if (v1.length != 20 || (v2.length != 0 && v2.length != 32))
+        if (info_hash.length != 20)
             throw ws::failure("an info-hash has the wrong length");
-        lt::add_torrent_params params;
-        params.info_hashes.v1 = lt::sha1_hash(ws::chars_of(v1));
-        if (v2.length != 0)
-            params.info_hashes.v2 = lt::sha256_hash(ws::chars_of(v2));
-        // Even if a peer sends the metadata, nothing is requested, and nothing can be created below this path.
-        params.flags = lt::torrent_flags::default_dont_download | lt::torrent_flags::upload_mode
-            | lt::torrent_flags::duplicate_is_error | lt::torrent_flags::disable_dht | lt::torrent_flags::disable_pex
-            | lt::torrent_flags::disable_lsd;
-        params.save_path = "/dev/null";
-        ws::add(*session, tag, std::move(params));
+        ws::add(*session, tag, ws::describe_placeholder(lt::sha1_hash(ws::chars_of(info_hash))));
         return 0;
     });
 }

@@ -10,6 +10,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include <libtorrent/aux_/session_interface.hpp>
 #include <libtorrent/version.hpp>
 
 namespace {
@@ -39,7 +40,17 @@ lt::sha256_hash get_file_root(lt::file_storage const* files, lt::file_index_t fi
     return root == nullptr ? secret : lt::sha256_hash(root);
 }
 
-// Writes to the global offset table. If the loader has made the page read-only, it is read-only again afterwards.
+// Each session has its own network thread.
+thread_local ws::encrypted_fallback thread_fallback;
+lt::torrent const* (*find_loaded_torrent)(void*, lt::sha1_hash const&, lt::sha1_hash const&);
+
+lt::torrent const* find_encrypted_torrent(void* session, lt::sha1_hash const& hash, lt::sha1_hash const& mask)
+{
+    auto const* found = find_loaded_torrent(session, hash, mask);
+    return found == nullptr && thread_fallback ? thread_fallback(hash ^ mask) : found;
+}
+
+// Writes to the global offset table or a vtable. A page that the loader made read-only is read-only again afterwards.
 void write_slot(Dl_info const& library, Elf64_Addr offset, void* function)
 {
     auto* const base = static_cast<char*>(library.dli_fbase);
@@ -77,6 +88,29 @@ void redirect(std::string_view symbol, void* function)
 }
 
 } // namespace
+
+void ws::set_encrypted_fallback(lt::session_handle const& session, encrypted_fallback fallback)
+{
+    thread_fallback = std::move(fallback);
+    static std::once_flag once;
+    std::call_once(once, [&] {
+        // The vtable's layout is known only for the version whose headers were compiled.
+        if (std::string_view(lt::version()) != LIBTORRENT_VERSION)
+            return;
+        // A pointer to a virtual function starts with its byte offset in the vtable, plus one on x86.
+        auto const member = &lt::aux::session_interface::find_encrypted_torrent;
+        std::size_t offset;
+        std::memcpy(&offset, &member, sizeof offset);
+        // session_interface is the session's first base class.
+        auto* const slot = *reinterpret_cast<void***>(session.native_handle().get()) + offset / sizeof(void*);
+        Dl_info library{};
+        if (dladdr(slot, &library) == 0)
+            return;
+        find_loaded_torrent = reinterpret_cast<decltype(find_loaded_torrent)>(*slot);
+        write_slot(library, reinterpret_cast<char*>(slot) - static_cast<char*>(library.dli_fbase),
+            reinterpret_cast<void*>(&find_encrypted_torrent));
+    });
+}
 
 void ws::install_overrides()
 {

@@ -15,7 +15,7 @@
 
 #include <stdint.h>
 
-#define WS_ABI_VERSION 6
+#define WS_ABI_VERSION 7
 #define WS_API __attribute__((visibility("default")))
 
 #ifdef __cplusplus
@@ -74,8 +74,6 @@ enum ws_alert_type {
     WS_ALERT_NOT_LISTENING = 17,     /* a = port, b = 0 TCP, 1 UDP, code, message */
     WS_ALERT_DROPPED = 18,           /* the queue overflowed: any other alert may be missing */
     WS_ALERT_RESUME_REJECTED = 19,   /* tag, code, text = file, message; a check of all files follows */
-    WS_ALERT_PEER_ACCEPTED = 20,     /* data = ws_endpoint of an incoming connection, before its handshake */
-    WS_ALERT_PEER_ATTACHED = 21,     /* tag, data = ws_endpoint of a peer that has joined the torrent */
 };
 
 typedef struct ws_alert {
@@ -192,16 +190,17 @@ WS_API int32_t ws_session_pause(ws_session* session, ws_error* error) WS_NOEXCEP
 WS_API int32_t ws_session_resume(ws_session* session, ws_error* error) WS_NOEXCEPT;
 WS_API void ws_session_destroy(ws_session* session) WS_NOEXCEPT;
 
-/* Called on libtorrent's network thread when a peer's plaintext handshake names an unknown torrent by these 20 bytes.
+/* Called on libtorrent's network thread when a peer's handshake names an unknown torrent by these 20 bytes.
  * It may call ws_torrent_add with WS_ADD_NO_CHECK, and the peer then joins that torrent. It must not wait for any
  * thread that uses the session. */
 typedef void (*ws_unknown_torrent)(void* context, const uint8_t* info_hash, const ws_endpoint* peer);
-WS_API int32_t ws_session_on_unknown_torrent(ws_session* session, ws_unknown_torrent callback, void* context,
-    ws_error* error) WS_NOEXCEPT;
-/* Adds a torrent that has only its info-hashes (v2 may be empty). It transfers nothing, but an encrypted handshake for
- * it succeeds and raises WS_ALERT_PEER_ATTACHED. Remove it with ws_torrent_remove. */
-WS_API int32_t ws_placeholder_add(ws_session* session, uint64_t tag, ws_span v1, ws_span v2,
-    ws_error* error) WS_NOEXCEPT;
+/* Called before that if the handshake is encrypted, with the SHA-1 of "req2" and the info-hash. Overwrites these 20
+ * bytes with the info-hash and returns 1, or returns 0 if it knows no such torrent. */
+typedef int32_t (*ws_resolve_hash)(void* context, uint8_t* hash);
+WS_API int32_t ws_session_on_unknown_torrent(ws_session* session, ws_unknown_torrent callback, ws_resolve_hash resolve,
+    void* context, ws_error* error) WS_NOEXCEPT;
+/* Adds a torrent that has only a 20-byte info-hash and transfers nothing. */
+WS_API int32_t ws_placeholder_add(ws_session* session, uint64_t tag, ws_span info_hash, ws_error* error) WS_NOEXCEPT;
 /* Returns the process's freed heap memory to the system. */
 WS_API void ws_trim_memory(void) WS_NOEXCEPT;
 

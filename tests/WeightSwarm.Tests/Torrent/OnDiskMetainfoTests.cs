@@ -68,17 +68,13 @@ public sealed class OnDiskMetainfoTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task IdleTorrent_PeerThatRequiresEncryption_IsServedAndLoadsOnlyItsTorrent()
+    public async Task IdleTorrent_PeerThatRequiresEncryption_IsServedAtOnceAndLoadsOnlyItsTorrent()
     {
         var holder = await StartHolderAsync();
         await SeedAsync(holder, TestTorrent.Typical(seed: 35, "other"));
         await SeedAsync(holder, _torrent);
-        var peer = await StartPeerAsync(RequireEncryption);
 
-        await ConnectAsync(peer, holder, _torrent);
-
-        await TickUntilAsync(() => _reads > 0, TimeSpan.FromMilliseconds(100));
-        await peer.WaitForPiecesAsync(_torrent.Key, _torrent.Pieces);
+        await FetchAsync(await StartPeerAsync(RequireEncryption, "min_reconnect_time=3600"), holder, _torrent);
         Assert.Equal(1, _reads);
     }
 
@@ -93,15 +89,17 @@ public sealed class OnDiskMetainfoTests : IAsyncLifetime
         await FetchAsync(await StartPeerAsync(RequireEncryption, "min_reconnect_time=3600"), holder, _torrent);
     }
 
-    [Fact]
-    public async Task IdleTorrent_RemovedTorrent_IsNotServed()
+    [Theory]
+    [InlineData(PlaintextOnly)]
+    [InlineData(RequireEncryption)]
+    public async Task IdleTorrent_RemovedTorrent_IsNotServed(string encryption)
     {
         var holder = await StartHolderAsync();
         var other = TestTorrent.Typical(seed: 35, "other");
         await SeedAsync(holder, _torrent);
         await SeedAsync(holder, other);
         await holder.Engine.RemoveAsync(_torrent.Key, default);
-        var peer = await StartPeerAsync(PlaintextOnly);
+        var peer = await StartPeerAsync(encryption);
 
         await ConnectAsync(peer, holder, _torrent);
         await FetchAsync(peer, holder, other);
@@ -110,13 +108,15 @@ public sealed class OnDiskMetainfoTests : IAsyncLifetime
         Assert.Equal(1, _reads);
     }
 
-    [Fact]
-    public async Task PeerRequestingEveryTorrent_IsServedWithinItsMemoryLimit()
+    [Theory]
+    [InlineData(PlaintextOnly)]
+    [InlineData(RequireEncryption)]
+    public async Task PeerRequestingEveryTorrent_IsServedWithinItsMemoryLimit(string encryption)
     {
         var holder = await StartHolderAsync(limits => limits with { SoftBytes = 1, PerAddressBytes = 120 << 10 });
         var torrents = Enumerable.Range(0, 9).Select(seed => TestTorrent.Typical(seed, $"model-{seed}")).ToList();
         foreach (var torrent in torrents) await SeedAsync(holder, torrent);
-        var peer = await StartPeerAsync(PlaintextOnly);
+        var peer = await StartPeerAsync(encryption);
         var mostLoaded = 0;
 
         foreach (var torrent in torrents) await ConnectAsync(peer, holder, torrent);
