@@ -32,8 +32,7 @@ internal static class ShowModelCommand
         };
         var version1 = new Option<bool>("--v1")
         {
-            Description = "With --magnet or --torrent: use BitTorrent v1, for clients that cannot read a hybrid " +
-                "torrent (aria2 before 1.37, Transmission before 4)",
+            Description = "With --magnet or --torrent: use BitTorrent v1, for Transmission, aria2 and rtorrent",
         };
         var proof = new Option<bool>("--proof")
         {

@@ -28,7 +28,9 @@ public static class MetainfoBuilder
     {
         var writer = new BencodeWriter().Dictionary().Bytes("info"u8).Dictionary();
         WriteTree(writer.Bytes("file tree"u8), files);
-        WriteFiles(writer.Bytes("files"u8), files, pieceLength);
+        var padded = files.Select(file => (file.Path, file.Bytes,
+            files.Count > 1 ? PieceLength.CountPieces(file.Bytes, pieceLength) * pieceLength - file.Bytes : 0));
+        WriteFiles(writer.Bytes("files"u8), padded, hasUniquePads: false);
         writer.Bytes("meta version"u8).Number(2).Bytes("name"u8).Text(name)
             .Bytes("piece length"u8).Number(pieceLength).Bytes("pieces"u8).Bytes(piecesV1).End();
         WriteLayers(writer.Bytes("piece layers"u8), files);
@@ -57,23 +59,31 @@ public static class MetainfoBuilder
         writer.End();
     }
 
-    private static void WriteFiles(BencodeWriter writer, IReadOnlyList<HashedFile> files, long pieceLength)
+    /// <summary>
+    /// Writes the v1 file list. Pad files are named <c>.pad/LENGTH</c>. With <paramref name="hasUniquePads"/>, later
+    /// ones of the same length are named <c>.pad/LENGTH-2</c>, <c>.pad/LENGTH-3</c> and so on.
+    /// </summary>
+    internal static void WriteFiles(
+        BencodeWriter writer, IEnumerable<(string Path, long Bytes, long PadBytes)> files, bool hasUniquePads)
     {
+        var padsByLength = new SortedDictionary<long, int>();
         writer.List();
         foreach (var file in files)
         {
             writer.Dictionary().Bytes("length"u8).Number(file.Bytes).Bytes("path"u8).List();
             foreach (var segment in file.Path.Split('/')) writer.Text(segment);
             writer.End().End();
-            var pad = PieceLength.CountPieces(file.Bytes, pieceLength) * pieceLength - file.Bytes;
-            if (files.Count > 1 && pad > 0) WritePad(writer, pad);
+            if (file.PadBytes == 0) continue;
+            var number = padsByLength[file.PadBytes] = padsByLength.GetValueOrDefault(file.PadBytes) + 1;
+            var suffix = hasUniquePads && number > 1 ? FormattableString.Invariant($"-{number}") : "";
+            WritePad(writer, file.PadBytes, suffix);
         }
         writer.End();
     }
 
-    private static void WritePad(BencodeWriter writer, long bytes) => writer.Dictionary()
+    private static void WritePad(BencodeWriter writer, long bytes, string suffix) => writer.Dictionary()
         .Bytes("attr"u8).Bytes("p"u8).Bytes("length"u8).Number(bytes).Bytes("path"u8).List()
-        .Bytes(".pad"u8).Text(bytes.ToString(CultureInfo.InvariantCulture)).End().End();
+        .Bytes(".pad"u8).Text(bytes.ToString(CultureInfo.InvariantCulture) + suffix).End().End();
 
     private static void WriteLayers(BencodeWriter writer, IReadOnlyList<HashedFile> files)
     {

@@ -174,10 +174,8 @@ internal sealed class MetainfoParser(bool checksLayers, InfoHashes? knownHashes)
         }
         return new Metainfo(
             _name, _pieceLength, files,
-            knownHashes ?? new(Hash256.Compute(info.Span), hasFiles ? [.. Sha1.Compute(info.Span)] : [], default),
-            new MetainfoHashes(
-                info.Memory, layerNode.Memory, hasFiles ? list.Memory : default, hashes,
-                layers.ToImmutableSortedDictionary()));
+            knownHashes ?? new(Hash256.Compute(info.Span), hasFiles ? [.. Sha1.Compute(info.Span)] : []),
+            new MetainfoHashes(info.Memory, layerNode.Memory, hashes, layers.ToImmutableSortedDictionary()));
     }
 
     private SortedDictionary<Hash256, ReadOnlyMemory<byte>>? FailLayers(string error)

@@ -32,7 +32,7 @@ internal sealed class DhtAnnounceLoop(
         {
             // Nobody receives an announcement while no DHT nodes are known.
             var models = await CountDhtNodesAsync(stopping) > 0 ? await ListModelsAsync(stopping) : [];
-            var torrents = models.Sum(m => m.V1Key.Length > 0 ? 2 : 1);
+            var torrents = models.Sum(m => 1 + m.V1Keys.Count);
             reach.SetAnnounced(torrents, DhtAnnounceRound.GetLengthMs(torrents));
             var next = _round.NextBatch(models, BatchSize);
             foreach (var torrent in next)
@@ -56,7 +56,7 @@ internal sealed class DhtAnnounceLoop(
         [
             .. table.Models.Where(m => m.Value is { IsShared: true, IsPrivate: false })
                 .Where(m => onlyCached?.ContainsKey(m.Key) != true)
-                .Select(m => new DhtAnnouncedModel(m.Value.Key, m.Value.V1Key, holders.GetValueOrDefault(m.Key))),
+                .Select(m => new DhtAnnouncedModel(m.Value.Key, m.Value.V1Keys, holders.GetValueOrDefault(m.Key))),
         ];
     }
 

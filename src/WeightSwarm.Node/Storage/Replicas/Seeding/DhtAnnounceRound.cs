@@ -1,10 +1,10 @@
 namespace WeightSwarm.Node.Storage.Replicas.Seeding;
 
 /// <summary>
-/// A model to announce in the DHT. <c>V1Key</c> is empty if it has no v1 torrent; <c>Holders</c> counts the nodes that
+/// A model to announce in the DHT. <c>V1Keys</c> names its v1-only torrents; <c>Holders</c> counts the nodes that
 /// hold any of it.
 /// </summary>
-internal sealed record DhtAnnouncedModel(string Key, string V1Key, int Holders);
+internal sealed record DhtAnnouncedModel(string Key, IReadOnlyList<string> V1Keys, int Holders);
 
 /// <summary>
 /// The order and rate of one round of DHT announcements. DHT nodes expire an announcement after 32 to 45 minutes, so a
@@ -24,7 +24,7 @@ internal sealed class DhtAnnounceRound
     public IReadOnlyList<string> NextBatch(IEnumerable<DhtAnnouncedModel> models, int maxCount)
     {
         var ordered = models.OrderBy(m => m.Holders).ThenBy(m => m.Key, StringComparer.Ordinal).ToList();
-        var torrents = ordered.Select(m => m.Key).Concat(ordered.Select(m => m.V1Key).Where(v1Key => v1Key.Length > 0));
+        var torrents = ordered.Select(m => m.Key).Concat(ordered.SelectMany(m => m.V1Keys));
         return [.. torrents.Where(t => !_announced.Contains(t)).Take(maxCount).Where(_announced.Add)];
     }
 

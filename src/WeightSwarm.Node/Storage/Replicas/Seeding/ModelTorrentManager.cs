@@ -90,12 +90,12 @@ internal sealed partial class ModelTorrentManager(
         Engine.GetPiecesAsync(replica.Key, stopping);
 
     /// <summary>
-    /// Serves a model read-only as a v1 torrent under a second info-hash, for clients that cannot read hybrid torrents.
-    /// That torrent never fetches, and is recreated when the held slices have changed.
+    /// Serves a model read-only under its v1-only info-hashes, for clients that cannot read hybrid torrents.
+    /// Those torrents never fetch, and are recreated when the held slices have changed.
     /// </summary>
     public async Task UpdateV1Async(LocalReplica replica, CancellationToken stopping)
     {
-        // While slices keep arriving, wait and recreate it once at the end.
+        // While slices keep arriving, wait and recreate them once at the end.
         if (replica.V1Held.Equals(replica.Held) || replica.IsBusy && replica.Held.Count > replica.V1Held.Count)
             return;
         await RemoveV1Async(replica, stopping);
@@ -103,15 +103,18 @@ internal sealed partial class ModelTorrentManager(
         replica.V1Held = replica.Held;
         try
         {
-            var spec = replica.CreateTorrentSpec(OnDiskMetainfoFactory.DescribeVersion1(replica)) with
+            foreach (var torrent in OnDiskMetainfoFactory.DescribeVersion1(replica))
             {
-                StartsIdle = true,
-                HasSaveFolder = true,
-                PiecePriorities = new byte[replica.Entry.Pieces],
-                VerifiedPieces = replica.GetVerifiedPieces(),
-                ReadOnly = true,
-            };
-            replica.V1Key = await Engine.AddAsync(spec, stopping);
+                var spec = replica.CreateTorrentSpec(torrent) with
+                {
+                    StartsIdle = true,
+                    HasSaveFolder = true,
+                    PiecePriorities = new byte[replica.Entry.Pieces],
+                    VerifiedPieces = replica.GetVerifiedPieces(),
+                    ReadOnly = true,
+                };
+                replica.V1Keys = [.. replica.V1Keys, await Engine.AddAsync(spec, stopping)];
+            }
         }
         catch (TorrentEngineException e)
         {
@@ -121,9 +124,9 @@ internal sealed partial class ModelTorrentManager(
 
     private async Task RemoveV1Async(LocalReplica replica, CancellationToken stopping)
     {
-        var key = replica.V1Key;
-        (replica.V1Key, replica.V1Held) = ("", SliceSet.Empty);
-        if (key.Length > 0) await replica.WaitUnlessHungAsync(Engine.RemoveAsync(key, stopping));
+        var keys = replica.V1Keys;
+        (replica.V1Keys, replica.V1Held) = ([], SliceSet.Empty);
+        foreach (var key in keys) await replica.WaitUnlessHungAsync(Engine.RemoveAsync(key, stopping));
     }
 
     private async Task<bool> TryAddAsync(LocalReplica replica, bool startsIdle, CancellationToken stopping)

@@ -112,6 +112,22 @@ public sealed class StoredHashesTests : IAsyncLifetime, IAsyncDisposable
         }
     }
 
+    [Fact]
+    public void CachedInfoHashes_OfAnEarlierVersion_AreReplacedWithBothVersion1Hashes()
+    {
+        var shard = new byte[512 * NaiveTorrent.Leaf + 1];
+        var torrent = NaiveTorrent.Build("m", NaiveTorrent.Leaf, ("a", shard), ("b", shard), ("c", [1])).Bytes;
+        var (full, hash) = (Metainfo.Parse(torrent).Metainfo!, _rig.Store.Content.Put(torrent));
+        var path = _rig.Store.Content.GetInfoHashPath(hash);
+        byte[] old = [.. full.InfoHashV2.ToArray(), .. full.InfoHashV1, .. full.GetLegacyVersion1InfoHash()];
+        File.WriteAllBytes(path, [.. old, .. Hash256.Compute([.. old, .. hash.ToArray()]).ToArray()]);
+
+        AssertSameInfoHashes(full, _rig.Store.Content.Metainfos.ReadDetached(hash)!);
+
+        Assert.Equal(Sha1.Size, InfoHashCacheFile.TryRead(path, hash)!.LegacyVersion1Only.Length);
+        AssertSameInfoHashes(full, _rig.Store.Content.Metainfos.ReadDetached(hash)!);
+    }
+
     private static byte[] CreateHybrid(int pieces) =>
         NaiveTorrent.Build("m", NaiveTorrent.Leaf, ("a", new byte[pieces * NaiveTorrent.Leaf])).Bytes;
 
@@ -120,6 +136,7 @@ public sealed class StoredHashesTests : IAsyncLifetime, IAsyncDisposable
         Assert.Equal(expected.InfoHashV2, actual.InfoHashV2);
         Assert.Equal<byte>(expected.InfoHashV1, actual.InfoHashV1);
         Assert.Equal<byte>(expected.GetVersion1InfoHash(), actual.GetVersion1InfoHash());
+        Assert.Equal<byte>(expected.GetLegacyVersion1InfoHash(), actual.GetLegacyVersion1InfoHash());
     }
 
     [Fact]

@@ -10,12 +10,12 @@ public sealed class DhtAnnounceRoundTests
     public void NextBatch_ReturnsRareModelsFirstAndV1TorrentsLast_EachOnce()
     {
         var round = new DhtAnnounceRound();
-        List<DhtAnnouncedModel> models = [new("c", "c-1", 7), new("b", "", 7), new("rare", "rare-1", 1)];
+        List<DhtAnnouncedModel> models = [new("c", ["c-1", "c-old"], 7), new("b", [], 7), new("rare", ["rare-1"], 1)];
         Assert.Equal(["rare", "b"], round.NextBatch(models, 2));
-        models.Add(new DhtAnnouncedModel("new", "new-1", 0));
-        Assert.Equal(["new", "c", "new-1", "rare-1", "c-1"], round.NextBatch(models, 50));
+        models.Add(new DhtAnnouncedModel("new", ["new-1"], 0));
+        Assert.Equal(["new", "c", "new-1", "rare-1", "c-1", "c-old"], round.NextBatch(models, 50));
         Assert.Empty(round.NextBatch(models, 50));
-        Assert.Equal(7, new DhtAnnounceRound().NextBatch(models, 50).Count);
+        Assert.Equal(8, new DhtAnnounceRound().NextBatch(models, 50).Count);
     }
 
     [Theory]
