@@ -32,6 +32,7 @@ internal sealed unsafe class NativeTorrent(LibtorrentSessionHandle session, ulon
                 Have = new NativeSpan(pieces, have.Length),
                 Flags = (spec.ReadOnly ? NativeAddTorrentParams.ReadOnly : 0)
                     | (spec.Private ? NativeAddTorrentParams.Private : 0)
+                    | (spec.Sequential ? NativeAddTorrentParams.Sequential : 0)
                     | (checksFiles ? 0 : NativeAddTorrentParams.NoCheck),
                 SlicePieces = spec.SlicePieces,
                 FolderCount = folders.Length,
