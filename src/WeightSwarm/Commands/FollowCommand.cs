@@ -38,7 +38,8 @@ internal static class FollowCommand
     {
         var source = new Argument<string?>("SOURCE")
         {
-            Description = "ORG, 'ORG/GLOB' or a collection's URL on Hugging Face; omit it to list the rules",
+            Description = "ORG, 'ORG/GLOB' or a collection's URL on Hugging Face, or the URL of another network's " +
+                "published catalogue; omit it to list the rules",
             Arity = ArgumentArity.ZeroOrOne,
         };
         var limits = new Limits("");
@@ -50,7 +51,7 @@ internal static class FollowCommand
             AddCommand.CreateGlobOption("--exclude", "Skip matching names, such as '*-GGUF'; may be repeated");
         var (copies, hub, dryRun, yes) = AddCommand.CreateSharedOptions();
         var now = new Option<bool>("--now") { Description = "Check all rules now, and retry failed models" };
-        var command = new Command("follow", "Preserve a lab's models, including future releases")
+        var command = new Command("follow", "Preserve a lab's or a network's models, now and later")
         {
             source, limits.Budget, limits.MaxSize, limits.MinLikes, licence, exclude, copies, hub, now, dryRun, yes,
         };

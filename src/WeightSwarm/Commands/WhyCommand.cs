@@ -1,4 +1,5 @@
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -36,6 +37,9 @@ internal static class WhyCommand
                 text.Hanging($"  {DisplayFormatter.Abbreviate(copy.NodeId)}   ", FormatVerdict(copy));
             text.Hanging("  next: ", first.Next);
         }
+        if (reply.Slices.All(slice => slice.Durable > 0)) return;
+        text.Line();
+        text.Line($"{LostModelRemedy.Format(model.InfoHashV2)}.");
     }
 
     /// <summary>Returns the first item and last index of each run of model slices with the same status.</summary>

@@ -14,7 +14,8 @@ internal static class FollowReport
         foreach (var rule in reply.Rules)
         {
             if (!ReferenceEquals(rule, reply.Rules[0])) text.Line();
-            text.Hanging("", $"{rule.Source} on {rule.Hub} ({FollowFormatter.FormatOptions(rule)})");
+            var source = rule.SiteKey.Length > 0 ? rule.Source : $"{rule.Source} on {rule.Hub}";
+            text.Hanging("", $"{source} ({FollowFormatter.FormatOptions(rule)})");
             WriteModels(text, rule, reply.Preview is null ? MaxShown / reply.Rules.Count : int.MaxValue);
             text.Hanging("", reply.Preview is { } preview
                 ? FollowFormatter.FormatPreview(rule, preview) : FollowFormatter.FormatProgress(rule, text.Now));

@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Common.Names;
 using WeightSwarm.Node.Api.Control;
 using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
@@ -205,7 +206,7 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
         const string Invite = "invite one with `weightswarm invite`";
         var copies = $"{model.Counted} of {model.TargetCopies} copies";
         if (model.Counted == 0)
-            return "at least one part is lost. Anyone who has the model can `weightswarm add` it again";
+            return $"at least one part is lost. {LostModelRemedy.Format(model.InfoHashV2)}";
         if (model.NextCopy is { } next) return $"{copies}, {DescribeNextCopy(next, hasStarted: model.Fetching > 0)}";
         if (model.WantedByNobody.Length > 0)
             return $"{copies}, and no other node can take one: {model.WantedByNobody}"

@@ -19,12 +19,13 @@ public static class FollowFormatter
         var options = rule.Options ?? new();
         string?[] parts =
         [
+            rule.SiteKey.Length == 0 ? null : $"key {rule.SiteKey}",
             options.BudgetBytes == 0 ? "no budget"
                 : $"{ByteSize.Format(rule.BudgetUsedBytes)} of {ByteSize.Format(options.BudgetBytes)} used",
             options.MaxModelBytes == 0 ? null : $"up to {ByteSize.FormatCompact(options.MaxModelBytes)} each",
             options.MinLikes == 0 ? null : $"at least {Plural.Format(options.MinLikes, "like")}",
             options.Copies == 0 ? null : Plural.Format(options.Copies, "copy", "copies"),
-            $"licences: {string.Join(", ", options.Licences)}",
+            options.Licences is ["*"] ? "any licence" : $"licences: {string.Join(", ", options.Licences)}",
             options.Exclude.Count == 0 ? null : $"excluding {string.Join(", ", options.Exclude)}",
         ];
         return string.Join("; ", parts.OfType<string>());

@@ -111,7 +111,7 @@ internal sealed class FollowHandler(
                 $"{Plural.Format(large.Count, "more model")}, {ByteSize.Format(large.Sum())}, would be added if this " +
                 $"node had {ByteSize.Format(large.Max())} of donated space for downloads");
         reply.Notes.AddRange(rule.Exclude
-            .Where(pattern => !draft.State.Repositories.Keys.Any(name => FollowRule.Matches(pattern, name)))
+            .Where(pattern => !draft.State.Repositories.Values.Any(one => FollowRule.Matches(pattern, one.Listed.Name)))
             .Select(pattern => $"--exclude '{pattern}' matches no repository's name; it does not apply to files"));
         return reply;
     }
@@ -122,8 +122,10 @@ internal sealed class FollowHandler(
         Notes =
         {
             cancelled.Select(model => $"cancelled the download of {model}"),
-            followers.Select(follower => follower.WaitReason).Where(reason => reason.Length > 0).Distinct(),
+            followers.SelectMany(follower => new[] { follower.WaitReason, follower.SeederProblem })
+                .Where(reason => reason.Length > 0).Distinct(),
             followers.Where(follower => follower.State.Repositories.IsEmpty).Select(follower =>
+                follower.Rule.Site is not null ? $"{follower.Rule.Source} lists no model so far" :
                 $"{follower.Rule.Hub} lists no public model for {follower.Rule.Source} so far; check the spelling"),
         },
     };
@@ -135,6 +137,7 @@ internal sealed class FollowHandler(
         {
             Source = rule.Source,
             Hub = rule.Hub,
+            SiteKey = rule.Site?.Key ?? "",
             Options = new FollowOptions
             {
                 BudgetBytes = (ulong)rule.BudgetBytes,

@@ -2,6 +2,7 @@ using Grpc.Core;
 using WeightSwarm.Core.Content.Formats;
 using WeightSwarm.Node.Import.Add;
 using WeightSwarm.Node.Import.Downloads;
+using WeightSwarm.Node.Import.Follow;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.V1;
 
@@ -9,8 +10,8 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>jobs</c>, and <c>add</c> for models downloaded from Hugging Face or a torrent.</summary>
 internal sealed class ModelDownloadHandler(
-    DownloadJobManager jobs, HuggingFaceAdder huggingFace, TorrentAddPlanner torrents, AddReplyWriter replies)
-    : IControlHandler
+    DownloadJobManager jobs, HuggingFaceAdder huggingFace, TorrentAddPlanner torrents, AddReplyWriter replies,
+    FollowSiteReader sites) : IControlHandler
 {
     public IEnumerable<Rpc> Rpcs => [new("Jobs", List), new("CancelJob", CancelAsync)];
 
@@ -72,10 +73,13 @@ internal sealed class ModelDownloadHandler(
         Exclude = request.Exclude,
     };
 
-    private Task<TorrentAddPlan> PlanTorrentAsync(AddRequest request, CancellationToken cancellation) =>
-        torrents.PlanAsync(
-            new(request.FromTorrent.Magnet, request.FromTorrent.Metainfo.ToByteArray(), ToOptions(request)),
-            cancellation);
+    private async Task<TorrentAddPlan> PlanTorrentAsync(AddRequest request, CancellationToken cancellation)
+    {
+        var torrent = new TorrentAddRequest(
+            request.FromTorrent.Magnet, request.FromTorrent.Metainfo.ToByteArray(), ToOptions(request));
+        return await torrents.PlanRepairAsync(torrent, sites.FindAsync, cancellation)
+            ?? await torrents.PlanAsync(torrent, cancellation);
+    }
 
     public static HuggingFaceAddRequest ToHubRequest(AddRequest request)
     {

@@ -35,6 +35,24 @@ internal sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swar
         if (key is not null) await WriteAsync(key, entry, cancellation);
     }
 
+    /// <summary>
+    /// Writes an entry from another network. The latest revision answers for its name, so the entry is dated before
+    /// those of the <paramref name="newer"/> ids (hex, oldest first) that were mirrored first.
+    /// </summary>
+    public async Task WriteMirroredAsync(
+        CatalogueEntry entry, IReadOnlyList<string> newer, CancellationToken cancellation)
+    {
+        using var key = keys.RequireForModel(entry.Model);
+        var nowMs = clock.Now.UnixMs;
+        // A date in the future would keep a branch at this revision.
+        entry = entry with { Aliases = entry.Aliases.WithTimes(one => Math.Min(one.SeenMs, nowMs)) };
+        var view = await swarm.GetViewAsync(cancellation);
+        var body = newer.Select((id, index) => view?.Find(new(Convert.FromHexString(id)))?.AddedMs - index - 1).Min()
+            is { } addedMs
+            ? RecordBodyCodec.MapEntry(entry, new(addedMs, ulong.MaxValue, nowMs)) : RecordBodyCodec.MapEntry(entry);
+        await WriteAsync(key, entry.ModelId, _ => body, cancellation);
+    }
+
     /// <summary>Publishes this node's proposal of a model, or its retraction, depending on the lifetime.</summary>
     public Task WriteProposalAsync(CatalogueEntry entry, long ttlMs, CancellationToken cancellation) =>
         swarm.PublishAsync(

@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
@@ -12,8 +13,12 @@ namespace WeightSwarm.Node.Catalogue.Provenance;
 /// </summary>
 internal sealed class GitCommitProofPrefetcher(
     CommitProofProvider proofs, ModelContentProvider contents, ContentAddressedStore store, SwarmHandle swarm,
-    Clock clock) : PeriodicLoop(clock)
+    PeerMetadataFetcher fetcher, Clock clock) : PeriodicLoop(clock)
 {
+    private const int MaxSpareBytes = 64 << 10, MaxSpareAttempts = 3;
+
+    private readonly Dictionary<Hash256, int> _spareAttempts = [];
+
     protected override long IntervalMs => swarm.PollTimings.ReconcileMs;
 
     protected override bool WaitsFirst => true;
@@ -25,6 +30,34 @@ internal sealed class GitCommitProofPrefetcher(
             if (entry.ProofHash is { } proof && snapshot.Held.ContainsKey(entry.ModelId)
                 && store.GetSize(proof) is null && proofs.FindRejection(entry) is null)
                 await FetchAsync(entry, stopping);
+        foreach (var entry in view.Watched.Select(model => model.Entry))
+            if (entry.ProofHash is { } proof && _spareAttempts.GetValueOrDefault(proof) < MaxSpareAttempts
+                && snapshot.Declines.FindMatchingRule(entry) is null
+                && ModelSourceFinder.GetHolders(snapshot, entry.ModelId) is [_, ..] holders)
+                await FetchSpareAsync(entry, proof, holders, stopping);
+    }
+
+    /// <summary>
+    /// Keeps the proof of a model that other nodes store, if it is small. Should they all go, an outside seeder can
+    /// return the files, but not their proof.
+    /// </summary>
+    private async Task FetchSpareAsync(
+        CatalogueEntry entry, Hash256 proof, IReadOnlyList<NodeId> holders, CancellationToken stopping)
+    {
+        _spareAttempts[proof] = _spareAttempts.GetValueOrDefault(proof) + 1;
+        try
+        {
+            if (store.GetSize(proof) is null
+                && await fetcher.GetAsync(entry.ManifestHash, MaxSpareBytes, holders, stopping) is { } listed
+                && Manifest.Parse(listed).Manifest is { } manifest)
+                await fetcher.GetAsync(
+                    proof, MaxSpareBytes, holders, stopping,
+                    bytes => CommitProofProvider.Check(bytes, entry.Revision, manifest).Proof is not null);
+        }
+        catch (IOException)
+        {
+            // The disk may be full, and the holders have the proof.
+        }
     }
 
     private async Task FetchAsync(CatalogueEntry entry, CancellationToken stopping)

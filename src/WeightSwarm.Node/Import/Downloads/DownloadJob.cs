@@ -82,6 +82,8 @@ internal sealed class DownloadJob(StoredDownloadJob stored, HuggingFaceConnectio
     /// <summary>Returns a problem if the job has failed or cannot continue by itself; otherwise null.</summary>
     public Diagnostic? Diagnose()
     {
+        // Seeders sleep. The rule retries, and reports the model if it keeps failing.
+        if (Stored.Code is CataloguedModelDownloader.NoSeederCode or CataloguedModelDownloader.StalledCode) return null;
         var problem = Stored.Exit != 0 && !IsPreview ? $"was not added: {Stored.Problem}"
             : !IsFinished && NeedsToken ? $"cannot be downloaded: {Progress.Current.WaitReason}" : null;
         var files = Stored.IsFollowed ? " and delete its files" : "";

@@ -132,6 +132,12 @@ internal sealed partial class DownloadJobManager(
                 // A rule must not redirect a user's download, and a user's command takes over a rule's.
                 if (plan.Job.Trigger < job.Stored.Trigger)
                     store.Save(job.Stored = job.Stored with { Trigger = plan.Job.Trigger });
+                if (job.Stored.ModelId is not null && plan.Job is { ModelId: not null, IsFollowed: false })
+                {
+                    // The command may name other seeders, so the attempt restarts with them.
+                    plan.Prepare(job.Stored.GetDownloadFolder(space.Choose(plan, job.Stored.Donation).Path));
+                    job.SetAccess(plan.Access);
+                }
                 if (job.Stored.IsFollowed || !plan.Job.IsFollowed) SwitchAccess(job, plan.Access);
             }
             else

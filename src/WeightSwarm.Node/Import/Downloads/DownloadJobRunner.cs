@@ -74,17 +74,19 @@ internal sealed class DownloadJobRunner(
         try
         {
             if (await scheduler.RunAsync(source, attempt, cancellation) is not { } request) return null;
-            var result = await AddAsync(job, request, cancellation);
+            var result = await AddAsync(source, attempt, request, cancellation);
             foreach (var reservation in attempt.Reservations) reservation.Complete();
             await space.CleanUpAsync(job.Stored, result.Entry.ModelId);
             return result;
         }
-        catch (CommandException e) when (e.Code == DownloadSpace.DonationReturnedCode)
+        catch (CommandException e) when (e.Code is DownloadSpace.DonationReturnedCode
+            or CataloguedModelDownloader.NoSeederCode or CataloguedModelAdder.RejectedCode)
         {
             await space.DiscardAsync(job.Stored);
             throw;
         }
-        catch (CommandException e) when (job.Stored.IsFollowed && attempt.Folder.ReadModel() is { } model)
+        catch (CommandException e)
+            when (job.Stored is { IsFollowed: true, IsTorrent: false } && attempt.Folder.ReadModel() is { } model)
         {
             throw new CommandException(
                 e.Exit, e.Code,
@@ -100,15 +102,17 @@ internal sealed class DownloadJobRunner(
     }
 
     private async Task<AddModelResult> AddAsync(
-        DownloadJob job, AddModelRequest request, CancellationToken cancellation)
+        IDownloadSource source, DownloadAttempt attempt, AddModelRequest request, CancellationToken cancellation)
     {
+        var job = attempt.Job;
         var progress = new AddModelProgress(
             (phase, hashed) => job.Progress.Set(phase, hashed?.Bytes ?? 0, hashed?.TotalBytes ?? 0));
         for (var changes = 0; ;)
         {
             try
             {
-                return await adder.AddAsync(request, progress, cancellation);
+                return await (source.TryAddAsync(attempt, request, progress, cancellation)
+                    ?? adder.AddAsync(request, progress, cancellation));
             }
             catch (CommandException e) when (e.Code == "changed" && ++changes <= MaxChangedRetries)
             {

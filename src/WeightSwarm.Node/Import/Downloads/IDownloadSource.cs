@@ -20,6 +20,11 @@ internal interface IDownloadSource
     /// <summary>Downloads the files that are still missing, and returns the request that adds the model.</summary>
     /// <exception cref="CommandException">The model is unavailable, or the download folder has disappeared.</exception>
     Task<AddModelRequest> DownloadAsync(DownloadAttempt attempt, CancellationToken cancellation);
+
+    /// <summary>Adds the downloaded model; returns null if <see cref="ModelAdder"/> is to do so.</summary>
+    Task<AddModelResult>? TryAddAsync(
+        DownloadAttempt attempt, AddModelRequest request, AddModelProgress progress, CancellationToken cancellation) =>
+        null;
 }
 
 /// <summary>A download that is ready to start.</summary>

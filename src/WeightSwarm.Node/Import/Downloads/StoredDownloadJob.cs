@@ -47,6 +47,14 @@ internal sealed record StoredDownloadJob(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public AddTrigger Trigger { get; init; }
 
+    /// <summary>The id, in hex, of a model that this or another network has catalogued; otherwise null.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? ModelId { get; init; }
+
+    /// <summary>The id or name under which follow rules track the job.</summary>
+    [JsonIgnore]
+    public string FollowKey => ModelId ?? Model;
+
     /// <summary>Whether a <c>follow</c> rule started the job.</summary>
     [JsonIgnore]
     public bool IsFollowed => Trigger != AddTrigger.Command;

@@ -16,10 +16,14 @@ internal sealed record TorrentAddRequest(string Magnet, byte[] Metainfo, AddOpti
 /// Trackers and the DHT supply more peers.
 /// </summary>
 internal sealed record SavedTorrentDownload(
-    byte[] Metainfo, ImmutableArray<string> Trackers, ImmutableArray<string> Peers);
+    byte[] Metainfo, ImmutableArray<string> Trackers, ImmutableArray<string> Peers)
+{
+    /// <summary>Null for a third-party torrent.</summary>
+    public CataloguedDownload? Catalogued { get; init; }
+}
 
 /// <summary>
-/// The plan for adding a model from a third-party torrent. <c>Licence</c> is an SPDX identifier, or empty to read it
+/// The plan for adding a model from a torrent. <c>Licence</c> is an SPDX identifier, or empty to read it
 /// from the torrent's model card. <c>Magnet</c> is a magnet link with only the info-hash.
 /// </summary>
 internal sealed record TorrentAddPlan(
@@ -29,8 +33,8 @@ internal sealed record TorrentAddPlan(
     public long Bytes => Files.Sum(file => file.Bytes);
 
     /// <summary>
-    /// The catalogue entry created by an earlier <c>add</c> of this torrent, if every slice of it is still available
-    /// from some node. Null means that the torrent has to be downloaded.
+    /// The torrent's catalogue entry, if every slice of it is still available from some node. Null means that the
+    /// torrent has to be downloaded.
     /// </summary>
     public CatalogueEntry? Preserved { get; init; }
 
@@ -38,6 +42,8 @@ internal sealed record TorrentAddPlan(
     {
         var access = new HuggingFaceConnection(Magnet, Token: "", ProxyEnvironmentVariables.None);
         var job = StoredDownloadJob.Create(options with { Name = Name.ToString(), Licence = Licence }, access, Bytes);
+        if (Source.Catalogued?.ReadEntry() is { } entry)
+            job = job with { ModelId = $"{entry.ModelId}", Revision = entry.Revision };
         return new DownloadPlan(job, access, Files: [], folder => folder.PrepareTorrent(Source));
     }
 

@@ -7,22 +7,31 @@ using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Node.Import.Downloads;
 
-/// <summary>Downloads third-party torrents, each with its own engine so that seeding is not affected.</summary>
+/// <summary>Downloads torrents, each with its own engine so that seeding is not affected.</summary>
 internal sealed class TorrentDownloader(
     ITorrentEngineFactory engines, BandwidthLimiter bandwidth, DaemonOptions options, Clock clock) : IDownloadSource
 {
     private static readonly TimeSpan _pollInterval = TimeSpan.FromMilliseconds(500);
 
-    public bool CanDownload(StoredDownloadJob job) => job.IsTorrent;
+    public bool CanDownload(StoredDownloadJob job) => job is { IsTorrent: true, ModelId: null };
 
-    public async Task<AddModelRequest> DownloadAsync(DownloadAttempt attempt, CancellationToken cancellation)
+    public Task<AddModelRequest> DownloadAsync(DownloadAttempt attempt, CancellationToken cancellation) =>
+        DownloadAsync(attempt, isPrivate: false, (_, _, _) => Task.CompletedTask, cancellation);
+
+    /// <summary>
+    /// Downloads the files, passing the engine, the torrent's key and each status to <paramref name="watch"/>. A
+    /// private download is not announced, and uses only its saved peers.
+    /// </summary>
+    public async Task<AddModelRequest> DownloadAsync(
+        DownloadAttempt attempt, bool isPrivate, Func<ITorrentEngine, string, TorrentStatus, Task> watch,
+        CancellationToken cancellation)
     {
         var (job, folder) = (attempt.Job, attempt.Folder);
         var torrent = folder.ReadTorrent() ?? throw attempt.CreateFolderGoneError();
         var reservation = (await attempt.ReserveAsync([], cancellation)).Values.Single();
         try
         {
-            await FetchAsync(torrent, folder.Files, job.Progress, OnPoll, cancellation);
+            await FetchAsync(torrent, folder.Files, isPrivate, job.Progress, OnPollAsync, cancellation);
         }
         catch (TorrentEngineException e)
         {
@@ -34,10 +43,11 @@ internal sealed class TorrentDownloader(
         var hashes = ThirdPartyTorrent.Parse(torrent.Metainfo, out _)?.InfoHashes ?? [];
         return attempt.CreateAddRequest(root) with { SourceTorrents = hashes };
 
-        void OnPoll()
+        Task OnPollAsync(ITorrentEngine engine, string key, TorrentStatus status)
         {
             attempt.CheckCanContinue();
             reservation.ReportWritten(reservation.Bytes - (job.Stored.Bytes - job.Progress.Current.Done));
+            return watch(engine, key, status);
         }
 
         void FlushFiles()
@@ -52,18 +62,18 @@ internal sealed class TorrentDownloader(
     /// keeps it if cancelled. <paramref name="onPoll"/> throws if the download must stop.
     /// </summary>
     private async Task FetchAsync(
-        SavedTorrentDownload torrent, string folder, DownloadJobProgress progress, Action onPoll,
-        CancellationToken cancellation)
+        SavedTorrentDownload torrent, string folder, bool isPrivate, DownloadJobProgress progress,
+        Func<ITorrentEngine, string, TorrentStatus, Task> onPoll, CancellationToken cancellation)
     {
-        await using var engine = await Task.Run(() => engines.Create(CreateEngineOptions(options)), cancellation);
+        await using var engine =
+            await Task.Run(() => engines.Create(CreateEngineOptions(options, isPrivate)), cancellation);
         using var membership = await bandwidth.JoinAsync(engine, cancellation);
         var poller = new TorrentPoller(engine, clock, CreateError);
-        var key = await engine.AddAsync(
-            new TorrentSpec { Metainfo = torrent.Metainfo, SaveFolder = folder, Trackers = torrent.Trackers },
-            cancellation);
+        var spec = new TorrentSpec { Metainfo = torrent.Metainfo, SaveFolder = folder, Trackers = torrent.Trackers };
+        var key = await engine.AddAsync(spec with { Private = isPrivate }, cancellation);
         await foreach (var status in poller.PollAsync(key, _pollInterval, cancellation))
         {
-            onPoll();
+            await onPoll(engine, key, status);
             progress.Set(
                 status.State == TorrentState.Checking ? "checking" : "downloading", status.TotalWantedDoneBytes,
                 status.TotalWantedBytes);
@@ -80,13 +90,14 @@ internal sealed class TorrentDownloader(
     /// Creates the engine options. In loopback mode no traffic leaves the machine, whatever addresses a tracker
     /// returns.
     /// </summary>
-    public static TorrentEngineOptions CreateEngineOptions(DaemonOptions options) =>
+    public static TorrentEngineOptions CreateEngineOptions(DaemonOptions options, bool isPrivate = false) =>
         TorrentEngineHost.CreateTemporaryOptions(options) with
         {
             // With more threads, libtorrent 2.0 may hash a piece before it is written. If the file's hashes arrive from
             // another peer at that moment, as they can after a magnet link, it reports a valid hybrid torrent as
             // inconsistent and stops.
             DiskThreads = 1,
+            UsesInternet = !options.IsLoopbackOnly && !isPrivate,
             Settings = options.IsLoopbackOnly ? [$"outgoing_interfaces={options.BindAddress}"] : [],
         };
 

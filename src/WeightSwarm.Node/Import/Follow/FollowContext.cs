@@ -15,7 +15,8 @@ internal sealed class FollowContext(
     long nowMs, IReadOnlyList<ModelView> models, IReadOnlyList<CatalogueEntry> withdrawn, IEnumerable<FollowJob> jobs)
 {
     private readonly HashSet<string> _withdrawn = new(
-        withdrawn.SelectMany(entry => ListNames(entry).Append(entry.Revision)), StringComparer.OrdinalIgnoreCase);
+        withdrawn.SelectMany(entry => ListNames(entry).Append(entry.Revision).Append(entry.Model)),
+        StringComparer.OrdinalIgnoreCase);
 
     /// <summary>Unix milliseconds.</summary>
     public long NowMs => nowMs;
@@ -33,12 +34,18 @@ internal sealed class FollowContext(
 
     public ModelDeclineRuleSet Declines { get; init; } = ModelDeclineRuleSet.None;
 
-    /// <summary>The catalogued revisions, under each name of their repository.</summary>
+    /// <summary>Whether some node can supply each slice of a catalogued model now.</summary>
+    public Func<Hash256, bool> HasSources { get; init; } = _ => true;
+
+    /// <summary>The ids of the catalogued models that a site may repair.</summary>
+    public HashSet<string> Lost { get; init; } = [];
+
+    /// <summary>The catalogued revisions, under their id and each name of their repository.</summary>
     public ILookup<string, ModelView> Models { get; } = models
         .SelectMany(model => ListNames(model.Entry), (model, name) => (model, name))
         .ToLookup(one => one.name, one => one.model, StringComparer.OrdinalIgnoreCase);
 
-    public ILookup<string, FollowJob> Jobs { get; } = jobs.ToLookup(job => job.Stored.Model);
+    public ILookup<string, FollowJob> Jobs { get; } = jobs.ToLookup(job => job.Stored.FollowKey);
 
     /// <summary>
     /// The oldest model and the millisecond in which it was added; null for an empty catalogue. Only a successor
@@ -51,6 +58,11 @@ internal sealed class FollowContext(
     public bool IsWithdrawn(ListedRepository listed) =>
         _withdrawn.Contains(listed.Name) || _withdrawn.Contains(listed.Commit);
 
+    /// <summary>Whether a job's revision is catalogued and, if it comes from a site, can be restored.</summary>
+    public bool IsPreserved(StoredDownloadJob job) => Models[job.FollowKey].Any(
+        model => model.Entry.Revision == job.Revision && (job.ModelId is null || HasSources(model.Entry.ModelId)));
+
     private static IEnumerable<string> ListNames(CatalogueEntry entry) =>
-        entry.Aliases.Commits.Select(alias => alias.Model).Union(entry.Aliases.Names.Add(entry.Repository));
+        entry.Aliases.Commits.Select(alias => alias.Model).Union(entry.Aliases.Names.Add(entry.Repository))
+            .Append($"{entry.ModelId}");
 }

@@ -55,7 +55,7 @@ internal sealed class FollowDiagnostics(FollowStore store, FollowLoop loop) : ID
             .Select(code => plan[code].ToList()).FirstOrDefault(models => models.Count > 0);
         if (skipped is null || rule.IsOnce || plan.Suspension.Length > 0) return null;
         var bytes = skipped.Sum(one => one.Bytes);
-        var needed = bytes + plan[FollowCodes.Ready].Sum(one => one.Bytes);
+        var needed = bytes + plan[FollowCodes.Ready].Concat(plan[FollowCodes.NoSeeder]).Sum(one => one.Bytes);
         var (cause, remedy) = skipped[0].Code switch
         {
             FollowCodes.Budget => (
@@ -72,7 +72,8 @@ internal sealed class FollowDiagnostics(FollowStore store, FollowLoop loop) : ID
         return new Diagnostic(
             DiagnosticKinds.FollowLimited, rule.Source,
             $"Following {rule.Source} {cause}, and skips {FormatNames(skipped)} ({ByteSize.Format(bytes)})",
-            $"{remedy}. To do without them, narrow the rule with --max-size, --min-likes or --exclude")
+            $"{remedy}. To do without them, narrow the rule with --max-size" +
+            $"{(rule.Site is null ? ", --min-likes" : "")} or --exclude")
         {
             Items = [.. skipped.Select(one => one.Repository.Name)],
         };

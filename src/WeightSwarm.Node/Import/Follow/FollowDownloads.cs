@@ -27,11 +27,13 @@ internal sealed class FollowDownloads(
         return jobs.List().Any(job => job is { IsFinished: false, Stored.IsFollowed: true });
     }
 
-    public bool HasCapacity(string hub, AddTrigger trigger)
+    public bool HasCapacity(FollowRule rule, AddTrigger trigger)
     {
-        var running = jobs.List()
-            .Where(job => !job.IsFinished && job.Stored.Trigger == trigger && job.Stored.Source == hub).ToList();
-        var max = trigger == AddTrigger.Backfill ? MaxBackfills : MaxNewReleases;
+        var running = jobs.List().Where(job => !job.IsFinished && job.Stored.Trigger == trigger
+            && (rule.Site is null ? job.Stored.Source == rule.Hub : job.Stored.IsTorrent)).ToList();
+        // Each download from a site has its own torrent engine.
+        var max = rule.Site is not null ? FileDescriptorBudget.DownloadEngines
+            : trigger == AddTrigger.Backfill ? MaxBackfills : MaxNewReleases;
         // A smaller model may still fit beside those that wait for the owner, but each of those is a reported problem.
         return running.Count(job => job is { NeedsToken: false, Stall: null }) < max && running.Count < 2 * max;
     }
@@ -48,15 +50,16 @@ internal sealed class FollowDownloads(
     {
         using var membership = await network.LockAsync(cancellation);
         using var planning = await planner.Lock.EnterAsync(cancellation);
-        await planner.PlanAsync([follower], cancellation);
+        var context = await planner.PlanAsync([follower], cancellation);
         if (!store.All.Contains(follower) || follower.Plan!.Suspension.Length > 0
             || !follower.Plan[FollowCodes.Ready].Any(one => one.Repository.Listed == repository.Listed)) return;
         // The budget is charged first, so that a crash cannot lose the charge.
-        store.Put(follower, state => state.Change(
-            one => one.Name == repository.Name ? one with { ChargedBytes = plan.Job.Bytes } : one));
+        if (!context.Lost.Contains(repository.Key))
+            store.Put(follower, state => state.Change(
+                one => one.Key == repository.Key ? one with { ChargedBytes = plan.Job.Bytes } : one));
         var job = await jobs.StartAsync(plan, lookup: null, cancellation);
         follower.Update(state => state.Change(
-            one => one.Name == repository.Name ? one with { JobRevision = plan.Job.Revision } : one));
+            one => one.Key == repository.Key ? one with { JobRevision = plan.Job.Revision } : one));
         SignalAfter(job.Done);
     }
 
@@ -68,7 +71,8 @@ internal sealed class FollowDownloads(
     {
         using var planning = await planner.Lock.EnterAsync(cancellation);
         var old = jobs.List().Where(job => job is { IsFinished: true, Stored: { IsFollowed: true, Exit: 0 } })
-            .SkipLast(MaxListedSuccesses).ToList();
+            .SkipLast(MaxListedSuccesses)
+            .Concat(jobs.List().Where(job => job.Stored.Code == FollowCodes.NoSeeder)).ToList();
         await planner.PlanAsync(store.All, cancellation);
         store.Flush();
         old.ForEach(jobs.Forget);
@@ -78,20 +82,22 @@ internal sealed class FollowDownloads(
         UpdateHeadroom();
     }
 
-    /// <summary>Lists the running jobs that no rule wants any more, going by the latest plans.</summary>
+    /// <summary>Lists the running or stalled jobs that no rule wants any more, going by the latest plans.</summary>
     public List<DownloadJob> ListUnwanted(FollowContext context) =>
     [
-        .. jobs.List().Where(job => job is { IsFinished: false, Stored.IsFollowed: true }
-            && !context.Models[job.Stored.Model].Any(model => model.Entry.Revision == job.Stored.Revision)
-            && !store.All.Any(follower => follower.Plan?.Wants(job.Stored.Model) ?? true)),
+        .. jobs.List().Where(job => job.Stored is { IsFollowed: true, Code: CataloguedModelDownloader.StalledCode }
+                or { IsFollowed: true, EndedMs: 0 }
+            && !context.IsPreserved(job.Stored)
+            && !store.All.Any(follower => follower.Plan?.Wants(job.Stored.FollowKey) ?? true)),
     ];
 
-    /// <summary>Lists the downloads of broken or incomplete commits that a catalogued one has replaced.</summary>
+    /// <summary>Lists the broken, incomplete or stalled downloads that a catalogued model has replaced.</summary>
     public List<DownloadJob> ListSuperseded(FollowContext context) =>
     [
         .. jobs.List().Where(job => job.Stored is { IsFollowed: true } stored
             && FollowPlanner.IsFaultOfCommit((CommandExitCode)stored.Exit, stored.Code)
-            && context.Models[stored.Model].Any(model => model.AddedMs > stored.EndedMs)),
+            && context.Models[stored.Model].Any(model => model.AddedMs > stored.EndedMs)
+            || job.Stored.Code == CataloguedModelDownloader.StalledCode && context.IsPreserved(job.Stored)),
     ];
 
     /// <summary>Keeps a job from publishing its model.</summary>
@@ -108,7 +114,7 @@ internal sealed class FollowDownloads(
     {
         // The part of a vanished model that has arrived may exist nowhere else.
         var gone = store.All.SelectMany(one => one.State.Repositories.Values).Where(one => one.IsGone)
-            .Select(one => one.Name).ToHashSet();
+            .Select(one => one.Key).ToHashSet();
         using var planning = await planner.Lock.EnterAsync(cancellation);
         change();
         Changed.Set();

@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Import.Follow;
 /// so that neither a slow server nor a backfill that waits for the rate limit delays a new release.
 /// </summary>
 internal sealed class FollowLoop(
-    FollowStore store, FollowPlanner planner, FollowHubReader hub, FollowDownloads downloads, SwarmHandle swarm,
+    FollowStore store, FollowPlanner planner, FollowReader reader, FollowDownloads downloads, SwarmHandle swarm,
     Clock clock) : PeriodicLoop(clock)
 {
     private readonly Dictionary<(string Hub, string Job), Task> _workers = [];
@@ -43,7 +43,7 @@ internal sealed class FollowLoop(
                 StartWorker(
                     "", $"stop {job.Number}", () => SaveAsync(() => downloads.StopAsync(job, deleteFiles: true)));
         }
-        foreach (var job in downloads.ListUnwanted(context))
+        foreach (var job in downloads.ListUnwanted(context).Where(job => !job.IsFinished))
             StartWorker("", $"stop {job.Number}", () => downloads.StopAsync(job, deleteFiles: false));
         if (downloads.IsPaused) return;
 
@@ -54,8 +54,8 @@ internal sealed class FollowLoop(
             foreach (var trigger in new[] { AddTrigger.NewRelease, AddTrigger.Backfill })
                 if (SelectNext(rules, trigger) is ({ } follower, { } next))
                     StartWorker(rules.Key, $"{trigger}", () => next.Code == FollowCodes.Unchecked
-                        ? hub.InspectAsync(follower, next.Repository, context, stopping)
-                        : hub.LookUpAsync(
+                        ? reader.InspectAsync(follower, next.Repository, context, stopping)
+                        : reader.LookUpAsync(
                             follower, next.Repository,
                             plan => downloads.StartAsync(follower, next.Repository, plan, stopping), stopping));
         }
@@ -70,7 +70,7 @@ internal sealed class FollowLoop(
     /// <summary>Prefers a download to an inspection, and compares the rules' downloads by likes per byte.</summary>
     private (Follower? Follower, FollowDecision? Next) SelectNext(IGrouping<string, Follower> rules, AddTrigger trigger)
     {
-        var mayDownload = downloads.HasCapacity(rules.Key, trigger);
+        var mayDownload = downloads.HasCapacity(rules.First().Rule, trigger);
         // While a server is down, each attempt would only postpone another repository.
         return rules.Where(follower => follower.Failures == 0 || follower.Rule.IsOnce)
             .Select(one => (one, Next: one.Plan!.FindNext(trigger == AddTrigger.NewRelease, mayDownload)))
@@ -87,7 +87,7 @@ internal sealed class FollowLoop(
     {
         var (startedMs, intervalMs) = (Clock.Now.MonotonicMs, swarm.Timings.FollowMs);
         foreach (var follower in due.Where(follower => store.All.Contains(follower)))
-            follower.NextCheckMs = startedMs + (await hub.CheckAsync(follower, stopping) is null
+            follower.NextCheckMs = startedMs + (await reader.CheckAsync(follower, stopping) is null
                 ? intervalMs : Backoff.Compute(intervalMs / 10, follower.Failures, intervalMs));
     }
 

@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Import.Downloads;
 using WeightSwarm.Node.Networking.HuggingFace;
 using WeightSwarm.Node.Platform.Linux;
 
@@ -26,15 +27,16 @@ internal sealed class FollowPlan
     private readonly FollowRule _rule;
     private readonly FollowContext _context;
     private readonly bool _hasToken;
+    private readonly FollowedSite? _site;
 
-    public FollowPlan(FollowState state, FollowContext context, bool hasToken = false)
+    public FollowPlan(FollowState state, FollowContext context, bool hasToken = false, FollowedSite? site = null)
     {
-        (_rule, _context, _hasToken) = (state.Rule, context, hasToken);
+        (_rule, _context, _hasToken, _site) = (state.Rule, context, hasToken, site);
         Suspension = state.Network != context.Network ? "this node is not in the network that the rule was made for"
             : context.Scope is null ? "this node is no longer a curator" : "";
         var charged = state.Repositories.Values.Where(repository => repository.ChargedBytes > 0).ToList();
         UsedBytes = charged.Sum(GetUsedBytes);
-        IntakeBytes = charged.SelectMany(repository => context.Models[repository.Name])
+        IntakeBytes = charged.SelectMany(repository => context.Models[repository.Key])
             .Where(model => model.AddedMs > context.NowMs - DayMs).Sum(model => model.Entry.Bytes);
         var ordered = state.Repositories.Values.OrderBy(one => one.GetRank(context.NowMs))
             .ThenBy(one => one.Name, StringComparer.Ordinal);
@@ -50,7 +52,7 @@ internal sealed class FollowPlan
     /// <summary>The size of the models added in the last 24 hours.</summary>
     public long IntakeBytes { get; }
 
-    /// <summary>One for each repository: new releases first, then by likes per byte.</summary>
+    /// <summary>One for each repository, ordered by <see cref="FollowedRepository.GetRank"/>.</summary>
     public IReadOnlyList<FollowDecision> Decisions { get; }
 
     public IEnumerable<FollowDecision> this[FollowStatus status] => Decisions.Where(one => one.Status == status);
@@ -60,13 +62,16 @@ internal sealed class FollowPlan
     /// <summary>
     /// Whether a running download may continue. A catalogue that is still arriving is no reason to stop.
     /// </summary>
-    public bool Wants(string name) => Decisions.Any(
-        one => one.Repository.Name == name && (one.Status != FollowStatus.Skipped || one.Code == FollowCodes.Missing));
+    public bool Wants(string key) => Decisions.Any(
+        one => one.Repository.Key == key && (one.Status != FollowStatus.Skipped || one.Code == FollowCodes.Missing));
 
     /// <summary>Returns the next repository to inspect or to download; null if there is none.</summary>
     public FollowDecision? FindNext(bool isNew, bool mayDownload)
     {
-        FollowDecision? First(string code) => this[code].FirstOrDefault(one => one.Repository.IsNew == isNew);
+        if (_rule.Site is not null && _site is null) return null;
+        // Each attempt without a seeder takes minutes, so the retries could otherwise use all the time.
+        FollowDecision? First(string code) => this[code].Where(one => one.Repository.IsNew == isNew)
+            .MinBy(one => _site is null ? 0 : one.Repository.Failures);
 
         var ready = mayDownload ? First(FollowCodes.Ready) : null;
         // The backfill cannot be ordered until every size is known.
@@ -76,11 +81,11 @@ internal sealed class FollowPlan
 
     private long GetUsedBytes(FollowedRepository repository)
     {
-        var catalogued = _context.Models[repository.Name].Select(model => model.Entry).ToList();
+        var catalogued = _context.Models[repository.Key].Select(model => model.Entry).ToList();
         // After the loss of the database, the catalogue is incomplete until a peer is reached.
         if (catalogued.Count == 0 && repository.WasCatalogued && !repository.WasWithdrawn)
             return repository.ChargedBytes;
-        return catalogued.Sum(entry => entry.Bytes) + _context.Jobs[repository.Name]
+        return catalogued.Sum(entry => entry.Bytes) + _context.Jobs[repository.Key]
             .Where(job => !job.IsFinished && !catalogued.Exists(entry => entry.Revision == job.Stored.Revision))
             .Sum(job => job.Stored.Bytes);
     }
@@ -89,19 +94,21 @@ internal sealed class FollowPlan
     {
         var (listed, verdict) =
             (repository.Listed, repository.Verdict?.UntilMs > _context.NowMs ? repository.Verdict : null);
-        var revisions = _context.Models[listed.Name];
+        var revisions = _context.Models[listed.Key];
         var latest = revisions.MaxBy(model => model.AddedMs)?.Entry;
         FollowDecision Queue(string code, string reason = "") => new(repository, FollowStatus.Queued, code, reason);
         FollowDecision Keep(string code, string reason) =>
             new(repository, FollowStatus.Preserved, code, reason) { Bytes = latest?.Bytes ?? repository.Bytes };
         FollowDecision Skip(FollowVerdict why) => new(
             repository, FollowStatus.Skipped, why.Code,
-            why.Reason + (latest is null ? "" : "; an earlier revision is catalogued"));
+            why.Reason + (latest is null ? "" : listed.Site is not null ? "; this network has lost it"
+                : "; an earlier revision is catalogued"));
 
-        if (revisions.Any(model =>
+        var isLost = _context.Lost.Contains(listed.Key);
+        if (!isLost && revisions.Any(model => listed.Site is not null ||
             model.Entry.Revision == listed.Commit && model.Entry.Completeness == ModelFileSetCompleteness.Commit))
             return repository.IsGone ? Keep("gone", "no longer listed") : Keep("", "");
-        if (repository.WasWithdrawn || _context.IsWithdrawn(listed))
+        if (!isLost && (repository.WasWithdrawn || _context.IsWithdrawn(listed)))
             return Skip(new("withdrawn", "withdrawn from the catalogue"));
         if (repository.WasCatalogued && latest is null)
             return Skip(new(FollowCodes.Missing, "was catalogued earlier, but this node has no entry for it now"));
@@ -110,21 +117,24 @@ internal sealed class FollowPlan
         if (verdict?.Code == FollowCodes.Unchanged) return Keep(verdict.Code, verdict.Reason);
         if (FindObstacle(repository) is { } obstacle) return Skip(obstacle);
         // This includes an earlier commit, with which the current one can be compared only once it is catalogued.
-        if (_context.Jobs[listed.Name].FirstOrDefault(job => !job.IsFinished) is { } running)
+        if (_context.Jobs[listed.Key].FirstOrDefault(job => !job.IsFinished) is { } running)
             return Queue(FollowCodes.Downloading, running.WaitReason);
         if (repository.IsGone || listed.Commit.Length == 0) return Skip(new("gone", "no longer available"));
         if (listed.IsGated && !_hasToken)
             return Skip(new("gated", "gated: if its terms allow redistribution, set HF_TOKEN and run " +
                 $"`weightswarm add {ShellQuoting.Quote(listed.Name)}" +
                 (_rule.Hub == $"{HuggingFaceServerUrl.Public}" ? "`" : $" --hub {ShellQuoting.Quote(_rule.Hub)}`")));
+        if (listed.Site is not null) verdict ??= new(FollowCodes.Ready, isLost ? "this network has lost it" : "");
+        // A download whose seeder left already occupies part of the space that it needs.
+        var isStarted = _context.Jobs[listed.Key].Any(job => job.Stored.Code == CataloguedModelDownloader.StalledCode);
         return verdict?.Code switch
         {
             null => Queue(FollowCodes.Unchecked),
-            FollowCodes.Ready when repository.Bytes > _context.LargestDownloadBytes => Skip(new(
+            FollowCodes.Ready when !isStarted && repository.Bytes > _context.LargestDownloadBytes => Skip(new(
                 FollowCodes.NoRoom,
                 $"larger than the {ByteSize.Format(_context.LargestDownloadBytes)} of donated space that this node " +
                 "can use for a download")),
-            FollowCodes.Ready => Queue(verdict.Code),
+            FollowCodes.Ready or FollowCodes.NoSeeder => Queue(verdict.Code, verdict.Reason),
             _ => Skip(verdict),
         };
     }
@@ -144,7 +154,8 @@ internal sealed class FollowPlan
         if (_rule.MaxModelBytes > 0 && repository.Bytes > _rule.MaxModelBytes)
             return new("size", $"larger than --max-size {ByteSize.Format(_rule.MaxModelBytes)}");
         if (_context.Declines.IsEmpty) return null;
-        var attributes = new ModelFilterAttributes(name, licence, repository.Bytes);
+        var attributes = _site?.Models.GetValueOrDefault(commit) is { } model
+            ? new ModelFilterAttributes(model.Entry) : new ModelFilterAttributes(name, licence, repository.Bytes);
         return _context.Declines.FindMatchingRule(attributes) is { } rule
             ? new("declined", $"this node declines it ({rule.Describe()}); see `weightswarm declined`") : null;
     }
@@ -155,7 +166,9 @@ internal sealed class FollowPlan
         foreach (var decision in decisions)
         {
             var bytes = queuedBytes + decision.Bytes;
-            if (decision.Code != FollowCodes.Ready) yield return decision;
+            // A model keeps its share while its seeders sleep. A repair adds nothing to the catalogue.
+            if (decision.Code is not (FollowCodes.Ready or FollowCodes.NoSeeder)
+                || _context.Lost.Contains(decision.Repository.Key)) yield return decision;
             else if (_rule.BudgetBytes > 0 && bytes > _rule.BudgetBytes - UsedBytes)
                 yield return new(
                     decision.Repository, FollowStatus.Skipped, FollowCodes.Budget,

@@ -2,6 +2,7 @@ using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Import.Add.Formats;
 using WeightSwarm.Node.Import.Downloads;
 using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.Platform.Threading;
 using WeightSwarm.Node.State.Swarm;
@@ -10,9 +11,13 @@ namespace WeightSwarm.Node.Import.Follow;
 
 /// <summary>Brings each rule's progress up to date with the catalogue and the download jobs, and plans it.</summary>
 internal sealed class FollowPlanner(
-    SwarmHandle swarm, NetworkMembershipService network, DownloadJobManager jobs, DownloadSpace space, Clock clock)
+    SwarmHandle swarm, NetworkMembershipService network, DownloadJobManager jobs, DownloadSpace space,
+    LostModelTracker lost, Clock clock)
 {
     private const long MaxRetryMs = 86_400_000;
+
+    // About a day of retries, after which the lack of a seeder counts as a failure.
+    private const int MaxSeederWaits = 30;
 
     private static readonly FollowVerdict _cancelled =
         new(FollowCodes.Cancelled, "its download was cancelled; to retry: `weightswarm follow --now`");
@@ -37,7 +42,7 @@ internal sealed class FollowPlanner(
                     ? (state with { Network = context.Network, Lineage = context.Lineage })
                         .Change(repository => Reconcile(repository, context))
                     : state);
-            follower.Plan = new FollowPlan(follower.State, context, follower.Access.Token.Length > 0);
+            follower.Plan = new FollowPlan(follower.State, context, follower.Access.Token.Length > 0, follower.Site);
         }
         return context;
     }
@@ -49,12 +54,17 @@ internal sealed class FollowPlanner(
     /// <summary>Records a failure. A fault in the files lasts until the next commit; others are retried.</summary>
     public FollowedRepository Fail(FollowedRepository repository, CommandException error)
     {
-        var retryMs = clock.Now.UnixMs + Backoff.Compute(swarm.Timings.FollowMs / 5, repository.Failures, MaxRetryMs);
+        // A daily retry could meet the other network's night every time, so a site is retried hourly.
+        var maxMs = repository.Listed.Site is null ? MaxRetryMs : 12 * swarm.Timings.FollowMs;
+        var retryMs = clock.Now.UnixMs + Backoff.Compute(swarm.Timings.FollowMs / 5, repository.Failures, maxMs);
         var reason = PlainText.Sanitise(error.Message);
         return repository with
         {
             Failures = repository.Failures + 1,
             Verdict = error.Code == "network-changed" ? null
+                : error.Code == CataloguedModelAdder.RejectedCode ? new(error.Code, reason)
+                : error.Code is FollowCodes.NoSeeder or CataloguedModelDownloader.StalledCode
+                    && repository.Failures < MaxSeederWaits ? new(FollowCodes.NoSeeder, reason, retryMs)
                 : error.Code == WeightFileValidator.IncompleteCode ? new(FollowCodes.Incomplete, reason)
                 : IsFaultOfCommit(error.Exit, error.Code) ? new("unsuitable", reason)
                 : new(FollowCodes.Failed, reason, retryMs),
@@ -63,23 +73,33 @@ internal sealed class FollowPlanner(
 
     private FollowedRepository Reconcile(FollowedRepository repository, FollowContext context)
     {
-        var revisions = context.Models[repository.Name].Count();
+        var revisions = context.Models[repository.Key].Count();
         // The verdict came from a comparison with the catalogued revisions.
         var isStale = repository.Verdict?.Code == FollowCodes.Ready && revisions != repository.Revisions
             || repository.Verdict?.Code == FollowCodes.Unchanged && revisions < repository.Revisions;
-        var all = context.Jobs[repository.Name].Select(one => one.Stored);
+        var all = context.Jobs[repository.Key].Select(one => one.Stored);
         var job = all.FirstOrDefault(one => one is { IsFollowed: true, EndedMs: 0 })
             ?? all.LastOrDefault(one => one.Revision == repository.JobRevision);
         var updated = repository with
         {
             Revisions = revisions,
+            IsNew = repository.IsNew || context.Lost.Contains(repository.Key),
             WasCatalogued = repository.WasCatalogued || revisions > 0,
             WasWithdrawn = context.IsWithdrawn(repository.Listed) || repository.WasWithdrawn && revisions == 0,
             JobRevision = job is { EndedMs: 0 } ? job.Revision : null,
             Verdict = isStale ? null : repository.Verdict,
         };
         if (job is null && repository.JobRevision is not null) return updated with { Verdict = _cancelled };
-        if (job is not { EndedMs: > 0 } || job.Revision.Split('+')[0] != repository.Listed.Commit) return updated;
+        var isSite = repository.Listed.Site is not null;
+        if (job is not { EndedMs: > 0 } || !isSite && job.Revision.Split('+')[0] != repository.Listed.Commit)
+            return updated;
+        // The verdict expires, because the model may have to be repaired.
+        if (isSite && job.Exit == 0)
+            return updated with
+            {
+                Failures = 0,
+                Verdict = new(FollowCodes.Unchanged, UntilMs: context.NowMs + swarm.Timings.FollowMs),
+            };
         return job.Exit == 0 ? updated with { Verdict = new(FollowCodes.Unchanged, "its files are catalogued") }
             : Fail(updated, new((CommandExitCode)job.Exit, job.Code, job.Problem));
     }
@@ -106,6 +126,8 @@ internal sealed class FollowPlanner(
                     - all.Where(job => !job.IsFinished).Sum(job => job.Stored.Bytes),
             LargestDownloadBytes = space.GetLargestDownloadBytes(),
             Declines = snapshot.Declines,
+            HasSources = model => ModelSourceFinder.GetSlicesWithoutSource(snapshot, model).IsEmpty,
+            Lost = lost.Update(snapshot, view),
         };
     }
 }

@@ -1,13 +1,14 @@
 using System.Security.Cryptography;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Import.Add;
+using WeightSwarm.Node.Networking.Sites;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Import.Follow;
 
 /// <summary>Selects the models to add from a server. The JSON names are a stored format.</summary>
-/// <param name="Source">ORG, ORG/GLOB or collections/OWNER/SLUG.</param>
+/// <param name="Source">ORG, ORG/GLOB, collections/OWNER/SLUG, or a site's URL with a trailing slash.</param>
 /// <param name="Hub">The server's URL without a trailing slash.</param>
 /// <param name="IsOnce">Whether <c>add</c> created the rule, which ends with the models listed then.</param>
 internal sealed record FollowRule(string Source, string Hub, bool IsOnce)
@@ -39,6 +40,9 @@ internal sealed record FollowRule(string Source, string Hub, bool IsOnce)
     /// <summary>The command's proxy variables, without credentials.</summary>
     public ProxyEnvironmentVariables? Proxy { get; init; }
 
+    /// <summary>Null unless the source is another network's site.</summary>
+    public SitePin? Site { get; init; }
+
     /// <summary>Identifies the rule, and is safe as a file name.</summary>
     internal string Key => Convert.ToHexStringLower(
         SHA256.HashData(Encoding.UTF8.GetBytes($"{Source.ToLowerInvariant()} {IsOnce}")), 0, 8);
@@ -53,13 +57,23 @@ internal sealed record FollowRule(string Source, string Hub, bool IsOnce)
     public static FollowRule Create(string source, string hub, bool isOnce) =>
         new(source, hub, isOnce) { Licences = [DefaultLicences], Exclude = [] };
 
+    /// <summary>Creates a mirror, which accepts every licence that the other network has accepted.</summary>
+    public static FollowRule Create(SiteAddress site) =>
+        new(site.Root.AbsoluteUri, site.Root.AbsoluteUri.TrimEnd('/'), IsOnce: false)
+        {
+            Licences = ["*"],
+            Exclude = [],
+            Site = new(site.Key, 0),
+        };
+
     /// <summary>Applies the options that are set. Exclusions accumulate, so that none is lifted by accident.</summary>
     /// <exception cref="CommandException">An option is invalid.</exception>
     public FollowRule With(V1.FollowOptions options) => this with
     {
         BudgetBytes = options.HasBudgetBytes ? long.CreateSaturating(options.BudgetBytes) : BudgetBytes,
         MaxModelBytes = options.HasMaxModelBytes ? long.CreateSaturating(options.MaxModelBytes) : MaxModelBytes,
-        MinLikes = options.HasMinLikes ? options.MinLikes : MinLikes,
+        MinLikes = !options.HasMinLikes ? MinLikes : Site is null || options.MinLikes == 0 ? options.MinLikes
+            : throw CommandException.Usage("bad-number", $"{Source} lists no likes: leave out --min-likes"),
         Copies = options.Copies == 0 ? Copies : options.Copies <= 64 ? options.Copies
             : throw CommandException.Usage("bad-copies", $"--copies takes a number from 1 to 64, not {options.Copies}"),
         Licences = SplitList(options.Licences) is [_, ..] licences ? [.. licences.Select(ParseLicence)] : Licences,
@@ -89,4 +103,29 @@ internal sealed record FollowRule(string Source, string Hub, bool IsOnce)
         ? pattern : throw CommandException.Usage(
             "bad-pattern",
             $"--exclude '{pattern}' cannot match a repository's name: use a pattern such as '*-GGUF', with * and ?");
+}
+
+/// <summary>A site's key fingerprint, or null before first use, and its last catalogue's Unix milliseconds.</summary>
+internal sealed record SitePin(string? Key, long UpdatedMs)
+{
+    /// <summary>The code of this type's errors, which contain none of the site's text.</summary>
+    public const string Code = "site-changed";
+
+    /// <summary>Returns the pin for a catalogue that was read from <paramref name="url"/>.</summary>
+    /// <exception cref="CommandException">The catalogue has another key, or is older than the last one.</exception>
+    public SitePin Accept(string url, SiteCatalogue catalogue, long nowMs)
+    {
+        if (Key is not null && Key != catalogue.Key)
+            throw new CommandException(
+                CommandExitCode.VerificationFailed, Code,
+                $"{url} is signed with the key {catalogue.Key} instead of {Key}. Only if its publisher confirms that " +
+                $"key, accept it with `weightswarm follow {ShellQuoting.Quote($"{url}#key={catalogue.Key}")}`");
+        if (catalogue.UpdatedMs < UpdatedMs)
+            throw new CommandException(
+                CommandExitCode.VerificationFailed, Code,
+                $"{url} serves an older catalogue than before: ask its publisher to update the site, or unfollow it " +
+                "and follow it again");
+        // A wrong clock at the site must not make every later catalogue look old.
+        return new(catalogue.Key, Math.Min(catalogue.UpdatedMs, nowMs));
+    }
 }

@@ -1,5 +1,6 @@
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Import.Downloads;
+using WeightSwarm.Node.Networking.Sites;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Swarm;
 
@@ -7,7 +8,8 @@ namespace WeightSwarm.Node.Import.Follow;
 
 /// <summary>Previews, saves and removes follow rules for the owner's commands.</summary>
 internal sealed class FollowService(
-    FollowStore store, FollowPlanner planner, FollowHubReader hub, FollowDownloads downloads, SwarmHandle swarm)
+    FollowStore store, FollowPlanner planner, FollowHubReader hub, FollowReader reader, FollowDownloads downloads,
+    SwarmHandle swarm)
 {
     // A preview of a large lab takes minutes of the rate limit, so the next preview and the confirmation continue it.
     private volatile Follower? _draft;
@@ -31,7 +33,8 @@ internal sealed class FollowService(
     {
         foreach (var follower in await ListAsync(cancellation))
         {
-            if (!follower.Rule.IsOnce) await hub.CheckAsync(follower, cancellation);
+            follower.Site?.Version = null;
+            if (!follower.Rule.IsOnce) await reader.CheckAsync(follower, cancellation);
             follower.Update(state => state.Change(one => Retry(one) with { WasCatalogued = one.Revisions > 0 }));
         }
         downloads.Changed.Set();
@@ -42,13 +45,35 @@ internal sealed class FollowService(
     public async Task<Follower> DraftAsync(
         HuggingFaceAddRequest source, V1.FollowOptions options, bool isOnce, CancellationToken cancellation)
     {
-        var (name, server) = FollowSource.Parse(source.Model, source.Hub.Length > 0 ? source.Hub : source.Endpoint);
-        var saved = store.Find(FollowRule.Create(name, "", isOnce))?.State;
+        var hubUrl = source.Hub.Length > 0 ? source.Hub : source.Endpoint;
+        var (site, isAmbiguous) = isOnce ? default : FollowSource.ParseSite(source.Model, hubUrl);
+        CommandException? siteError = null;
+        if (site is not null)
+        {
+            var mirror = await DraftAsync(FollowRule.Create(site), source, "", new(), cancellation);
+            if (!isAmbiguous || store.Find(mirror.Rule) is not null
+                || (siteError = await reader.CheckAsync(mirror, cancellation)) is null)
+                return _draft = await DraftAsync(mirror.Rule, source, "", options, cancellation);
+        }
+        var (name, server) = FollowSource.Parse(source.Model, hubUrl);
+        var draft = await DraftAsync(FollowRule.Create(name, "", isOnce), source, server, options, cancellation);
+        if (siteError is not null && store.Find(draft.Rule)?.Rule.Hub != draft.Rule.Hub
+            && await reader.CheckAsync(draft, cancellation) is { } error)
+            throw new CommandException(
+                error.Exit, error.Code, $"as a site, {siteError.Message}; as a hub, {error.Message}");
+        return _draft = draft;
+    }
+
+    private async Task<Follower> DraftAsync(
+        FollowRule initial, HuggingFaceAddRequest source, string server, V1.FollowOptions options,
+        CancellationToken cancellation)
+    {
+        var (name, saved) = (initial.Source, store.Find(initial)?.State);
         if (saved is not null && source.Hub.Length + server.Length == 0) source = source with { Hub = saved.Rule.Hub };
         if (saved?.Rule.Proxy is { } proxy && source.Proxy == ProxyEnvironmentVariables.None)
             source = source with { Proxy = proxy };
-        var access = hub.GetAccess(source, server);
-        var rule = (saved?.Rule ?? FollowRule.Create(name, "", isOnce)).With(options);
+        var access = initial.Site is null ? hub.GetAccess(source, server) : new(initial.Hub, Token: "", source.Proxy);
+        var rule = (saved?.Rule ?? initial).With(options);
         rule = rule with { Hub = access.Hub, Proxy = access.Proxy.WithoutCredentials() };
 
         swarm.RequireCharter();
@@ -62,19 +87,21 @@ internal sealed class FollowService(
             && (last.Rule.Key, last.Rule.Hub) == (rule.Key, rule.Hub) ? last.Change(Retry) : null;
         var state = saved?.Network == context.Network
             ? saved.WithInspections(previewed ?? saved) : previewed ?? new FollowState(rule, context.Network, []);
-        return _draft =
-            new Follower(state with { Rule = rule with { Source = state.Rule.Source } }) { Access = access };
+        // Only a link with a key replaces the one that was saved or previewed.
+        var pin = (saved ?? state).Rule.Site;
+        rule = rule with { Site = initial.Site?.Key is { } key && key != pin?.Key ? initial.Site : pin };
+        return new Follower(state with { Rule = rule with { Source = state.Rule.Source } }) { Access = access };
     }
 
     /// <summary>Lists and inspects a draft's repositories, so that its plan has every size and reason.</summary>
     /// <exception cref="CommandException">The server does not list the source.</exception>
     public async Task PreviewAsync(Follower draft, CancellationToken cancellation)
     {
-        if (await hub.CheckAsync(draft, cancellation) is { } error) throw error;
+        if (await reader.CheckAsync(draft, cancellation) is { } error) throw error;
         var context = await planner.RefreshAsync([draft], cancellation);
         foreach (var next in draft.Plan![FollowCodes.Unchecked])
         {
-            await hub.InspectAsync(draft, next.Repository, context, cancellation);
+            await reader.InspectAsync(draft, next.Repository, context, cancellation);
             context = await planner.RefreshAsync([draft], cancellation);
         }
     }
@@ -85,8 +112,9 @@ internal sealed class FollowService(
         Follower draft, CancellationToken cancellation)
     {
         // An existing rule can be restricted even while its server is down.
-        if (store.Find(draft.Rule)?.Rule.Hub != draft.Rule.Hub || draft.State.CheckedMs == 0)
-            if (await hub.CheckAsync(draft, cancellation) is { } error) throw error;
+        var saved = store.Find(draft.Rule)?.Rule;
+        if ((saved?.Hub, saved?.Site?.Key) != (draft.Rule.Hub, draft.Rule.Site?.Key) || draft.State.CheckedMs == 0)
+            if (await reader.CheckAsync(draft, cancellation) is { } error) throw error;
         if (draft.Rule.IsOnce && draft.State.Repositories.IsEmpty)
             throw new CommandException(
                 CommandExitCode.NotFound, "no-such-model",
@@ -99,6 +127,7 @@ internal sealed class FollowService(
                 store.Put(follower, old => old.Network == draft.State.Network
                     ? old.WithInspections(draft.State) with { Rule = draft.Rule } : draft.State);
                 (follower.Access, follower.NextCheckMs, _draft) = (draft.Access, 0, null);
+                follower.Site?.Version = null;
             },
             cancellation);
         return (follower, cancelled);
@@ -108,9 +137,12 @@ internal sealed class FollowService(
     /// <exception cref="CommandException">There is no such rule.</exception>
     public Task<IReadOnlyList<string>> RemoveAsync(string text, CancellationToken cancellation)
     {
-        var hubUrl = store.All.Select(one => one.Rule.Hub)
+        var hubUrl = store.All.Where(one => one.Rule.Site is null).Select(one => one.Rule.Hub)
             .FirstOrDefault(url => text.StartsWith(url, StringComparison.Ordinal));
-        var (source, _) = FollowSource.Parse(text, hubUrl ?? "");
+        var site = SiteAddress.IsUrl(text) ? FollowRule.Create(SiteAddress.Parse(text)) : null;
+        var source = site is not null
+            && (store.Find(site) is not null || FollowSource.ParseSite(text, hubUrl ?? "") is (not null, false))
+            ? site.Source : FollowSource.Parse(text, hubUrl ?? "").Source;
         var named = store.All.Where(one => one.Rule.Source.Equals(source, StringComparison.OrdinalIgnoreCase)).ToList();
         _draft = null;
         return named.Count > 0 ? downloads.ChangeRulesAsync(() => named.ForEach(store.Remove), cancellation)
@@ -120,6 +152,6 @@ internal sealed class FollowService(
     }
 
     private static FollowedRepository Retry(FollowedRepository repository) =>
-        repository.Verdict?.Code is FollowCodes.Failed or FollowCodes.Cancelled
-            ? repository with { Verdict = null } : repository;
+        repository.Verdict?.Code is FollowCodes.Failed or FollowCodes.Cancelled or FollowCodes.NoSeeder
+            or CataloguedModelAdder.RejectedCode ? repository with { Verdict = null } : repository;
 }

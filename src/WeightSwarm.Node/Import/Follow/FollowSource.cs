@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using WeightSwarm.Node.Networking.Sites;
 using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Import.Follow;
@@ -22,9 +23,24 @@ public static partial class FollowSource
         if (!SourceRegex().IsMatch(source))
             throw CommandException.Usage(
                 "bad-name",
-                $"'{UrlPasswordRedactor.Mask(text)}' cannot be followed: give ORG, 'ORG/GLOB' or a collection's URL. " +
-                "Datasets are added one at a time, with `weightswarm add URL`");
+                $"'{UrlPasswordRedactor.Mask(text)}' cannot be followed: give ORG, 'ORG/GLOB', or the URL of a " +
+                "collection or a published catalogue. Datasets are added one at a time, with `weightswarm add URL`");
         return (source.EndsWith("/*", StringComparison.Ordinal) ? source[..^2] : source, server);
+    }
+
+    /// <summary>
+    /// Returns the site that a text may name, or null. It is ambiguous if it could also be an organisation on a hub.
+    /// </summary>
+    /// <exception cref="CommandException">The text is a URL, but not a valid one.</exception>
+    internal static (SiteAddress? Site, bool IsAmbiguous) ParseSite(string text, string hub)
+    {
+        if (!SiteAddress.IsUrl(text) || IsGroup(text, hub)) return (null, false);
+        var (source, server) = Split(text, hub);
+        var isHuggingFace = ServerRegex().IsMatch(text.Split("://", 2)[^1].Split('@')[^1] + "/");
+        if (isHuggingFace || server == hub.TrimEnd('/') + "/")
+            return (text.Contains("#key=", StringComparison.Ordinal) ? SiteAddress.Parse(text) : null, false);
+        var site = SiteAddress.Parse(text);
+        return (site, site.Key is null && SourceRegex().IsMatch(source));
     }
 
     private static (string Source, string Server) Split(string text, string hub)

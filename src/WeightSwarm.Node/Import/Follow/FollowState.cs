@@ -1,9 +1,11 @@
+using WeightSwarm.Node.Import.Downloads;
+
 namespace WeightSwarm.Node.Import.Follow;
 
 /// <summary>A rule, and what it has learnt about each repository. The JSON names are a stored format.</summary>
 /// <param name="Rule">The owner's choices.</param>
 /// <param name="Network">The id of the network in which the owner agreed to publish.</param>
-/// <param name="Repositories">Every repository that was ever listed, by name.</param>
+/// <param name="Repositories">Every repository that was ever listed, by key.</param>
 internal sealed record FollowState(
     FollowRule Rule, string Network, ImmutableDictionary<string, FollowedRepository> Repositories)
 {
@@ -21,7 +23,7 @@ internal sealed record FollowState(
 
     /// <summary>Takes over the results of a preview for the commits that have not been inspected here.</summary>
     public FollowState WithInspections(FollowState preview) => Change(own => own.Verdict is null
-        && preview.Repositories.GetValueOrDefault(own.Name) is { Verdict.Code: FollowCodes.Ready } other
+        && preview.Repositories.GetValueOrDefault(own.Key) is { Verdict.Code: FollowCodes.Ready } other
         && (other.Listed.Commit, other.Revisions) == (own.Listed.Commit, own.Revisions)
             ? own with { Bytes = other.Bytes, Verdict = other.Verdict } : own);
 
@@ -31,26 +33,32 @@ internal sealed record FollowState(
     /// </summary>
     public FollowState WithListing(IReadOnlyList<ListedRepository> listing, long nowMs)
     {
-        var names = listing.Select(listed => listed.Name).ToHashSet();
+        var names = listing.Select(listed => listed.Key).ToHashSet();
         var withdrawn = Repositories.Values.Where(known => known.WasWithdrawn)
             .SelectMany(known => new[] { known.Listed.Commit, known.Listed.Id }).Where(id => id is [_, ..]).ToHashSet();
         return this with
         {
             CheckedMs = nowMs,
-            Repositories = Change(known => known with { IsGone = !names.Contains(known.Name) }).Repositories
-                .SetItems(listing.Select(listed => KeyValuePair.Create(listed.Name, Merge(listed)))),
+            Repositories = Change(known => known with { IsGone = !names.Contains(known.Key) }).Repositories
+                // A site can list any number of ids over time.
+                .RemoveRange(Repositories.Values
+                    .Where(one => one is { Listed.Site: not null, IsGone: true, ChargedBytes: 0, WasWithdrawn: false })
+                    .Select(one => one.Key))
+                .SetItems(listing.Select(listed => KeyValuePair.Create(listed.Key, Merge(listed)))),
         };
 
         FollowedRepository Merge(ListedRepository listed)
         {
-            if (!Repositories.TryGetValue(listed.Name, out var known))
+            if (!Repositories.TryGetValue(listed.Key, out var known))
                 return new(listed, nowMs, IsNew: CheckedMs > 0)
                 {
+                    Bytes = listed.Site?.Bytes ?? 0,
                     // It may be a renamed one.
                     WasWithdrawn = withdrawn.Contains(listed.Commit) || withdrawn.Contains(listed.Id),
                 };
             var isUngated = known.Listed.IsGated && !listed.IsGated;
             var merged = known with { Listed = listed, IsNew = known.IsNew || isUngated, IsGone = false };
+            if (listed.Site is { } site) return merged with { Bytes = site.Bytes };
             return known.Listed.Commit == listed.Commit ? merged : merged with
             {
                 SeenMs = nowMs,
@@ -72,17 +80,31 @@ internal sealed record ListedRepository(
 {
     /// <summary>The server's own id, which survives a rename; may be null or empty.</summary>
     public string? Id { get; init; }
+
+    /// <summary>Null on a hub. A site lists each revision separately, with its model id as the commit.</summary>
+    public SiteListing? Site { get; init; }
+
+    internal string Key => Site is null ? Name : Commit;
+}
+
+/// <summary>A model on a site: its unambiguous name, its size, and its place in the download order from 0.</summary>
+internal sealed record SiteListing(string Label, long Bytes, int Rank)
+{
+    /// <summary>The last rank, for a model that the other network has lost and so probably cannot supply.</summary>
+    public const int LostRank = 6;
 }
 
 /// <summary>A repository's latest commit, and the progress with it.</summary>
 /// <param name="Listed">The latest listing.</param>
 /// <param name="SeenMs">When this commit was first listed, in Unix milliseconds.</param>
-/// <param name="IsNew">Whether it was released after the rule's first check.</param>
+/// <param name="IsNew">Whether it was released after the rule's first check, or has been lost.</param>
 internal sealed record FollowedRepository(ListedRepository Listed, long SeenMs, bool IsNew)
 {
     private const long RecentMs = 3 * 86_400_000;
 
-    internal string Name => Listed.Name;
+    internal string Name => Listed.Site?.Label ?? Listed.Name;
+
+    internal string Key => Listed.Key;
 
     public bool IsGone { get; init; }
 
@@ -114,8 +136,8 @@ internal sealed record FollowedRepository(ListedRepository Listed, long SeenMs, 
     /// Returns the download order, lowest first. A model from the last few days has no likes yet, but is the most
     /// likely to be taken down.
     /// </summary>
-    public (int Age, long BytesPerLike) GetRank(long nowMs) =>
-        (IsNew ? 0 : Listed.CreatedMs > nowMs - RecentMs ? 1 : 2, Bytes / (Listed.Likes + 1L));
+    public (int Age, long BytesPerLike) GetRank(long nowMs) => Listed.Site is { } site ? (site.Rank, Bytes)
+        : (IsNew ? 0 : Listed.CreatedMs > nowMs - RecentMs ? 1 : 2, Bytes / (Listed.Likes + 1L));
 }
 
 /// <summary>
@@ -128,5 +150,6 @@ internal static class FollowCodes
 {
     public const string Unchecked = "unchecked", Ready = "ready", Downloading = "downloading", Unchanged = "unchanged",
         Incomplete = "incomplete", Failed = "failed", Cancelled = "cancelled", Budget = "budget",
-        CuratorBudget = "curator-budget", NoRoom = "no-room", Missing = "missing";
+        CuratorBudget = "curator-budget", NoRoom = "no-room", Missing = "missing",
+        NoSeeder = CataloguedModelDownloader.NoSeederCode;
 }

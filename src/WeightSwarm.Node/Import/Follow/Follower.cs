@@ -1,3 +1,4 @@
+using WeightSwarm.Node.Import.Add;
 using WeightSwarm.Node.Import.Downloads;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.Platform.Threading;
@@ -17,6 +18,12 @@ internal sealed class Follower(FollowState state)
     public HuggingFaceConnection Access { get; set; } =
         new(state.Rule.Hub, Token: "", state.Rule.Proxy ?? ProxyEnvironmentVariables.None);
 
+    /// <summary>Null for a hub, and after a restart until the site has been read.</summary>
+    public FollowedSite? Site { get; set; }
+
+    /// <summary>Why one of the site's seeders is not contacted; usually empty.</summary>
+    public string SeederProblem { get; set; } = "";
+
     /// <summary>The latest plan; null before the first.</summary>
     public FollowPlan? Plan { get; set; }
 
@@ -35,11 +42,14 @@ internal sealed class Follower(FollowState state)
     /// <summary>Keeps a slow listing from overwriting a later one.</summary>
     public AsyncLock Checking { get; } = new();
 
+    public AddOptions GetOptions(FollowedRepository repository) =>
+        new() { Copies = (int)Rule.Copies, Trigger = repository.IsNew ? AddTrigger.NewRelease : AddTrigger.Backfill };
+
     public void Update(Func<FollowState, FollowState> change) => ImmutableInterlocked.Update(ref _state, change);
 
     /// <summary>Changes a repository, unless a newer commit has been listed meanwhile.</summary>
     public void Update(FollowedRepository repository, Func<FollowedRepository, FollowedRepository> change) => Update(
-        all => all.Repositories.TryGetValue(repository.Name, out var now)
+        all => all.Repositories.TryGetValue(repository.Key, out var now)
             && now.Listed.Commit == repository.Listed.Commit
-            ? all with { Repositories = all.Repositories.SetItem(now.Name, change(now)) } : all);
+            ? all with { Repositories = all.Repositories.SetItem(now.Key, change(now)) } : all);
 }

@@ -81,7 +81,7 @@ internal sealed class ModelDiagnostics(
                     "node is making another"
             : $"{name} is down to its last copy, and no node is making another";
         var findOutWhy = $"Find out why: `weightswarm why {ShellQuoting.Quote(name)}`";
-        var remedy = isLost ? findOutWhy
+        var remedy = isLost ? $"{LostModelRemedy.Format($"{first.Entry.ModelId}")}. {findOutWhy}"
             : alerts.CheckIsolation() != AlertState.None ? NetworkDiagnostics.CreateIsolated(reach, portAdvice).Remedy
             : why is { LacksPath: true } ? UnreachableHolderDiagnostics.GetRemedy(reach, portAdvice)
             : why is null || IsPartlyOffline(models[0]) ? findOutWhy

@@ -62,10 +62,11 @@ internal sealed class FollowPage(FollowHandler handler, LiveSettings settings, S
             <div class="stack">
             {Html.Each(reply.Rules, rule => RenderRule(rule, rule.Source == selected, controls))}
             <section class="card" aria-labelledby="follow"><h2 id="follow">Add a rule</h2>
-            <p>A rule preserves past and future releases.
+            <p>A rule preserves a lab's past and future releases, or mirrors another network's published site.
             You see the models and their size before anything is downloaded.</p>
             {controls.Form("follow", "Preview", "weightswarm follow ORG", Html.Of($"""
-                {DashboardActionControls.Field("source", "Organisation, pattern or collection", form["source"], "ORG")}
+                {DashboardActionControls.Field(
+                    "source", "Organisation, pattern, collection or site", form["source"], "ORG")}
                 {Html.Each(_options, one => DashboardActionControls.OptionalField(
                     one.Name, $"{one.Label} (optional)", form[one.Name], one.Example))}
                 """))}

@@ -1,6 +1,7 @@
 using WeightSwarm.Node.Api.Control;
 using WeightSwarm.Node.Api.Dashboard.Markup;
 using WeightSwarm.Node.Api.Dashboard.Sections;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Dashboard.Models;
@@ -21,6 +22,8 @@ internal static class ModelStatusHeadline
                 <p class="lead">{DescribeHealth(health)}</p>
                 {ModelReplicaCountDiagram.Render(health, show.Read)}
                 """))}
+            {(health?.Risk != "lost" ? Html.None
+                : Html.Of($"<p>{ShellCommandMarkup.Inline(LostModelRemedy.Format(health.InfoHashV2))}.</p>"))}
             <p class="small">{ByteSize.Format(show.Model.Bytes)}; {DescribeLocalShare(show.Model)}{(
                 health is { Counted: > 0 } ? $"; {WholeCopyFormatter.Describe(health)}" : "")}.</p>
             </section>

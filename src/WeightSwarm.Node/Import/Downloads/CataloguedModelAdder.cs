@@ -1,0 +1,108 @@
+using WeightSwarm.Core.Content.Formats;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Node.Catalogue.Curation;
+using WeightSwarm.Node.Catalogue.Provenance;
+using WeightSwarm.Node.Import.Add;
+using WeightSwarm.Node.Import.Add.Hashing;
+using WeightSwarm.Node.Import.Add.Scanning;
+using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+
+namespace WeightSwarm.Node.Import.Downloads;
+
+/// <summary>
+/// Adds a download under the id that it already has in this or another network. Unlike <see cref="ModelAdder"/>, it
+/// takes the file list and the piece length from the torrent, since any other choice would change the id.
+/// </summary>
+internal sealed class CataloguedModelAdder(
+    NodeStore store, ModelSeeder seeder, CatalogueService catalogue, NetworkMembershipService network,
+    SwarmHandle swarm, DeclinedHashMatcher declinedHashes)
+{
+    /// <summary>The error for files that do not match their entry or proof, or that the owner declines.</summary>
+    public const string RejectedCode = "rejected";
+
+    /// <summary>Verifies and seeds the files, and catalogues them if necessary.</summary>
+    /// <exception cref="CommandException">The files are rejected, or this node may not catalogue them.</exception>
+    public async Task<AddModelResult> AddAsync(
+        AddModelRequest request, SavedTorrentDownload download, AddModelProgress progress,
+        CancellationToken cancellation)
+    {
+        var (startedIn, policy) = (swarm.Network, swarm.RequireCharter().Policy);
+        var (saved, torrent) = (download.Catalogued!, ThirdPartyTorrent.Parse(download.Metainfo, out _)!);
+        var claimed = saved.ReadEntry();
+        var scan = new FolderScanResult(request.Path, [.. torrent.Files.Select(file => Scan(request.Path, file))], []);
+        progress.Start("hashing");
+        var model = await new ModelHasher()
+            .HashAsync(scan, torrent.Name, progress, claimed.PieceLength, cancellation: cancellation);
+        progress.Start("inspecting");
+        await Task.Run(() => Verify(claimed, saved.Proof, model, scan.Root, cancellation), cancellation);
+        var plan = new AddModelPlan(request.Options.ParseName(), claimed.Revision, claimed.Licence, scan, [])
+        {
+            Path = scan.Root,
+            Filter = new([], []),
+        };
+        var add = new PendingModelAdd(request, plan, policy, startedIn);
+        var inspection = await Task.Run(() => plan.Inspect(force: true, cancellation), cancellation);
+        var entry = CreateEntry(add, claimed, model, inspection);
+
+        using var membership = await network.LockAsync(cancellation);
+        if (network.Network != startedIn) throw NetworkMembershipService.NetworkChanged(entry.Model);
+        var snapshot = await swarm.RequireSnapshotAsync(cancellation);
+        if (snapshot.View?.Find(entry.ModelId)?.Entry is { } known)
+        {
+            await seeder.SeedCopyAsync(add, known, model, cancellation);
+            return new AddModelResult(known, Existing: true, Notes: [], plan.Paths);
+        }
+        // Rules for file hashes read the manifest from the store.
+        store.Content.Put(model.Manifest.ToBytes().Span);
+        if (snapshot.Declines.FindMatchingRule(entry) is not null || declinedHashes.Match(entry).Any())
+            throw Reject("this node declines its files; see `weightswarm declined`");
+        await catalogue.CheckUnattendedAsync(entry, cancellation);
+        await catalogue.CheckBudgetAsync(entry.Model, entry.Bytes, cancellation);
+        await seeder.SeedNewAsync(
+            add, entry, model, () => catalogue.WriteMirroredAsync(entry, saved.Newer, cancellation));
+        return new AddModelResult(entry, Existing: false, Notes: [], plan.Paths);
+    }
+
+    /// <summary>Keeps the other network's description, but not its slices, target or safety labels.</summary>
+    private static CatalogueEntry CreateEntry(
+        PendingModelAdd add, CatalogueEntry claimed, HashedModel model, ModelInspectionResult inspection)
+    {
+        var own = model.CreateEntry(claimed.Model, claimed.Revision, claimed.Licence, add.Policy);
+        return claimed with
+        {
+            MetainfoHash = own.MetainfoHash,
+            MetainfoBytes = own.MetainfoBytes,
+            PiecesPerSlice = own.PiecesPerSlice,
+            SliceLeaves = own.SliceLeaves,
+            WeightMetadata = inspection.WeightMetadata with { Related = add.Plan.ReadRelated() },
+            Copies = add.Options.Copies,
+            Origin = add.Request.Origin,
+        };
+    }
+
+    private void Verify(
+        CatalogueEntry claimed, byte[]? proof, HashedModel model, string folder, CancellationToken cancellation)
+    {
+        if (CatalogueEntryValidator.Validate(claimed, model.Metainfo, model.Manifest) is { } fault)
+            throw Reject($"its files do not match its catalogue entry: {fault}");
+        if (proof is null) return;
+        var result = CommitProofProvider.CheckFiles(
+            proof, new(claimed, model.Manifest, model.Metainfo), model.Manifest.Files, folder, cancellation);
+        if (result.IsRejected) throw Reject(result.Problem);
+        store.Content.Put(proof);
+    }
+
+    private static ScannedFile Scan(string folder, ThirdPartyTorrentFile file)
+    {
+        var path = Path.Combine(folder, file.Path);
+        return new(file.Path, path, FileChangeStamp.Read(path) ?? throw new IOException($"'{path}' no longer exists"));
+    }
+
+    private static CommandException Reject(string reason) => new(CommandExitCode.Refused, RejectedCode, reason);
+}
