@@ -7,15 +7,15 @@ namespace WeightSwarm.Node.Import.Downloads;
 
 /// <summary>
 /// The metadata of a model that this or another network has catalogued, saved with its download. The entry is
-/// serialised; the manifest and the commit proof are null if unavailable.
+/// serialised; the manifest and the commit proof are empty if unavailable.
 /// </summary>
-internal sealed record CataloguedDownload(byte[] Entry, byte[]? Manifest, byte[]? Proof)
+internal sealed record CataloguedDownload(byte[] Entry, byte[] Manifest, byte[] Proof)
 {
     /// <summary>The ids of the revisions that the other network added after this one, oldest first.</summary>
     public IReadOnlyList<string> Newer { get; init; } = [];
 
     public static CataloguedDownload Create(CatalogueEntry entry, Manifest? manifest, byte[]? proof) =>
-        new(RecordBodyCodec.MapEntry(entry).ToByteArray(), manifest?.ToBytes().ToArray(), proof);
+        new(RecordBodyCodec.MapEntry(entry).ToByteArray(), manifest?.ToBytes().ToArray() ?? [], proof ?? []);
 
     public CatalogueEntry ReadEntry() =>
         RecordBodyCodec.ParseEntry(Entry) ?? throw new IOException("the download's saved catalogue entry is damaged");

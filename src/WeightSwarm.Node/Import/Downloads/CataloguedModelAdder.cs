@@ -52,21 +52,27 @@ internal sealed class CataloguedModelAdder(
 
         using var membership = await network.LockAsync(cancellation);
         if (network.Network != startedIn) throw NetworkMembershipService.NetworkChanged(entry.Model);
-        var snapshot = await swarm.RequireSnapshotAsync(cancellation);
-        if (snapshot.View?.Find(entry.ModelId)?.Entry is { } known)
+        if ((await swarm.GetViewAsync(cancellation))?.Find(entry.ModelId)?.Entry is { } known)
         {
             await seeder.SeedCopyAsync(add, known, model, cancellation);
             return new AddModelResult(known, Existing: true, Notes: [], plan.Paths);
         }
-        // Rules for file hashes read the manifest from the store.
-        store.Content.Put(model.Manifest.ToBytes().Span);
-        if (snapshot.Declines.FindMatchingRule(entry) is not null || declinedHashes.Match(entry).Any())
-            throw Reject("this node declines its files; see `weightswarm declined`");
+        await CheckDeclinesAsync(entry, model.Manifest, cancellation);
         await catalogue.CheckUnattendedAsync(entry, cancellation);
         await catalogue.CheckBudgetAsync(entry.Model, entry.Bytes, cancellation);
         await seeder.SeedNewAsync(
             add, entry, model, () => catalogue.WriteMirroredAsync(entry, saved.Newer, cancellation));
         return new AddModelResult(entry, Existing: false, Notes: [], plan.Paths);
+    }
+
+    /// <exception cref="CommandException">One of the owner's decline rules matches the model.</exception>
+    public async Task CheckDeclinesAsync(CatalogueEntry entry, Manifest manifest, CancellationToken cancellation)
+    {
+        // Rules for file hashes read the manifest from the store.
+        if (!declinedHashes.IsEmpty) store.Content.Put(manifest.ToBytes().Span);
+        if ((await swarm.RequireSnapshotAsync(cancellation)).Declines.FindMatchingRule(entry) is not null
+            || declinedHashes.Match(entry).Any())
+            throw Reject("this node declines its files; see `weightswarm declined`");
     }
 
     /// <summary>Keeps the other network's description, but not its slices, target or safety labels.</summary>
@@ -87,11 +93,11 @@ internal sealed class CataloguedModelAdder(
     }
 
     private void Verify(
-        CatalogueEntry claimed, byte[]? proof, HashedModel model, string folder, CancellationToken cancellation)
+        CatalogueEntry claimed, byte[] proof, HashedModel model, string folder, CancellationToken cancellation)
     {
         if (CatalogueEntryValidator.Validate(claimed, model.Metainfo, model.Manifest) is { } fault)
             throw Reject($"its files do not match its catalogue entry: {fault}");
-        if (proof is null) return;
+        if (proof.Length == 0) return;
         var result = CommitProofProvider.CheckFiles(
             proof, new(claimed, model.Manifest, model.Metainfo), model.Manifest.Files, folder, cancellation);
         if (result.IsRejected) throw Reject(result.Problem);

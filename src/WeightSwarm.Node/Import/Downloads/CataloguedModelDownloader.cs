@@ -26,10 +26,11 @@ internal sealed class CataloguedModelDownloader(
     {
         var torrent = attempt.Folder.ReadTorrent();
         var entry = torrent?.Catalogued?.ReadEntry() ?? throw attempt.CreateFolderGoneError();
-        var content = torrent.Catalogued.Manifest is { } manifest
-            ? ModelContentProvider.Check(entry, manifest, torrent.Metainfo).Content : null;
+        var content = ModelContentProvider.Check(entry, torrent.Catalogued.Manifest, torrent.Metainfo).Content;
         // After a start, every network counts as private until its rules are known.
         while (swarm.Charter is null) await Task.Delay(attempt.Space.RetryInterval, clock.Time, cancellation);
+        if (content is not null && attempt.Job.Stored.IsFollowed)
+            await adder.CheckDeclinesAsync(entry, content.Manifest, cancellation);
         var (doneBytes, progressMs) = (-1L, 0L);
         WebSeedAttacher? origin = null;
         using var detach = new DisposeAction(() => origin?.Dispose());

@@ -3,6 +3,7 @@ using WeightSwarm.Node.Import.Add.Formats;
 using WeightSwarm.Node.Import.Downloads;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Networking.Sites;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.Platform.Threading;
 using WeightSwarm.Node.State.Swarm;
@@ -63,7 +64,7 @@ internal sealed class FollowPlanner(
             Failures = repository.Failures + 1,
             Verdict = error.Code == "network-changed" ? null
                 : error.Code == CataloguedModelAdder.RejectedCode ? new(error.Code, reason)
-                : error.Code is FollowCodes.NoSeeder or CataloguedModelDownloader.StalledCode
+                : error.Code is FollowCodes.NoSeeder or CataloguedModelDownloader.StalledCode or SiteReader.NotFound
                     && repository.Failures < MaxSeederWaits ? new(FollowCodes.NoSeeder, reason, retryMs)
                 : error.Code == WeightFileValidator.IncompleteCode ? new(FollowCodes.Incomplete, reason)
                 : IsFaultOfCommit(error.Exit, error.Code) ? new("unsuitable", reason)

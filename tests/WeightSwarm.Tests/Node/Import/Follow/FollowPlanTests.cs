@@ -1,10 +1,12 @@
 using Microsoft.Extensions.Time.Testing;
 using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Formats;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Import.Downloads;
 using WeightSwarm.Node.Import.Follow;
 using WeightSwarm.Node.Networking.HuggingFace;
+using WeightSwarm.Node.Networking.Sites;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Tests.Core.Content.Models;
 
@@ -146,6 +148,42 @@ public sealed class FollowPlanTests
         Assert.Equal((349, 125), (Drain(isBackfill: true), Drain(isBackfill: false)));
         time.Advance(quota.Take(isBackfill: true));
         Assert.Equal(TimeSpan.Zero, quota.Take(isBackfill: true));
+    }
+
+    [Theory]
+    [InlineData("https://example.org", "site")]
+    [InlineData("https://example.org/a/b/c/index.html", "site")]
+    [InlineData("https://example.org/lab", "either")]
+    [InlineData("https://example.org/collections/fan/best", "hub")]
+    [InlineData("https://mirror.example/hf/lab", "hub")]
+    [InlineData("https://huggingface.co/lab/models", "hub")]
+    [InlineData("https://hf.co/datasets/lab/x", "hub")]
+    [InlineData("lab", "hub")]
+    public void Url_IsASite_UnlessItIsOnAHub(string text, string expected)
+    {
+        var (site, isAmbiguous) = FollowSource.ParseSite(text, "https://mirror.example/hf");
+
+        Assert.Equal(expected, site is null ? "hub" : isAmbiguous ? "either" : "site");
+    }
+
+    [Fact]
+    public void Mirror_SpendsItsBudgetByRisk_EvenWhileSeedersSleep()
+    {
+        static SiteModel Model(string name, byte id, int copies) =>
+            new(Entry(name) with { ModelId = Hash256.Compute([id]) }) { Copies = copies, Target = 3 };
+        var listing = FollowSiteReader.Describe(
+        [
+            Model("lost", 1, 0) with { Health = "lost" }, Model("safe", 2, 3), Model("thin", 3, 2),
+            Model("vanished", 4, 3) with { IsVanished = true },
+        ]);
+        var rule = FollowRule.Create(SiteAddress.Parse("https://example.org")) with { BudgetBytes = 200 };
+        var state = new FollowState(rule, "network", []).WithListing(listing, Now)
+            .Change(one => one.Name == "lab/vanished" ? one with { Verdict = new(FollowCodes.NoSeeder) } : one);
+
+        Assert.Equal(
+            ["lab/vanished no-seeder", "lab/thin ready", "lab/safe budget", "lab/lost budget"],
+            new FollowPlan(state, Context()).Decisions.Select(one => $"{one.Repository.Name} {one.Code}"));
+        Assert.Equal(state, state.WithListing(listing, Now));
     }
 
     private static ListedRepository Listed(string name, uint likes = 0) =>
