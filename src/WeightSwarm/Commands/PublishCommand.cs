@@ -82,8 +82,8 @@ internal static class PublishCommand
             (site.FilesWritten + site.FilesRemoved == 0 ? "no change."
                 : $"{Plural.Format(site.FilesWritten, "file")} written, {site.FilesRemoved} removed."));
         if (site.ModelsWithoutMetadata > 0)
-            text.Line($"No online node supplied the metadata of {Plural.Format(site.ModelsWithoutMetadata, "model")}" +
-                "; a later update adds the file lists and torrents.");
+            text.Line($"The file lists and torrents of {Plural.Format(site.ModelsWithoutMetadata, "model")} are " +
+                "missing: their holders are offline, or this node is paused. A later update adds them.");
         if (site.Link.Length > 0) text.Unwrapped($"Link to share: {site.Link}");
         else
             text.Line("Serve this folder with any web server. With --url URL, the feeds link to .torrent files " +

@@ -9,7 +9,7 @@ using WeightSwarm.Node.Networking.Sites;
 namespace WeightSwarm.Node.Api.Publishing;
 
 /// <summary>A model to publish. <c>Reference</c> is a name that <c>restore</c> resolves to this model alone.</summary>
-internal sealed record ListedModel(SiteModel Site, string Reference, bool IsAtRisk)
+internal sealed record ListedModel(SiteModel Site, string Reference, bool IsAtRisk, bool IsStoredHere)
 {
     public CatalogueEntry Entry => Site.Entry;
 
@@ -38,8 +38,11 @@ internal static class SiteListing
     {
         var (view, alerts) = (reach.View, new AlertEvaluator(reach));
         var isStarting = !isCaughtUp && reach.AwakeMs < view.Policy.Timings.StartupQuietMs;
+        // A new model's entry can also arrive before the records of its holders.
+        var recentMs = reach.Now.UnixMs - view.Policy.Timings.ProbeMs;
         var healths = ModelHealthReport.Compute(reach).Models
-            .Where(health => !isStarting || health.Risk != ModelLossRisk.Lost)
+            .Where(health => health.Risk != ModelLossRisk.Lost
+                || !isStarting && view.Find(health.Entry.ModelId)!.AddedMs < recentMs)
             .ToDictionary(health => health.Entry.ModelId);
         // Subscribers download whatever enters the feed, so an ordinary night must not add to it.
         var atRisk = ModelHealthReport.Compute(reach.WithReturned(node => !alerts.IsOverdue(node))).Models
@@ -69,7 +72,8 @@ internal static class SiteListing
                 && ModelReferenceResolver.Find(name, [.. byName[entry.Model]]) is [var only]
                 && only.ModelId == entry.ModelId;
             return new(
-                site, isUnique ? name : entry.ModelId.ToString(), health is not null && atRisk.Contains(entry.ModelId));
+                site, isUnique ? name : entry.ModelId.ToString(), health is not null && atRisk.Contains(entry.ModelId),
+                model.Holders.Any(holder => holder.Node == view.Self && holder.Verified.Count == entry.Slices));
         }
     }
 }

@@ -6,17 +6,17 @@ using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Api.Control;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Networking.Pausing;
 using WeightSwarm.Node.Networking.Sites;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
-using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Api.Publishing;
 
 /// <summary>Fetches the metadata of published models, and writes each model's folder of a site.</summary>
 internal sealed class SiteModelWriter(
     NodeStore store, ModelContentProvider contents, CommitProofProvider proofs, CommitProofMapper verifier,
-    SwarmHandle swarm, Clock clock)
+    WorkPauseGate pause, Clock clock)
 {
     private const int ParallelFetches = 8;
     private static readonly TimeSpan _stallTimeout = TimeSpan.FromSeconds(15);
@@ -25,7 +25,7 @@ internal sealed class SiteModelWriter(
     public static ImmutableArray<string> Files { get; } =
         [SiteLayout.Torrent, SiteLayout.Version1Torrent, SiteLayout.Manifest, SiteLayout.Proof, SitePages.Index];
 
-    /// <summary>Fetches the metadata that this node lacks, for as long as any arrives.</summary>
+    /// <summary>Fetches the metadata that this node lacks, for as long as any arrives and it is not paused.</summary>
     public async Task FetchMissingAsync(SwarmSnapshot snapshot, CancellationToken cancellation)
     {
         using var stalled = new CancellationTokenSource(_stallTimeout, clock.Time);
@@ -38,6 +38,7 @@ internal sealed class SiteModelWriter(
             await Parallel.ForEachAsync(missing, options, async (entry, _) =>
             {
                 either.Token.ThrowIfCancellationRequested();
+                if (pause.IsPaused) return;
                 var holders = ModelSourceFinder.GetHolders(snapshot, entry.ModelId);
                 if ((await contents.GetAsync(entry, holders, either.Token)).Content is not { } content) return;
                 await proofs.GetAsync(content, holders, either.Token);
@@ -61,7 +62,7 @@ internal sealed class SiteModelWriter(
         var inputs = string.Join(
             '\n', pages.Version, Hash256.Compute(RecordBodyCodec.MapEntry(entry).ToByteArray()), model.Reference,
             site.AddedMs, site.Health, site.Copies, site.Target, site.OriginState, site.IsVanished, CountMissing(entry),
-            proofs.FindRejection(entry), swarm.Current?.Held.GetValueOrDefault(entry.ModelId)?.Count == entry.Slices);
+            proofs.FindRejection(entry), model.IsStoredHere);
         if (published is not null && folder.Record[page] == ComputeStamp(published))
             return WithLinks(published.Magnet, published.Version1Magnet);
 

@@ -52,7 +52,9 @@ internal sealed class SitePublisher(
         if (_kept is not { } kept) return;
         if (_catalogueVersion == swarm.CatalogueVersion && Clock.Now.MonotonicMs < _dueMs) return;
         if (_last is null && await IsStartingAsync(stopping)) return;
-        (_catalogueVersion, _dueMs) = (swarm.CatalogueVersion, Clock.Now.MonotonicMs + swarm.Timings.FollowMs);
+        // Copy counts change fastest just after a model is added.
+        var waitMs = _catalogueVersion == swarm.CatalogueVersion ? swarm.Timings.FollowMs : swarm.Timings.PlanMs;
+        (_catalogueVersion, _dueMs) = (swarm.CatalogueVersion, Clock.Now.MonotonicMs + waitMs);
         try
         {
             await models.FetchMissingAsync(await GetPublicSnapshotAsync(kept.Network, stopping), stopping);

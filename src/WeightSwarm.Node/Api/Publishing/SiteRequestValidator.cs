@@ -42,7 +42,7 @@ internal sealed class SiteRequestValidator(StateFolder state)
         if (SymlinkPathResolver.ListParents(nearest).Prepend(nearest).Any(IsOtherUsersLink))
             throw Refuse("leads through another user's symbolic link");
         var own = SymlinkPathResolver.Resolve(state.FolderPath);
-        if (IsWithin(own, real) || IsWithin(real, own) || DonationStructure.IsDonation(real))
+        if (IsWithin(own, real) || IsWithin(real, own) || File.Exists(DonationMarkerFile.GetPath(real)))
             throw Refuse("overlaps the state folder or is a donated folder, which a web server must not expose");
         if (Posix.GetWriteError(existing) is { } error)
             throw CommandException.NotWritable($"cannot write to '{existing}' ({error}); choose another folder");
