@@ -1,5 +1,8 @@
 #include "linger.hpp"
 
+#include <string_view>
+#include <utility>
+
 #include <libtorrent/error_code.hpp>
 #include <libtorrent/peer_connection_handle.hpp>
 #include <libtorrent/torrent_status.hpp>
@@ -18,6 +21,15 @@ public:
 
     bool on_request(lt::peer_request const&) override { return on_payload(); }
     bool on_piece(lt::peer_request const&, lt::span<char const>) override { return on_payload(); }
+
+    // Transmission 3 reads the messages that arrived with our handshake only when more data follows. Without this
+    // keep-alive, it would wait a minute for libtorrent's first one.
+    bool on_extension_handshake(lt::bdecode_node const&) override
+    {
+        if (!std::exchange(has_handshake_, true) && std::string_view(peer_.pid().data(), 3) == "-TR")
+            peer_.send_buffer("\0\0\0\0", 4);
+        return true;
+    }
 
     bool can_disconnect(lt::error_code const& reason) override
     {
@@ -56,6 +68,7 @@ private:
     std::shared_ptr<bool const> is_seeding_;
     int seconds_left_ = 0;
     bool was_kept_ = false;
+    bool has_handshake_ = false;
 };
 
 class lingering_torrent final : public lt::torrent_plugin {
