@@ -1,5 +1,3 @@
-using System.Net;
-using System.Text;
 using WeightSwarm.IntegrationTests.Daemon.Clients;
 using WeightSwarm.IntegrationTests.Daemon.Support;
 using WeightSwarm.IntegrationTests.Torrent;
@@ -14,10 +12,7 @@ namespace WeightSwarm.IntegrationTests.Daemon;
 public sealed class TrackerlessDownloadTests
 {
     private const string Model = "org/model";
-    private const int Libtorrent = 2, Aria2 = 3, Transmission = 4, DhtMachine = 5, DhtPort = 6881;
-
-    private static readonly string[] _dhtNodes =
-        [.. Enumerable.Range(10, 12).Select(host => $"{PrivateInternet.V4(DhtMachine)[..^1]}{host}")];
+    private const int Libtorrent = 2, Aria2 = 3, Transmission = 4, DhtMachine = 5;
 
     [NamespaceFact]
     public async Task StockClients_WithOnlyTheTorrent_DownloadTheModel()
@@ -25,9 +20,9 @@ public sealed class TrackerlessDownloadTests
         using var work = new WorkFolder();
         await using var internet = await PrivateInternet.CreateAsync(machines: 6);
         await internet.AssertClosedAsync();
-        await using var dht = await StartDhtAsync(internet);
-        await using var adder = await StartDaemonAsync(work, internet, 0);
-        await using var holder = await StartDaemonAsync(work, internet, 1);
+        await using var dht = await StockDht.StartAsync(internet, DhtMachine);
+        await using var adder = await StartDaemonAsync(work, internet, dht, 0);
+        await using var holder = await StartDaemonAsync(work, internet, dht, 1);
         var model = ModelFolder.Create(work.At("model"), seed: 1, shards: 3, 3 * ModelFolder.MiB);
         await ReplicateAndAnnounceAsync(adder, holder, model);
         var (hybrid, version1) = (work.At("model.torrent"), work.At("model-v1.torrent"));
@@ -37,7 +32,7 @@ public sealed class TrackerlessDownloadTests
         var magnet = (await adder.AskAsync("show", Model, "--v1", "--magnet")).GetProperty("magnet").GetString()!;
         var infoHash = magnet.Split("btih:")[1][..40];
         foreach (var machine in new[] { 0, 1 })
-            await dht.WaitForLineAsync($"announced {infoHash} {PrivateInternet.V4(machine)}");
+            await dht.WaitForAnnounceAsync(infoHash, machine);
 
         await using var libtorrent = Start(
             internet, Libtorrent, "/usr/bin/python3", StockClient.GetScriptPath(), "alone", hybrid,
@@ -46,7 +41,7 @@ public sealed class TrackerlessDownloadTests
             internet, Aria2, "aria2c", "--no-conf", "--seed-time=0", "--enable-dht6=false", "--bt-enable-lpd=false",
             $"--dht-file-path={work.At("dht.dat")}", "--file-allocation=none", $"--dir={work.At("aria2")}", version1);
         await using var transmission = Start(
-            internet, Transmission, "transmission-cli", "-M", "-g", CreateTransmissionHome(work), "-w",
+            internet, Transmission, "transmission-cli", "-M", "-g", CreateTransmissionHome(work, dht), "-w",
             Directory.CreateDirectory(work.At("transmission")).FullName, version1);
 
         await WaitForDownloadAsync(model, work.At("libtorrent"), libtorrent);
@@ -54,9 +49,10 @@ public sealed class TrackerlessDownloadTests
         await WaitForDownloadAsync(model, work.At("transmission"), transmission);
     }
 
-    private static Task<DaemonProcess> StartDaemonAsync(WorkFolder work, PrivateInternet internet, int machine) =>
+    private static Task<DaemonProcess> StartDaemonAsync(
+        WorkFolder work, PrivateInternet internet, StockDht dht, int machine) =>
         DaemonProcess.StartAsync(
-            work.At($"n{machine}"), internet.Daemon(machine) with { DhtNodes = [$"{_dhtNodes[0]}:{DhtPort}"] });
+            work.At($"n{machine}"), internet.Daemon(machine) with { DhtNodes = [dht.Bootstrap] });
 
     private static async Task ReplicateAndAnnounceAsync(DaemonProcess adder, DaemonProcess holder, string model)
     {
@@ -73,18 +69,6 @@ public sealed class TrackerlessDownloadTests
                 TimeSpan.FromSeconds(60), () => $"not held, or not announced\n{node.LogTail}");
     }
 
-    private static async Task<ExternalProgram> StartDhtAsync(PrivateInternet internet)
-    {
-        var through = internet.GetWrapper(DhtMachine);
-        foreach (var address in _dhtNodes)
-            (await RunResult.RunAsync(
-                through[0], [.. through[1..], "ip", "addr", "add", $"{address}/24", "dev", "wan"])).Succeeded();
-        var dht = Start(
-            internet, DhtMachine, "/usr/bin/python3", [StockClient.GetScriptPath("dht_crowd.py"), .. _dhtNodes]);
-        await dht.WaitForLineAsync("ready");
-        return dht;
-    }
-
     private static ExternalProgram Start(
         PrivateInternet internet, int machine, string program, params string[] arguments)
     {
@@ -92,21 +76,12 @@ public sealed class TrackerlessDownloadTests
         return ExternalProgram.Start(through[0], [.. through[1..], program, .. arguments]);
     }
 
-    /// <summary>
-    /// Transmission ignores the nodes in a .torrent, and searches only once it knows nine nodes, of which four have
-    /// replied. It gets the test's nodes as saved ones, which it pings at most 3 s apart. From a bootstrap host it
-    /// would query one random node about every 10 s, which can take minutes.
-    /// </summary>
-    private static string CreateTransmissionHome(WorkFolder work)
+    private static string CreateTransmissionHome(WorkFolder work, StockDht dht)
     {
         var home = Directory.CreateDirectory(work.At("transmission-home")).FullName;
         File.WriteAllText(Path.Combine(home, "settings.json"),
             """{"dht-enabled": true, "lpd-enabled": false, "port-forwarding-enabled": false, "utp-enabled": false}""");
-        byte[] port = [DhtPort >> 8, DhtPort & 0xff];
-        var nodes = _dhtNodes.SelectMany(node => IPAddress.Parse(node).GetAddressBytes().Concat(port)).ToArray();
-        File.WriteAllBytes(
-            Path.Combine(home, "dht.dat"),
-            [.. Encoding.ASCII.GetBytes($"d5:nodes{nodes.Length}:"), .. nodes, .. "e"u8]);
+        dht.SaveForTransmission(home);
         return home;
     }
 

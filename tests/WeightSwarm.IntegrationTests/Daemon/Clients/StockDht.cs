@@ -1,3 +1,5 @@
+using System.Net;
+using System.Text;
 using WeightSwarm.IntegrationTests.Daemon.Support;
 using WeightSwarm.IntegrationTests.Torrent;
 
@@ -30,6 +32,20 @@ internal sealed class StockDht(string[] addresses, ExternalProgram program) : IA
     /// <summary>Waits until a machine has announced an info-hash, given as 40 hex digits.</summary>
     public Task WaitForAnnounceAsync(string infoHash, int machine) =>
         program.WaitForLineAsync($"announced {infoHash} {PrivateInternet.V4(machine)}");
+
+    /// <summary>
+    /// Writes the nodes to Transmission's settings folder as saved ones, which it pings at most 3 s apart. It ignores
+    /// the nodes in a .torrent, and searches only once it knows nine nodes, of which four have replied. From a
+    /// bootstrap host it would query one random node about every 10 s, which can take minutes.
+    /// </summary>
+    public void SaveForTransmission(string home)
+    {
+        byte[] port = [Port >> 8, Port & 0xff];
+        var nodes = addresses.SelectMany(node => IPAddress.Parse(node).GetAddressBytes().Concat(port)).ToArray();
+        File.WriteAllBytes(
+            Path.Combine(home, "dht.dat"),
+            [.. Encoding.ASCII.GetBytes($"d5:nodes{nodes.Length}:"), .. nodes, .. "e"u8]);
+    }
 
     public ValueTask DisposeAsync() => program.DisposeAsync();
 }
