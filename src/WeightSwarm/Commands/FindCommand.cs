@@ -21,11 +21,30 @@ internal static class FindCommand
                 "A model's current or former name, commit, magnet link or old download URL; the name or SHA-256 of " +
                 "one of its files; or the path of a local file to match by content",
         };
+        var from = StandaloneSession.CreateOption();
+        (from.Description, from.HelpName) = ("Search these published sites, without a daemon or invite", "URL");
         var command = new Command("find", "Search the network for a model, revision or file, and show how to get it")
         {
-            query,
+            query, from,
         };
-        return commandLine.Bind(command, parsed => parsed.GetRequiredValue(query), RunAsync);
+        return commandLine.Bind(command, (parsed, session) => parsed.GetValue(from) is { Length: > 0 } urls
+            ? SearchSitesAsync(parsed.GetRequiredValue(query), urls, session)
+            : RunAsync(parsed.GetRequiredValue(query), session));
+    }
+
+    private static async Task<ExitCode> SearchSitesAsync(string query, string[] urls, CliSession session)
+    {
+        if (query.Length == 0) throw CliException.Usage("give the name, hash or file to search for");
+        using var standalone = new StandaloneSession(session, urls);
+        var (sites, request) = (await standalone.OpenSitesAsync(), await CreateRequestAsync(query, session));
+        var output = await standalone.RunAsync(_ => sites.FindAsync(request, session.Cancellation));
+        output.Warnings.Add(standalone.Warnings);
+        return session.Print(output, text =>
+        {
+            if (DescribeMatch(output.By) is { Length: > 0 } reason) text.Line(reason);
+            foreach (var found in output.Found) PublishedSitesReport.WriteFound(text, found);
+            foreach (var line in PublishedSitesReport.Describe(output.Sites)) text.Line(line);
+        });
     }
 
     private static async Task<ExitCode> RunAsync(string query, CliSession session)

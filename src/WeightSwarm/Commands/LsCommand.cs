@@ -1,4 +1,5 @@
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Node.Lifecycle.Recovery;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -8,7 +9,7 @@ internal static class LsCommand
 {
     public static Command Create(CommandLine commandLine)
     {
-        var from = OfflineDiskCommands.CreateOption();
+        var from = StandaloneSession.CreateOption();
         var verify = new Option<bool>("--verify")
         {
             Description = "With --from: read all data on the disks and verify its hashes",
@@ -20,9 +21,29 @@ internal static class LsCommand
             if (result.GetResult(verify) is { Implicit: false } && result.GetResult(from) is null)
                 result.AddError("--verify requires --from; use `weightswarm verify` to check this node's data");
         });
-        return commandLine.Bind(command, (parsed, session) => parsed.GetValue(from) is { Length: > 0 } disks
-            ? OfflineDiskCommands.ListAsync(disks, parsed.GetValue(verify), session)
+        return commandLine.Bind(command, (parsed, session) => parsed.GetValue(from) is { Length: > 0 } sources
+            ? ListAsync(sources, parsed.GetValue(verify), session)
             : session.PrintReplyAsync(daemon => daemon.Client.ListAsync(new(), daemon.Unary()), WriteText));
+    }
+
+    private static async Task<ExitCode> ListAsync(string[] sources, bool verify, CliSession session)
+    {
+        using var standalone = new StandaloneSession(session, sources);
+        var warnings = standalone.Warnings;
+        if (!standalone.HasSites)
+        {
+            var models = await standalone.RunAsync(report => Task.FromResult(
+                ModelCompletenessReport.List(sources, verify, report, warnings.Add, session.Cancellation)));
+            OfflineDiskReport.Print(session, models, verify, warnings);
+            return ExitCode.Ok;
+        }
+        if (verify) throw CliException.Usage("--verify reads disks; leave it out, as a catalogue is always verified");
+        var sites = await standalone.OpenSitesAsync();
+        var output = new ListSitesOutput { Models = { sites.List() }, Sites = { sites.Sites } };
+        output.Warnings.Add(warnings);
+        session.Print(output, text => PublishedSitesReport.WriteList(text, output));
+        foreach (var line in PublishedSitesReport.Describe(sites.Sites)) session.PrintHint(line);
+        return ExitCode.Ok;
     }
 
     private static void WriteText(TextOutput text, ListReply reply)

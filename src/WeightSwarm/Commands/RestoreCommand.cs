@@ -2,9 +2,12 @@ using System.CommandLine.Parsing;
 using Grpc.Core;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Api.Control;
+using WeightSwarm.Node.Export.Restore;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Settings;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -20,14 +23,62 @@ internal static class RestoreCommand
         var syntax = new RestoreCommandSyntax();
         var command = new Command("restore", "Download and verify a model, and write it to a folder")
         {
-            syntax.Model, syntax.Folder, syntax.Files, syntax.Verify, syntax.Drill, syntax.Into, syntax.From,
+            syntax.Model, syntax.Folder, syntax.More, syntax.Files, syntax.Verify, syntax.Drill, syntax.Into,
+            syntax.From, syntax.Archive, syntax.All, syntax.Peers, syntax.DhtNodes, syntax.Timeout,
         };
         command.Validators.Add(result =>
         {
             if (syntax.Validate(result) is { } problem) result.AddError(problem);
         });
-        return commandLine.Bind(command, (parsed, session) => parsed.GetValue(syntax.From) is { Length: > 0 } disks
-            ? RunFromDisksAsync(syntax.Read(parsed), disks, session) : RunAsync(syntax.Read(parsed), session));
+        return commandLine.Bind(command, (parsed, session) => RunAsync(syntax, parsed, session));
+    }
+
+    private static async Task<ExitCode> RunAsync(RestoreCommandSyntax syntax, ParseResult parsed, CliSession session)
+    {
+        var (request, sources) = (syntax.Read(parsed), parsed.GetValue(syntax.From) ?? []);
+        var (options, archived) = (syntax.ReadOptions(parsed, session.Terminal), syntax.ReadArchived(parsed));
+        using var standalone = new StandaloneSession(session, sources);
+        if (standalone.HasSites)
+        {
+            var sites = await standalone.OpenSitesAsync();
+            return await RunHereAsync(sites.List().Select(one => one.Model), job => sites.RestoreAsync(job, options));
+        }
+        if (sources.Length > 0)
+        {
+            var disks = await standalone.OpenDisksAsync();
+            return await RunHereAsync(disks.List(), disks.RunAsync);
+        }
+        if (archived is not null)
+        {
+            using var daemon = await session.ConnectAsync();
+            var models = (await daemon.Client.ListAsync(new(), daemon.Unary())).Models
+                .Where(model => model.State == "active" || model.State == "local" && model.SlicesHeld == model.Slices);
+            return await RunHereAsync(models, job => StreamAsync(daemon, job, session));
+        }
+        if (request.Drill || !MagnetLink.IsMagnetLink(request.Model)) return await RunAsync(request, session);
+        try
+        {
+            if (options.Peers.Count == 0) return await RunAsync(request, session);
+        }
+        catch (CliException e) when (e.ExitCode == ExitCode.DaemonUnreachable
+            || e.Code is "no-state-folder" or "state-folder-path-too-long")
+        {
+            // A magnet link needs no daemon.
+        }
+        catch (RpcException e) when (DaemonErrorMapper.From(e).Code is "no-such-model" or "no-network" or "no-charter")
+        {
+            // The owner may have confined BitTorrent to a VPN, or to this machine.
+            var status = await session.CallAsync(daemon => daemon.Client.StatusAsync(new(), daemon.Unary()));
+            options = options with { Listen = status.Listen };
+        }
+        return await RunHereAsync([], job => RestoreFromMagnetHandler.RunAsync(job, options));
+
+        async Task<ExitCode> RunHereAsync(IEnumerable<ModelInfo> listed, Func<ClientRestore, Task<RestoreResult>> run)
+        {
+            if (archived is null)
+                return Print(session, request, await standalone.RestoreAsync(request, run), standalone);
+            return await new ArchiveRunner(session, standalone, request.Folder).RunAsync(archived, [.. listed], run);
+        }
     }
 
     private static async Task<ExitCode> RunAsync(RestoreRequest request, CliSession session)
@@ -41,23 +92,20 @@ internal static class RestoreCommand
             session.PrintHint(
                 "The monthly traffic cap is reached. A restore runs anyway, and what it downloads adds to the total " +
                 "that `weightswarm limits` shows.");
+        return Print(session, request, result, standalone: null);
+    }
+
+    private static ExitCode Print(
+        CliSession session, RestoreRequest request, RestoreResult result, StandaloneSession? standalone)
+    {
+        if (standalone is { HasSites: true }) result.Proof ??= new ProofInfo { Problem = "the site lists no proof" };
         if (request.Verify) return RestoreVerificationReport.Print(session, result);
         if (request.Drill) PrintDrill(session, result);
-        else PrintRestored(session, result);
+        else PrintRestored(session, result, standalone);
         return ExitCode.Ok;
     }
 
-    private static async Task<ExitCode> RunFromDisksAsync(RestoreRequest request, string[] disks, CliSession session)
-    {
-        if (!request.Verify) session.AfterInterrupt = "run the same command to resume";
-        List<string> warnings = [];
-        var result = await OfflineDiskCommands.RestoreAsync(request, disks, warnings, session);
-        if (request.Verify) return RestoreVerificationReport.Print(session, result);
-        PrintRestored(session, result, warnings);
-        return ExitCode.Ok;
-    }
-
-    private static void PrintRestored(CliSession session, RestoreResult result, List<string>? diskWarnings = null)
+    private static void PrintRestored(CliSession session, RestoreResult result, StandaloneSession? standalone)
     {
         var output = new RestoreOutput
         {
@@ -67,8 +115,9 @@ internal static class RestoreCommand
             Bytes = result.Bytes,
             ElapsedMs = result.Milliseconds,
             Proof = GitCommitProofReport.GetIfValid(result.Proof),
-            FromDisks = diskWarnings is not null,
-            Warnings = { diskWarnings ?? [] },
+            FromDisks = standalone is not null,
+            Warnings = { standalone?.Warnings ?? [] },
+            Sites = { standalone?.Sites ?? [] },
             Hazards = { result.Hazards },
         };
         session.Print(output, text =>
@@ -79,6 +128,7 @@ internal static class RestoreCommand
             if (GitCommitProofReport.FormatResult("They", result.Proof) is { Length: > 0 } proof) text.Line(proof);
             if (result.Hazards.Count > 0) text.Line("No curator has accepted this proposal. Found in its files:");
             foreach (var hazard in result.Hazards) text.Line($"  {hazard}");
+            foreach (var line in PublishedSitesReport.Describe(output.Sites)) text.Line(line);
         });
     }
 
@@ -143,10 +193,10 @@ internal static class RestoreCommand
         {
             var client = await StreamingRestoreClient.OpenAsync(call, request, session.Cancellation);
             var isOverCap = client.IsOverCap && !request.Verify;
-            using var rights = UnixUserImpersonation.Become(user);
-            var result = await client.RunAsync(request, clock, at => report(
+            var restore = new ClientRestore(request, user, at => report(
                     FormatPhase(at.Phase, at.Sources, at.File, isOverCap), (ulong)at.Bytes, (ulong)at.TotalBytes),
                 session.Cancellation);
+            var result = await client.RunAsync(restore, clock);
             result.Milliseconds = (ulong)clock.GetElapsedTime(started).TotalMilliseconds;
             return (result, isOverCap);
         }
@@ -154,6 +204,14 @@ internal static class RestoreCommand
         {
             throw new CliException((ExitCode)e.Exit, e.Code, e.Message);
         }
+    }
+
+    private static async Task<RestoreResult> StreamAsync(
+        DaemonConnection daemon, ClientRestore restore, CliSession session)
+    {
+        using var call = daemon.Client.Transfer(daemon.Streaming());
+        var client = await StreamingRestoreClient.OpenAsync(call, restore.Request, session.Cancellation);
+        return await client.RunAsync(restore, session.Terminal.Clock);
     }
 
     private static async Task<(RestoreResult Result, bool IsOverCap)> RestoreInDaemonAsync(
@@ -187,6 +245,9 @@ internal static class RestoreCommand
             Arity = ArgumentArity.ZeroOrOne,
         };
 
+        /// <summary>The arguments after the second, of which the last is the real DIR.</summary>
+        public Argument<string[]> More { get; } = new("MORE") { Hidden = true };
+
         public Option<string[]> Files { get; } = CommonOptions.Files();
 
         public Option<bool> Verify { get; } = new("--verify")
@@ -207,27 +268,89 @@ internal static class RestoreCommand
             HelpName = "DIR",
         };
 
-        public Option<string[]> From { get; } = OfflineDiskCommands.CreateOption();
+        public Option<string[]> From { get; } = StandaloneSession.CreateOption();
+
+        public Option<bool> Archive { get; } = new("--archive")
+        {
+            Description = "Write or repair a shelf copy that --from can read; takes several MODELs or patterns",
+            Arity = ArgumentArity.Zero,
+        };
+
+        public Option<bool> All { get; } = new("--all")
+        {
+            Description = "With --archive: every model; give only DIR",
+            Arity = ArgumentArity.Zero,
+        };
+
+        public Option<string[]> Peers { get; } = new("--peer")
+        {
+            Description = "With a site or magnet link: also download from this seeder; may be repeated",
+            HelpName = "HOST:PORT",
+        };
+
+        public Option<string[]> DhtNodes { get; } = new("--dht-node")
+        {
+            Description = "With a site or magnet link: use this DHT bootstrap node; may be repeated",
+            HelpName = "HOST:PORT",
+        };
+
+        public Option<ulong> Timeout { get; } = new("--timeout")
+        {
+            Description = "With a site or magnet link: give up after this long without data (default: 60s)",
+            HelpName = "DURATION",
+            CustomParser = CommonOptions.ParseDuration,
+        };
 
         public RestoreCommandSyntax() => Model.Arity = ArgumentArity.ZeroOrOne;
 
         public RestoreRequest Read(ParseResult parsed)
         {
             var (model, isDrill) = (parsed.GetValue(Model) ?? "", parsed.GetValue(Drill));
+            var folder = isDrill ? parsed.GetValue(Into) : ListArguments(parsed.CommandResult)[^1];
             return new RestoreRequest
             {
                 Model = model,
-                Folder = CommonOptions.ToAbsolute(parsed.GetValue(Folder) ?? parsed.GetValue(Into)) ?? "",
+                Folder = CommonOptions.ToAbsolute(folder) ?? "",
                 Files = { isDrill ? [] : CommonOptions.SelectFiles(model, parsed.GetValue(Files)) },
                 Verify = parsed.GetValue(Verify),
                 Drill = isDrill,
             };
         }
 
+        /// <summary>Returns the names and patterns to archive; null without <c>--archive</c>.</summary>
+        public string[]? ReadArchived(ParseResult parsed) =>
+            parsed.GetValue(All) ? ["*"] : parsed.GetValue(Archive) ? ListArguments(parsed.CommandResult)[..^1] : null;
+
+        public StandaloneOptions ReadOptions(ParseResult parsed, Terminal terminal) => new(
+            parsed.GetValue(Peers) ?? [],
+            parsed.GetValue(DhtNodes) is { Length: > 0 } nodes ? nodes
+                : (terminal.Environment(SettingTable.DhtNodes.Variable!) ?? "")
+                    .Split([',', ' '], StringSplitOptions.RemoveEmptyEntries),
+            parsed.GetValue(Timeout) is > 0 and var seconds ? TimeSpan.FromSeconds(Math.Min(seconds, 1e9)) : null,
+            terminal.Clock);
+
+        private string[] ListArguments(CommandResult result) =>
+        [
+            .. new Argument[] { Model, Folder, More }.SelectMany(argument => result.GetResult(argument)?.Tokens ?? [])
+                .Select(token => token.Value),
+        ];
+
         public string? Validate(CommandResult result)
         {
-            var hasFolder = result.GetResult(Folder) is { Tokens.Count: > 0 };
+            var arguments = ListArguments(result);
+            var hasFolder = arguments.Length > (IsGiven(All) ? 0 : 1);
             bool IsGiven(Option option) => result.GetResult(option) is { Implicit: false };
+            var usesSeeders = IsGiven(From)
+                ? result.GetResult(From)!.Tokens.Any(token => PublishedSitesHandler.IsUrl(token.Value))
+                : !IsGiven(Archive) && arguments.Any(MagnetLink.IsMagnetLink);
+            if (!usesSeeders && new Option[] { Peers, DhtNodes, Timeout }.FirstOrDefault(IsGiven) is { } unused)
+                return $"{unused.Name} requires --from URL or a magnet link";
+            if (IsGiven(All) && (!IsGiven(Archive) || arguments.Length != 1))
+                return "--all requires --archive and DIR, and takes no MODEL";
+            if (!IsGiven(Archive) && arguments.Length > 2)
+                return $"unexpected argument '{arguments[2]}'; only --archive takes several models";
+            if (IsGiven(Archive) && new Option[] { Files, Verify, Drill }.FirstOrDefault(IsGiven) is { } other)
+                return $"--archive writes and verifies whole models, so it cannot be used with {other.Name}";
             if (IsGiven(From) && IsGiven(Drill))
                 return "--drill cannot be used with --from; to check the models on a disk, use `ls --verify --from`";
             if (IsGiven(From) && !hasFolder) return "MODEL and DIR are both required, and must come before --from";

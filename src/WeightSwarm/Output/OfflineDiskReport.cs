@@ -27,12 +27,12 @@ internal static class OfflineDiskReport
 
     /// <summary>Creates the error for an incomplete restore, with one line per missing range.</summary>
     public static CliException ExplainMissing(
-        RestoreResult result, IReadOnlyList<MissingFileRange> missing, IEnumerable<string> warnings) => new(
+        string problem, string folder, IReadOnlyList<MissingFileRange> missing, IEnumerable<string> warnings) => new(
         ExitCode.Incomplete, "incomplete",
-        $"{result.Model.Name} is incomplete on these disks: " +
+        $"{problem}: " +
         $"{ByteSize.FormatCompact((ulong)missing.Sum(r => r.Bytes))} in " +
         $"{Plural.Format((ulong)missing.DistinctBy(r => r.Path).Count(), "file")} is missing or damaged. The rest is " +
-        $"kept in a hidden folder in {result.Folder}: run the command again with other disks to complete it, or " +
+        $"kept in a hidden folder in {folder}: run the command again with other disks to complete it, or " +
         "choose complete files with --files")
         { Details = [.. missing.Select(Describe), .. warnings] };
 

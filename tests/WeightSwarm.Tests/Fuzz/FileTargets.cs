@@ -50,6 +50,7 @@ internal static class FileTargets
             new("checksum-list", [[.. "0123456789abcdef0123456789abcdef *./a.bin\r\nMD5 (b) = 0123\n"u8]],
                 bytes => ChecksumListParser.Parse("a/checklist.chk", bytes).ToList().Count > 0),
             new("published-torrent", [new FuzzModel().Torrent], b => ThirdPartyTorrent.Parse(b, out _) is not null),
+            new("magnet-torrent", [new FuzzModel().Torrent], bytes => Version1Layout.Parse(bytes) is not null),
             Text("model-card", ReadCard,
                 "---\nlicense:\n  - other\nlicense_name: 'own'\nbase_model: [org/a, \"org/b\"] # x\n"
                     + "tags:\n- lora\n---\n"),

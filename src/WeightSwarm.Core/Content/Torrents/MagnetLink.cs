@@ -17,6 +17,9 @@ public sealed record MagnetLink(
         hash.Length == 32 && Base32.TryDecode(hash, out var bytes) ? Convert.ToHexStringLower(bytes)
             : hash[Math.Max(0, hash.Length - 64)..].ToLowerInvariant());
 
+    /// <summary>All "x.pe" values as written, including those with host names. They are not validated.</summary>
+    public ImmutableArray<string> PeerTexts { get; private init; } = [];
+
     /// <summary>Whether the text starts with the magnet scheme.</summary>
     public static bool IsMagnetLink(string text) => text.StartsWith("magnet:", StringComparison.OrdinalIgnoreCase);
 
@@ -30,7 +33,10 @@ public sealed record MagnetLink(
         return hashes.IsEmpty ? null : new MagnetLink(
             hashes, [.. GetValues("tr")],
             [.. GetValues("x.pe").Select(peer => IPEndPoint.TryParse(peer, out var at) ? at : null)
-                .OfType<IPEndPoint>()]);
+                .OfType<IPEndPoint>()])
+        {
+            PeerTexts = [.. GetValues("x.pe")],
+        };
 
         // Repeated keys may be numbered: tr.1, tr.2.
         IEnumerable<string> GetValues(string key) => pairs

@@ -54,7 +54,7 @@ public sealed record ThirdPartyTorrent(
     private static bool IsNotPadding(BencodeNode file) =>
         !(file.TryGet("attr"u8, out var attributes) && attributes.Span.Contains((byte)'p'));
 
-    private static ThirdPartyTorrentFile ReadFile(BencodeNode file) => new(
+    internal static ThirdPartyTorrentFile ReadFile(BencodeNode file) => new(
         file.TryGet("path.utf-8"u8, out var path) || file.TryGet("path"u8, out path)
             ? string.Join('/', path.Items.Select(ReadSegment)) : "",
         ReadLength(file));

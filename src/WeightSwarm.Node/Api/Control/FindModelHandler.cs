@@ -14,7 +14,7 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>Handles <c>find</c>, which searches the network for a model, a revision or a single file.</summary>
 internal sealed class FindModelHandler(SwarmHandle swarm, ManifestFileSearcher files, Clock clock) : IControlHandler
 {
-    private const string ByFile = "file";
+    internal const string ByFile = "file";
 
     private volatile CatalogueSearchIndex _index = new([]);
 
@@ -46,7 +46,7 @@ internal sealed class FindModelHandler(SwarmHandle swarm, ManifestFileSearcher f
     }
 
     /// <summary>Creates a query for files; null if the text is neither a hash nor a file name.</summary>
-    private static ManifestFileQuery? CreateFileQuery(FindRequest request)
+    internal static ManifestFileQuery? CreateFileQuery(FindRequest request)
     {
         var hash = request.Sha256.Length > 0 ? request.Sha256 : StripHashPrefix(request.Text);
         if (Hash256.TryParseHex(hash, out var sha256)) return ManifestFileQuery.ByHash(sha256);
@@ -101,7 +101,7 @@ internal sealed class FindModelHandler(SwarmHandle swarm, ManifestFileSearcher f
             Files = { files.Select(ModelReplyMapper.Map) },
         };
 
-    private static string FormatFoundBy(CatalogueMatchKind by) => by switch
+    internal static string FormatFoundBy(CatalogueMatchKind by) => by switch
     {
         CatalogueMatchKind.Name => "name",
         CatalogueMatchKind.Revision => "revision",

@@ -5,10 +5,7 @@ using WeightSwarm.Node.Export.Restore;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
-using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.V1;
-using ManifestFile = WeightSwarm.Core.Content.Models.ManifestFile;
-using RestoreProgress = WeightSwarm.Node.Export.Restore.RestoreProgress;
 
 namespace WeightSwarm.Node.Api.Control;
 
@@ -65,31 +62,23 @@ public sealed class StreamingRestoreClient
     /// <summary>Restores the model into the request's folder, or verifies that folder.</summary>
     /// <exception cref="CommandException">A file is in the way, or the volume is full or faulty.</exception>
     /// <exception cref="RpcException">The daemon cannot get all the data.</exception>
-    public async Task<RestoreResult> RunAsync(
-        RestoreRequest request, TimeProvider time, Action<RestoreProgress> report, CancellationToken cancellation)
+    public Task<RestoreResult> RunAsync(ClientRestore restore, TimeProvider time)
     {
-        var folder = request.Folder;
-        var pipeline = new RestorePipeline(folder, new LinuxVolumeInspector(), report, cancellation);
-        RestoreResult result;
-        if (request.Verify)
+        var proof = _offer.Proof.IsEmpty ? null : _offer.Proof.ToByteArray();
+        return restore.RunAsync(new RestoreSource(_selection, proof, FetchAsync)
         {
-            var verdicts = await pipeline.VerifyAsync(_selection);
-            var intact = verdicts.Where(v => v.Outcome == FileVerificationStatus.Intact).Select(v => v.File).ToList();
-            result = RestoreHandler.MapVerdicts(folder, verdicts, intact.Count == 0 ? null : CheckProof(intact));
-        }
-        else
-            result = RestoreHandler.MapOutcome(
-                folder, await pipeline.RunAsync(_selection, FetchAsync) with { Proof = CheckProof(_selection.Files) },
-                inspects: _offer.Model.State == ModelReplyMapper.Proposed);
-        result.Model = _offer.Model;
-        return result;
+            Model = _offer.Model,
+            MissingProof = _offer.ProofRejected ? CommitProofResult.Reject(_offer.ProofProblem)
+                : CommitProofResult.CreateUnavailable(_offer.ProofProblem),
+        });
 
         async Task<long> FetchAsync(RestoreFileSelection selection, RestoreStagingFolder staging)
         {
             var wasEmpty = staging.GetAllocatedBytes() == 0;
             try
             {
-                return await new PieceReceiver(_call, selection, staging, time, report).ReceiveAsync(cancellation);
+                return await new PieceReceiver(_call, selection, staging, time, restore.Report)
+                    .ReceiveAsync(restore.Cancellation);
             }
             catch (RpcException e) when (
                 !_offer.Catalogued && wasEmpty && e.Trailers.GetValue("weightswarm-code") == "incomplete")
@@ -99,12 +88,5 @@ public sealed class StreamingRestoreClient
                 throw;
             }
         }
-
-        CommitProofResult? CheckProof(IEnumerable<ManifestFile> files) =>
-            _selection.Content.Entry.ProofHash is null ? null
-            : _offer.Proof.IsEmpty ? _offer.ProofRejected ? CommitProofResult.Reject(_offer.ProofProblem)
-                : CommitProofResult.CreateUnavailable(_offer.ProofProblem)
-            : CommitProofProvider.CheckFiles(
-                _offer.Proof.ToByteArray(), _selection.Content, files, folder, cancellation);
     }
 }

@@ -43,13 +43,16 @@ internal static class ManifestFileVerifier
         // Each iteration blocks while it reads an entire file, so keep them off the caller's thread.
         await Task.Run(() => Parallel.For(0, results.Length, options, i =>
         {
-            results[i] = Verify(folder, files[i], meter, cancellation);
+            results[i] = Verify(folder, files[i], path => FindHashMismatch(path, files[i], meter, cancellation));
         }), cancellation).ConfigureAwait(false);
         return [.. results];
     }
 
-    private static FileVerificationResult Verify(
-        string folder, ManifestFile file, HashProgressCounter meter, CancellationToken cancellation)
+    /// <summary>
+    /// Checks a file's kind and size, and then its contents with <paramref name="findMismatch"/>, which takes its path
+    /// and returns a phrase that describes the difference, or null.
+    /// </summary>
+    public static FileVerificationResult Verify(string folder, ManifestFile file, Func<string, string?> findMismatch)
     {
         var path = Path.Combine(folder, file.Path);
         if (LinuxFileSyscalls.Stat(path, followLinks: true, out var error) is not { } stamp)
@@ -66,19 +69,24 @@ internal static class ManifestFileVerifier
                 file, FileVerificationStatus.WrongSize, $"'{path}' has {stamp.Bytes} bytes, not {file.Bytes}");
         try
         {
-            using var handle = FileHasher.Open(path);
-            var sha256 = FileHasher.Compute(
-                handle, file.Bytes, (block, _) => meter.Add(block.Length, file.Path), cancellation);
-            return sha256 == file.Sha256
-                ? new FileVerificationResult(file, FileVerificationStatus.Intact, "")
-                : new FileVerificationResult(
-                    file, FileVerificationStatus.Corrupt, $"'{path}' has SHA-256 {sha256}, not {file.Sha256}");
+            return findMismatch(path) is { } mismatch
+                ? new FileVerificationResult(file, FileVerificationStatus.Corrupt, $"'{path}' {mismatch}")
+                : new FileVerificationResult(file, FileVerificationStatus.Intact, "");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             return new FileVerificationResult(
                 file, FileVerificationStatus.Unreadable, $"'{path}' cannot be read: {e.Message}");
         }
+    }
+
+    private static string? FindHashMismatch(
+        string path, ManifestFile file, HashProgressCounter meter, CancellationToken cancellation)
+    {
+        using var handle = FileHasher.Open(path);
+        var sha256 = FileHasher.Compute(
+            handle, file.Bytes, (block, _) => meter.Add(block.Length, file.Path), cancellation);
+        return sha256 == file.Sha256 ? null : $"has SHA-256 {sha256}, not {file.Sha256}";
     }
 
     private sealed class HashProgressCounter(long totalBytes, IProgress<FileHashProgress>? progress)

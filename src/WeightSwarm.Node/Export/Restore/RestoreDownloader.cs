@@ -11,16 +11,25 @@ namespace WeightSwarm.Node.Export.Restore;
 /// </summary>
 internal delegate Task<bool> RestoreSourceConnector(string key, CancellationToken cancellation);
 
+/// <summary>A .torrent to download, with a priority for each piece: 1 if it is wanted, otherwise 0.</summary>
+internal sealed record RestoreTorrent(string Name, byte[] Metainfo, byte[] Priorities)
+{
+    /// <summary>The wanted files of a catalogued model; null for a magnet link, which has no manifest.</summary>
+    public RestoreFileSelection? Selection { get; init; }
+
+    public IReadOnlyList<string> Trackers { get; init; } = [];
+}
+
 /// <summary>
 /// Downloads the files selected for a restore into a staging folder, using a separate torrent engine, until it
 /// completes, the disk fails or it stalls. Periodically saves which pieces are verified.
 /// </summary>
 internal sealed class RestoreDownloader(
-    ITorrentEngine engine, RestoreFileSelection selection, RestoreStagingFolder staging, Clock clock,
+    ITorrentEngine engine, RestoreTorrent torrent, RestoreStagingFolder staging, Clock clock,
     Action<RestoreProgress> report)
 {
     private static readonly TimeSpan _pollInterval = TimeSpan.FromMilliseconds(200),
-        _bufferPollInterval = TimeSpan.FromMilliseconds(50), _saveTimeout = TimeSpan.FromSeconds(3);
+        _shortPollInterval = TimeSpan.FromMilliseconds(50), _saveTimeout = TimeSpan.FromSeconds(3);
     private const long ConnectIntervalMs = 1_000, FirstSaveMs = 1_000, MaxSaveIntervalMs = 20_000;
 
     private readonly TorrentPeerUnbanScheduler _bans = new();
@@ -39,6 +48,9 @@ internal sealed class RestoreDownloader(
     /// The sliding window through which pieces are streamed to the CLI; null to keep them in the staging folder.
     /// </summary>
     public DownloadedPieceBuffer? Buffer { get; init; }
+
+    /// <summary>Hashes the files as they arrive, for which they are downloaded in order; may be null.</summary>
+    public ArrivingFileHasher? Hasher { get; init; }
 
     /// <summary>Payload bytes received, including data that was discarded.</summary>
     public long FetchedBytes { get; private set; }
@@ -69,12 +81,14 @@ internal sealed class RestoreDownloader(
         _isChecked = false;
         _key = await engine.AddAsync(new TorrentSpec
         {
-            Metainfo = selection.Content.Metainfo.ToEngineBytes(),
+            Metainfo = torrent.Metainfo,
             SaveFolder = staging.Files,
-            PiecePriorities = Buffer is null ? selection.GetPriorities() : await Buffer.FillWindowAsync(cancellation),
-            VerifiedPieces = Buffer is null ? staging.LoadVerified(selection.Content.Metainfo) ?? []
-                : new bool[selection.Content.Metainfo.Pieces],
+            PiecePriorities = Buffer is null ? torrent.Priorities : await Buffer.FillWindowAsync(cancellation),
+            VerifiedPieces = Buffer is not null ? new bool[torrent.Priorities.Length]
+                : torrent.Selection is { } selection ? staging.LoadVerified(selection.Content.Metainfo) ?? [] : [],
             Private = IsPrivate,
+            Sequential = Hasher is not null,
+            Trackers = torrent.Trackers,
         }, cancellation);
         try
         {
@@ -94,7 +108,7 @@ internal sealed class RestoreDownloader(
         _saveAtMs = clock.Now.MonotonicMs + _saveGapMs;
         var earlier = FetchedBytes;
         await foreach (var status in poller.PollAsync(
-            _key, Buffer is null ? _pollInterval : _bufferPollInterval, _ => false, cancellation))
+            _key, Buffer is null && Hasher is null ? _pollInterval : _shortPollInterval, _ => false, cancellation))
         {
             (FetchedBytes, Peers) = (earlier + status.TotalDownloadedBytes, status.Peers);
             _isChecked = status.State is not TorrentState.Checking;
@@ -103,6 +117,7 @@ internal sealed class RestoreDownloader(
                 status.Peers, status.DownloadBytesPerSecond, ""));
             if (Buffer is not null && _isChecked) await Buffer.ForwardAsync(engine, status, cancellation);
             if (Buffer?.IsComplete ?? TorrentPoller.IsComplete(status)) break;
+            if (_isChecked) Hasher?.Advance(await engine.GetPiecesAsync(_key, cancellation));
             var sent = Buffer?.SentBytes;
             if (_bans.ShouldLift(
                 status.TotalDownloadedBytes, sent ?? status.TotalWantedDoneBytes, clock.Now.MonotonicMs))
@@ -119,9 +134,10 @@ internal sealed class RestoreDownloader(
     private async Task ConnectAsync(RestoreSourceConnector sources, CancellationToken cancellation)
     {
         if (clock.Now.MonotonicMs < _connectAtMs) return;
-        _connectAtMs = clock.Now.MonotonicMs + ConnectIntervalMs;
+        // The engine dials no peer while it checks the folder.
+        if (_isChecked) _connectAtMs = clock.Now.MonotonicMs + ConnectIntervalMs;
         var needsOrigin = await sources(_key, cancellation);
-        if (Origin is not null)
+        if (Origin is not null && torrent.Selection is { } selection)
             await Origin.UpdateAsync(_key, selection.Content, _isChecked && needsOrigin, cancellation);
     }
 

@@ -33,6 +33,9 @@ internal sealed record RestoreFileSelection(ModelContent Content, ImmutableArray
     public RestoreFileSelection Except(IReadOnlySet<int> indexes) =>
         new(Content, Indexes.RemoveAll(indexes.Contains));
 
+    public RestoreTorrent ToTorrent() =>
+        new(Content.Entry.Model, Content.Metainfo.ToEngineBytes(), GetPriorities()) { Selection = this };
+
     /// <summary>Returns each piece's download priority: 1 if it belongs to a selected file, otherwise 0.</summary>
     public byte[] GetPriorities()
     {

@@ -54,7 +54,10 @@ internal sealed class RestorePieceFetcher(
         var plan = new FetchPlan(content, stagingFolder, local => sender.SendLocalAsync(local, cancellation), engine =>
         {
             buffer = createBuffer();
-            return new RestoreDownloader(engine, selection, buffer.Staging, clock, _ => { }) { Buffer = buffer };
+            return new RestoreDownloader(engine, selection.ToTorrent(), buffer.Staging, clock, _ => { })
+            {
+                Buffer = buffer,
+            };
         });
         try
         {
@@ -75,7 +78,7 @@ internal sealed class RestorePieceFetcher(
         var plan = new FetchPlan(
             selection.Content, staging.Folder,
             source => new LocalPieceCopier(source, selection, staging, report).CopyAsync(cancellation),
-            engine => new RestoreDownloader(engine, selection, staging, clock, report))
+            engine => new RestoreDownloader(engine, selection.ToTorrent(), staging, clock, report))
         {
             SwarmOnly = swarmOnly,
             OnLocalOnlyFailure = wasEmpty ? staging.Delete : null,

@@ -1,5 +1,7 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Import.Add.Hashing;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.Storage.Donations;
 
@@ -18,22 +20,43 @@ internal sealed class RestorePipeline(
     string folder, IVolumeInspector volumes, Action<RestoreProgress> report, CancellationToken cancellation)
     : IProgress<FileHashProgress>
 {
+    private static readonly TimeSpan _pieceReadTimeout = TimeSpan.FromMinutes(2);
+
+    /// <summary>
+    /// Whether files that differ from the model's are replaced instead of causing an error. Their intact pieces are
+    /// reused, and they stay in place until their replacements are verified.
+    /// </summary>
+    public bool Repairs { get; init; }
+
+    /// <summary>A further check of verified files in a folder, which throws to keep them out of the target.</summary>
+    public Action<ImmutableArray<ManifestFile>, string>? CheckFiles { get; init; }
+
     /// <summary>Completes when every file is in place and verified.</summary>
     /// <exception cref="CommandException">A file is in the way, data is missing or corrupt, or there is no
     /// space.</exception>
     public async Task<RestoreOutcome> RunAsync(RestoreFileSelection selection, RestoreFetcher fetch)
     {
         var entry = selection.Content.Entry;
-        var intact = await RestoreTargetFolderCheck.FindIntactAsync(selection, folder, report, cancellation);
+        var intact = await FindIntactAsync(selection);
         var missing = selection.Except(intact);
+        if (intact.Count > 0) CheckFiles?.Invoke((selection with { Indexes = [.. intact.Order()] }).Files, folder);
         var fetched = 0L;
-        if (missing.Indexes.Length > 0 || Directory.Exists(RestoreStagingFolder.GetFolder(entry, folder)))
+        if (missing.Indexes.Length > 0 || Directory.Exists(RestoreStagingFolder.GetFolder(entry.ModelId, folder)))
         {
             using var staging = RestoreStagingFolder.Open(entry, folder);
-            CheckSpace(missing, staging);
+            staging.CheckSpace(missing.Files, volumes);
+            var damaged = Repairs ? await SalvageAsync(missing, staging) : [];
             fetched = await FetchAndVerifyAsync(missing, staging, fetch);
+            var root = Path.Combine(staging.Files, selection.Content.Metainfo.Name);
+            CheckFiles?.Invoke(missing.Files, root);
             report(new RestoreProgress("publishing", missing.Bytes, missing.Bytes, 0, 0, ""));
-            await Task.Run(() => Publish(missing, staging, folder), CancellationToken.None);
+            foreach (var path in damaged)
+            {
+                FileFlusher.FlushFile(Path.Combine(root, path));
+                File.Delete(Path.Combine(folder, path));
+            }
+            await Task.Run(() => RestoredFileMover.Publish(root, folder, missing.Files), CancellationToken.None);
+            staging.Delete();
         }
         return new RestoreOutcome(
             selection.Indexes.Length, selection.Bytes, fetched, intact.Count,
@@ -50,22 +73,22 @@ internal sealed class RestorePipeline(
     void IProgress<FileHashProgress>.Report(FileHashProgress value) =>
         report(new RestoreProgress("verifying", value.Bytes, value.TotalBytes, 0, 0, value.File));
 
-    /// <summary>Moves verified files to their final names, and deletes the staging folder.</summary>
-    public static void Publish(RestoreFileSelection selection, RestoreStagingFolder staging, string folder)
+    private async Task<IReadOnlySet<int>> FindIntactAsync(RestoreFileSelection selection)
     {
-        var root = Path.Combine(staging.Files, selection.Content.Metainfo.Name);
-        RestoredFileMover.Publish(root, folder, selection.Files);
-        staging.Delete();
+        if (!Repairs) return await RestoreTargetFolderCheck.FindIntactAsync(selection, folder, report, cancellation);
+        var results = await VerifyAsync(selection);
+        return selection.Indexes.Where((_, at) => results[at].Outcome == FileVerificationStatus.Intact).ToHashSet();
     }
 
-    private void CheckSpace(RestoreFileSelection selection, RestoreStagingFolder staging)
+    /// <summary>Stages the intact pieces of the target's damaged files, and returns the paths of those files.</summary>
+    private async Task<List<string>> SalvageAsync(RestoreFileSelection missing, RestoreStagingFolder staging)
     {
-        var free = volumes.GetVolume(staging.Folder)?.FreeBytes ?? long.MaxValue;
-        if (free >= selection.Bytes - staging.GetAllocatedBytes()) return;
-        throw new CommandException(
-            CommandExitCode.NoSpace, "no-space",
-            $"{selection.Content.Entry.Model} needs {ByteSize.Format(selection.Bytes)}, but {folder} has " +
-            $"{ByteSize.Format(free)} free; free some space or restore to another volume");
+        var damaged = missing.Files.Select(f => f.Path).Where(path => File.Exists(Path.Combine(folder, path))).ToList();
+        if (damaged.Count == 0) return damaged;
+        var source = new LocalPieceSource(folder, ModelDiskLayout.CreateWhole(missing.Content.Metainfo));
+        var reader = new LocalPieceReader(missing.Content, [source], replica: null, _pieceReadTimeout);
+        await new LocalPieceCopier(reader, missing, staging, report).CopyAsync(cancellation);
+        return damaged;
     }
 
     /// <summary>
@@ -78,6 +101,7 @@ internal sealed class RestorePipeline(
         var fetched = selection.Bytes == 0 ? 0 : await fetch(selection, staging);
         if (await FindFirstFaultAsync(selection, staging) is null) return fetched;
         staging.ForgetVerified();
+        staging.HashedFiles.Clear();
         fetched += selection.Bytes == 0 ? 0 : await fetch(selection, staging);
         if (await FindFirstFaultAsync(selection, staging) is not { } bad) return fetched;
         throw new CommandException(
@@ -87,12 +111,13 @@ internal sealed class RestorePipeline(
     }
 
     /// <summary>Verifies the staged files; returns null if all are intact.</summary>
-    public async Task<FileVerificationResult?> FindFirstFaultAsync(
+    private async Task<FileVerificationResult?> FindFirstFaultAsync(
         RestoreFileSelection selection, RestoreStagingFolder staging)
     {
         var root = Path.Combine(staging.Files, selection.Content.Metainfo.Name);
         CreateEmptyFiles(selection.Files, root);
-        var results = await ManifestFileVerifier.VerifyAsync(root, selection.Files, this, cancellation);
+        var results = await ManifestFileVerifier.VerifyAsync(
+            root, [.. selection.Files.Except(staging.HashedFiles)], this, cancellation);
         return results.FirstOrDefault(v => v.Outcome != FileVerificationStatus.Intact);
     }
 

@@ -1,8 +1,10 @@
 using System.Collections;
+using System.Collections.Concurrent;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Node.Export.Restore;
 
@@ -16,29 +18,36 @@ internal sealed class RestoreStagingFolder : IDisposable
 
     private static readonly TimeSpan _hiddenFileTimeout = TimeSpan.FromSeconds(2);
 
-    private readonly CatalogueEntry _entry;
-    private readonly string _target;
+    private readonly Hash256 _id;
+    private readonly string _name, _target;
     private readonly bool _createdTarget;
     private readonly FileStream _lock;
     private bool _isDeleted;
 
-    private RestoreStagingFolder(CatalogueEntry entry, string target, bool createdTarget, FileStream lockFile) =>
-        (_entry, _target, _createdTarget, _lock) = (entry, target, createdTarget, lockFile);
+    private RestoreStagingFolder(Hash256 id, string name, string target, bool createdTarget, FileStream lockFile) =>
+        (_id, _name, _target, _createdTarget, _lock) = (id, name, target, createdTarget, lockFile);
 
-    public string Folder => GetFolder(_entry, _target);
+    public string Folder => GetFolder(_id, _target);
 
     /// <summary>The subfolder into which the torrent engine writes the downloaded files.</summary>
     public string Files => Path.Combine(Folder, "files");
 
+    /// <summary>The staged files whose SHA-256 was confirmed during the download.</summary>
+    public ConcurrentBag<ManifestFile> HashedFiles { get; } = [];
+
     private string PiecesPath => Path.Combine(Folder, "pieces");
 
-    public static string GetFolder(CatalogueEntry entry, string target) =>
-        Path.Combine(target, $".weightswarm-{entry.ModelId.ToString()[..16]}");
+    public static string GetFolder(Hash256 id, string target) =>
+        Path.Combine(target, $".weightswarm-{id.ToString()[..16]}");
+
+    /// <inheritdoc cref="Open(Hash256, string, string)"/>
+    public static RestoreStagingFolder Open(CatalogueEntry entry, string target) =>
+        Open(entry.ModelId, entry.Model, target);
 
     /// <summary>Creates the folder and takes its lock, which the kernel releases when the process exits.</summary>
     /// <exception cref="CommandException">The folder is not writable, is full, or is in use by another
     /// restore.</exception>
-    public static RestoreStagingFolder Open(CatalogueEntry entry, string target)
+    public static RestoreStagingFolder Open(Hash256 id, string name, string target)
     {
         try
         {
@@ -46,12 +55,12 @@ internal sealed class RestoreStagingFolder : IDisposable
             CreateTarget(target);
             while (true)
             {
-                Directory.CreateDirectory(Path.Combine(GetFolder(entry, target), "files"));
-                var path = Path.Combine(GetFolder(entry, target), "lock");
+                Directory.CreateDirectory(Path.Combine(GetFolder(id, target), "files"));
+                var path = Path.Combine(GetFolder(id, target), "lock");
                 var lockFile = new FileStream(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
                 // The previous holder may have deleted the folder, and a lock on an unlinked file excludes nobody.
                 if (FileChangeStamp.Read(path)?.Inode == FileChangeStamp.Read(lockFile.SafeFileHandle).Inode)
-                    return new RestoreStagingFolder(entry, target, createdTarget, lockFile);
+                    return new RestoreStagingFolder(id, name, target, createdTarget, lockFile);
                 lockFile.Dispose();
             }
         }
@@ -59,7 +68,7 @@ internal sealed class RestoreStagingFolder : IDisposable
         {
             throw new CommandException(
                 CommandExitCode.Refused, "busy",
-                $"another restore of {entry.Model} into {target} is running; wait for it, or choose another folder");
+                $"another restore of {name} into {target} is running; wait for it, or choose another folder");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException && !DiskErrorClassifier.IsNoSpace(e))
         {
@@ -77,6 +86,26 @@ internal sealed class RestoreStagingFolder : IDisposable
         FileOwner.ShareWithGroup(folder);
     }
 
+    /// <summary>Checks that the volume can take the files, counting what is already staged.</summary>
+    /// <exception cref="CommandException">Space is short, or a file is too large for the file system.</exception>
+    public void CheckSpace(IReadOnlyList<ManifestFile> files, IVolumeInspector volumes)
+    {
+        if (files.FirstOrDefault(file => file.Bytes > uint.MaxValue) is { } large
+            && MountEntry.Find(SymlinkPathResolver.Resolve(Folder))?.Type is "vfat" or "msdos" or "fuse.fusefat")
+            throw CreateTooLargeError(large.Path, large.Bytes);
+        var (bytes, free) = (files.Sum(file => file.Bytes), volumes.GetVolume(Folder)?.FreeBytes ?? long.MaxValue);
+        if (free >= bytes - GetAllocatedBytes()) return;
+        throw new CommandException(
+            CommandExitCode.NoSpace, "no-space",
+            $"{_name} needs {ByteSize.Format(bytes)}, but {_target} has {ByteSize.Format(free)} free; free some " +
+            "space or restore to another volume");
+    }
+
+    public CommandException CreateTooLargeError(string path, long bytes) => new(
+        CommandExitCode.NoSpace, "file-too-large",
+        $"{_name}: {path} has {ByteSize.Format(bytes)}, which is too large for the file system of {_target} (FAT " +
+        "allows less than 4 GiB per file); use a volume with exFAT or ext4");
+
     public long GetAllocatedBytes() => Directory.EnumerateFiles(Files, "*", SearchOption.AllDirectories)
         .Sum(f => FileMetadata.Read(f)?.AllocatedBytes ?? 0);
 
@@ -86,7 +115,7 @@ internal sealed class RestoreStagingFolder : IDisposable
     /// </summary>
     public bool[]? LoadVerified(Metainfo metainfo)
     {
-        var (model, sum) = (_entry.ModelId.ToArray(), Hash256.Size);
+        var (model, sum) = (_id.ToArray(), Hash256.Size);
         var size = sum + (metainfo.Pieces + 7) / 8 + sum;
         if (BoundedFileReader.TryRead(PiecesPath, size) is not { } bytes || bytes.Length != size) return null;
         if (!bytes.AsSpan(0, sum).SequenceEqual(model)) return null;
@@ -111,14 +140,14 @@ internal sealed class RestoreStagingFolder : IDisposable
     {
         var bits = new byte[(verified.Length + 7) / 8];
         new BitArray(verified).CopyTo(bits, 0);
-        byte[] body = [.. _entry.ModelId.ToArray(), .. bits];
+        byte[] body = [.. _id.ToArray(), .. bits];
         AtomicFile.Write(PiecesPath, [.. body, .. Hash256.Compute(body).ToArray()], Mode0640, replace: true);
     }
 
     /// <summary>Creates the error for a failed write to a staged file; <c>cause</c> is the system's message.</summary>
     public CommandException CreateWriteError(string path, string cause, bool isNoSpace) => new(
         isNoSpace ? CommandExitCode.NoSpace : CommandExitCode.Failure, isNoSpace ? "no-space" : "disk",
-        $"{_entry.Model}: cannot write {path}: {cause}; {(isNoSpace ? "free some space" : "check the volume")} and " +
+        $"{_name}: cannot write {path}: {cause}; {(isNoSpace ? "free some space" : "check the volume")} and " +
         $"run the same command again: the partial download is kept in {Folder}");
 
     /// <summary>Deletes the record of verified pieces, which forces the files to be rehashed.</summary>

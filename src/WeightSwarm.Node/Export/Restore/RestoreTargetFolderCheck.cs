@@ -35,7 +35,7 @@ internal static class RestoreTargetFolderCheck
     /// <summary>
     /// Whether the path is a regular file of the right size, or a link to one, as in a Hugging Face cache snapshot.
     /// </summary>
-    private static bool IsPresent(string folder, ManifestFile file)
+    public static bool IsPresent(string folder, ManifestFile file)
     {
         var path = Path.Combine(folder, file.Path);
         if (LinuxFileSyscalls.Stat(path, followLinks: false, out var error) is { } stamp)
@@ -55,7 +55,7 @@ internal static class RestoreTargetFolderCheck
             $"cannot create {path}: {LinuxFileSyscalls.Describe(error)}; restore into another folder");
     }
 
-    private static CommandException CreateExistsError(string path, string problem) => new(
+    public static CommandException CreateExistsError(string path, string problem) => new(
         CommandExitCode.Refused, "exists",
         $"{path} {problem}, and will not be overwritten; move it away, or restore into another folder");
 }

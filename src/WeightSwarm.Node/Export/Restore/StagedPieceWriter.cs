@@ -33,6 +33,11 @@ internal sealed class StagedPieceWriter(
             using var target = File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.Write, FileShare.ReadWrite);
             RandomAccess.Write(target, bytes, (piece - file.FirstPiece) * _metainfo.PieceLength + offset);
         }
+        catch (ArgumentOutOfRangeException)
+        {
+            // This is how .NET reports EFBIG.
+            throw staging.CreateTooLargeError(file.Path, file.Bytes);
+        }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             throw staging.CreateWriteError(path, e.Message, DiskErrorClassifier.IsNoSpace(e));

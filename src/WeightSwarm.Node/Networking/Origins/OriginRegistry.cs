@@ -35,9 +35,12 @@ internal sealed class OriginRegistry : IDiagnosticSource, IDisposable
 
     internal WebSeedRangeProxy Relay { get; }
 
+    /// <summary>The addresses that origins may have; null to derive them from the daemon's options.</summary>
+    public OutboundAddressPolicy? Policy { get; init; }
+
     /// <summary>The rule that decides which IP addresses the daemon may currently download from.</summary>
     private OutboundAddressPolicy Rule =>
-        OutboundAddressPolicy.Create(_options.Listen, _timings.IsDrill, _options.LocalOrigins);
+        Policy ?? OutboundAddressPolicy.Create(_options.Listen, _timings.IsDrill, _options.LocalOrigins);
 
     /// <summary>The network's timing profile; defaults to the normal, real-time profile.</summary>
     public TimingProfile Timings { get => _timings; set => _timings = value; }

@@ -12,6 +12,12 @@ namespace WeightSwarm.Node.Networking.Origins;
 internal sealed class OutboundHttpConnector(
     Func<OutboundAddressPolicy> policy, InterfaceBoundConnector connector, ProxySettings? proxies = null)
 {
+    /// <summary>
+    /// A host that the user named, with the addresses that it resolved to. They are exempt from the policy, and the
+    /// name is not resolved again, which prevents DNS rebinding.
+    /// </summary>
+    public (string Host, IPAddress[] Addresses)? Pinned { get; init; }
+
     /// <summary>Returns the proxy for a URL; null to connect directly.</summary>
     /// <exception cref="ForbiddenAddressException">The URL's host is a disallowed IP address.</exception>
     /// <exception cref="ConnectionSetupException">The proxy's URL is invalid.</exception>
@@ -19,7 +25,7 @@ internal sealed class OutboundHttpConnector(
     {
         // A proxy would carry a loopback-only daemon's requests off the machine.
         if (proxies is null || policy() is not { Public: true } current) return null;
-        if (IPAddress.TryParse(url.IdnHost, out var literal) && !current.Allows(literal))
+        if (url.IdnHost != Pinned?.Host && IPAddress.TryParse(url.IdnHost, out var literal) && !current.Allows(literal))
             throw CreateAddressError(url.IdnHost, current);
         try
         {
@@ -44,6 +50,7 @@ internal sealed class OutboundHttpConnector(
     /// <exception cref="SocketException">The host name does not resolve.</exception>
     public async Task<IPAddress[]> ResolveAllowedAsync(string host, CancellationToken cancellation)
     {
+        if (Pinned is { } pinned && pinned.Host == host.Trim('[', ']')) return pinned.Addresses;
         var current = policy();
         // A loopback-only daemon makes no DNS queries either.
         var mayResolve = current.Public || IPAddress.TryParse(host.Trim('[', ']'), out _)
@@ -66,8 +73,9 @@ internal sealed class OutboundHttpConnector(
         return addresses;
     }
 
-    private static ForbiddenAddressException CreateAddressError(string host, OutboundAddressPolicy policy) => new(
-        policy.Public
+    private ForbiddenAddressException CreateAddressError(string host, OutboundAddressPolicy policy) => new(
+        Pinned is { } site ? $"{site.Host} may not redirect to {host}; if you trust that server, use its URL directly"
+        : policy.Public
             ? $"{host} is not a server on the public internet, and this daemon does not fetch from such hosts " +
                 "unless it is started with --local-origins"
             : $"this daemon does not fetch from {host}: it listens on loopback only");

@@ -34,7 +34,8 @@ public sealed class RestoreDownloaderTests : EngineContract<LibtorrentTestFactor
             LibtorrentTestFactory.Options with { Settings = ["enable_incoming_tcp=0"] });
         using var staging = RestoreStagingFolder.Open(_content.Entry, Folder.Make("target"));
         var fetch = new RestoreDownloader(
-            engine, RestoreFileSelection.Create(_content, []), staging, new Clock(TimeProvider.System), _ => { });
+            engine, RestoreFileSelection.Create(_content, []).ToTorrent(), staging, new Clock(TimeProvider.System),
+            _ => { });
 
         var running = fetch.RunAsync(
             async (key, cancellation) =>

@@ -138,8 +138,17 @@ public sealed class DiskRestoreTests : IDisposable
     private ModelCompletenessReport ListDisk(bool verify, string disk) =>
         Assert.Single(ModelCompletenessReport.List([disk], verify, _ => { }, _warnings.Add, default));
 
-    private async Task<IReadOnlyList<MissingFileRange>> RestoreAsync(params string[] disks) =>
-        (await RestoreFromDisksHandler.RunAsync(
-            new RestoreRequest { Model = "model", Folder = Target }, disks, user: null, _ => { }, _warnings.Add,
-            default)).Missing;
+    private async Task<IReadOnlyList<MissingFileRange>> RestoreAsync(params string[] disks)
+    {
+        try
+        {
+            await new RestoreFromDisksHandler(disks, _warnings.Add, default).RunAsync(
+                new ClientRestore(new RestoreRequest { Model = "model", Folder = Target }, null, _ => { }, default));
+            return [];
+        }
+        catch (MissingRangesException e)
+        {
+            return e.Ranges;
+        }
+    }
 }

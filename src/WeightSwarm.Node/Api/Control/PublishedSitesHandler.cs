@@ -1,0 +1,230 @@
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
+using WeightSwarm.Core.Content.Formats;
+using WeightSwarm.Core.Content.Metadata;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Node.Export.Restore;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Networking.Sites;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>Handles <c>ls</c>, <c>find</c> and <c>restore</c> with <c>--from URL</c> in the caller's process.</summary>
+public sealed class PublishedSitesHandler : IDisposable
+{
+    private const int MaxConcurrentReads = 8;
+
+    private readonly List<PublishedSite> _sites = [];
+    private readonly Action<string> _warn;
+
+    private PublishedSitesHandler(Action<string> warn) => _warn = warn;
+
+    /// <summary>The sites whose catalogues were read.</summary>
+    public IEnumerable<CatalogueSite> Sites => _sites.Select(site => new CatalogueSite
+    {
+        Name = site.Catalogue.Name,
+        Url = site.Address.Root.AbsoluteUri,
+        PinnedUrl = site.PinnedLink,
+        Pinned = site.Address.Key is not null,
+        UpdatedMs = (ulong)site.Catalogue.UpdatedMs,
+    });
+
+    /// <summary>Whether a value of <c>--from</c> names a site instead of a disk.</summary>
+    public static bool IsUrl(string text) => SiteAddress.IsUrl(text);
+
+    /// <summary>Reads the sites' catalogues concurrently. Unreachable sites go to <paramref name="warn"/>.</summary>
+    /// <exception cref="CommandException">A URL is invalid, a site fails verification, or none responds.</exception>
+    public static async Task<PublishedSitesHandler> OpenAsync(
+        IEnumerable<string> urls, ProxyEnvironmentVariables proxies, TimeProvider time, Action<string> warn,
+        CancellationToken cancellation)
+    {
+        var (handler, errors) = (new PublishedSitesHandler(warn), new List<CommandException>());
+        var addresses = urls.Select(SiteAddress.Parse).Distinct().ToList();
+        foreach (var opening in addresses.ConvertAll(one => PublishedSite.OpenAsync(one, proxies, time, cancellation)))
+        {
+            try
+            {
+                handler._sites.Add(await opening);
+            }
+            catch (CommandException e)
+            {
+                errors.Add(e);
+            }
+        }
+        var fatal = errors.Find(error => IsForgery(error) || handler._sites.Count == 0);
+        foreach (var error in errors.Where(error => error != fatal)) warn(error.Message);
+        if (fatal is null) return handler;
+        handler.Dispose();
+        throw fatal;
+    }
+
+    /// <summary>Lists the models by name, once for each site that has them.</summary>
+    public IEnumerable<ModelOnSite> List() => _sites
+        .SelectMany(site => site.Catalogue.Models.Select(model => Map(site, model)))
+        .OrderBy(listed => listed.Model.Name, StringComparer.Ordinal);
+
+    /// <summary>Searches the catalogues as <c>find</c> searches a network, and then the sites' file lists.</summary>
+    /// <exception cref="CommandException">Nothing matches, or a file list fails verification.</exception>
+    public async Task<FindSitesOutput> FindAsync(FindRequest request, CancellationToken cancellation)
+    {
+        var listed = _sites.SelectMany(site => site.Catalogue.Models.Select(model => (Site: site, Model: model)));
+        var text = _sites.Aggregate(request.Text, (current, site) => site.ResolveVersion1(current));
+        var named = new CatalogueSearchIndex([.. listed.Select(one => one.Model.Entry)]).Find(text, out var by)
+            .Select(entry => entry.ModelId).ToHashSet();
+        var output = new FindSitesOutput { By = FindModelHandler.FormatFoundBy(by), Sites = { Sites } };
+        var found = new ConcurrentBag<ModelOnSite>(
+            listed.Where(one => named.Contains(one.Model.Entry.ModelId)).Select(one => Map(one.Site, one.Model)));
+        if (found.IsEmpty && FindModelHandler.CreateFileQuery(request) is { } query)
+        {
+            output.By = FindModelHandler.ByFile;
+            foreach (var site in _sites) output.Unread += await SearchFilesAsync(site, query, found, cancellation);
+        }
+        output.Found.Add(found.OrderByDescending(one => one.Copies)
+            .ThenBy(one => $"{one.Model.Name} {one.Model.InfoHashV2} {one.Site}", StringComparer.Ordinal));
+        return !found.IsEmpty ? output : throw CreateNotFoundError("not-found", request.Text + request.Sha256);
+    }
+
+    /// <summary>Restores a model from its seeders into a folder, or only verifies that folder.</summary>
+    /// <exception cref="CommandException">The model is unknown, ambiguous, forged or unavailable, or its files cannot
+    /// be written.</exception>
+    public async Task<RestoreResult> RestoreAsync(ClientRestore restore, StandaloneOptions options)
+    {
+        var (globs, cancellation) = (restore.Globs, restore.Cancellation);
+        var (matches, tag) = Choose(restore.Request.Model);
+        var (site, (content, _, proof)) = await ReadModelAsync(matches, cancellation);
+        CheckRequestedHash(restore.Request.Model, site, content);
+        if (tag.Length > 0 && globs.IsEmpty) globs = SelectQuantisation(content, tag);
+        var downloader = new StandaloneDownloader(options, _sites.TrueForAll(s => s.Policy.Loopback), restore.Report)
+        {
+            OriginPolicy = site.Policy,
+        };
+        var id = content.Entry.ModelId;
+        return await restore.RunAsync(new RestoreSource(RestoreFileSelection.Create(content, globs), proof, FetchAsync)
+        {
+            EnforcesProof = true,
+            Model = Map(site, site.Catalogue.Models.First(model => model.Entry.ModelId == id)).Model,
+        });
+
+        async Task<long> FetchAsync(RestoreFileSelection selection, RestoreStagingFolder staging)
+        {
+            await downloader.AddSeedersAsync(options.Peers, _ => true, cancellation);
+            foreach (var holder in _sites.Where(one => one.Entries.Any(entry => entry.ModelId == id)))
+                await downloader.AddSeedersAsync(holder.Catalogue.Seeders, holder.AllowsSeeder, cancellation);
+            return await downloader.FetchAsync(selection.ToTorrent(), staging, cancellation);
+        }
+    }
+
+    /// <inheritdoc />
+    public void Dispose()
+    {
+        foreach (var site in _sites) site.Client.Dispose();
+    }
+
+    private static bool IsForgery(CommandException error) => error.Exit == CommandExitCode.VerificationFailed;
+
+    /// <summary>Finds the one model with a name on each site that has it, and the name's quantisation suffix.</summary>
+    private (List<(PublishedSite Site, CatalogueEntry Entry)> Matches, string Tag) Choose(string name)
+    {
+        // Each site is searched separately, so that one site's entry cannot supersede another's.
+        var matches = _sites.SelectMany(site => site.Find(name).Select(entry => (Site: site, Entry: entry)))
+            .OrderBy(match => (match.Entry.ProofHash is null, match.Site.Address.Key is null)).ToList();
+        if (matches.Count == 0)
+            return !MagnetLink.IsMagnetLink(name) && ModelReference.Parse(name).SplitTag() is (var rest, [_, ..] tag)
+                ? (Choose(rest.Format()).Matches, tag) : throw CreateNotFoundError("no-such-model", name);
+        ImmutableArray<CatalogueEntry> models = [.. matches.Select(match => match.Entry).DistinctBy(e => e.ModelId)];
+        return models.Length == 1 ? (matches, "") : throw ModelLookup.CreateAmbiguousError(name, models);
+    }
+
+    private async Task<(PublishedSite, SiteModelMetadata)> ReadModelAsync(
+        List<(PublishedSite Site, CatalogueEntry Entry)> matches, CancellationToken cancellation)
+    {
+        var (site, entry) = matches[0];
+        try
+        {
+            return (site, await site.Reader.ReadModelAsync(entry, cancellation));
+        }
+        catch (CommandException e) when (matches.Count > 1 && !IsForgery(e))
+        {
+            _warn(e.Message);
+            return await ReadModelAsync(matches[1..], cancellation);
+        }
+    }
+
+    // A catalogue only claims that a v1 link belongs to a model.
+    private static void CheckRequestedHash(string name, PublishedSite site, ModelContent content)
+    {
+        var hash = MagnetLink.Parse(name)?.InfoHashes.Last() ?? (site.ResolveVersion1(name) == name ? "" : name);
+        if (hash.Length != 2 * Sha1.Size) return;
+        ImmutableArray<byte>[] own = [content.Metainfo.InfoHashV1, content.Metainfo.GetVersion1InfoHash()];
+        if (!own.Any(one => Convert.ToHexString(one.AsSpan()).Equals(hash, StringComparison.OrdinalIgnoreCase)))
+            throw new CommandException(
+                CommandExitCode.VerificationFailed, "verification-failed",
+                $"{site.Address.Root} lists the torrent {hash} as {content.Entry.Model}, which has another " +
+                "info-hash; restore that model by name, or the link without --from");
+    }
+
+    private static ImmutableArray<FileGlob> SelectQuantisation(ModelContent content, string tag)
+    {
+        var paths = content.Manifest.Files.Select(file => file.Path).ToList();
+        return GgufQuantisationSelector.Select(paths, tag).IsEmpty
+            ? throw new CommandException(
+                CommandExitCode.NotFound, "no-such-file",
+                $"{content.Entry.Model} has no quantisation '{tag}'; its page on the site lists its files")
+            : [.. CompanionFileFinder.SelectQuantisation([.. paths], tag).Select(path => new FileGlob(path))];
+    }
+
+    /// <summary>Adds a site's models that have a matching file. Returns the number of unread file lists.</summary>
+    private async Task<uint> SearchFilesAsync(
+        PublishedSite site, ManifestFileQuery query, ConcurrentBag<ModelOnSite> found, CancellationToken cancellation)
+    {
+        var (unread, errors) = ((uint)site.Entries.Length, new ConcurrentQueue<string>());
+        var options = new ParallelOptions
+        {
+            MaxDegreeOfParallelism = MaxConcurrentReads,
+            CancellationToken = cancellation,
+        };
+        // A site that stops responding must not cost one timeout for each of its models.
+        var models = site.Catalogue.Models.TakeWhile(_ => errors.Count < MaxConcurrentReads);
+        await Parallel.ForEachAsync(models, options, async (model, token) =>
+        {
+            try
+            {
+                var files = (await site.Reader.ReadManifestAsync(model.Entry, token)).Files.Where(query.Matches)
+                    .Select(ModelReplyMapper.Map).ToList();
+                if (files.Count > 0) found.Add(new ModelOnSite(Map(site, model)) { MatchingFiles = { files } });
+                Interlocked.Decrement(ref unread);
+            }
+            catch (CommandException e) when (!IsForgery(e))
+            {
+                errors.Enqueue(e.Message);
+            }
+        });
+        if (errors.TryPeek(out var first)) _warn($"{Plural.Format(unread, "model")} could not be searched: {first}");
+        return unread;
+    }
+
+    private CommandException CreateNotFoundError(string code, string name) => new(
+        CommandExitCode.NotFound, code,
+        $"'{name}' is not listed at {string.Join(" or ", _sites.Select(site => site.Address.Root))}; " +
+        NameSuggestions.FormatQuestion(ModelReferenceResolver.Suggest(name, [.. _sites.SelectMany(s => s.Entries)])) +
+        $"`weightswarm ls --from {string.Join(' ', _sites.Select(site => ShellQuoting.Quote(site.PinnedLink)))}` " +
+        "lists the models");
+
+    private static ModelOnSite Map(PublishedSite site, SiteModel model) => new()
+    {
+        Model = new ModelInfo(ModelReplyMapper.Map(null, [model.Entry])[0])
+        {
+            State = ModelReplyMapper.Catalogued,
+            TargetCopies = (uint)model.Target,
+            AddedMs = (ulong)model.AddedMs,
+        },
+        Site = site.PinnedLink,
+        Health = model.Health,
+        Copies = (uint)model.Copies,
+        Vanished = model.IsVanished,
+    };
+}

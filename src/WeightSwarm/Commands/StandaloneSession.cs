@@ -1,0 +1,122 @@
+using WeightSwarm.Cli.Connection;
+using WeightSwarm.Cli.Output;
+using WeightSwarm.Node.Api.Control;
+using WeightSwarm.Node.Export.Restore;
+using WeightSwarm.Node.Lifecycle.Recovery;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.V1;
+using RestoreProgress = WeightSwarm.Node.Export.Restore.RestoreProgress;
+
+namespace WeightSwarm.Cli.Commands;
+
+/// <summary>
+/// The sources, progress, warnings and errors of a command that does its work in this process, because it has
+/// <c>--from</c>, <c>--archive</c> or a magnet link.
+/// </summary>
+internal sealed class StandaloneSession(CliSession session, string[] sources) : IDisposable
+{
+    private const string Waiting = "no seeder is sending data; still looking";
+
+    private PublishedSitesHandler? _sites;
+    private RestoreFromDisksHandler? _disks;
+    private int _printedWarnings;
+
+    public List<string> Warnings { get; } = [];
+
+    /// <summary>The sites that have been read; none for other sources.</summary>
+    public IEnumerable<CatalogueSite> Sites => _sites?.Sites ?? [];
+
+    public bool HasSites => sources.Any(PublishedSitesHandler.IsUrl);
+
+    public static Option<string[]> CreateOption()
+    {
+        var option = new Option<string[]>("--from")
+        {
+            Description = "Read these donated disks, shelf copies or published sites, without a daemon or invite",
+            HelpName = "DISK|URL",
+            Arity = ArgumentArity.OneOrMore,
+            AllowMultipleArgumentsPerToken = true,
+        };
+        option.Validators.Add(result =>
+        {
+            if (result.Tokens.DistinctBy(token => PublishedSitesHandler.IsUrl(token.Value)).Count() > 1)
+                result.AddError("--from takes either disks or URLs, and comes last; a restore can resume from either");
+        });
+        return option;
+    }
+
+    public async Task<PublishedSitesHandler> OpenSitesAsync() => _sites ??= await RunAsync(_ =>
+        PublishedSitesHandler.OpenAsync(
+            sources, ProxyEnvironmentVariables.FromEnvironment(session.Terminal.Environment), session.Terminal.Clock,
+            Warnings.Add, session.Cancellation));
+
+    public async Task<RestoreFromDisksHandler> OpenDisksAsync() => _disks ??=
+        await RunAsync(_ => Task.FromResult(new RestoreFromDisksHandler(sources, Warnings.Add, session.Cancellation)));
+
+    /// <summary>Restores a model into a folder, or verifies that folder, with the permissions of its user.</summary>
+    /// <exception cref="CliException">The operation failed.</exception>
+    public async Task<RestoreResult> RestoreAsync(RestoreRequest request, Func<ClientRestore, Task<RestoreResult>> run)
+    {
+        if (request.Folder.Length == 0) throw new CliException(ExitCode.Usage, "bad-path", "DIR must not be empty");
+        if (!request.Verify) session.AfterInterrupt = "run the same command to resume";
+        var started = session.Terminal.Clock.GetTimestamp();
+        var writer = CliSession.IsRoot && !request.Verify
+            ? RestoreTargetPermissions.Choose(request.Folder, false, session) : null;
+        if (writer is { IsDenied: true, IsRootOnly: false }) throw writer.CreateDeniedError();
+        // Recovery must also work onto a new disk, which only root can write to.
+        var (user, restored) = writer is { IsDenied: true }
+            ? (null, new RestoredFileOwnerChanger(request.Folder)) : (writer?.User, (RestoredFileOwnerChanger?)null);
+        var result = await RunAsync(async report =>
+        {
+            try
+            {
+                return await run(new ClientRestore(request, user, report, session.Cancellation));
+            }
+            catch (MissingRangesException e)
+            {
+                throw OfflineDiskReport.ExplainMissing(
+                    e.Message, request.Folder, e.Ranges, session.Json ? Warnings : []);
+            }
+        });
+        // A shelf copy on root's disk stays root's, so that the next run may write to it in the same way.
+        if (result.Folder == request.Folder)
+            restored?.TransferOwnership(result.Made, FileOwner.CurrentUserId, session.SudoUser?.Id ?? 0);
+        result.Milliseconds = (ulong)session.Terminal.Clock.GetElapsedTime(started).TotalMilliseconds;
+        return result;
+    }
+
+    /// <summary>Runs work with a progress bar, and then prints the warnings that it added.</summary>
+    /// <exception cref="CliException">The work failed.</exception>
+    public async Task<T> RunAsync<T>(Func<Action<RestoreProgress>, Task<T>> work)
+    {
+        var isWaitShown = session.Terminal.ErrorIsTerminal;
+        try
+        {
+            return await ProgressDisplay.ShowAsync(session.Terminal, report => Task.Run(() => work(at =>
+            {
+                report(FormatPhase(at), (ulong)at.Bytes, (ulong)at.TotalBytes);
+                if (at.Phase != "waiting" || isWaitShown) return;
+                isWaitShown = true;
+                session.PrintHint($"Warning: {Waiting}");
+            })));
+        }
+        catch (CommandException e)
+        {
+            throw new CliException((ExitCode)e.Exit, e.Code, e.Message) { Details = session.Json ? Warnings : [] };
+        }
+        finally
+        {
+            while (_printedWarnings < Warnings.Count) session.PrintHint($"Warning: {Warnings[_printedWarnings++]}");
+        }
+    }
+
+    public void Dispose() => _sites?.Dispose();
+
+    private static string FormatPhase(RestoreProgress at) => at.Phase switch
+    {
+        "waiting" => Waiting,
+        "fetching" => $"fetching from {Plural.Format(at.Sources, "seeder")}",
+        _ => $"{at.Phase} {Path.GetFileName(at.File)}",
+    };
+}
