@@ -37,6 +37,8 @@ public sealed class PublishTests : IDisposable
         Assert.Contains(invite, File.ReadAllText($"{Site}/index.html"), StringComparison.Ordinal);
         Assert.Equal(1, await PublishAsync(node));
         Assert.Equal([$"https://example.org/a/b/models/{id}/model-v1.torrent"], ReadEnclosures("feed-v1.xml"));
+        File.WriteAllText($"{Site}/weightswarm_1_amd64.deb", "");
+        Assert.Equal(1, await PublishAsync(node));
         Assert.Equal(0, await PublishAsync(node));
 
         File.Delete($"{Site}/models/{id}/manifest.pb");
@@ -93,6 +95,25 @@ public sealed class PublishTests : IDisposable
         (await node.RunAsync("publish", Site)).Failed(5, "private-network");
         Assert.Equal("archive", ReadCatalogue().Name);
         Assert.Equal(Site, (await node.AskAsync("publish", "--stop")).GetProperty("stopped").GetString());
+    }
+
+    [Fact]
+    public async Task NodeThatLacksTheCatalogue_DoesNotEmptyTheSite()
+    {
+        await (await StartAsync()).DisposeAsync();
+        (await RunResult.RunAsync("cp", ["-a", _folder.At("state"), _folder.At("backup")])).Succeeded();
+        await using (var node = await InProcessDaemon.StartAsync(_folder.At("state")))
+        {
+            await AddAsync(node, 1);
+            await PublishAsync(node);
+        }
+
+        await using var restored = await InProcessDaemon.StartAsync(_folder.At("backup"));
+        (await restored.RunAsync("publish", Site)).Failed(7, "not-synchronised");
+        Assert.Single(ReadCatalogue().Models);
+        File.Delete($"{Site}/catalogue.json");
+        await PublishAsync(restored);
+        Assert.Empty(Directory.GetFileSystemEntries($"{Site}/models"));
     }
 
     private async Task<InProcessDaemon> StartAsync()

@@ -91,6 +91,21 @@ public sealed class PublishedSiteTests(BrowserFixture fixture, ITestOutputHelper
         await tab.CheckLayoutAsync("site-model");
     }
 
+    [Fact]
+    public async Task MemberWithoutCopies_FetchesTheMetadata_AndKeepsItWhenTheHolderIsOffline()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 1);
+        await swarm.AddAsync(0, ModelFolder.Create(swarm.At("model"), seed: 1, shards: 2, 1000), "acme/model");
+        await swarm.WaitForCopiesAsync(swarm[1], "acme/model", 1);
+        await swarm[1].AskAsync("publish", Site, "--keep");
+        await swarm[0].KillAsync();
+        await swarm.UntilAsync(
+            async () => (await File.ReadAllTextAsync($"{Site}/at-risk.xml"))
+                .Contains("acme/model", StringComparison.Ordinal),
+            "the model to be at risk");
+        Assert.Equal(0, (await swarm[1].AskAsync("publish", Site)).GetProperty("models_without_metadata").GetInt32());
+    }
+
     private async Task<Tab> OpenAsync(WebApplication server, DisplayProfile display)
     {
         var tab = await fixture.Browser.OpenAsync(new Uri(server.Urls.Single()), display);

@@ -56,6 +56,24 @@ internal sealed class SiteFolder : IDisposable
         if (!Directory.EnumerateFileSystemEntries(GetPath(folder, ".")).Any()) AddMode(folder, Mode0755);
     }
 
+    /// <summary>Checks that more metadata leaves 1 GiB of a disk free, or 2% of a small one.</summary>
+    /// <exception cref="CommandException">It does not.</exception>
+    public static void RequireSpace(string folder, long bytes)
+    {
+        var (total, free) = Posix.GetSpace(folder);
+        if (free - bytes < Math.Min(1L << 30, total / 50))
+            throw new CommandException(
+                CommandExitCode.NoSpace, "no-space",
+                $"the disk of '{folder}' has only {ByteSize.Format(free)} free for the site's files; free some space");
+    }
+
+    /// <summary>Lists the packages of this program that the publisher has put at the top of the folder.</summary>
+    public string[] ListPackages() =>
+    [
+        .. new DirectoryInfo(_path).EnumerateFiles("weightswarm*").Select(file => file.Name)
+            .Where(name => name.Split('.') is [.., "deb"] or [.., "tar", _]).Order(StringComparer.Ordinal),
+    ];
+
     /// <summary>Records paths as the site's own, before they are written.</summary>
     /// <exception cref="CommandException">Another file has one of the paths.</exception>
     public void Claim(IEnumerable<string> paths)
@@ -85,6 +103,7 @@ internal sealed class SiteFolder : IDisposable
         {
             using var folder = OpenFolder(_root, parent, create: true) ?? throw CreateTakenError(parent);
             if (Read(folder, name, bytes.Length) is { } old && old.AsSpan().SequenceEqual(bytes)) return;
+            if (!File.Exists(GetPath(folder, name))) RequireSpace(_path, bytes.Length);
             Replace(folder, name, bytes);
             if (parent.Length == 0) FileFlusher.FlushFolder(GetPath(folder, "."));
             if (path != RecordName) Written++;

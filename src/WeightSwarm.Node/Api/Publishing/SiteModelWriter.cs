@@ -26,6 +26,7 @@ internal sealed class SiteModelWriter(
         [SiteLayout.Torrent, SiteLayout.Version1Torrent, SiteLayout.Manifest, SiteLayout.Proof, SitePages.Index];
 
     /// <summary>Fetches the metadata that this node lacks, for as long as any arrives and it is not paused.</summary>
+    /// <exception cref="CommandException">The state folder's disk is nearly full.</exception>
     public async Task FetchMissingAsync(SwarmSnapshot snapshot, CancellationToken cancellation)
     {
         using var stalled = new CancellationTokenSource(_stallTimeout, clock.Time);
@@ -39,6 +40,7 @@ internal sealed class SiteModelWriter(
             {
                 either.Token.ThrowIfCancellationRequested();
                 if (pause.IsPaused) return;
+                SiteFolder.RequireSpace(store.Content.Folder, entry.MetainfoBytes);
                 var holders = ModelSourceFinder.GetHolders(snapshot, entry.ModelId);
                 if ((await contents.GetAsync(entry, holders, either.Token)).Content is not { } content) return;
                 await proofs.GetAsync(content, holders, either.Token);

@@ -76,7 +76,7 @@ internal sealed class SitePages(string network, string url, string key, IReadOnl
         </html>
         """);
 
-    public Html RenderIndex(IReadOnlyList<ListedModel> models, InviteWithNotes? invite)
+    public Html RenderIndex(IReadOnlyList<ListedModel> models, InviteWithNotes? invite, string[] packages)
     {
         var byVanished = models.ToLookup(model => model.Site.IsVanished);
         var size = ByteSize.Format(models.Sum(model => model.Entry.Bytes));
@@ -94,7 +94,7 @@ internal sealed class SitePages(string network, string url, string key, IReadOnl
                 """))}
             {RenderList("vanished", "Vanished from their origin", byVanished[true])}
             {RenderList("listed", byVanished.Contains(true) ? "Other models" : "Models", byVanished[false])}
-            <div class="stack">{RenderFetching()}{RenderHelp(invite)}</div>
+            <div class="stack">{RenderFetching(packages)}{RenderHelp(invite)}</div>
             """);
     }
 
@@ -112,12 +112,18 @@ internal sealed class SitePages(string network, string url, string key, IReadOnl
         </div><p class="copies">{FormatCopies(site)} <span>{site.Health}</span></p></li>
         """);
 
-    private Html RenderFetching() => Html.Card("fetch", "How to fetch", "", $"""
+    private Html RenderFetching(string[] packages) => Html.Card("fetch", "How to fetch", "", $"""
         <p>Each model's page has a magnet link and a .torrent file for a BitTorrent client such as qBittorrent,
         Transmission or aria2. You need nothing else.</p>
         <p>The WeightSwarm program also checks this site's signature and each model's commit. It needs no service, root
-        access or invite for that. To get it, ask this site's publisher for the Debian package, or run
-        <code>./deploy/build</code> in its source code. Then list the models:</p>
+        access or invite for that.</p>
+        {(packages.Length > 0 ? Html.Of($"""
+            <p class="chips">{Html.Each(
+                packages, name => Html.Of($"""<a href="{Uri.EscapeDataString(name)}">{name}</a>"""))}</p>
+            """) : Html.Of($"""
+            <p>To get it, ask this site's publisher for a package, or run <code>./deploy/build</code> in its source
+            code.</p>
+            """))}
         {RenderCommand($"weightswarm ls --from {ShellQuoting.Quote(Link)}")}
         """);
 

@@ -5,6 +5,7 @@ using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Lifecycle.Networks;
 using WeightSwarm.Node.Networking.Sites;
 using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Publishing;
@@ -14,9 +15,10 @@ namespace WeightSwarm.Node.Api.Publishing;
 /// interrupted update leaves a working site.
 /// </summary>
 internal sealed class SiteWriter(
-    SiteModelWriter models, SigningKeySelector keys, InviteBuilder invites, DaemonOptions options, Clock clock)
+    SiteModelWriter models, SigningKeySelector keys, InviteBuilder invites, DaemonOptions options, SwarmHandle swarm,
+    Clock clock)
 {
-    private const string KeySetting = ":key", UrlSetting = ":url";
+    private const string UrlSetting = ":url";
 
     /// <summary>Updates the existing folder of a validated request, from the snapshot of a public network.</summary>
     /// <exception cref="CommandException">The folder holds another site, or files with the same names.</exception>
@@ -29,21 +31,14 @@ internal sealed class SiteWriter(
         var fingerprint = SiteCatalogueCodec.GetFingerprint(key.PublicKey);
         var oldBytes = folder.Read(SiteLayout.Catalogue);
         var old = oldBytes is null ? null : SiteCatalogueCodec.Read(oldBytes, out _);
-        if (old?.Key != fingerprint) old = null;
-        if (old is null && oldBytes is not null && folder.Record.GetValueOrDefault(KeySetting) is { } other
-            && other != fingerprint)
-            throw new CommandException(
-                CommandExitCode.Refused, "other-site",
-                $"'{request.Folder}' holds the site of another network or node; publish to another folder, or " +
-                $"delete its {SiteLayout.Catalogue} to replace that site, whose pinned links then stop working");
-
-        // The signature identifies the site's own files even if the record was lost.
+        if (old is not null) await CheckReplaceableAsync(old, fingerprint, request.Folder, snapshot, cancellation);
         var published = (old?.Models ?? []).ToDictionary(model => model.Entry.ModelId);
-        if (old is not null && !folder.Record.ContainsKey(KeySetting))
+        // The signature identifies the site's own files even if the record was lost.
+        if (old is not null && !folder.Record.ContainsKey(UrlSetting))
             foreach (var path in ListPaths(published.Keys)) folder.Record[path] = "";
         var url = request.HasUrl ? request.Url : folder.Record.GetValueOrDefault(UrlSetting, "");
         url = OriginUrl.Parse(url, out _)?.ToString() ?? "";
-        (folder.Record[KeySetting], folder.Record[UrlSetting]) = (fingerprint, url);
+        folder.Record[UrlSetting] = url;
 
         var now = clock.Now;
         var listed = SiteListing.Create(snapshot, snapshot.GetReachability(now)!, options.AnnouncedHost);
@@ -70,7 +65,8 @@ internal sealed class SiteWriter(
         var invite = request.Invite ? await invites.CreateAsync(cancellation) : null;
         // The node may have moved to a private network during the update.
         if (invite?.Invite.Network != snapshot.Network) invite = null;
-        folder.Write(SitePages.Index, Encoding.UTF8.GetBytes(pages.RenderIndex(listed, invite).ToString()));
+        var index = pages.RenderIndex(listed, invite, folder.ListPackages());
+        folder.Write(SitePages.Index, Encoding.UTF8.GetBytes(index.ToString()));
 
         foreach (var path in folder.Record.Keys.Where(path => !paths.Contains(path) && IsModelFile(path)).ToList())
             folder.Remove(path);
@@ -88,6 +84,25 @@ internal sealed class SiteWriter(
             FilesRemoved = folder.Removed,
             CheckedMs = (ulong)now.UnixMs,
         };
+    }
+
+    /// <summary>Refuses to replace another publisher's site, or one that knows more than a rebuilt node does.</summary>
+    private async Task CheckReplaceableAsync(
+        SiteCatalogue old, string key, string folder, SwarmSnapshot snapshot, CancellationToken cancellation)
+    {
+        const string Override = $"delete its {SiteLayout.Catalogue} to replace the site anyway";
+        if (old.Key != key)
+            throw new CommandException(
+                CommandExitCode.Refused, "other-site",
+                $"'{folder}' holds the site of another network or node; publish to another folder, or {Override}");
+        var dropped = old.Models.Select(one => one.Entry.ModelId).Where(id => snapshot.View!.Find(id) is null).ToList();
+        // A withdrawn model still has an entry.
+        if (!snapshot.IsCaughtUp
+            && await swarm.QueryNetworkAsync(core => dropped.Exists(id => !core.GetEntries(id).Any()), cancellation))
+            throw new CommandException(
+                CommandExitCode.Incomplete, "not-synchronised",
+                $"'{folder}' lists models that this node has no record of; try again a few minutes after " +
+                $"`weightswarm peers` lists a peer, or {Override}");
     }
 
     private static IEnumerable<string> ListPaths(IEnumerable<Hash256> models) =>

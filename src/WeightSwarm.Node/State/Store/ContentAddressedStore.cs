@@ -44,6 +44,8 @@ internal sealed class ContentAddressedStore
                 File.Delete(leftover);
     }
 
+    public string Folder => _content;
+
     /// <summary>The parsed form of the .torrent files in this store.</summary>
     public StoredMetainfoCache Metainfos { get; }
 
