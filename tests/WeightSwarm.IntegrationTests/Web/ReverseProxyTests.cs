@@ -96,25 +96,14 @@ public sealed class ReverseProxyTests
         return certificate;
     }
 
-    private static async Task<ExternalProgram> StartNginxAsync(RemoteDashboard node, int port, string locations)
-    {
-        const string Program = "/usr/sbin/nginx";
-        Assert.True(File.Exists(Program), $"{Program} is missing: run deploy/packages --tests");
-        await File.WriteAllTextAsync(node.Folder.At("nginx.conf"), $$"""
-            daemon off; master_process off; pid nginx.pid;
-            events {}
-            http {
-                access_log off;
-                client_body_temp_path t; proxy_temp_path t; fastcgi_temp_path t; uwsgi_temp_path t; scgi_temp_path t;
-                server {
-                    listen 127.0.0.1:{{port}} ssl; ssl_certificate site.pem; ssl_certificate_key site.pem;
-                    {{ReadExample("nginx", ("http://127.0.0.1:6894", node.Url))}}
-                    {{locations}}
-                }
+    private static Task<ExternalProgram> StartNginxAsync(RemoteDashboard node, int port, string locations) =>
+        Nginx.StartAsync(node.Folder.At(), $$"""
+            server {
+                listen 127.0.0.1:{{port}} ssl; ssl_certificate site.pem; ssl_certificate_key site.pem;
+                {{ReadExample("nginx", ("http://127.0.0.1:6894", node.Url))}}
+                {{locations}}
             }
             """);
-        return ExternalProgram.Start(Program, "-e", "stderr", "-p", node.Folder.At(), "-c", "nginx.conf");
-    }
 
     private static async Task WaitForAsync(WebUser user, string path, string text)
     {
