@@ -27,7 +27,7 @@ public sealed class MirrorTests
     [Fact]
     public async Task Mirror_KeepsEveryEntry_AndRefusesAnotherKeyOrAnOlderCatalogue()
     {
-        await using Swarm first = await StartAsync(), second = await StartAsync();
+        await using Swarm first = await StartAsync(), second = await StartAsync(timings: "real");
         await using var site = await MirroredSite.StartAsync();
         await using (var hub = await HubUnderTest.StartAsync(
             Create(first, "lab/a", 1) with { Licence = "cc-by-nc-4.0" }, Create(first, "datasets/lab/d", 2),
@@ -226,11 +226,6 @@ public sealed class MirrorTests
         await WaitForTextAsync(member, "health", "lab/a");
         await founder.KillAsync();
         await member.AskAsync("donate", "100MB", Directory.CreateDirectory(work.At("disk")).FullName);
-        var report = await WaitForTextAsync(member, "health", "magnet:");
-
-        (await CommandLineUnderTest.RunAsync(
-            ReadCommand(report[report.IndexOf("bring it back", StringComparison.Ordinal)..]))).Succeeded();
-        await member.AssertRestoresAsync("lab/a", work.At("model"));
 
         await outside.AskAsync("publish", work.At("site"), "--seeder", $"127.0.0.1:{hidden.TorrentPort}");
         string[] serve = [.. internet.GetWrapper(1), "/usr/bin/python3", "-um", "http.server", "-d", work.At("site")];
@@ -249,6 +244,13 @@ public sealed class MirrorTests
         await outside.AskAsync(
             "publish", work.At("site"), "--seeder", $"{PrivateInternet.V4(1)}:{outside.TorrentPort}");
         await WaitForTextAsync(hidden, "follow", "1 preserved");
+
+        var report = await WaitForTextAsync(member, "health", "magnet:");
+        var adding = CommandLineUnderTest.RunAsync(
+            ReadCommand(report[report.IndexOf("bring it back", StringComparison.Ordinal)..]));
+        await WaitForTextAsync(member, "jobs", "done");
+        (await adding).Succeeded();
+        await member.AssertRestoresAsync("lab/a", work.At("model"));
     }
 
     private static async Task<string> WaitForTextAsync(DaemonProcess node, string command, string text)
@@ -261,9 +263,9 @@ public sealed class MirrorTests
         return output;
     }
 
-    private static async Task<Swarm> StartAsync(int nodes = 1)
+    private static async Task<Swarm> StartAsync(int nodes = 1, string timings = "drill")
     {
-        var swarm = await Swarm.StartAsync(nodes, copies: 1);
+        var swarm = await Swarm.StartAsync(nodes, copies: 1, timings: timings);
         await swarm.DonateAsync(0, "100MB");
         return swarm;
     }

@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.Import.Downloads;
 /// </summary>
 internal sealed record CataloguedDownload(byte[] Entry, byte[] Manifest, byte[] Proof)
 {
-    /// <summary>The ids of the revisions that the other network added after this one, oldest first.</summary>
+    /// <summary>The ids of the revisions that must count as newer than this one, oldest first.</summary>
     public IReadOnlyList<string> Newer { get; init; } = [];
 
     public static CataloguedDownload Create(CatalogueEntry entry, Manifest? manifest, byte[]? proof) =>

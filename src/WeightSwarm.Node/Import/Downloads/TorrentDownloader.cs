@@ -71,6 +71,7 @@ internal sealed class TorrentDownloader(
         var poller = new TorrentPoller(engine, clock, CreateError);
         var spec = new TorrentSpec { Metainfo = torrent.Metainfo, SaveFolder = folder, Trackers = torrent.Trackers };
         var key = await engine.AddAsync(spec with { Private = isPrivate }, cancellation);
+        var (searches, searchAtMs) = (0, 0L);
         await foreach (var status in poller.PollAsync(key, _pollInterval, cancellation))
         {
             await onPoll(engine, key, status);
@@ -79,6 +80,12 @@ internal sealed class TorrentDownloader(
                 status.TotalWantedBytes);
             if (TorrentPoller.IsComplete(status)) break;
             if (status is { State: TorrentState.Downloading, Peers: 0 }) progress.SetWaiting("no peer has responded");
+            // The first search may run before any DHT node is known, and the engine would wait minutes for the next.
+            if (status.DownloadBytesPerSecond == 0 && clock.Now.MonotonicMs >= searchAtMs)
+            {
+                searchAtMs = clock.Now.MonotonicMs + Backoff.Compute(2_000, searches++, 300_000);
+                await engine.AnnounceAsync(key, cancellation);
+            }
             foreach (var peer in torrent.Peers)
                 await engine.ConnectPeerAsync(key, IPEndPoint.Parse(peer), cancellation);
         }

@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Import.Downloads;
 using WeightSwarm.Node.Networking.HuggingFace;
 using WeightSwarm.Node.Networking.Origins;
@@ -52,12 +53,16 @@ internal sealed class FollowSiteReader(
         var model = models?.GetValueOrDefault(repository.Key)
             ?? throw new CommandException(CommandExitCode.Incomplete, "changed", "the site no longer lists it");
         var (content, _, proof) = await ReadModelAsync(follower, model.Entry, cancellation);
-        var entry = (await swarm.GetViewAsync(cancellation))?.Find(model.Entry.ModelId)?.Entry ?? model.Entry;
+        var entries = (await swarm.ListEntriesAsync(cancellation)).ToList();
+        var own = entries.FindAll(
+            one => follower.State.Repositories.GetValueOrDefault($"{one.ModelId}") is not { ChargedBytes: > 0 });
+        var entry = entries.Find(one => one.ModelId == model.Entry.ModelId) ?? MirroredNames.Restrict(model.Entry, own);
         var download = CataloguedDownload.Create(
             entry, content.Manifest, entry.ProofHash == model.Entry.ProofHash ? proof : null) with
         {
             Newer = [.. models.Where(one => one.Value.Entry.Model == entry.Model && one.Value.AddedMs > model.AddedMs)
-                .OrderBy(one => one.Value.AddedMs).Select(one => one.Key)],
+                .OrderBy(one => one.Value.AddedMs).Select(one => one.Key),
+                .. own.Where(one => one.Model == entry.Model).Select(one => $"{one.ModelId}")],
         };
         return download.CreatePlan(content.Metainfo.ToEngineBytes(), await ResolveAsync(follower, cancellation), [])
             .ToDownload(follower.GetOptions(repository));
@@ -148,8 +153,15 @@ internal sealed class FollowSiteReader(
         }
     }
 
-    private RestrictedHttpClient CreateClient(Follower follower) =>
-        HuggingFaceClient.CreateHttpClient(follower.Access.Server, options.WithCallerProxy(follower.Access.Proxy));
+    /// <summary>Whether a URL is evidently local. Any other site must not lead the daemon into its LAN.</summary>
+    internal static bool IsLocal(Uri url) => IPAddress.TryParse(url.IdnHost, out var address)
+        ? !new OutboundAddressPolicy(Public: true, Private: false, Loopback: false).Allows(address)
+        : url.IdnHost.Split('.') is [_] or [.., "local" or "lan" or "internal"] or [.., "home", "arpa"];
+
+    private RestrictedHttpClient CreateClient(Follower follower) => HuggingFaceClient.CreateHttpClient(
+        options.LocalOrigins || IsLocal(follower.Access.Server.Root)
+            ? follower.Access.Server : HuggingFaceServerUrl.Public,
+        options.WithCallerProxy(follower.Access.Proxy));
 
     private SiteReader CreateReader(RestrictedHttpClient client, Follower follower) =>
         new(client, new SiteAddress(follower.Access.Server.Root, Key: null), clock.Time);

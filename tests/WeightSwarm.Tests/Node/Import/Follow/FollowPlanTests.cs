@@ -186,6 +186,39 @@ public sealed class FollowPlanTests
         Assert.Equal(state, state.WithListing(listing, Now));
     }
 
+    [Theory]
+    [InlineData("https://example.org", false)]
+    [InlineData("https://lan.example.org", false)]
+    [InlineData("http://nas.local", true)]
+    [InlineData("http://192.168.1.2", true)]
+    [InlineData("http://[::1]", true)]
+    public void OnlyALocalSite_MayUseLocalAddresses(string url, bool isLocal) =>
+        Assert.Equal(isLocal, FollowSiteReader.IsLocal(new Uri(url)));
+
+    [Fact]
+    public void Site_CannotTakeOverOurNames()
+    {
+        var own = Entry("a") with { Aliases = ModelAliases.Create([new("v1", true, 1)], ["lab/former"]) };
+        var listed = NamedEntry.Create("lab/a", "other", 2) with
+        {
+            Aliases = ModelAliases.Create(
+                [new("main", false, Now), new("v1", true, Now), new("v2", true, Now)], ["lab/former"]),
+        };
+
+        var added = MirroredNames.Restrict(listed, [own]);
+
+        Assert.All(
+            ["lab/a@main", "lab/a@v1", "lab/former@main"],
+            name => Assert.Same(own, Assert.Single(ModelReferenceResolver.Find(name, [own, added]))));
+        Assert.Same(added, Assert.Single(ModelReferenceResolver.Find("lab/a@v2", [own, added])));
+        Assert.All(
+            [
+                listed with { Model = "LAB/a" }, listed with { Model = "lab/former" },
+                listed with { Revision = "main" }, listed with { Revision = own.Revision },
+            ],
+            entry => Assert.Throws<CommandException>(() => MirroredNames.Restrict(entry, [own])));
+    }
+
     private static ListedRepository Listed(string name, uint likes = 0) =>
         new($"lab/{name}", _first, "MIT", false, likes, 1, 1);
 
