@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Playwright;
+using WeightSwarm.IntegrationTests.Daemon;
 using WeightSwarm.IntegrationTests.Daemon.Faults;
 using WeightSwarm.IntegrationTests.Daemon.Support;
 using WeightSwarm.IntegrationTests.Hubs;
@@ -29,10 +30,7 @@ public sealed class PublishedSiteTests(BrowserFixture fixture, ITestOutputHelper
     {
         await using var node = await InProcessDaemon.StartAsync(_folder.At("state"));
         await node.AskAsync("network", "create", "Open Weights", "--copies", "1");
-        for (var number = 0; number < models; number++)
-            await node.AskAsync(
-                "add", ModelFolder.Create(_folder.At($"m{number}"), number, shards: 2, 1000),
-                "--name", $"acme/m-{number:0000}", "--licence", "MIT");
+        await SyntheticCatalogue.HoldModelsAsync(node, 1_000, 1_000 + models, withMetadata: true);
         List<long> timesMs = [];
         for (var round = 0; round < 4; round++)
         {
@@ -49,10 +47,11 @@ public sealed class PublishedSiteTests(BrowserFixture fixture, ITestOutputHelper
         await Assertions.Expect(plain.Page.GetByRole(AriaRole.Searchbox)).ToHaveCountAsync(0);
         if (models > 0)
         {
-            await tab.Page.GetByRole(AriaRole.Searchbox).FillAsync("mit M-001");
+            await tab.Page.GetByRole(AriaRole.Searchbox).FillAsync("mit M-101");
             await Assertions.Expect(tab.Page.Locator(".model:visible")).ToHaveCountAsync(10);
-            await plain.PressAsync("acme/m-0042");
+            await plain.PressAsync("acme/m-1042");
             await plain.ExpectAsync("None verified");
+            await plain.ExpectAsync("shard-2.bin");
         }
 
         await tab.CheckLayoutAsync($"site-{models}");

@@ -124,6 +124,7 @@ internal sealed class SitePages(string network, string url, string key, IReadOnl
             <p>To get it, ask this site's publisher for a package, or run <code>./deploy/build</code> in its source
             code.</p>
             """))}
+        <p>It can then list these models:</p>
         {RenderCommand($"weightswarm ls --from {ShellQuoting.Quote(Link)}")}
         """);
 

@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Node.Api.Publishing;
 using WeightSwarm.Tests.Core.Replication.Planning;
@@ -56,6 +57,9 @@ public sealed class SiteListingTests
     [InlineData("10.0.0.2:5000/org/llama:8b", "org/llama:8b")]
     public void OllamaName_LosesOnlyAPrivateRegistry(string source, string shown) =>
         Assert.Equal(shown, _redactor.Redact(Model(0, 2) with { Model = "org/llama", Source = source }).Source);
+
+    private static SwarmFixture Create(int copies) =>
+        new SwarmFixture().WithCopies(copies, timings: TimingProfile.Real).With(Model(0, slices: 2));
 
     private ListedModel List(SwarmFixture swarm, long awakeMs)
     {
