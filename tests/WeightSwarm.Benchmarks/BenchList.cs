@@ -125,6 +125,13 @@ internal static class BenchList
               --target DIR      folder the peers download to (the temporary folder)
             {Json}
             """, SeedingBench.Run),
+        ["site"] = new("`restore --from URL`, compared with a libtorrent client; needs root", $"""
+              --bytes SIZE      model size; the folder needs twice as much (4G)
+              --mbit N          speed of every link in each direction, in Mbit/s; 0 is unlimited (1000)
+              --rounds N        rounds per program (3)
+            {Folder}
+            {Json}
+            """, SiteBench.Run),
         ["speed"] = new("transfers over loopback: ours, libtorrent's Python client, aria2, Transmission", $"""
               --bytes SIZE      size of the transferred model (4G)
               --rounds N        rounds per client (3)
