@@ -58,6 +58,9 @@ internal static class RestoreCommand
         if (request.Drill || !MagnetLink.IsMagnetLink(request.Model)) return await RunAsync(request, session);
         try
         {
+            // The owner may have confined BitTorrent to a VPN, and the link may be that of a private model.
+            var status = await session.CallAsync(daemon => daemon.Client.StatusAsync(new(), daemon.Unary()));
+            options = options with { Listen = status.Listen, IsPrivate = status.Network is { Private: true } };
             if (options.Peers.Count == 0) return await RunAsync(request, session);
         }
         catch (CliException e) when (e.ExitCode == ExitCode.DaemonUnreachable
@@ -67,9 +70,7 @@ internal static class RestoreCommand
         }
         catch (RpcException e) when (DaemonErrorMapper.From(e).Code is "no-such-model" or "no-network" or "no-charter")
         {
-            // The owner may have confined BitTorrent to a VPN, or to this machine.
-            var status = await session.CallAsync(daemon => daemon.Client.StatusAsync(new(), daemon.Unary()));
-            options = options with { Listen = status.Listen };
+            // The daemon's network lacks the model.
         }
         return await RunHereAsync([], job => RestoreFromMagnetHandler.RunAsync(job, options));
 
@@ -122,7 +123,8 @@ internal static class RestoreCommand
         };
         session.Print(output, text =>
         {
-            text.Line($"Restored {result.Model.Name}@{result.Model.Revision}: {Plural.Format(result.Files, "file")}, " +
+            var name = RestoreVerificationReport.FormatName(result.Model);
+            text.Line($"Restored {name}: {Plural.Format(result.Files, "file")}, " +
                 $"{ByteSize.FormatCompact(result.Bytes)}, all verified, in "
                 + result.Folder + (result.FilesKept == 0 ? "" : $"; {result.FilesKept} already present"));
             if (GitCommitProofReport.FormatResult("They", result.Proof) is { Length: > 0 } proof) text.Line(proof);
@@ -327,7 +329,10 @@ internal static class RestoreCommand
                 : (terminal.Environment(SettingTable.DhtNodes.Variable!) ?? "")
                     .Split([',', ' '], StringSplitOptions.RemoveEmptyEntries),
             parsed.GetValue(Timeout) is > 0 and var seconds ? TimeSpan.FromSeconds(Math.Min(seconds, 1e9)) : null,
-            terminal.Clock);
+            terminal.Clock)
+        {
+            Listen = terminal.Environment(SettingTable.Listen.Variable!) is { Length: > 0 } at ? at : "0.0.0.0",
+        };
 
         private string[] ListArguments(CommandResult result) =>
         [

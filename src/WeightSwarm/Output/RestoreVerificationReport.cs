@@ -26,13 +26,17 @@ internal static class RestoreVerificationReport
         return result.Verdicts.All(file => file.State == "intact") ? ExitCode.Ok : ExitCode.VerificationFailed;
     }
 
+    /// <summary>Formats NAME@REVISION, or the torrent's name for a magnet link, which has no revision.</summary>
+    public static string FormatName(ModelInfo model) =>
+        model.Revision.Length > 0 ? $"{model.Name}@{model.Revision}" : $"the torrent {model.Name}";
+
     private static void WriteText(TextOutput text, RestoreResult result)
     {
         var table = new Table("STATE", "FILE");
         foreach (var file in result.Verdicts) table.Add(file.State, file.Path);
         text.Table(table);
         text.Line();
-        text.Line($"{result.Model.Name}@{result.Model.Revision} in {result.Folder}: "
+        text.Line($"{FormatName(result.Model)} in {result.Folder}: "
             + string.Join(", ", _states.Where(state => CountFiles(result, state) > 0)
                 .Select(state => $"{Plural.Format((ulong)CountFiles(result, state), "file")} {state}")));
         if (GitCommitProofReport.FormatResult("The intact files", result.Proof) is { Length: > 0 } proof)

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using System.Text.Json;
 using WeightSwarm.IntegrationTests.Daemon.Support;
 using WeightSwarm.Node.Export.Restore;
@@ -113,6 +114,25 @@ public sealed class FetchWithoutJoiningTests(FetchFixture rig) : IClassFixture<F
         Damage.Flip(Path.Combine(Target, "config.json"), 1);
         Assert.Equal(6, (await rig.RunAsync("restore", link, Target, "--verify")).ExitCode);
         (await rig.RunAsync("restore", link, Target)).Failed(5, "exists");
+    }
+
+    [Fact]
+    public async Task Magnet_OnAPrivateNode_StaysOutOfTheDht()
+    {
+        await using var member = await DaemonProcess.StartAsync(_work.At("member"));
+        await member.AskAsync("network", "create", "closed", "--private");
+        using var dht = new UdpClient(new IPEndPoint(IPAddress.Loopback, 0));
+        string[] command =
+        [
+            "restore", $"magnet:?xt=urn:btih:{new string('a', 40)}", Target, "--timeout", "2s",
+            "--dht-node", $"{dht.Client.LocalEndPoint}",
+        ];
+
+        (await member.RunAsync(command)).Failed(7, "no-seeder", "private");
+        Assert.Equal(0, dht.Available);
+
+        (await rig.RunAsync(command)).Failed(7, "no-seeder");
+        Assert.NotEqual(0, dht.Available);
     }
 
     [Fact]

@@ -181,14 +181,14 @@ public sealed class PublishedSitesHandler : IDisposable
     private async Task<uint> SearchFilesAsync(
         PublishedSite site, ManifestFileQuery query, ConcurrentBag<ModelOnSite> found, CancellationToken cancellation)
     {
-        var (unread, errors) = ((uint)site.Entries.Length, new ConcurrentQueue<string>());
+        var (unread, unanswered, errors) = ((uint)site.Entries.Length, 0, new ConcurrentQueue<string>());
         var options = new ParallelOptions
         {
             MaxDegreeOfParallelism = MaxConcurrentReads,
             CancellationToken = cancellation,
         };
         // A site that stops responding must not cost one timeout for each of its models.
-        var models = site.Catalogue.Models.TakeWhile(_ => errors.Count < MaxConcurrentReads);
+        var models = site.Catalogue.Models.TakeWhile(_ => unanswered < MaxConcurrentReads);
         await Parallel.ForEachAsync(models, options, async (model, token) =>
         {
             try
@@ -201,6 +201,7 @@ public sealed class PublishedSitesHandler : IDisposable
             catch (CommandException e) when (!IsForgery(e))
             {
                 errors.Enqueue(e.Message);
+                if (e.Code == SiteReader.Unreachable) Interlocked.Increment(ref unanswered);
             }
         });
         if (errors.TryPeek(out var first)) _warn($"{Plural.Format(unread, "model")} could not be searched: {first}");

@@ -36,6 +36,7 @@ public static class RestoreFromMagnetHandler
         var named = link.PeerTexts.Concat(options.Peers).Concat(options.DhtNodes)
             .Select(StandaloneDownloader.IsLoopback).Concat(link.Trackers.Select(TorrentAddPlan.IsLoopback)).ToList();
         var downloader = new StandaloneDownloader(options, named.Count > 0 && !named.Contains(false), restore.Report);
+        if (options.IsPrivate) link = link with { Trackers = [] };
         if (downloader.IsLoopbackOnly)
             link = link with { Trackers = [.. link.Trackers.Where(TorrentAddPlan.IsLoopback)] };
         await downloader.AddSeedersAsync(options.Peers.Concat(link.PeerTexts), _ => true, cancellation);
@@ -54,8 +55,7 @@ public static class RestoreFromMagnetHandler
         result.Model = new ModelInfo
         {
             // A link's display name is not covered by its hashes.
-            Name = "magnet",
-            Revision = torrent.Name,
+            Name = torrent.Name,
             InfoHashV1 = torrent.InfoHashes[0],
             InfoHashV2 = torrent.InfoHashes.ElementAtOrDefault(1) ?? "",
             Bytes = (ulong)torrent.Files.Sum(file => file.Bytes),

@@ -21,6 +21,9 @@ public sealed record StandaloneOptions(
 {
     /// <summary>The address or interface to which traffic is confined, as in <c>daemon --listen</c>.</summary>
     public string Listen { get; init; } = "0.0.0.0";
+
+    /// <summary>Whether to contact only the named seeders, without the DHT, trackers or local discovery.</summary>
+    public bool IsPrivate { get; init; }
 }
 
 /// <summary>Downloads a restore's pieces from seeders, with a temporary engine and no membership or state.</summary>
@@ -137,6 +140,7 @@ internal sealed class StandaloneDownloader
         {
             Hasher = hasher,
             Origin = origin,
+            IsPrivate = _options.IsPrivate,
         };
         _progressAtMs = _clock.Now.MonotonicMs;
         if (await download.RunAsync(ConnectAsync, Timeout, cancellation))
@@ -184,11 +188,12 @@ internal sealed class StandaloneDownloader
         string[] settings = IsLoopbackOnly
             ? [$"outgoing_interfaces={_network.Listen}", $"dht_bootstrap_nodes={string.Join(',', _network.DhtNodes)}"]
             : ["enable_upnp=0", "enable_natpmp=0", "tick_interval=100", "min_reconnect_time=2", "max_failcount=30"];
+        if (_options.IsPrivate) settings = [.. settings, "enable_dht=0", "enable_lsd=0", "dht_bootstrap_nodes="];
         return TorrentEngineHost.CreateTemporaryOptions(_network) with
         {
             DialsTcp = true,
             PrivateDht = IsLoopbackOnly && _network.DhtNodes.Count > 0 && _network.DhtNodes.All(IsLoopback),
-            Settings = [.. settings, "dht_announce_interval=30"],
+            Settings = [.. settings, "dht_announce_interval=30", "stop_tracker_timeout=0"],
         };
     }
 
@@ -213,7 +218,8 @@ internal sealed class StandaloneDownloader
         return new CommandException(
             CommandExitCode.Incomplete, "no-seeder",
             $"{name}: no data arrived for {Timeout.TotalSeconds:0} s: {reason}. {tried}; " +
-            (IsLoopbackOnly ? "only this machine was searched, because the site, link or daemon is on loopback"
+            (_options.IsPrivate ? "the DHT was not searched, because this node's network is private"
+                : IsLoopbackOnly ? "only this machine was searched, because the site, link or daemon is on loopback"
                 : "the DHT was searched too, which needs outgoing UDP") +
             ". Run the same command again later, wait longer with --timeout 1h, or name a seeder with --peer " +
             "HOST:PORT");
