@@ -265,7 +265,9 @@ public sealed class MirrorTests
 
     private static async Task<Swarm> StartAsync(int nodes = 1, string timings = "drill")
     {
-        var swarm = await Swarm.StartAsync(nodes, copies: 1, timings: timings);
+        // Without the option, a network at the real pace drops origins on loopback.
+        var swarm = await Swarm.StartAsync(
+            nodes, copies: 1, start: new() { Options = ["--local-origins"] }, timings: timings);
         await swarm.DonateAsync(0, "100MB");
         return swarm;
     }

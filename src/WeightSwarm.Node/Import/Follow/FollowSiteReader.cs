@@ -96,7 +96,7 @@ internal sealed class FollowSiteReader(
             (model, label) => new ListedRepository(
                 model.Entry.Model, $"{model.Entry.ModelId}", model.Entry.Licence, IsGated: false, 0, 0, 0)
             {
-                Site = new SiteListing(label, model.Entry.Bytes, model.Health == "lost" ? SiteListing.LostRank
+                Site = new ListedModel(label, model.Entry.Bytes, model.Health == "lost" ? ListedModel.LostRank
                     : (model.IsVanished ? 0 : 3) + (model.Copies <= 1 ? 0 : model.Copies < model.Target ? 1 : 2)),
             })),
     ];

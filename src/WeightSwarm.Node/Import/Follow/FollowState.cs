@@ -82,13 +82,13 @@ internal sealed record ListedRepository(
     public string? Id { get; init; }
 
     /// <summary>Null on a hub. A site lists each revision separately, with its model id as the commit.</summary>
-    public SiteListing? Site { get; init; }
+    public ListedModel? Site { get; init; }
 
     internal string Key => Site is null ? Name : Commit;
 }
 
 /// <summary>A model on a site: its unambiguous name, its size, and its place in the download order from 0.</summary>
-internal sealed record SiteListing(string Label, long Bytes, int Rank)
+internal sealed record ListedModel(string Label, long Bytes, int Rank)
 {
     /// <summary>The last rank, for a model that the other network has lost and so probably cannot supply.</summary>
     public const int LostRank = 6;
