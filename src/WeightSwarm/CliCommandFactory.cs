@@ -77,6 +77,7 @@ internal static class CliCommandFactory
             new("service", ServiceCommand.Create),
             new("config", ConfigCommand.Create),
             new("dashboard", DashboardCommand.Create),
+            new("keys", KeysCommand.Create),
             new("completion", CompletionCommand.Create),
             new("manual", CompletionCommand.CreateManual),
             new("version", VersionCommand.Create),

@@ -6,6 +6,7 @@ using WeightSwarm.Cli.Output;
 using WeightSwarm.Cli.Output.Json;
 using WeightSwarm.Cli.Service;
 using WeightSwarm.Cli.Usage;
+using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli;
@@ -101,6 +102,10 @@ internal sealed class CommandLine(Terminal terminal, HostMachine machine, Daemon
                 var next = session.AfterInterrupt is { Length: > 0 } after ? $": {after}" : "";
                 return (int)Report(
                     new CliException(ExitCode.Interrupted, "interrupted", $"interrupted{next}"), json, output);
+            }
+            catch (CommandException e)
+            {
+                return (int)Report(new CliException((ExitCode)e.Exit, e.Code, e.Message), json, output);
             }
             catch (RpcException e)
             {

@@ -66,7 +66,7 @@ internal sealed class NodeRecordPublisher(
     /// <summary>
     /// Returns the monotonic time at which to publish this node's description (its node record) again. Changes are
     /// normally delayed and published together. A limited number of changes to its address or donated space go out at
-    /// once, because peers need both before they can dial a new node or place replicas on it.
+    /// once, because peers need both before they can dial a new node or place replicas on it. So does a new name.
     /// </summary>
     public long GetNextDueMs()
     {
@@ -75,7 +75,8 @@ internal sealed class NodeRecordPublisher(
         var body = GetBody(_self);
         if (!_mustRefute && body.Equals(_published)) return long.MaxValue;
         var (gapMs, dueMs) = (clones.RefuteGapMs, _publishedMs + clones.RefuteGapMs);
-        var isUrgent = body.DonatedBytes != _published.DonatedBytes || !body.Endpoints.Equals(_published.Endpoints);
+        var isUrgent = body.DonatedBytes != _published.DonatedBytes || !body.Endpoints.Equals(_published.Endpoints)
+            || body.Name != _published.Name;
         // The gap is longer while another node uses this node's key, and then has no exceptions.
         return isUrgent && gapMs == records.Timings.HoldingGapMs
             ? Math.Min(dueMs, _pacedUntilMs - EarlyRecords * gapMs) : dueMs;
@@ -107,6 +108,7 @@ internal sealed class NodeRecordPublisher(
             // Not quantised: it changes only when the owner sets another size, and is shown to users.
             DonatedBytes = (ulong)Math.Max(0, _donatedBytes),
             FreeBytes = (ulong)AdvertisedDiskSizeRounder.Quantise(_freeBytes),
+            Name = self.Name,
             Operator = self.Operator,
             Site = self.Site,
             HostName = self.HostName,

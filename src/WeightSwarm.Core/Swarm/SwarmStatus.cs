@@ -59,4 +59,10 @@ public class SwarmStatus(SwarmCore core)
 
     /// <inheritdoc cref="SwarmCore.Plan"/>
     public ReplicationPlan Plan { get; } = core.Plan;
+
+    /// <summary>Returns a member's display name; empty if it has none or is unknown.</summary>
+    public string GetName(NodeId node) => Nodes.GetValueOrDefault(node)?.Name ?? "";
+
+    /// <summary>Returns "name (short id)", or only the short id if the member has no name.</summary>
+    public string Describe(NodeId node) => NodeName.Format(GetName(node), node.ShortId);
 }

@@ -76,8 +76,8 @@ internal static class StartupOrder
             .AddHosted<ReplicaCountRecorder>()
             .AddHosted<LoopbackHttpServer>();
         if (options.LanPort is not null) services.AddHosted<LanHttpServer>();
-        if (options.DashboardListen is not null) services.AddHosted<RemoteDashboardServer>();
         return services
+            .AddHosted<RemoteDashboardServer>()
             .AddHosted<OfferQueue>()
             .AddHosted<WithdrawnModelDeleter>()
             .AddHosted<DownloadJobManager>()

@@ -6,7 +6,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary><c>config</c>: shows, checks and reloads the settings.</summary>
+/// <summary><c>config</c>: shows, changes, checks and reloads the settings.</summary>
 internal static class ConfigCommand
 {
     public static Option<string?> CreateFileOption() => new("--config")
@@ -19,9 +19,10 @@ internal static class ConfigCommand
 
     public static Command Create(CommandLine commandLine)
     {
-        var command = new Command("config", "Show all settings and their sources")
+        var command = new Command("config", "Show or change the settings")
         {
             CreateShow(commandLine), CreateCheck(commandLine),
+            ConfigSetCommand.Create(commandLine, isUnset: false), ConfigSetCommand.Create(commandLine, isUnset: true),
             commandLine.Bind(new Command("reload", "Reload the daemon's configuration"), ReloadAsync),
             commandLine.Bind(
                 new Command("sample", "Print a sample configuration file that documents every setting"),
@@ -83,7 +84,7 @@ internal static class ConfigCommand
     /// <summary>
     /// Connects to the daemon. Returns null if it is not running, or on any failure if <c>mayBeDenied</c> is set.
     /// </summary>
-    private static async Task<DaemonConnection?> ConnectAsync(CliSession session, bool mayBeDenied)
+    public static async Task<DaemonConnection?> ConnectAsync(CliSession session, bool mayBeDenied)
     {
         try
         {

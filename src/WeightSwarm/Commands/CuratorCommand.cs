@@ -75,7 +75,7 @@ internal static class CuratorCommand
 
     private static Argument<string> CreateNodeArgument() => new("NODE")
     {
-        Description = "Node id, or its first 8 or more characters, as listed by 'weightswarm peers'",
+        Description = "Name, or 8 or more characters of the id, as listed by 'weightswarm peers'",
     };
 
     private static ulong ParseTime(ArgumentResult result)
@@ -102,7 +102,7 @@ internal static class CuratorCommand
         var table = new Table("CURATOR", "SCOPE", ">MODELS", ">SIZE", ">?BUDGET", ">?OVER IT", "UNTIL");
         foreach (var curator in reply.Curators)
             table.Add(
-                DisplayFormatter.Abbreviate(curator.NodeId) + (curator.Founder ? " (founder)" : "")
+                text.FormatNode(curator.NodeName, curator.NodeId) + (curator.Founder ? " (founder)" : "")
                     + (curator.Self ? " (this node)" : ""),
                 curator.Scope.Length == 0 ? "all" : curator.Scope + "*", TableCell.FromNumber(curator.Entries),
                 ByteSize.FormatCompact(curator.Bytes), curator.BudgetBytes == 0

@@ -60,7 +60,6 @@ internal static class DaemonCommand
             TorrentPort = settings.Get<int>(SettingTable.TorrentPort),
             HttpPort = settings.Get<int>(SettingTable.HttpPort),
             LanPort = GetOptionalPort(settings, SettingTable.LanPort),
-            DashboardListen = settings.GetAll<IPEndPoint>(SettingTable.DashboardListen).FirstOrDefault(),
             AnnouncedHost = settings.GetAll<string>(SettingTable.AnnounceHost).FirstOrDefault(""),
             AnnouncedGossipPort = GetOptionalPort(settings, SettingTable.AnnounceGossipPort),
             AnnouncedTorrentPort = GetOptionalPort(settings, SettingTable.AnnounceTorrentPort),

@@ -1,4 +1,6 @@
+using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Node.State.Settings;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -8,8 +10,20 @@ internal static class DashboardCommand
 {
     public static Command Create(CommandLine commandLine)
     {
-        var command = new Command("dashboard", "Show how other machines can reach the dashboard")
+        var address = new Argument<string?>("ADDRESS")
         {
+            Description = $"IP address, port or both to listen on (default: {SettingTable.DashboardListen.Example})",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        var command = new Command("dashboard", "Show, turn on or turn off access from other machines")
+        {
+            commandLine.Bind(
+                new Command("on", "Open the dashboard to your local network, and ask for a password if it has none")
+                {
+                    address,
+                },
+                parsed => parsed.GetValue(address), TurnOnAsync),
+            commandLine.Bind(new Command("off", "Close the dashboard to other machines"), TurnOffAsync),
             CreateCredentialCommand(
                 commandLine, "password",
                 "Set the dashboard's password, typed or from standard input, and sign everyone out",
@@ -27,6 +41,41 @@ internal static class DashboardCommand
         var request = new ShowDashboardRequest { User = RemoteAccessReport.LocateUser(session) };
         RemoteAccessReport.Print(session, await daemon.Client.ShowDashboardAsync(request, daemon.Unary()));
         return ExitCode.Ok;
+    }
+
+    private static async Task<ExitCode> TurnOnAsync(string? address, CliSession session)
+    {
+        using var daemon = await session.ConnectAsync();
+        var state = await daemon.Client.ShowDashboardAsync(new(), daemon.Unary());
+        using var edit = address is null && state.Listen.Length > 0 ? null
+            : await PrepareListenAsync([address ?? SettingTable.DashboardListen.Example], daemon, session);
+        if (state is { HasPassword: false, PasswordFile: "" })
+            await daemon.Client.SetDashboardPasswordAsync(
+                new() { Password = await PasswordPrompt.ReadNewAsync(session) }, daemon.Unary());
+        if (edit is not null) await ConfigSetCommand.ApplyAsync(edit, daemon, session);
+        await ShowAsync(session);
+        session.PrintHint("The port uses plain HTTP and is for your local network: do not forward it on your router.");
+        return ExitCode.Ok;
+    }
+
+    private static async Task<ExitCode> TurnOffAsync(CliSession session)
+    {
+        using var daemon = await session.ConnectAsync();
+        using var edit = await PrepareListenAsync([], daemon, session);
+        await ConfigSetCommand.ApplyAsync(edit, daemon, session);
+        return await ShowAsync(session);
+    }
+
+    private static async Task<ConfigFileEdit> PrepareListenAsync(
+        string[] values, DaemonConnection daemon, CliSession session)
+    {
+        var settings = await daemon.Client.ShowSettingsAsync(new(), daemon.Unary());
+        var listen = settings.Settings.First(info => info.Name == SettingTable.DashboardListen.Name);
+        return listen.Source is "flag" or "environment" ? throw new CliException(
+                ExitCode.Refused, "overridden",
+                $"nothing was changed: the daemon was started with {listen.Place}={listen.Value}. Restart it without " +
+                "that, or lock everyone out now with `weightswarm dashboard password --remove`")
+            : ConfigFileEdit.Prepare(settings.File, SettingTable.DashboardListen, _ => values);
     }
 
     private static async Task<ExitCode> SetPasswordAsync(bool remove, CliSession session)

@@ -60,8 +60,8 @@ internal static class EnvCommand
         if (!session.Terminal.OutIsTerminal) return ExitCode.Ok;
         session.PrintHint(hub.Length > 0
             ? $"Requests for uncatalogued models go to {hub}, with your Hugging Face token if you have one."
-            : "Only catalogued models will load. To get the others from Hugging Face, set hub.fallback: add fallback " +
-                "= \"https://huggingface.co\" under [hub] in the configuration, and run 'weightswarm config reload'.");
+            : "Only catalogued models will load. To get the others from Hugging Face, run " +
+                $"`{SettingsReport.GetSudo(session)}weightswarm config set hub.fallback https://huggingface.co`.");
         return ExitCode.Ok;
     }
 

@@ -9,7 +9,7 @@ internal static class LabelsCommand
 {
     public static Command Create(CommandLine commandLine)
     {
-        var command = new Command("labels", "Show this node's owner and location labels (visible to other nodes)")
+        var command = new Command("labels", "Show or set this node's name, owner and location (visible to other nodes)")
         {
             CreateSet(commandLine), CreateClear(commandLine),
         };
@@ -22,7 +22,8 @@ internal static class LabelsCommand
 
     private static Command CreateSet(CommandLine commandLine)
     {
-        var name = CreateLabelOption("--operator", "Who runs the node; use the same name on all your nodes");
+        var name = CreateLabelOption("--name", "Name that the members see beside this node's id; '' removes it");
+        var owner = CreateLabelOption("--operator", "Who runs the node; use the same name on all your nodes");
         var site = CreateLabelOption(
             "--site", "Where the node is; use the same name for nodes that one fire or power cut would affect");
         var asn = new Option<uint?>("--asn")
@@ -35,19 +36,21 @@ internal static class LabelsCommand
         var command = new Command("set", "Set this node's labels; copies on nodes with the same operator or site " +
             "count as one copy, and the network spreads copies across internet providers and countries")
         {
-            name, site, asn, country,
+            name, owner, site, asn, country,
         };
         command.Validators.Add(result =>
         {
             if (command.Options.All(option => result.GetResult(option) is null))
                 result.AddError(
-                    "specify at least one of --operator NAME, --site NAME, --asn NUMBER and --country CODE");
+                    "specify at least one of --operator NAME, --site NAME, --asn NUMBER and --country CODE, " +
+                    "or --name NAME");
         });
         return commandLine.Bind(command, parsed =>
         {
             // A label that the request leaves unset keeps its value.
             var request = new SetLabelsRequest();
-            if (parsed.GetValue(name) is { } newName) request.Operator = newName;
+            if (parsed.GetValue(name) is { } newName) request.Name = newName;
+            if (parsed.GetValue(owner) is { } newOwner) request.Operator = newOwner;
             if (parsed.GetValue(site) is { } newSite) request.Site = newSite;
             if (parsed.GetValue(asn) is { } newAsn) request.Asn = newAsn;
             if (parsed.GetValue(country) is { } newCountry) request.Country = newCountry;
@@ -57,7 +60,7 @@ internal static class LabelsCommand
 
     private static Command CreateClear(CommandLine commandLine)
     {
-        var command = new Command("clear", "Remove all labels");
+        var command = new Command("clear", "Remove all labels except the node's name");
         return commandLine.Bind(
             command, _ => new SetLabelsRequest { Operator = "", Site = "", Asn = 0, Country = "" }, SetAsync);
     }
@@ -79,6 +82,7 @@ internal static class LabelsCommand
 
     private static void WriteText(TextOutput text, LabelsReply reply)
     {
+        if (reply.Name.Length > 0) text.Field("Name", reply.Name);
         text.Field("Operator", FormatLabel(reply.Operator, (uint)reply.SameOperator.Count));
         text.Field("Site", FormatLabel(reply.Site, (uint)reply.SameSite.Count));
         text.Field("ASN", FormatLabel(reply.Asn == 0 ? "" : $"AS{reply.Asn}", reply.OthersInAsn));

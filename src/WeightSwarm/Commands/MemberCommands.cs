@@ -39,7 +39,7 @@ internal static class MemberCommands
         {
             var nodes = new Argument<string[]>("NODE")
             {
-                Description = "Node id, or its first 8 or more characters, as listed by 'weightswarm network members'",
+                Description = "Name, or 8 or more characters of the id, as listed by 'weightswarm network members'",
                 Arity = ArgumentArity.OneOrMore,
             };
             command.Add(nodes);
@@ -55,10 +55,10 @@ internal static class MemberCommands
         var table = new Table("NODE", "STANDING", "APPROVED", "LOCATION", "?EVIDENCE");
         foreach (var member in reply.Members)
             table.Add(
-                DisplayFormatter.Abbreviate(member.NodeId) + (member.Self ? " (this node)" : ""), member.Standing,
+                text.FormatNode(member.NodeName, member.NodeId) + (member.Self ? " (this node)" : ""), member.Standing,
                 member.Approved ? "yes" : "no", DisplayFormatter.OrDash(string.Join(',', member.Subnets)),
                 member.Evidence);
-        text.Table(table);
+        text.Table(text.IsTerminal ? table : table.WithColumn("NAME", [.. reply.Members.Select(m => m.NodeName)]));
         text.Notes(reply.Notes);
     }
 }

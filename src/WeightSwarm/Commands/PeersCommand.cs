@@ -25,23 +25,23 @@ internal static class PeersCommand
     private static void WriteText(TextOutput text, PeersReply reply)
     {
         if (reply.Peers.Count == 0) text.Line("No peers are known yet. To invite one: `weightswarm invite`");
-        else text.Table(BuildTable(reply));
+        else text.Table(BuildTable(text, reply));
         WriteBans(text, reply);
     }
 
-    private static Table BuildTable(PeersReply reply)
+    private static Table BuildTable(TextOutput text, PeersReply reply)
     {
         var table = new Table(
             "NODE", "SEEN", ">GIVES", "?>FREE", "?>PARTS", "?ADDRESS", "?LINK", "?>DELAY", "?>SCORE", "?VERSION");
         foreach (var peer in reply.Peers)
             table.Add(
-                DisplayFormatter.Abbreviate(peer.NodeId), FormatLiveness(peer),
+                text.FormatNode(peer.NodeName, peer.NodeId), FormatLiveness(peer),
                 ByteSize.FormatCompact(peer.DonatedBytes),
                 ByteSize.FormatCompact(peer.FreeBytes), TableCell.FromNumber(peer.SlicesHeld),
                 DisplayFormatter.OrDash(peer.Address),
                 FormatLink(peer), peer.Connected
                     ? $"{peer.RttMs} ms" : "-", FormatNumber(peer.Score), DisplayFormatter.OrDash(peer.Version));
-        return table;
+        return text.IsTerminal ? table : table.WithColumn("NAME", [.. reply.Peers.Select(peer => peer.NodeName)]);
     }
 
     private static void WriteBans(TextOutput text, PeersReply reply)

@@ -74,7 +74,7 @@ internal static class ProposalsCommand
             table.Add(
                 proposal.Name, DisplayFormatter.Abbreviate(proposal.Revision), ByteSize.FormatCompact(proposal.Bytes),
                 DisplayFormatter.OrDash(proposal.Licence), proposal.Own
-                    ? "this node" : DisplayFormatter.Abbreviate(proposal.Proposer),
+                    ? "this node" : text.FormatNode(proposal.ProposerName, proposal.Proposer),
                 DisplayFormatter.FormatAge(proposal.ProposedMs, text.Now), FormatState(proposal));
         text.Table(table);
     }

@@ -155,6 +155,7 @@ internal static class ShowModelCommand
     {
         var id = ShellQuoting.Quote(reply.Model.InfoHashV2);
         text.Field("Proposer", reply.Proposal.Proposer);
+        if (reply.Proposal.ProposerName.Length > 0) text.Field("Node name", reply.Proposal.ProposerName);
         if (reply.Proposal.Refusal.Length > 0) text.Field("Refused", reply.Proposal.Refusal);
         text.Field("Copies", $"{reply.Model.TargetCopies} if accepted");
         foreach (var effect in reply.Proposal.Effects) text.Field("Effect", effect);
@@ -199,7 +200,7 @@ internal static class ShowModelCommand
         var table = new Table("KEPT BY", ">PARTS", "?>CHECKED", "?COUNTS", "LAST SEEN");
         foreach (var holder in holders.Take(shown))
             table.Add(
-                $"{DisplayFormatter.Abbreviate(holder.NodeId)}{(holder.InPlace ? " (own folder)" : "")}",
+                $"{text.FormatNode(holder.NodeName, holder.NodeId)}{(holder.InPlace ? " (own folder)" : "")}",
                 TableCell.FromNumber(holder.Slices), TableCell.FromNumber(holder.SlicesVerified),
                 holder.Counted ? "yes" : "no",
                 holder.Online ? "online" : $"{DurationFormatter.Format(TimeSpan.FromSeconds(holder.AbsentS))} ago");

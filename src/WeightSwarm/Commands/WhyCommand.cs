@@ -34,7 +34,9 @@ internal static class WhyCommand
                 ? "All parts" : DisplayFormatter.FormatSliceRange(first.Slice, last);
             text.Line($"{parts}: {FormatCopies(first)}");
             foreach (var copy in first.Copies)
-                text.Hanging($"  {DisplayFormatter.Abbreviate(copy.NodeId)}   ", FormatVerdict(copy));
+                text.Hanging(
+                    $"  {text.FormatNode(copy.NodeName, copy.NodeId)}   ",
+                    FormatVerdict(copy) + (text.IsTerminal || copy.NodeName.Length == 0 ? "" : $"   {copy.NodeName}"));
             text.Hanging("  next: ", first.Next);
         }
         if (reply.Slices.All(slice => slice.Durable > 0)) return;

@@ -9,6 +9,7 @@ internal static class NodeDetailsPrinter
     {
         var now = text.Now;
         text.Field("Node", reply.NodeId);
+        if (reply.NodeName.Length > 0) text.Field("Name", reply.NodeName);
         text.Field("Daemon", $"version {reply.Version}, started {DisplayFormatter.FormatAge(reply.StartedMs, now)}");
         text.Field("State in", reply.StateFolder);
         text.Field("Listens on",

@@ -49,13 +49,13 @@ internal static class RemoteAccessReport
     public static void PrintNextSteps(CliSession session, DashboardReply reply)
     {
         var inContainer = ContainerEnvironment.IsSet(session.Terminal.Environment);
+        var sudo = SettingsReport.GetSudo(session);
         if (reply.Listen.Length == 0)
             session.PrintHint(inContainer
                 ? "To reach the dashboard from outside the container, create the container with "
                     + $"`-e {SettingTable.DashboardListen.Variable}=6894 -p 6894:6894`."
-                : "To reach the dashboard from other machines, add listen = \"0.0.0.0:6894\" under [dashboard] in the "
-                    + "configuration, and restart the daemon.");
-        if (!reply.HasPassword)
+                : $"To reach the dashboard from other machines, run `{sudo}weightswarm dashboard on`.");
+        if (!reply.HasPassword && (inContainer || reply.Listen.Length > 0))
             session.PrintHint(reply.PasswordFile.Length == 0
                 ? "Remote access needs a password: run `weightswarm dashboard password`."
                 : $"Remote access needs a valid password in {reply.PasswordFile}; the daemon's log has the details.");
@@ -67,7 +67,7 @@ internal static class RemoteAccessReport
         else if (reply is { Listen.Length: > 0, Url.Length: 0 })
             session.PrintHint(
                 $"The dashboard listens on {reply.Listen}, but no URL for it is known to work from where you are. If " +
-                $"you use a reverse proxy, set {SettingTable.DashboardUrl.Name} to its address.");
+                $"you use a reverse proxy, run `{sudo}weightswarm config set {SettingTable.DashboardUrl.Name} URL`.");
     }
 
     /// <summary>Prints how programs outside the machine or container reach the model endpoint.</summary>

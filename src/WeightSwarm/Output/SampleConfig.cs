@@ -11,8 +11,8 @@ internal static class SampleConfig
     {
         var text = new StringBuilder();
         AppendComment(
-            text, "WeightSwarm configuration. To change a setting, remove the # in front of it. Run 'weightswarm " +
-            "config check' to validate the file and 'weightswarm config reload' to apply it");
+            text, "WeightSwarm configuration. To change a setting, run 'weightswarm config set SECTION.KEY " +
+            "VALUE'. Or remove the # in front of it here, and run 'weightswarm config reload'");
         foreach (var section in SettingTable.All.GroupBy(setting => setting.Section))
         {
             text.Append(section.First().IsRepeated ? $"\n#[[{section.Key}]]\n" : $"\n[{section.Key}]\n");

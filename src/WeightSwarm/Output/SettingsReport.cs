@@ -1,3 +1,4 @@
+using WeightSwarm.Node.State.Store;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
@@ -63,7 +64,13 @@ internal static class SettingsReport
         {
             text.Line($"Reloaded the settings. Configuration file: {FormatFile(reply)}");
             WritePendingRestart(text, reply);
+            foreach (var setting in reply.Settings.Where(setting => setting is { Item: 0, Problem.Length: > 0 }))
+                text.Line($"{setting.Name} could not be applied: {setting.Problem}");
         });
+
+    /// <summary>Returns the prefix for a suggested command that needs the daemon's keys or configuration.</summary>
+    public static string GetSudo(CliSession session) =>
+        session.DaemonFolder == StateFolder.SystemPath && !CliSession.IsRoot ? "sudo " : "";
 
     public static string FormatFault(SettingFaultInfo fault) => fault.Setting.Length == 0 || fault.Line == 0
         ? $"{fault.Place}: {fault.Message}" : $"{fault.Place}: {fault.Setting}: {fault.Message}";

@@ -32,8 +32,8 @@ internal static class StatusSummaryPrinter
         if (reply.Limits?.Monthly is { } month) text.Field("This month", TrafficFormatter.FormatMonth(month));
         if (TrafficFormatter.FormatRelay(reply.Traffic?.Relay) is { } relay) text.Field("Relay", relay);
         text.Field("Network", FormatNetwork(reply));
-        if (reply.Reach is { UnreachableHolders.Count: > 0 } reach)
-            text.Field("No path to", UnreachableNodeFormatter.FormatHolders(reach.UnreachableHolders));
+        if (reply.Reach is { UnreachableHolders.Count: > 0 })
+            text.Field("No path to", UnreachableNodeFormatter.FormatHolders(reply));
         var notes = reply.Troubles.Where(t => t is { Gravity: "note", Name: not "paused", Brief.Length: > 0 })
             .Select(t => t.Brief).Distinct().ToList();
         if (notes.Count > 0) text.Field("Note", $"{string.Join("; ", notes)}: run `weightswarm doctor` for details");

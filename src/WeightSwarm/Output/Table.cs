@@ -7,11 +7,21 @@ namespace WeightSwarm.Cli.Output;
 /// a narrow terminal, last column first. The first column identifies the row.</param>
 internal sealed class Table(params string[] headings)
 {
+    private readonly string[] _headings = headings;
     private readonly List<TableCell[]> _rows = [];
 
     public IReadOnlyList<TableColumn> Columns { get; } = [.. headings.Select(TableColumn.Parse)];
 
     public IReadOnlyList<TableCell[]> Rows => _rows;
+
+    /// <summary>Returns the table with one more column, or unchanged if all of its cells would be empty.</summary>
+    public Table WithColumn(string heading, IReadOnlyList<string> cells)
+    {
+        if (cells.All(cell => cell.Length == 0)) return this;
+        var wider = new Table([.. _headings, heading]);
+        foreach (var (row, cell) in _rows.Zip(cells)) wider.Add([.. row, DisplayFormatter.OrDash(cell)]);
+        return wider;
+    }
 
     public void Add(params TableCell[] cells)
     {

@@ -1,4 +1,5 @@
 using Spectre.Console;
+using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Names;
 
 namespace WeightSwarm.Cli.Output;
@@ -38,6 +39,9 @@ internal sealed class TextOutput(TextWriter destination, TimeProvider clock, boo
     /// parsing them.
     /// </summary>
     public bool IsTerminal => width != int.MaxValue;
+
+    /// <summary>Formats a node for a column. In a pipe, the column holds only the id, which scripts read.</summary>
+    public string FormatNode(string name, string id) => NodeName.Format(IsTerminal ? name : "", id);
 
     /// <summary>Returns how many items of a list to show: all, except on a terminal without <c>--wide</c>.</summary>
     public int GetShownCount(int count, int max) => IsTerminal && !IsWide ? Math.Min(count, max) : count;

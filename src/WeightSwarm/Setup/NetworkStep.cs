@@ -38,7 +38,7 @@ internal sealed class NetworkStep(CliSession session, SetupPrompt prompt)
         }
         if (outcome is not null) return outcome;
         await prompt.RetryAsync(async () => await CreateAsync(
-            await prompt.AskAsync("Name of the new network", Environment.MachineName),
+            await prompt.AskAsync("Name of the new network", "my-network"),
             isPrivate || !await prompt.ConfirmAsync("Let anyone download the models by BitTorrent?", fallback: true)));
         return null;
     }

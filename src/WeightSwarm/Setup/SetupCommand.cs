@@ -1,5 +1,6 @@
 using Grpc.Core;
 using WeightSwarm.Cli.Service;
+using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Node.Api.Control;
 using WeightSwarm.V1;
 
@@ -32,6 +33,7 @@ internal static class SetupCommand
             "--folder", "PATH", "Folder or disk for the donated space (default: a folder named 'donation' in the " +
                 "state folder)");
         var user = CreateOption("--user", "USER", "Let USER control the service without sudo; 'none' skips this step");
+        var name = CreateOption("--name", "NAME", "Name that the members see beside this node's id (default: none)");
         var singleCopy = new Option<string>("--single-copy")
         {
             Description = "'yes' stops the warning that each model has only one copy, for a node with no peers",
@@ -44,7 +46,7 @@ internal static class SetupCommand
         };
         var command = new Command("setup", "Set up this node: its network, its disk space and your access to it")
         {
-            invite, at, create, isPrivate, donate, folder, user, singleCopy, yes,
+            invite, at, create, isPrivate, donate, folder, user, name, singleCopy, yes,
         };
         return commandLine.Bind(command, parsed => new SetupOptions
         {
@@ -55,6 +57,7 @@ internal static class SetupCommand
             Donate = parsed.GetValue(donate),
             Folder = parsed.GetValue(folder) is { } path ? Path.GetFullPath(path) : null,
             User = parsed.GetValue(user),
+            Name = parsed.GetValue(name),
             SingleCopy = parsed.GetValue(singleCopy) is { } answer ? answer == "yes" : null,
             Yes = parsed.GetValue(yes),
         }, (options, session) => RunAsync(options, session, commandLine.Machine));
@@ -87,6 +90,7 @@ internal static class SetupCommand
         var user = await membership.RunAsync(options.User);
         // Opening a folder to the service restarts it.
         await AcknowledgeSingleCopyAsync(options.SingleCopy, await GetStatusAsync(session), session, prompt);
+        await SetNameAsync(options.Name, status.NodeName, session, prompt);
         var reachability = await ReachabilityCheck.RunAsync(session, join);
         if (prompt.IsInteractive) session.PrintMessage("");
         SetupReport.Print(session, await GetStatusAsync(session), reachability, user, warnings);
@@ -103,6 +107,7 @@ internal static class SetupCommand
             { Invite: not null, SingleCopy: true } => "--single-copy yes is for a node with no peers and cannot be " +
                 "used with --invite",
             { Invite: null, At.Count: > 0 } => "--at requires --invite",
+            { Name: { } name } => NodeName.Validate(name.Trim()),
             _ => null,
         };
         if (conflict is not null) throw CliException.Usage(conflict);
@@ -123,6 +128,17 @@ internal static class SetupCommand
         {
             Details = missing,
         };
+    }
+
+    private static Task SetNameAsync(string? option, string current, CliSession session, SetupPrompt prompt)
+    {
+        if (option is not null) return SetAsync(option);
+        prompt.Introduce("A name, such as anna-nas, helps people to recognise this node. Every member can see it.");
+        return prompt.RetryAsync(async () => await SetAsync(await prompt.AskAsync(
+            current.Length == 0 ? "Name of this node, or press Enter for none" : "Name of this node", current)));
+
+        Task SetAsync(string name) => name == current ? Task.CompletedTask
+            : session.CallAsync(daemon => daemon.Client.SetLabelsAsync(new() { Name = name }, daemon.Unary()));
     }
 
     private static async Task AcknowledgeSingleCopyAsync(

@@ -14,6 +14,9 @@ internal sealed record SetupOptions
     /// <summary>Name of the network to create.</summary>
     public string? Create { get; init; }
 
+    /// <summary>This node's display name.</summary>
+    public string? Name { get; init; }
+
     public bool Private { get; init; }
 
     /// <summary>

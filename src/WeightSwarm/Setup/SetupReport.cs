@@ -1,4 +1,5 @@
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.V1;
 
@@ -26,6 +27,7 @@ internal static class SetupReport
         {
             Network = status.Network,
             Donations = { status.Donations },
+            NodeName = status.NodeName,
             User = user ?? "",
             SingleCopy = HasSingleCopy(status),
             Reachability = reachability.State,
@@ -35,11 +37,17 @@ internal static class SetupReport
         session.Print(output, text =>
         {
             NetworkReport.WriteText(text, status.Network);
+            text.Field("This node", NodeName.Format(status.NodeName, status.NodeId) +
+                (status.NodeName.Length == 0 ? "; to name it: `weightswarm labels set --name NAME`" : ""));
             text.Field("Donated", status.Donations.Count == 0 ? "nothing" : FormatDonations(status.Donations));
             foreach (var warning in warnings) text.Field("Warning", warning);
             if (user is not null) text.Field("Access", $"{user} can run weightswarm without sudo");
             if (HasSingleCopy(status))
                 text.Field("Copies", "one of each model; you have turned off the single-copy warning");
+            if (status.Network is { Founder: true })
+                text.Field(
+                    "Keys", "only the founder's key on this machine can change the network. Back it up: " +
+                    $"`{SettingsReport.GetSudo(session)}weightswarm keys backup FILE`");
             text.Field("Reachable", reachability.Text);
             text.Notes(reachability.Advice);
             text.Line();

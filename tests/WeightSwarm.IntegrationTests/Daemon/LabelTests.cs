@@ -21,7 +21,18 @@ public sealed class LabelTests
         Assert.Equal((1, 0), (own.GetProperty("others_in_asn").GetInt32(),
             own.GetProperty("others_in_country").GetInt32()));
 
+        await swarm[0].AskAsync("labels", "set", "--name", "Anna's NAS");
+        await swarm.UntilAsync(
+            async () => (await swarm[1].RunAsync("plan", "--what-if", "leave annas nas")).ExitCode == 0,
+            "the name to reach the peer");
+        var peer = (await swarm[1].AskAsync("peers")).GetProperty("peers")[0];
+        Assert.Equal("Anna's NAS", peer.GetProperty("node_name").GetString());
+
         await swarm[0].KillAsync();
+        await swarm.UntilAsync(
+            async () => (await swarm[1].AskAsync("status")).GetProperty("troubles").EnumerateArray().Any(
+                problem => $"{problem}".Contains($"NAS ({swarm[0].Id[..10]})", StringComparison.Ordinal)),
+            "a problem to name the offline member");
         await swarm[0].RestartAsync();
         await swarm[0].AskAsync("labels", "set", "--site", "", "--asn", "0");
         await swarm.UntilAsync(

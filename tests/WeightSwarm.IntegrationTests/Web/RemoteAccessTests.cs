@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Sockets;
 using Deque.AxeCore.Playwright;
@@ -15,6 +16,25 @@ public sealed class RemoteAccessTests
         "/", "/metrics", "/METRICS", "/readyz", "/healthz", "/models", "/models/0", "/models/0/zip", "/add", "/donate",
         "/limits", "/api/models", "/assets/a/b",
     ];
+
+    [Fact]
+    public async Task OnAndOff_NeedNoRestart_AndABusyPortChangesNothing()
+    {
+        await using var node = await RemoteDashboard.StartAsync();
+        await node.Daemon.AskAsync("dashboard", "off");
+        await Assert.ThrowsAsync<SocketException>(() => WebUser.ConnectAsync("127.0.0.1", node.Port));
+
+        using var busy = new TcpListener(IPAddress.Loopback, 0);
+        busy.Start();
+        (await node.Daemon.RunAsync("dashboard", "on", $"{busy.LocalEndpoint}")).Failed(2, "configuration", "in use");
+        Assert.Equal("[dashboard]\n\n", await File.ReadAllTextAsync(node.Folder.At("config.toml")));
+
+        var on = await node.Daemon.AskAsync("dashboard", "on", "127.0.0.1:0");
+        using var user = new WebUser($"http://{on.GetProperty("listen").GetString()}");
+        Assert.Equal(401, (await user.GetAsync("/")).Status);
+        await user.SignInAsync();
+        Assert.Equal(200, (await user.GetAsync("/")).Status);
+    }
 
     [Fact]
     public async Task WithoutSignIn_NothingIsServed()

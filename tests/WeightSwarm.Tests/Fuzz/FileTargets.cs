@@ -1,5 +1,6 @@
 using System.Formats.Tar;
 using System.IO.Compression;
+using System.Security.Cryptography;
 using System.Text;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Formats;
@@ -12,6 +13,7 @@ using WeightSwarm.Node.Import.Add.Formats;
 using WeightSwarm.Node.Import.Add.Scanning;
 using WeightSwarm.Node.Import.Adopt;
 using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
 using WeightSwarm.Simulation.Fuzz;
 using WeightSwarm.Tests.Core.Content.Formats;
 using WeightSwarm.Tests.Protocol;
@@ -33,6 +35,7 @@ internal static class FileTargets
         var (proof, manifest) =
             (GitCommitProof.Parse(vector.Bytes("proof"))!, Manifest.Parse(vector.Bytes("manifest")));
         byte[] numpy = [0x93, .. "NUMPY"u8, 1, 0, 34, 0, .. "{'descr': '|O', 'shape': (2, 3), }"u8, .. "}."u8];
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var sha256 = Hash256.Compute([1]);
         return
         [
@@ -51,6 +54,8 @@ internal static class FileTargets
                 bytes => ChecksumListParser.Parse("a/checklist.chk", bytes).ToList().Count > 0),
             new("published-torrent", [new FuzzModel().Torrent], b => ThirdPartyTorrent.Parse(b, out _) is not null),
             new("magnet-torrent", [new FuzzModel().Torrent], bytes => Version1Layout.Parse(bytes) is not null),
+            Text("key-backup", bytes => KeyBackup.Parse(Encoding.UTF8.GetString(bytes)).Count > 0,
+                $"WeightSwarm keys: 1\n{key.ExportPkcs8PrivateKeyPem()}\n"),
             Text("model-card", ReadCard,
                 "---\nlicense:\n  - other\nlicense_name: 'own'\nbase_model: [org/a, \"org/b\"] # x\n"
                     + "tags:\n- lora\n---\n"),

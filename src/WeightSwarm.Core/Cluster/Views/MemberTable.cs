@@ -220,6 +220,7 @@ internal sealed class MemberTable(NodeId self, ulong salt)
     private static NodeView CreateOnlineView(NodeId id, V1.Node node) => new()
     {
         Id = id,
+        Name = node.Name,
         DonatedBytes = (long)node.DonatedBytes,
         FreeBytes = (long)node.FreeBytes,
         Operator = node.Operator,

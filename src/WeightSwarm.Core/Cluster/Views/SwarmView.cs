@@ -61,6 +61,9 @@ public sealed record SwarmView
     public ModelView? Find(Hash256 model) =>
         Models.AsSpan().BinarySearch(new ModelIdSearchKey(model)) is >= 0 and var index ? Models[index] : null;
 
+    /// <summary>Returns a member's display name; empty if it has none or is unknown.</summary>
+    public string GetName(NodeId node) => Nodes.GetValueOrDefault(node)?.Name ?? "";
+
     private readonly struct ModelIdSearchKey(Hash256 model) : IComparable<ModelView>
     {
         public int CompareTo(ModelView? other) => model.CompareTo(other!.Entry.ModelId);
@@ -72,6 +75,9 @@ public sealed record NodeView
 {
     /// <summary>The node's id.</summary>
     public required NodeId Id { get; init; }
+
+    /// <summary>The node's display name; empty for none.</summary>
+    public string Name { get; init; } = "";
     /// <summary>Total disk space that the node donates to the network, in bytes.</summary>
     public required long DonatedBytes { get; init; }
     /// <summary>Space available for more model slices, in bytes.</summary>

@@ -35,6 +35,9 @@ public sealed record AdvertisedNodeInfo(
     /// <summary>The announced DNS name and gossip port as HOST:PORT; empty if there is no such name.</summary>
     public string HostName { get; init; } = "";
 
+    /// <summary>The node's display name; empty if the owner has chosen none.</summary>
+    public string Name { get; init; } = "";
+
     /// <summary>The node's autonomous system number; 0 if unspecified.</summary>
     public uint Asn { get; init; }
 

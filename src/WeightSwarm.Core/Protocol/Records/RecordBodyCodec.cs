@@ -183,10 +183,11 @@ public static class RecordBodyCodec
     {
         var body = record.GetBody(V1.Node.Parser);
         var plain = (
-            PlainText.Sanitise(body.Operator), PlainText.Sanitise(body.Site), PlainText.Sanitise(body.Version));
-        if (plain == (body.Operator, body.Site, body.Version)) return body;
+            PlainText.Sanitise(body.Operator), PlainText.Sanitise(body.Site), PlainText.Sanitise(body.Version),
+            NodeName.Validate(body.Name) is null ? body.Name : "");
+        if (plain == (body.Operator, body.Site, body.Version, body.Name)) return body;
         body = body.Clone();
-        (body.Operator, body.Site, body.Version) = plain;
+        (body.Operator, body.Site, body.Version, body.Name) = plain;
         return body;
     }
 

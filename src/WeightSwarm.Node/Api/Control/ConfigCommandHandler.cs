@@ -1,3 +1,4 @@
+using WeightSwarm.Node.Api.Http;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.State.Settings;
 using WeightSwarm.Node.State.Store;
@@ -8,7 +9,7 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>Handles <c>config show</c> and <c>config reload</c>.</summary>
 internal sealed class ConfigCommandHandler(
     LiveSettings settings, BandwidthLimiter bandwidth, MonthlyTrafficCounter monthly,
-    DonationConfigApplier donations) : IControlHandler
+    DonationConfigApplier donations, RemoteDashboardServer dashboard) : IControlHandler
 {
     private static readonly SettingLocation _limits = new(SettingSource.Command, "weightswarm limits set");
     private static readonly SettingLocation _donate = new(SettingSource.Command, "weightswarm donate");
@@ -18,6 +19,7 @@ internal sealed class ConfigCommandHandler(
     public async Task<SettingsReply> ReloadAsync(CancellationToken cancellation)
     {
         if (settings.Reload()) await bandwidth.ApplyAsync(cancellation);
+        await dashboard.ApplySettingsAsync();
         return Show();
     }
 
@@ -26,6 +28,7 @@ internal sealed class ConfigCommandHandler(
         var reply = SettingMapper.Map(settings.Latest);
         reply.ReadMs = (ulong)settings.ReadMs;
         reply.Faults.AddRange(settings.ReloadErrors.Select(SettingMapper.Map));
+        reply.Settings.First(info => info.Name == SettingTable.DashboardListen.Name).Problem = dashboard.Problem;
         foreach (var setting in settings.GetPendingRestart())
             Replace(reply, settings.AtStartup.GetValue(setting), (info, written) => info.Restart = written);
         foreach (var value in bandwidth.CliRules.Rules.SelectMany(ToSettingValues))

@@ -74,6 +74,7 @@ internal sealed class CuratorCommandHandler(
             yield return new CuratorInfo
             {
                 NodeId = curator.Key.ToString(),
+                NodeName = snapshot.GetName(curator.Key),
                 Self = curator.Key == snapshot.Self,
                 Scope = curator.Scope,
                 BudgetBytes = (ulong)curator.BudgetBytes,

@@ -51,8 +51,8 @@ internal sealed class MemberHandler(
         if (!request.Undo && swarm.RequireCharter().Curators.FirstOrDefault(c => nodes.Contains(c.Key)) is { } curator)
             throw new CommandException(
                 CommandExitCode.Refused, "is-curator",
-                $"{curator.Key.ShortId} is a curator, and could still change the catalogue: first run " +
-                $"`weightswarm network curator remove {curator.Key.ShortId}`");
+                $"{swarm.Current!.Describe(curator.Key)} is a curator, and could still change the catalogue: " +
+                $"first run `weightswarm network curator remove {curator.Key.ShortId}`");
         using var key = keys.LoadFounder();
         await catalogue.ChangeMembersAsync(
             key, list => list with { Blocked = Apply(list.Blocked, nodes, request.Undo) }, cancellation);
@@ -71,6 +71,9 @@ internal sealed class MemberHandler(
             key, list => list with { Approved = Apply(list.Approved, nodes, request.Undo) }, cancellation);
         var snapshot = await swarm.RequireSnapshotAsync(cancellation);
         var reply = Map(snapshot);
+        reply.Notes.AddRange(nodes
+            .Where(node => !request.Undo && request.Nodes.Any(text => NodeName.Matches(text, snapshot.GetName(node))))
+            .Select(node => $"Anyone can choose any name: confirm the id of {snapshot.Describe(node)} with its owner"));
         if (nodes.Where(node => snapshot.Roster.IsApproved(node) == request.Undo).ToList() is [_, ..] unchanged)
             reply.Notes.Add((request.Undo ? "Still approved, as a curator or by another key: "
                 : "An approval has no effect on a blocked member: ") + FormatIds(unchanged));
@@ -104,8 +107,8 @@ internal sealed class MemberHandler(
                 (network.IsFounder && snapshot.Charter is { Policy.RequiresApproval: false }
                     ? "; to count only members that you approve, run `weightswarm network set --approval on`" : ""));
         else
-            reply.Notes.AddRange(nodes.Where(snapshot.Roster.IsBlocked).Select(
-                node => $"{node.ShortId} is still {MemberRoster.Describe(snapshot.Roster.GetStanding(node))}"));
+            reply.Notes.AddRange(nodes.Where(snapshot.Roster.IsBlocked).Select(node =>
+                $"{snapshot.Describe(node)} is still {MemberRoster.Describe(snapshot.Roster.GetStanding(node))}"));
         return reply;
     }
 
@@ -115,7 +118,8 @@ internal sealed class MemberHandler(
         swarm.RequireCharter();
         var known = ListIds(swarm.Current!).ToList();
         var nodes = request.Nodes.Select(text => NodeId.TryParse(text, out var id)
-            ? id : NodeIdPrefixResolver.Find(text, known, "node", "network members")).Distinct().ToList();
+            ? id : NodeIdPrefixResolver.Find(text, known, swarm.Current!.Nodes, "node", "network members"))
+            .Distinct().ToList();
         return !isBlock || request.Undo || !nodes.Contains(network.Self) ? nodes : throw CommandException.Usage(
             "own-node", $"{network.Self.ShortId} is this node; `weightswarm peers` lists the others");
     }
@@ -141,6 +145,7 @@ internal sealed class MemberHandler(
     private static MemberInfo Map(SwarmSnapshot snapshot, NodeId id, MemberLocation? location) => new()
     {
         NodeId = id.ToString(),
+        NodeName = snapshot.GetName(id),
         Self = id == snapshot.Self,
         Standing = FormatStanding(snapshot.View, snapshot.Roster, id, snapshot.Nodes.ContainsKey(id)),
         Approved = snapshot.Roster.IsApproved(id),

@@ -77,7 +77,7 @@ internal sealed class ModelHealthHandler(
         foreach (var health in ModelHealthReport.Compute(reach.WithView(requested)).Models)
         {
             var model = view.Find(health.Entry.ModelId)!;
-            var info = Map(health);
+            var info = Map(health, view);
             info.Verified = (uint)verified[health.Entry.ModelId];
             info.Origin = OriginStatusMapper.Map(model, view.Policy);
             info.MakingRoom = model.Origin.HasVanished && health.Counted < health.Target
@@ -108,7 +108,7 @@ internal sealed class ModelHealthHandler(
             .Select(intent => intent.Beneficiary),
     ];
 
-    private static V1.ModelHealth Map(ModelHealth health) => new()
+    private static V1.ModelHealth Map(ModelHealth health, SwarmView view) => new()
     {
         Name = health.Entry.Model,
         Revision = health.Entry.Revision,
@@ -122,7 +122,7 @@ internal sealed class ModelHealthHandler(
         Fetching = (uint)health.Fetching,
         Online = (uint)health.Online,
         Risk = ModelHealthReport.FormatRisk(health.Risk),
-        UnreachableHolders = { health.Unreachable.Holders.Select(UnreachableNodeFormatter.Map) },
+        UnreachableHolders = { health.Unreachable.Holders.Select(each => UnreachableNodeFormatter.Map(each, view)) },
         SlicesUnreachable = (uint)health.Unreachable.Slices,
         SlicesBelowTarget = (uint)health.SlicesBelowTarget,
         Missing = ModelMetadataReplyMapper.MapMissingFiles(health.Entry),

@@ -102,6 +102,7 @@ internal static class ModelReplyMapper
             return new HolderInfo
             {
                 NodeId = holder.Node.ToString(),
+                NodeName = view.GetName(holder.Node),
                 Slices = (uint)holder.Verified.Count,
                 Online = holder.Node == view.Self || node is { AbsentSinceMs: null },
                 Counted = counted.Contains(holder.Node),

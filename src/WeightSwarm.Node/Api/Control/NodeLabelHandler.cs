@@ -18,11 +18,15 @@ internal sealed class NodeLabelHandler(SwarmHandle swarm, NodeStore store, NodeD
     public async Task<LabelsReply> SetLabelsAsync(SetLabelsRequest request, CancellationToken cancellation)
     {
         var current = store.Values.Labels.Get();
-        description.SetLabels(new FailureDomainLabels(
+        var labels = new FailureDomainLabels(
             request.HasOperator ? ReadLabel(request.Operator, "operator") : current.Operator,
             request.HasSite ? ReadLabel(request.Site, "site") : current.Site,
             request.HasAsn ? request.Asn : current.Asn,
-            request.HasCountry ? ReadCountry(request.Country) : current.Country));
+            request.HasCountry ? ReadCountry(request.Country) : current.Country);
+        var name = request.Name.Trim();
+        if (NodeName.Validate(name) is { } problem) throw CommandException.Usage("bad-label", problem);
+        if (request.HasName) store.Values.Name.Save(name.Length == 0 ? null : name);
+        description.SetLabels(labels);
         return await ShowLabelsAsync(cancellation);
     }
 
@@ -32,6 +36,7 @@ internal sealed class NodeLabelHandler(SwarmHandle swarm, NodeStore store, NodeD
         var snapshot = await swarm.GetSnapshotAsync(cancellation);
         var reply = new LabelsReply
         {
+            Name = store.Values.Name.Get() ?? "",
             Operator = labels.Operator,
             Site = labels.Site,
             Asn = labels.Asn,

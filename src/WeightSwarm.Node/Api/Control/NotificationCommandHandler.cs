@@ -2,6 +2,7 @@ using Grpc.Core;
 using WeightSwarm.Node.Monitoring.Notifications;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Settings;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.V1;
 
@@ -57,8 +58,9 @@ internal sealed class NotificationCommandHandler(
         if (receivers.GetConfigured().Any(r => r.Address == receiver.Address))
             throw new CommandException(
                 CommandExitCode.Refused, "is-configured",
-                $"{receiver.MaskedAddress} comes from the configuration: remove it there; `weightswarm config` " +
-                "shows where it is defined");
+                $"{receiver.MaskedAddress} comes from the configuration: remove it with `{Setting.ConfigCommand} " +
+                $"unset {(receiver.IsHeartbeat ? SettingTable.NotifyAlive : SettingTable.NotifyTo).Name} ADDRESS`; " +
+                "`weightswarm config` shows where it is defined");
         Forget(receiver);
         return Show();
     }
@@ -69,8 +71,8 @@ internal sealed class NotificationCommandHandler(
         return BuildReply(await Task.WhenAll(targets.Select(async receiver =>
         {
             var notice = receiver.IsHeartbeat
-                ? Notification.CreateHeartbeat(Environment.MachineName)
-                : Notification.CreateTest(Environment.MachineName);
+                ? Notification.CreateHeartbeat(RecipientNotifier.GetOwnName(store))
+                : Notification.CreateTest(RecipientNotifier.GetOwnName(store));
             var delivery = await sender.SendAsync(receiver, notice, cancellation);
             // Clear the backoff, so that pending notifications go out at the next check.
             if (delivery.IsDelivered) failures.Forget(receiver.Address);

@@ -33,6 +33,7 @@ internal static class PeerReplyMapper
         return new PeerInfo
         {
             NodeId = id.ToString(),
+            NodeName = record.Name,
             Address = GetAddress(core, id, session),
             Connected = session is not null,
             Relayed = session is { IsRelayed: true },

@@ -106,6 +106,7 @@ internal sealed class ProposalHandler(
         Copies = (uint)proposal.Entry.Copies,
         Origin = proposal.Entry.Origin,
         Proposer = proposal.Proposer.ToString(),
+        ProposerName = state.GetName(proposal.Proposer),
         Own = proposal.Proposer == state.Self,
         ProposedMs = (ulong)proposal.ProposedMs,
         Note = proposal.Note,

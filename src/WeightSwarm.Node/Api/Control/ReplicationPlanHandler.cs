@@ -111,6 +111,7 @@ internal sealed class ReplicationPlanHandler(
                     count.Copies.Select(copy => new WhyCopy
                     {
                         NodeId = copy.Node.ToString(),
+                        NodeName = snapshot.GetName(copy.Node),
                         Counted = copy.Counted,
                         Claim = !model.Holders.Any(h => h.Node == copy.Node && h.Verified.Contains(slice)),
                         Reason = StripVerdict(copy.Reason),

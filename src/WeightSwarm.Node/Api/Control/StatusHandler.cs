@@ -7,7 +7,7 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>Handles <c>status</c>, and <c>acknowledge</c>, which turns some of its problems into notes.</summary>
 internal sealed class StatusHandler(
     NodeKey key, DaemonRuntimeInfo daemon, DiagnosticCollector diagnostics, IEnumerable<IStatusSource> sources,
-    CopyCountAcknowledgement acknowledgement) : IControlHandler
+    CopyCountAcknowledgement acknowledgement, NodeStore store) : IControlHandler
 {
     public IEnumerable<Rpc> Rpcs => [new("Status", StatusAsync), new("AcknowledgeSingleCopy", AcknowledgeAsync)];
 
@@ -15,6 +15,7 @@ internal sealed class StatusHandler(
     {
         var reply = daemon.Describe();
         reply.NodeId = key.Id.ToString();
+        reply.NodeName = store.Values.Name.Get() ?? "";
         var found = await diagnostics.CheckAsync(cancellation);
         reply.Troubles.AddRange(found.Select(DiagnosticMapper.Map));
         reply.Warnings.AddRange(

@@ -42,6 +42,7 @@ internal sealed class SwarmStatusHandler(
         reply.ModelsOnlyHere = (uint)reach.View.FindLastCopies(snapshot.Held).Count();
         reply.ModelsLastCopies = (uint)reach.View.FindLastCopies(snapshot.Held, others: 1).Count();
         reply.Reach?.UnreachableHolders.AddRange(reach.ListHoldersWithoutPath().Select(node => node.ToString()));
+        reply.UnreachableNames.AddRange(reach.ListHoldersWithoutPath().Select(snapshot.GetName));
         reply.Reach?.RelayAvailable = reach.IsRelayAvailable;
     }
 

@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.V1;
@@ -17,17 +18,20 @@ public static class UnreachableNodeFormatter
     public const string NoPath = "no-path";
 
     private const string Offline = "offline", CutOff = "cut-off", DiskMissing = "disk-missing";
-    private const int ShownIdLength = 12;
 
-    /// <summary>Formats the ids of nodes that store a model: "the holders abc, def, ghi and 2 more".</summary>
-    public static string FormatHolders(IReadOnlyCollection<string> ids) =>
-        $"the holder{(ids.Count == 1 ? "" : "s")} {SentenceFormatter.JoinFirst([.. ids.Select(Abbreviate)])}";
+    /// <summary>Formats the nodes that store a model: "the holders abc, def, ghi and 2 more".</summary>
+    public static string FormatHolders(IReadOnlyCollection<string> nodes) =>
+        $"the holder{(nodes.Count == 1 ? "" : "s")} {SentenceFormatter.JoinFirst([.. nodes])}";
 
-    /// <summary>Lists the ids of the models' holders that are online but cannot be reached from this node.</summary>
+    /// <summary>Formats the holders to which a node has no path. The status must have a <c>Reach</c>.</summary>
+    public static string FormatHolders(StatusReply status) => FormatHolders([.. status.Reach.UnreachableHolders.Select(
+        (id, index) => NodeName.Format(status.UnreachableNames.ElementAtOrDefault(index) ?? "", id))]);
+
+    /// <summary>Describes the models' holders that are online but cannot be reached from this node.</summary>
     public static IReadOnlyList<string> ListWithoutPath(IEnumerable<ModelHealth> models) =>
     [
         .. models.SelectMany(model => model.UnreachableHolders).Where(holder => holder.Reason == NoPath)
-            .Select(holder => holder.NodeId).Distinct(),
+            .Select(Describe).Distinct(),
     ];
 
     /// <summary>
@@ -38,7 +42,7 @@ public static class UnreachableNodeFormatter
         if (model.SlicesUnreachable == 0) return null;
         var parts = model.SlicesUnreachable == model.Slices ? ""
             : $" for {model.SlicesUnreachable} of its {model.Slices} parts";
-        var holders = model.UnreachableHolders.Select(holder => $"{Abbreviate(holder.NodeId)}: " + holder.Reason switch
+        var holders = model.UnreachableHolders.Select(holder => $"{Describe(holder)}: " + holder.Reason switch
         {
             NoPath => "no path",
             Offline => "offline",
@@ -49,9 +53,10 @@ public static class UnreachableNodeFormatter
             $"({SentenceFormatter.JoinFirst([.. holders])})";
     }
 
-    internal static UnreachableHolder Map((NodeId Node, UnreachableReason Reason) holder) => new()
+    internal static UnreachableHolder Map((NodeId Node, UnreachableReason Reason) holder, SwarmView view) => new()
     {
         NodeId = holder.Node.ToString(),
+        NodeName = view.GetName(holder.Node),
         Reason = holder.Reason switch
         {
             UnreachableReason.NoPath => NoPath,
@@ -61,5 +66,5 @@ public static class UnreachableNodeFormatter
         },
     };
 
-    private static string Abbreviate(string id) => id.Length <= ShownIdLength ? id : id[..ShownIdLength];
+    private static string Describe(UnreachableHolder holder) => NodeName.Format(holder.NodeName, holder.NodeId);
 }

@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Replication.Planning.Forecasts;
+using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.V1;
@@ -19,12 +20,13 @@ internal sealed class WhatIfHandler(SwarmHandle swarm, Clock clock) : IControlHa
         var snapshot = await swarm.GetSnapshotAsync(cancellation);
         _ = ModelLookup.RequireModels(snapshot);
         // Views are immutable, so the core keeps running during the computation.
-        return await Task.Run(() => Map(snapshot!.View!, question, request.Seed, clock.Now), cancellation);
+        return await Task.Run(() => Map(snapshot!, question, request.Seed, clock.Now), cancellation);
     }
 
-    private static WhatIfReply Map(SwarmView view, WhatIfScenario question, ulong seed, Instant now)
+    private static WhatIfReply Map(SwarmSnapshot snapshot, WhatIfScenario question, ulong seed, Instant now)
     {
-        var (report, assumption) = Evaluate(view, question, seed, now);
+        var view = snapshot.View!;
+        var (report, assumption) = Evaluate(view, snapshot, question, seed, now);
         return new WhatIfReply
         {
             Assumption = assumption,
@@ -40,7 +42,7 @@ internal sealed class WhatIfHandler(SwarmHandle swarm, Clock clock) : IControlHa
     }
 
     private static (WhatIfReport Report, string Assumption) Evaluate(
-        SwarmView view, WhatIfScenario question, ulong seed, Instant now)
+        SwarmView view, SwarmStatus status, WhatIfScenario question, ulong seed, Instant now)
     {
         switch (question)
         {
@@ -52,7 +54,7 @@ internal sealed class WhatIfHandler(SwarmHandle swarm, Clock clock) : IControlHa
                     $"the network's target is {copies.Wanted} copies for models without their own target");
             default:
                 var node = NodeIdPrefixResolver.Find(
-                    ((WhatIfScenario.NodeDeparture)question).Node, view.Nodes.Keys, "node", "peers");
+                    ((WhatIfScenario.NodeDeparture)question).Node, view.Nodes.Keys, status.Nodes, "node", "peers");
                 return (WhatIfReport.ForLeaving(view, node, now),
                     $"node {node.ShortId}… leaves permanently without first copying its data to other nodes");
         }

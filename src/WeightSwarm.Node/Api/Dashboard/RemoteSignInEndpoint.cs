@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using WeightSwarm.Node.Api.Http;
+using WeightSwarm.Node.State.Settings;
 
 namespace WeightSwarm.Node.Api.Dashboard;
 
@@ -113,9 +114,9 @@ internal sealed partial class RemoteSignInEndpoint(
         var (sent, own) =
             (context.Request.Headers.Origin.ToString(), DashboardWriteAuthorizer.GetOrigin(context.Request));
         return sent.Length == 0 || sent == own ? "Use this form to sign in."
-            : $"The form was not submitted from {own}. If you use a reverse proxy, add its address to "
-                + $"`dashboard.proxies` (this request came from {GetClient(context)}), and have it send the Host, "
-                + "X-Forwarded-For and X-Forwarded-Proto headers.";
+            : $"The form was not submitted from {own}. If you use a reverse proxy, run `{Setting.ConfigCommand} set "
+                + $"dashboard.proxies --add ADDRESS` (this request came from {GetClient(context)}), and have it send "
+                + "the Host, X-Forwarded-For and X-Forwarded-Proto headers.";
     }
 
     private static IPAddress GetClient(HttpContext context) =>

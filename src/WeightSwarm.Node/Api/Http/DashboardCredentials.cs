@@ -38,10 +38,13 @@ internal sealed partial class DashboardCredentials(
     public void FollowPasswordFile()
     {
         if (LoadPasswordFile() is { } problem) throw new DaemonSetupException(problem);
-        settings.Changed += () =>
-        {
-            if (LoadPasswordFile() is { } later) LogPasswordFileRejected(later);
-        };
+        settings.Changed -= ReloadPasswordFile;
+        settings.Changed += ReloadPasswordFile;
+    }
+
+    private void ReloadPasswordFile()
+    {
+        if (LoadPasswordFile() is { } problem) LogPasswordFileRejected(problem);
     }
 
     /// <summary>Stores a new password, or removes it if <paramref name="password"/> is null.</summary>

@@ -20,14 +20,14 @@ internal sealed class ExternalUrlFinder(
     public DashboardReply DescribeDashboard(UserLocation user) => new()
     {
         Port = (uint)ports.Loopback,
-        Listen = options.DashboardListen is { } listen ? $"{new IPEndPoint(listen.Address, ports.Dashboard)}" : "",
+        Listen = $"{ports.Dashboard}",
         Url = FindDashboardUrl(user),
     };
 
     public string FindDashboardUrl(UserLocation user) =>
-        options.DashboardListen is not { } listen ? ""
+        ports.Dashboard is not { } listen ? ""
         : ConfiguredUrl?.GetLeftPart(UriPartial.Authority)
-            ?? FormatUrl(FindHost(listen.Address, user), ports.Dashboard);
+            ?? FormatUrl(FindHost(listen.Address, user), listen.Port);
 
     /// <summary>Returns the URL at which this node serves models to the LAN.</summary>
     public string FindEndpointUrl(UserLocation user)

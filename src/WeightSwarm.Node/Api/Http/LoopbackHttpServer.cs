@@ -36,11 +36,11 @@ internal sealed class LoopbackHttpServer(
     {
         // A proxy that points here by mistake would bypass the remote dashboard's password. Without a remote
         // dashboard, the owner may rely on the proxy's own authentication.
-        if (options.DashboardListen is not null)
-            app.Use((context, next) => !IsProxied(context.Request) ? next(context) : DashboardRoutes.RejectAsync(
+        app.Use((context, next) => ports.Dashboard is not { } remote || !IsProxied(context.Request) ? next(context)
+            : DashboardRoutes.RejectAsync(
                 context, StatusCodes.Status403Forbidden,
                 "the local dashboard has no password, so it accepts no requests from a proxy: point the proxy at port "
-                + $"{ports.Dashboard} (dashboard.listen)"));
+                + $"{remote.Port} (dashboard.listen)"));
         app.Use((context, next) => _loopbackNames.Contains(context.Request.Host.Host) ? next(context)
             : DashboardRoutes.RejectAsync(
                 context, StatusCodes.Status421MisdirectedRequest,

@@ -3,7 +3,9 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.HttpOverrides;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.Extensions.Hosting;
 using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.Platform.Threading;
 using WeightSwarm.Node.State.Settings;
 using IPNetwork = System.Net.IPNetwork;
 
@@ -17,15 +19,63 @@ internal sealed partial class RemoteDashboardServer(
     DaemonOptions options, LiveSettings settings, HttpServerPorts ports, DashboardRoutes routes,
     DashboardCredentials credentials, IRemoteSignIn signIn, LanAddressClassifier lan,
     ILogger<RemoteDashboardServer> log)
-    : KestrelHostedService("dashboard")
+    : KestrelHostedService("dashboard"), IHostedService
 {
     private const int MaxConnections = 512, MaxClientConnections = 32, MaxRequestBytes = 64 * 1024;
     private const string BearerPrefix = "Bearer ";
 
-    private readonly ImmutableArray<IPNetwork> _proxies =
-        settings.AtStartup.GetAll<IPNetwork>(SettingTable.DashboardProxies);
+    private readonly AsyncLock _lock = new();
+    private ImmutableArray<IPNetwork> _proxies = [];
+    private IPEndPoint? _address;
+    private bool _isStopped;
 
-    protected override string PortOption => SettingTable.DashboardListen.Flag;
+    /// <summary>The reason why the configured address is not served; empty if there is none.</summary>
+    public string Problem { get; private set; } = "";
+
+    protected override string PortOption => $"{SettingTable.DashboardListen.Flag} or `weightswarm dashboard on PORT`";
+
+    async Task IHostedService.StartAsync(CancellationToken cancellationToken)
+    {
+        settings.Changed += () => _ = ApplySettingsAsync();
+        await SwitchAsync();
+    }
+
+    Task IHostedService.StopAsync(CancellationToken cancellationToken)
+    {
+        _isStopped = true;
+        return SwitchAsync();
+    }
+
+    /// <summary>Opens, moves or closes the port after a reload. A failure only sets <see cref="Problem"/>.</summary>
+    public async Task ApplySettingsAsync()
+    {
+        try
+        {
+            await SwitchAsync();
+            Problem = "";
+        }
+        catch (Exception e) when (e is DaemonSetupException or IOException)
+        {
+            Problem = e.Message;
+            LogNotListening(e.Message);
+        }
+    }
+
+    private async Task SwitchAsync()
+    {
+        using var held = await _lock.EnterAsync(CancellationToken.None);
+        var proxies = settings.Latest.GetAll<IPNetwork>(SettingTable.DashboardProxies);
+        var address = settings.Latest.GetAll<IPEndPoint>(SettingTable.DashboardListen).FirstOrDefault();
+        if (_isStopped) address = null;
+        if (ports.Dashboard is not null)
+        {
+            if (Equals(address, _address) && proxies.SequenceEqual(_proxies)) return;
+            await StopAsync(CancellationToken.None);
+        }
+        await DisposeAsync();
+        (_address, _proxies, ports.Dashboard) = (address, proxies, null);
+        if (address is not null) await StartAsync(CancellationToken.None);
+    }
 
     protected override void Listen(KestrelServerOptions kestrel)
     {
@@ -38,12 +88,11 @@ internal sealed partial class RemoteDashboardServer(
         var limiter = new ClientConnectionLimiter(
             Math.Min(connections / 2, MaxClientConnections),
             client => IsProxy(client) ? null : lan.Contains(client) ? client : IPAddress.Any);
-        kestrel.Listen(
-            options.DashboardListen!, listen => listen.Use(next => client => limiter.HandleAsync(client, next)));
+        kestrel.Listen(_address!, listen => listen.Use(next => client => limiter.HandleAsync(client, next)));
     }
 
     protected override string ExplainBindFailure(SocketException error) =>
-        $"the dashboard cannot listen on {options.DashboardListen} ({error.Message}); set "
+        $"the dashboard cannot listen on {_address} ({error.Message}); set "
         + $"{SettingTable.DashboardListen.Name} to an address of this machine and a port above 1023, such as "
         + SettingTable.DashboardListen.Example;
 
@@ -61,8 +110,8 @@ internal sealed partial class RemoteDashboardServer(
 
     protected override void OnStarted()
     {
-        ports.Dashboard = Port;
-        LogListening(new IPEndPoint(options.DashboardListen!.Address, Port));
+        ports.Dashboard = new IPEndPoint(_address!.Address, Port);
+        LogListening(ports.Dashboard);
         if (credentials.Password is null) LogNoPassword();
     }
 
@@ -104,8 +153,8 @@ internal sealed partial class RemoteDashboardServer(
             ? next(context)
             : DashboardRoutes.RejectAsync(
                 context, StatusCodes.Status421MisdirectedRequest,
-                $"this node does not accept the host name '{host}': use its IP address, or add the name to "
-                + $"{SettingTable.DashboardHosts.Name} and run 'weightswarm config reload'");
+                $"this node does not accept the host name '{host}': use its IP address, or add the name with "
+                + $"'{Setting.ConfigCommand} set {SettingTable.DashboardHosts.Name} --add NAME'");
     }
 
     private Task AuthenticateAsync(HttpContext context, RequestDelegate next)
@@ -136,4 +185,7 @@ internal sealed partial class RemoteDashboardServer(
     [LoggerMessage(2914, LogLevel.Warning,
         "The remote dashboard is closed until it has a password: run `weightswarm dashboard password`")]
     private partial void LogNoPassword();
+
+    [LoggerMessage(2929, LogLevel.Error, "The remote dashboard is off: {Problem}")]
+    private partial void LogNotListening(string problem);
 }

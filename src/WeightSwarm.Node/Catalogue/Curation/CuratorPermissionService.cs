@@ -21,7 +21,7 @@ internal sealed class CuratorPermissionService(
     SigningKeySelector keys, CatalogueService catalogue, SwarmHandle swarm, Clock clock)
 {
     /// <summary>
-    /// Makes a node, given by id or id prefix, a curator, or changes its permissions. It may catalogue models whose
+    /// Makes a node, given by name or id, a curator, or changes its permissions. It may catalogue models whose
     /// names start with <paramref name="scope"/>, up to <paramref name="budgetBytes"/> in total, for the next
     /// <paramref name="termMs"/>. Empty or 0 means no limit.
     /// </summary>
@@ -30,8 +30,8 @@ internal sealed class CuratorPermissionService(
         string node, string scope, long budgetBytes, long termMs, CancellationToken cancellation)
     {
         using var founder = keys.LoadFounder();
-        var nodes = (swarm.Current ?? throw SwarmHandle.NoNetwork()).Nodes.Keys;
-        var id = NodeIdPrefixResolver.Find(node, nodes, "node", "peers");
+        var nodes = (swarm.Current ?? throw SwarmHandle.NoNetwork()).Nodes;
+        var id = NodeIdPrefixResolver.Find(node, nodes.Keys, nodes, "node", "peers");
         var (records, _) = await swarm.GetAuthoredAsync(id, cancellation);
         ImmutableArray<byte> key = records is [var signed, ..] ? [.. signed.PublicKey] : [];
         var curator = new Curator(key, termMs == 0 ? 0 : clock.Now.UnixMs + termMs, scope, budgetBytes);
@@ -50,7 +50,7 @@ internal sealed class CuratorPermissionService(
     }
 
     /// <summary>
-    /// Removes a curator, given by node id or id prefix. Entries that the curator added before
+    /// Removes a curator, given by name or id. Entries that the curator added before
     /// <paramref name="sinceMs"/> (Unix milliseconds; 0 for all), even withdrawn ones, are re-signed with the network
     /// founder's key. Entries added later are dropped.
     /// </summary>
@@ -59,7 +59,8 @@ internal sealed class CuratorPermissionService(
     {
         using var founder = keys.LoadFounder();
         var curators = (swarm.Charter ?? throw SwarmHandle.NoNetwork()).Curators;
-        var key = NodeIdPrefixResolver.Find(node, curators.Select(c => c.Key), "curator", "network curator list");
+        var key = NodeIdPrefixResolver.Find(
+            node, curators.Select(c => c.Key), swarm.Current!.Nodes, "curator", "network curator list");
         return await RemoveAsync(founder, curators.First(c => c.Key == key), sinceMs, cancellation);
     }
 

@@ -45,8 +45,9 @@ internal sealed record ProxiedHuggingFaceRequest(string[] Parts)
 internal sealed class HuggingFaceFallbackProxy(LiveSettings settings, DaemonOptions options, Clock clock) : IDisposable
 {
     /// <summary>Advice for a client whose request was not forwarded because <c>hub.fallback</c> is not set.</summary>
-    public const string Remedy = "to get it from Hugging Face, set hub.fallback (fallback = \"https://huggingface.co\" "
-        + "under [hub] in the node's configuration) and run `weightswarm config reload`";
+    public static string Remedy => $"to get it from Hugging Face, run {SetCommand} on the node";
+
+    private static string SetCommand => $"`{Setting.ConfigCommand} set hub.fallback https://huggingface.co`";
 
     private const int MaxBodyBytes = 4 << 20;
     private const long SkipAfterTimeoutMs = 30_000;
@@ -243,6 +244,5 @@ internal sealed class HuggingFaceFallbackProxy(LiveSettings settings, DaemonOpti
 
     private static ModelEndpointException CreateLoopError() => new(
         StatusCodes.Status508LoopDetected, "",
-        "hub.fallback leads back to this node; set it to another server, such as https://huggingface.co, and run "
-            + "`weightswarm config reload`");
+        $"hub.fallback leads back to this node; name another server: {SetCommand}");
 }

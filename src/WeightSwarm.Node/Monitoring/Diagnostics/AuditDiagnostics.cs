@@ -9,10 +9,12 @@ internal sealed class AuditDiagnostics : IDiagnosticSource
 {
     public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot)
     {
-        var failed = snapshot?.Reach is { } reach ? GetFailedCopies(snapshot.FailedAudits, reach.View).Count : 0;
-        return failed == 0 ? [] : [new Diagnostic(
+        if (snapshot?.Reach is not { } reach) return [];
+        var failed = GetFailedCopies(snapshot.FailedAudits, reach.View);
+        return failed.Count == 0 ? [] : [new Diagnostic(
             DiagnosticKinds.AuditsFailed, "",
-            $"Copies on other nodes that failed an audit and do not count towards the target: {failed}",
+            $"Copies on other nodes that failed an audit and do not count towards the target: {failed.Count}" +
+            NetworkDiagnostics.FormatMembers("Held by", reach.View, failed.Select(copy => copy.Holder)),
             "The network replaces failed copies automatically; `weightswarm why MODEL` shows which nodes hold them")];
     }
 

@@ -80,6 +80,9 @@ internal sealed class ModelDiagnostics(
                 ? $"{name} has {first.Online} of its {Plural.Format(first.Counted, "copy", "copies")} online, and no " +
                     "node is making another"
             : $"{name} is down to its last copy, and no node is making another";
+        text += NetworkDiagnostics.FormatMembers("Offline holders", view, models
+            .SelectMany(model => view.Find(model.Health.Entry.ModelId)!.Holders).Select(holder => holder.Node)
+            .Where(node => node != view.Self && !reach.IsOnline(node)));
         var findOutWhy = $"Find out why: `weightswarm why {ShellQuoting.Quote(name)}`";
         var remedy = isLost ? $"{LostModelRemedy.Format($"{first.Entry.ModelId}")}. {findOutWhy}"
             : alerts.CheckIsolation() != AlertState.None ? NetworkDiagnostics.CreateIsolated(reach, portAdvice).Remedy

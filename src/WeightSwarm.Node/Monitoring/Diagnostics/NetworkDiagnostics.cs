@@ -73,12 +73,14 @@ internal sealed class NetworkDiagnostics(
                 $"This node is {MemberRoster.Describe(self.Standing)}, so its copies do not count and it makes no more",
                 "Ask the network's founder to run \"weightswarm network " +
                 $"{(self.Standing == MemberStanding.Blocked ? "unblock" : "approve")} {self.Id}\"");
-        var waiting = reach.Others.Count(
-            node => node is { DonatedBytes: > 0, Standing: MemberStanding.Unapproved or MemberStanding.Unconfirmed });
-        return waiting == 0 ? null : new Diagnostic(
+        var waiting = reach.Others.Where(
+            node => node is { DonatedBytes: > 0, Standing: MemberStanding.Unapproved or MemberStanding.Unconfirmed })
+            .Select(node => node.Id).ToList();
+        return waiting.Count == 0 ? null : new Diagnostic(
             DiagnosticKinds.MembersWait, "",
-            $"Copies on {Plural.Format(waiting, "member")} do not count, for lack of an approval or a confirmed " +
-            "location. The founder or a curator can approve members that they know",
+            $"Copies on {Plural.Format(waiting.Count, "member")} do not count, for lack of an approval or a " +
+            "confirmed location. The founder or a curator can approve members that they know" +
+            FormatMembers("Waiting", reach.View, waiting),
             "List the members: `weightswarm network members`");
     }
 
@@ -128,12 +130,21 @@ internal sealed class NetworkDiagnostics(
         return new Diagnostic(
             isPartial ? DiagnosticKinds.NobodyOnline with { Brief = "no member with open ports is online" }
                 : DiagnosticKinds.NobodyOnline, "",
-            isPartial ? "No member that accepts incoming connections is online, so most nodes cannot reach each other"
+            (isPartial ? "No member that accepts incoming connections is online, so most nodes cannot reach each other"
             : others.Count == 1 ? "The other node cannot be reached"
-            : $"None of the {others.Count} other nodes can be reached",
+            : $"None of the {others.Count} other nodes can be reached")
+            + FormatMembers("Offline", reach.View, others.Select(node => node.Id).Where(id => !reach.IsOnline(id))),
             "Check that this machine is online: `ip route`. If it is, the other nodes may be switched off; or " +
             "ask a member for a new invite and run `weightswarm network join INVITE`" +
             (portAdvice.Length == 0 ? "" : $". {portAdvice}"));
+    }
+
+    /// <summary>Returns a sentence to append that lists members; empty if none of them has a name.</summary>
+    internal static string FormatMembers(string label, SwarmView view, IEnumerable<NodeId> members)
+    {
+        var ids = members.Distinct().OrderBy(id => view.GetName(id).Length == 0).ToList();
+        var listed = ids.ConvertAll(id => NodeName.Format(view.GetName(id), id.ShortId));
+        return ids.Exists(id => view.GetName(id).Length > 0) ? $". {label}: {SentenceFormatter.JoinFirst(listed)}" : "";
     }
 
     internal static Diagnostic CreateNoSpareNode(PeerReachability reach, string portAdvice) => new(

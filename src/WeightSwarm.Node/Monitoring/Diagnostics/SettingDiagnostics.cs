@@ -27,9 +27,7 @@ public sealed class SettingDiagnostics(LiveSettings settings) : IDiagnosticSourc
 
     private static IEnumerable<Diagnostic> CheckSecrets(NodeSettings settings)
     {
-        // A webhook's address is itself a credential, and "***" stands for a password.
-        var secret = settings.Values.FirstOrDefault(value => value.Place.Source == SettingSource.File
-            && value.Text.Contains(value.Setting.Kind == SettingValueType.Receiver ? "://" : "***@"));
+        var secret = settings.Values.FirstOrDefault(each => each.Place.Source == SettingSource.File && each.IsSecret);
         if (secret is null || Libc.RealPath(settings.Input.File, IntPtr.Zero) is not { } file
             || !SecretFiles.IsOpen(file)
             || !SymlinkPathResolver.ListParents(file).All(at => SecretFiles.IsOpen(at, UnixFileMode.OtherExecute)))

@@ -41,8 +41,8 @@ internal sealed class UnreachableHolderDiagnostics(PortForwardingAdvice ports) :
 
         void AddUnreadable(List<AffectedModel> models, Func<string, string> describe)
         {
-            List<string> holders =
-                [.. models.SelectMany(model => model.Holders).Distinct().Order().Select(id => id.ToString()[..12])];
+            var holders = models.SelectMany(model => model.Holders).Distinct().Order()
+                .Select(id => NodeName.Format(reach.View.GetName(id), $"{id}")).ToList();
             if (holders.Count > 0)
                 sentences.Add(
                     $"{describe(SentenceFormatter.JoinFirst([.. models.Select(model => model.Name)]))}, because this " +
@@ -74,5 +74,5 @@ internal sealed class UnreachableHolderDiagnostics(PortForwardingAdvice ports) :
             ? "Ask the owners of nodes with an older version to upgrade, or to forward their ports"
             : (portAdvice.Length > 0 ? $"{portAdvice}. " : "")
                 + "A member with open ports relays for the others, unless it runs an older version or has " +
-                "`enabled = false` in [relay] of its configuration";
+                "turned the setting relay.enabled off";
 }

@@ -1,5 +1,6 @@
 using System.Net.Mail;
 using System.Net.Sockets;
+using WeightSwarm.Node.State.Settings;
 
 namespace WeightSwarm.Node.Monitoring.Notifications;
 
@@ -36,7 +37,7 @@ internal static class MailSender
             return new NotificationDeliveryResult(false, isAbsent
                 ? $"no response from {server}: install a mail server such as Postfix, or use a webhook"
                 : $"{server} rejected the mail: {e.Message.TrimEnd('.')}; the sender was {from}, which you can " +
-                    "change with notify.mail-from");
+                    $"change with `{Setting.ConfigCommand} set notify.mail-from ADDRESS`");
         }
     }
 }

@@ -11,6 +11,9 @@ internal sealed partial class RecipientNotifier(
 {
     private readonly Dictionary<string, long> _lastHeartbeatMs = new(StringComparer.Ordinal);
 
+    /// <summary>Returns this node's name for a title. Only the owner's recipients see the host name.</summary>
+    public static string GetOwnName(NodeStore store) => store.Values.Name.Get() ?? Environment.MachineName;
+
     public async Task NotifyAsync(
         NotificationRecipient recipient, IReadOnlyList<Alert> alerts, AlertTracker tracker, NotificationTimings timings,
         CancellationToken stopping)
@@ -24,7 +27,7 @@ internal sealed partial class RecipientNotifier(
         if (NotificationScheduler.GetDueChanges(
             history, others, tracker, timings, now.MonotonicMs, now.UnixMs) is not { } changes)
             return;
-        if (await SendAsync(recipient, Notification.FromChanges(changes, Environment.MachineName), timings, stopping))
+        if (await SendAsync(recipient, Notification.FromChanges(changes, GetOwnName(store)), timings, stopping))
             store.Notifications.Save(
                 address, NotificationScheduler.RecordDelivery(history, changes, timings, now.UnixMs));
     }
@@ -35,7 +38,7 @@ internal sealed partial class RecipientNotifier(
         var now = clock.Now.MonotonicMs;
         if (_lastHeartbeatMs.TryGetValue(recipient.Address, out var last) && now - last < timings.SettleMs) return;
         _lastHeartbeatMs[recipient.Address] = now;
-        await SendAsync(recipient, Notification.CreateHeartbeat(Environment.MachineName), timings, stopping);
+        await SendAsync(recipient, Notification.CreateHeartbeat(GetOwnName(store)), timings, stopping);
     }
 
     private async Task<bool> SendAsync(

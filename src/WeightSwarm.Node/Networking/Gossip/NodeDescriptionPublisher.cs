@@ -46,6 +46,7 @@ internal sealed class NodeDescriptionPublisher(
             _startedMs)
         {
             Declines = [.. store.Declines.Load().Select(kept => kept.Rule).Where(r => !r.IsEmpty), .. DeclinedModels],
+            Name = store.Values.Name.Get() ?? "",
             LanEndpoints = endpoints.Lan,
             AnnouncedAddresses = [.. endpoints.AnnouncedAddresses],
             HostName = endpoints.AnnouncedName?.ToString() ?? "",

@@ -12,8 +12,7 @@ internal sealed class BatteryPauseCondition(string folder, LiveSettings settings
     public PauseReason? Check() => settings.Latest.Get<bool>(SettingTable.WorkOnBattery) || !IsOnBattery(folder) ? null
         : new PauseReason(
             "battery", "while this machine is on battery power",
-            $"plug it in, or set `{SettingTable.WorkOnBattery.Key} = true` in [{SettingTable.WorkOnBattery.Section}] " +
-            "of the configuration");
+            $"plug it in, or run `{Setting.ConfigCommand} set {SettingTable.WorkOnBattery.Name} true`");
 
     /// <summary>Whether the machine is running on battery, ignoring peripherals such as a mouse.</summary>
     public static bool IsOnBattery(string folder)

@@ -23,8 +23,7 @@ internal sealed class MeteredLinkPauseCondition(IMeteredConnectionDetector detec
     public PauseReason? Check() => settings.Latest.Get<bool>(SettingTable.WorkOnMetered) || !IsMetered() ? null
         : new PauseReason(
             "metered", "while the network connection is metered",
-            $"use another connection, or set `{SettingTable.WorkOnMetered.Key} = true` in " +
-            $"[{SettingTable.WorkOnMetered.Section}] of the configuration");
+            $"use another connection, or run `{Setting.ConfigCommand} set {SettingTable.WorkOnMetered.Name} true`");
 
     /// <summary>Whether the connection was metered at the last check. Does not wait for a check in progress.</summary>
     private bool IsMetered()

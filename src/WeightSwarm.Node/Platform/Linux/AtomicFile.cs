@@ -1,3 +1,5 @@
+using Microsoft.Win32.SafeHandles;
+
 namespace WeightSwarm.Node.Platform.Linux;
 
 /// <summary>Writes files atomically: even after a power cut, a file is either complete or absent.</summary>
@@ -7,9 +9,11 @@ internal static class AtomicFile
     internal const string TemporarySuffix = ".tmp";
 
     /// <summary>Writes and syncs a temporary file, renames it, and syncs the folder, which must exist.</summary>
+    /// <remarks><paramref name="prepare"/> receives the file while it is empty, to set its owner.</remarks>
     /// <exception cref="IOException">The disk is full or faulty, or the file exists and must not be
     /// replaced.</exception>
-    internal static void Write(string path, ReadOnlySpan<byte> bytes, UnixFileMode mode, bool replace)
+    internal static void Write(
+        string path, ReadOnlySpan<byte> bytes, UnixFileMode mode, bool replace, Action<SafeFileHandle>? prepare = null)
     {
         var folder = Path.GetDirectoryName(path)!;
         var temporary = Path.Combine(folder, $".{Path.GetFileName(path)}.{Guid.NewGuid():N}{TemporarySuffix}");
@@ -24,6 +28,7 @@ internal static class AtomicFile
         {
             using (var stream = new FileStream(temporary, options))
             {
+                prepare?.Invoke(stream.SafeFileHandle);
                 stream.Write(bytes);
                 stream.Flush(flushToDisk: true);
             }

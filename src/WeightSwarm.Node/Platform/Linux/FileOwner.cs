@@ -5,7 +5,7 @@ namespace WeightSwarm.Node.Platform.Linux;
 /// <summary>Reads and changes the ownership and permissions of files and folders.</summary>
 public static class FileOwner
 {
-    private const uint SameGroup = uint.MaxValue;
+    internal const uint SameGroup = uint.MaxValue;
 
     /// <summary>The effective user id of this process.</summary>
     public static uint CurrentUserId => Libc.EffectiveUser();
@@ -54,6 +54,11 @@ public static class FileOwner
             // File systems without modes, as on most USB disks, reject this. Their mount options control access.
         }
     }
+
+    /// <summary>Returns the user as whom to create files at an existing path: its owner if this is root.</summary>
+    internal static UnixUser FindWriter(string path) =>
+        CurrentUserId == 0 && Posix.Statx(Posix.RealPath(path)) is { } stat
+            ? new UnixUser(stat.User, [stat.Group]) : UnixUser.Find(CurrentUserId);
 
     private static IOException CreateException(string path) => new(
         $"cannot read or change the owner of '{path}': {Marshal.GetLastPInvokeErrorMessage()}");

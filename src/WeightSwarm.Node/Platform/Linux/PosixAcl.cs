@@ -25,9 +25,13 @@ public static class PosixAcl
         using var file = SymlinkPathResolver.Open(realPath);
         var opened = LinuxFileSyscalls.GetProcPath(file);
         var entries = ReadEntries(opened) is { Count: > 0 } present ? present : FromMode(File.GetUnixFileMode(opened));
-        var bytes = Encode(Extend(entries, user, rights));
-        if (Libc.SetAttribute(opened, Attribute, bytes, bytes.Length, 0) != 0)
-            throw LinuxFileSyscalls.CreateLastError(realPath);
+        if (!TryWriteEntries(opened, Extend(entries, user, rights))) throw LinuxFileSyscalls.CreateLastError(realPath);
+    }
+
+    internal static bool TryWriteEntries(string path, List<(int Tag, int Rights, uint Id)> entries)
+    {
+        var bytes = Encode(entries);
+        return Libc.SetAttribute(path, Attribute, bytes, bytes.Length, 0) == 0;
     }
 
     /// <summary>Returns a file's ACL entries; empty if it has only ordinary permission bits.</summary>

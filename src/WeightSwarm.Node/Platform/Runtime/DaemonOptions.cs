@@ -14,7 +14,7 @@ public sealed record DaemonOptions
     /// <summary>The default of <see cref="HttpPort"/>.</summary>
     public const int DefaultHttpPort = 6892;
 
-    /// <summary>The port used when <see cref="DashboardListen"/> is configured without one.</summary>
+    /// <summary>The port used when <c>dashboard.listen</c> is configured without one.</summary>
     public const int DefaultDashboardPort = 6894;
 
     /// <summary>The environment variable that tests set to 1 for <see cref="UsesLongDrillTimeouts"/>.</summary>
@@ -69,9 +69,6 @@ public sealed record DaemonOptions
 
     /// <summary>TCP port that serves models to the LAN; null disables it, 0 picks a free port.</summary>
     public int? LanPort { get; init; }
-
-    /// <summary>Where the dashboard listens for other machines; null disables that, port 0 picks a free port.</summary>
-    public IPEndPoint? DashboardListen { get; init; }
 
     /// <summary>
     /// The address that servers bind to; :: covers all IPv4 and IPv6 addresses. For a daemon bound to one interface,

@@ -77,10 +77,10 @@ internal sealed record FileDescriptorBudget(int Limit, int RuntimeDescriptors = 
 
     /// <summary>
     /// Returns the connection limit of the LAN model server and of the remote dashboard, which split one allowance if
-    /// both are enabled.
+    /// the former is enabled. The dashboard can be turned on at any time.
     /// </summary>
     public int GetLanConnections(DaemonOptions options) =>
-        options is { LanPort: not null, DashboardListen: not null } ? HttpConnections / 2 : HttpConnections;
+        options.LanPort is not null ? HttpConnections / 2 : HttpConnections;
 
     private int Fixed => RuntimeDescriptors + Reserved + (1 + DownloadEngines) * PerIdleEngine;
 

@@ -9,6 +9,6 @@ internal sealed class HttpServerPorts
     /// <summary>The TCP port that serves models to the LAN; 0 unless it is listening.</summary>
     public int Lan { get; set; }
 
-    /// <summary>The TCP port of the remote dashboard; 0 unless it is listening.</summary>
-    public int Dashboard { get; set; }
+    /// <summary>The address of the remote dashboard; null unless it is listening.</summary>
+    public IPEndPoint? Dashboard { get; set; }
 }

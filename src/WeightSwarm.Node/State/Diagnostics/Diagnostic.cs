@@ -40,7 +40,7 @@ public sealed partial record Diagnostic(DiagnosticKind Kind, string About, strin
 
     /// <summary>The first command in the remedy, ready to paste into a shell; empty if there is none.</summary>
     public string Command => QuotedRegex().Matches(Remedy).Select(quoted => quoted.Groups[1].Value)
-        .FirstOrDefault(quoted => !SettingRegex().IsMatch(quoted), "");
+        .FirstOrDefault("");
 
     internal Diagnostic WithState(AlertState state) =>
         state == AlertState.Deferred ? this with { Deferred = [About] } : this;
@@ -61,8 +61,4 @@ public sealed partial record Diagnostic(DiagnosticKind Kind, string About, strin
 
     [GeneratedRegex("`([^`]+)`")]
     private static partial Regex QuotedRegex();
-
-    // A remedy may also quote a line for the configuration file.
-    [GeneratedRegex("^[a-z-]+ = ")]
-    private static partial Regex SettingRegex();
 }

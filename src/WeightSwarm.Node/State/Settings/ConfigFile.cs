@@ -41,14 +41,15 @@ internal sealed class ConfigFile
     /// <summary>Reads a file as UTF-8, unless a byte-order mark specifies another encoding.</summary>
     /// <param name="path">Absolute path; empty for no file.</param>
     /// <param name="isRequired">Whether a missing file is an error.</param>
-    public static ConfigFile Read(string path, bool isRequired)
+    /// <param name="draft">Text to parse instead of the file's contents.</param>
+    public static ConfigFile Read(string path, bool isRequired, string? draft = null)
     {
         var file = new ConfigFile(path);
         try
         {
             if (path.Length == 0) return file;
             file.Exists = true;
-            if (BoundedFileReader.ReadText(path, MaxChars) is not { } text)
+            if ((draft ?? BoundedFileReader.ReadText(path, MaxChars)) is not { Length: <= MaxChars } text)
                 file.AddFault(0, "", "the file is too large for a configuration file: specify another file");
             else file.Parse(text.Replace("\r\n", "\n").Replace('\r', '\n'));
         }
@@ -149,9 +150,9 @@ internal sealed class ConfigFile
 
     private static int GetLine(SyntaxNode node) => node.Span.Start.Line + 1;
 
-    private static string Join(string section, string key) => section.Length == 0 ? key : $"{section}.{key}";
+    internal static string Join(string section, string key) => section.Length == 0 ? key : $"{section}.{key}";
 
-    private static string GetName(KeySyntax key) =>
+    internal static string GetName(KeySyntax key) =>
         string.Join('.', key.DotKeys.Select(dot => dot.Key).Prepend(key.Key).Select(part => part switch
         {
             BareKeySyntax bare => bare.Key?.Text,

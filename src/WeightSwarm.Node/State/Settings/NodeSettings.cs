@@ -9,7 +9,11 @@ namespace WeightSwarm.Node.State.Settings;
 /// <param name="Text">The value as written, with passwords masked; a list is comma-separated.</param>
 /// <param name="Place">The value's origin.</param>
 public sealed record SettingValue(
-    Setting Setting, int Item, ImmutableArray<object> Values, string Text, SettingLocation Place);
+    Setting Setting, int Item, ImmutableArray<object> Values, string Text, SettingLocation Place)
+{
+    // A webhook's address is itself a credential, and "***" stands for a password.
+    internal bool IsSecret => Text.Contains(Setting.Kind == SettingValueType.Receiver ? "://" : "***@");
+}
 
 /// <summary>
 /// A daemon's effective settings. Precedence is options, environment, file, defaults. All errors are collected in one
@@ -21,10 +25,10 @@ public sealed class NodeSettings
     private readonly List<SettingValue> _values = [];
     private readonly List<SettingError> _faults = [];
 
-    private NodeSettings(DaemonConfigSources input)
+    internal NodeSettings(DaemonConfigSources input, string? draft = null)
     {
         Input = input;
-        _file = ConfigFile.Read(input.File, input.IsExplicit);
+        _file = ConfigFile.Read(input.File, input.IsExplicit, draft);
         _faults.AddRange(_file.Errors);
         var named = _file.Entries.Where(IsKnown).ToLookup(entry => entry.Name);
         CheckItems();

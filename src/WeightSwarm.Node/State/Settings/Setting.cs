@@ -1,3 +1,5 @@
+using WeightSwarm.Node.Platform.Linux;
+
 namespace WeightSwarm.Node.State.Settings;
 
 /// <summary>
@@ -6,6 +8,9 @@ namespace WeightSwarm.Node.State.Settings;
 /// </summary>
 public sealed record Setting(string Name, SettingValueType Kind, string Default, string Description)
 {
+    /// <summary>The start of a command that changes this daemon's configuration file, for remedies.</summary>
+    internal static string ConfigCommand => $"{(ServiceSandbox.IsService ? "sudo " : "")}weightswarm config";
+
     /// <summary>The environment variable that sets this setting; empty if there is none.</summary>
     public string Variable { get; init; } = "";
 

@@ -1,10 +1,10 @@
 namespace WeightSwarm.Node.State.Settings;
 
 /// <summary>Suggests the intended setting for an unknown name.</summary>
-internal static class SettingNameSuggester
+public static class SettingNameSuggester
 {
     /// <summary>Returns a "did you mean" suggestion, or the command that lists all settings.</summary>
-    public static string Suggest(string name)
+    public static string Suggest(string name, bool isCommand = false)
     {
         var wanted = Normalise(name);
         var key = Normalise(name[(name.LastIndexOf('.') + 1)..]);
@@ -14,7 +14,7 @@ internal static class SettingNameSuggester
             .OrderBy(each => each.Distance).Select(each => each.setting).FirstOrDefault();
         if (near is null) return "'weightswarm config sample' lists all settings";
         var section = near.IsRepeated ? $"[[{near.Section}]]" : $"[{near.Section}]";
-        return $"did you mean {near.Key} under {section}?";
+        return isCommand ? $"did you mean {near.Name}?" : $"did you mean {near.Key} under {section}?";
     }
 
     /// <summary>

@@ -95,6 +95,7 @@ public static class SettingTable
     {
         Variable = "WEIGHTSWARM_DASHBOARD_LISTEN",
         Flag = "--dashboard-listen",
+        IsLive = true,
         Example = "0.0.0.0:6894",
     };
 
@@ -128,6 +129,7 @@ public static class SettingTable
     {
         Variable = "WEIGHTSWARM_DASHBOARD_PROXIES",
         IsList = true,
+        IsLive = true,
         Example = "127.0.0.1",
     };
 

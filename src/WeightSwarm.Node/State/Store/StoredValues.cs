@@ -15,7 +15,8 @@ internal sealed class StoredValue<T>(Database database, Func<SqlSession, T> read
 internal sealed class StoredValues(Database database)
 {
     internal const string CapKey = "traffic_cap", PauseKey = "paused_until_ms", PauseDurationKey = "paused_for_ms",
-        SingleCopyKey = "single_copy_network", FewCopiesKey = "few_copies", BlockedKey = "blocked_nodes";
+        SingleCopyKey = "single_copy_network", FewCopiesKey = "few_copies", BlockedKey = "blocked_nodes",
+        NameKey = "node_name";
 
     /// <summary>The owner's pause request, even if it has expired.</summary>
     public StoredValue<NodePauseRequest?> Pause => Numbers<NodePauseRequest>(
@@ -44,6 +45,9 @@ internal sealed class StoredValues(Database database)
             && int.TryParse(first, CultureInfo.InvariantCulture, out var nodes)
             && int.TryParse(second, CultureInfo.InvariantCulture, out var models) ? new(id, nodes, models) : null,
         few => $"{few.Network} {few.Nodes} {few.SingleCopyModels}");
+
+    /// <summary>This node's display name; null if the owner has chosen none.</summary>
+    public StoredValue<string?> Name => Text<string>(NameKey, text => text, name => $"{name}");
 
     /// <summary>The nodes that the owner has blocked, in whichever network.</summary>
     public StoredValue<ImmutableSortedSet<NodeId>?> Blocked => Text<ImmutableSortedSet<NodeId>>(

@@ -28,14 +28,16 @@ public sealed class SetupTests : IDisposable
     [Fact]
     public async Task Answers_CreateAPrivateNetwork_OnTheChosenDisk()
     {
-        var (result, changes) = await RunAsync("\nhome\nn\n2\n50 GB\ny\n");
+        var (result, changes) = await RunAsync("\nhome\nn\n2\n50 GB\ny\nanna-nas\n");
         Assert.Equal(0, result.Code);
+        Assert.Contains("keys backup FILE", result.Out, StringComparison.Ordinal);
         Assert.Matches(@"2 +/mnt/disk2 +xfs", result.Error);
         Assert.Equal(
             [
                 new CreateNetworkRequest { Name = "home", Private = true },
                 new DonateRequest { Bytes = 50_000_000_000, Path = "/mnt/disk2/weightswarm" },
                 new SingleCopyRequest { Acknowledged = true },
+                new SetLabelsRequest { Name = "anna-nas" },
             ],
             changes);
     }
@@ -44,7 +46,7 @@ public sealed class SetupTests : IDisposable
     public async Task BadAnswers_AreAskedAgain()
     {
         var pasted = $"weightswarm network join {_invite} --at nas.example.org";
-        var (result, changes) = await RunAsync($"wsw1typo\n{pasted}\n7\n1\n500\n1\n9PB\n1\n1GB\n");
+        var (result, changes) = await RunAsync($"wsw1typo\n{pasted}\n7\n1\n500\n1\n9PB\n1\n1GB\n\n");
         Assert.Equal(0, result.Code);
         Assert.All(
             ["mistyped", "'7' is neither", "has no unit", "does not fit"],
@@ -66,9 +68,9 @@ public sealed class SetupTests : IDisposable
     }
 
     [Theory]
-    [InlineData("\n\n")]
-    [InlineData("y\n1\n\n\n")]
-    [InlineData("y\n1\n0\n\n")]
+    [InlineData("\n\n\n")]
+    [InlineData("y\n1\n\n\n\n")]
+    [InlineData("y\n1\n0\n\n\n")]
     public async Task ConfiguredNode_WithEmptyOrZeroAnswers_IsUnchanged(string answers)
     {
         _status.Network = new NetworkInfo { CharterKnown = true };
@@ -83,7 +85,7 @@ public sealed class SetupTests : IDisposable
     {
         var (result, changes) = await RunAsync(null, "--yes");
         Assert.Equal((0, 2), (result.Code, changes.Count));
-        Assert.Equal(new CreateNetworkRequest { Name = Environment.MachineName }, changes[0]);
+        Assert.Equal(new CreateNetworkRequest { Name = "my-network" }, changes[0]);
         Assert.Empty(Assert.IsType<DonateRequest>(changes[1]).Path);
     }
 
@@ -92,6 +94,7 @@ public sealed class SetupTests : IDisposable
     [InlineData("\n\n\n\n\n\n", "--json", "--donate SIZE")]
     [InlineData(null, "--create a", "--donate SIZE")]
     [InlineData(null, "--create a --donate 500", "has no unit")]
+    [InlineData(null, "--yes --name <b>", "not a valid name")]
     [InlineData(null, "--create a --invite b", "not both")]
     [InlineData(null, "--invite b --private", "--private")]
     [InlineData(null, "--invite b --donate 1GB", "an invite starts with")]
@@ -158,7 +161,7 @@ public sealed class SetupTests : IDisposable
     {
         if (request is CreateNetworkRequest or JoinNetworkRequest)
         {
-            _status.Network = new NetworkInfo { CharterKnown = true };
+            _status.Network = new NetworkInfo { CharterKnown = true, Founder = request is CreateNetworkRequest };
             _status.NodesKnown = request is JoinNetworkRequest ? 1u : 0;
             return new NetworkReply { Network = _status.Network };
         }
@@ -167,6 +170,7 @@ public sealed class SetupTests : IDisposable
             DonateRequest { Bytes: > 1UL << 50 } =>
                 throw new RpcException(new Status(StatusCode.FailedPrecondition, "it does not fit")),
             DonateRequest => new DonationsReply(),
+            SetLabelsRequest => new LabelsReply(),
             SingleCopyRequest => new SingleCopyReply(),
             _ => _status,
         };

@@ -21,7 +21,7 @@ public abstract record WhatIfScenario
     /// <summary>The network's default replica count changes. Models with their own target keep it.</summary>
     public sealed record ReplicaTargetChange(int Wanted) : WhatIfScenario;
 
-    /// <summary>A node, given by id or id prefix, leaves permanently without handing over its replicas.</summary>
+    /// <summary>A node, given by name or id, leaves permanently without handing over its replicas.</summary>
     public sealed record NodeDeparture(string Node) : WhatIfScenario;
 
     /// <summary>Parses a scenario. Returns null unless it matches one of <see cref="Forms"/>.</summary>
@@ -34,7 +34,7 @@ public abstract record WhatIfScenario
         if (StripPrefix(words, "copies") is { } given && given.TrimStart() is ['=', .. var wanted] &&
             ParseNumber(wanted, 1, 64) is { } copies)
             return new ReplicaTargetChange(copies);
-        if (StripPrefix(words, "leave ") is { } node && node.Trim() is { Length: > 0 } id && !id.Contains(' '))
+        if (StripPrefix(words, "leave ") is { } node && node.Trim() is { Length: > 0 } id)
             return new NodeDeparture(id);
         return null;
     }

@@ -42,8 +42,10 @@ internal static class ModelHoldersSection
             var id = node.ToString();
             var row = ModelSliceStateBar.FromWhyReply(why, id, id == self);
             var holder = show.Holders.FirstOrDefault(holder => holder.NodeId == id);
+            var name = why.Slices.SelectMany(slice => slice.Copies).FirstOrDefault(copy => copy.NodeId == id)?.NodeName;
+            var who = id == self ? "this node" : NodeName.Format(name ?? "", node.ShortId);
             return Html.Of($"""
-                <li class="holder" data-key="{id}"><span class="who">{(id == self ? "this node" : node.ShortId)}</span>
+                <li class="holder" data-key="{id}"><span class="who">{who}</span>
                 {RenderStrip(row, row.Describe())}
                 <span class="small">{DescribeHolder(row, holder, why, id)}</span></li>
                 """);

@@ -78,11 +78,11 @@ public sealed class RemoteAddressTests
     }
 
     private ExternalUrlFinder CreateFinder(string listen, string? url = null) => new(
-        new DaemonOptions { StateFolder = "/", LanPort = 0, DashboardListen = new(IPAddress.Parse(listen), 0) },
+        new DaemonOptions { StateFolder = "/", LanPort = 0 },
         new LiveSettings(
             NodeSettings.Read(DaemonConfigSources.Empty with
             {
                 Environment = name => name == SettingTable.DashboardUrl.Variable ? url : null,
             }), _clock, NullLogger<LiveSettings>.Instance),
-        new HttpServerPorts { Dashboard = 6894, Lan = 6893 }, _network);
+        new HttpServerPorts { Dashboard = new(IPAddress.Parse(listen), 6894), Lan = 6893 }, _network);
 }

@@ -48,7 +48,6 @@ public sealed class DiagnosticCollectorTests
     {
         Assert.Equal("sudo dmesg", CreateDiagnostic("/a").Command);
         Assert.Equal("", (CreateDiagnostic("/a") with { Remedy = "Wait" }).Command);
-        Assert.Equal("", (CreateDiagnostic("/a") with { Remedy = "Set `work-on-battery = true`" }).Command);
     }
 
     private static Diagnostic CreateDiagnostic(string folder) =>

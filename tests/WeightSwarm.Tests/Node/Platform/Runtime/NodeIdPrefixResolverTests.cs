@@ -48,8 +48,24 @@ public sealed class NodeIdPrefixResolverTests
         Assert.Contains("; `weightswarm peers` lists them", error.Message, StringComparison.Ordinal);
     }
 
-    private static NodeId Find(string text) =>
-        NodeIdPrefixResolver.Find(text, [_one, _similar, _other], "node", "peers");
+    [Fact]
+    public void Find_Name_MustBeUnambiguous_AndNeverBeatsAnId()
+    {
+        Assert.Equal(_one, Find("annas nas", "Anna's NAS", "bob"));
+        Assert.Equal("ambiguous", Assert.Throws<CommandException>(() => Find("anna nas", "Anna-NAS", "anna nas")).Code);
+        Assert.Equal(_other, Find($"anna ({_other.ShortId})", "anna", "anna"));
+        Assert.Equal(_other, Find(_other.ShortId, _other.ShortId, ""));
+        var tooShort = _other.ShortId[..6];
+        Assert.Equal("ambiguous", Assert.Throws<CommandException>(() => Find(tooShort, tooShort, "")).Code);
+        Assert.Equal("no-such-node", Assert.Throws<CommandException>(() => Find("abcd2fgh", "abcd-2fgh", "")).Code);
+    }
+
+    private static NodeId Find(string text) => Find(text, "", "");
+
+    private static NodeId Find(string text, string oneName, string otherName) => NodeIdPrefixResolver.Find(
+        text, [_one, _similar, _other],
+        new Dictionary<NodeId, V1.Node> { [_one] = new() { Name = oneName }, [_other] = new() { Name = otherName } },
+        "node", "peers");
 
     private static NodeId CreateNodeId(byte first, byte last) =>
         new(new Hash256([.. Enumerable.Repeat(first, 10), .. Enumerable.Repeat(last, 22)]));

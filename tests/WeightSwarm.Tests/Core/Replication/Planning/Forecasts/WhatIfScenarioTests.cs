@@ -16,6 +16,7 @@ public sealed class PlanWhatIfTests
         Assert.Equal(new WhatIfScenario.ReplicaTargetChange(4), WhatIfScenario.Parse("copies=4"));
         Assert.Equal(new WhatIfScenario.ReplicaTargetChange(64), WhatIfScenario.Parse("copies = 64"));
         Assert.Equal(new WhatIfScenario.NodeDeparture("abcdefgh"), WhatIfScenario.Parse("leave abcdefgh"));
+        Assert.Equal(new WhatIfScenario.NodeDeparture("attic pi"), WhatIfScenario.Parse("leave attic pi"));
     }
 
     [Theory]
@@ -30,7 +31,6 @@ public sealed class PlanWhatIfTests
     [InlineData("copies 4")]
     [InlineData("copies=")]
     [InlineData("leave")]
-    [InlineData("leave a b")]
     [InlineData("what")]
     public void Parse_InvalidText_ReturnsNull(string text) => Assert.Null(WhatIfScenario.Parse(text));
 

@@ -1,0 +1,107 @@
+using WeightSwarm.Cli.Connection;
+using WeightSwarm.Cli.Output;
+using WeightSwarm.Node.Api.Control;
+using WeightSwarm.Node.State.Settings;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Cli.Commands;
+
+/// <summary>
+/// <c>config set</c> and <c>config unset</c>. They write the file with the caller's own rights: it can name programs
+/// for the daemon to run, so access to the control socket must not be enough.
+/// </summary>
+internal static class ConfigSetCommand
+{
+    public static Command Create(CommandLine commandLine, bool isUnset)
+    {
+        var name = new Argument<string>("SETTING") { Description = "A name that 'weightswarm config' lists" };
+        var values = new Argument<string[]>("VALUE")
+        {
+            Description = (isUnset ? "Items to remove from a list (default: all)" : "The value, or a list's items") +
+                "; - reads a secret from standard input",
+            Arity = isUnset ? ArgumentArity.ZeroOrMore : ArgumentArity.OneOrMore,
+        };
+        var add = new Option<bool>("--add") { Description = "Add to a list instead of replacing it" };
+        var file = ConfigCommand.CreateFileOption();
+        var command = isUnset
+            ? new Command("unset", "Remove a setting from the configuration file") { name, values, file }
+            : new Command("set", "Change a setting in the configuration file") { name, values, add, file };
+        return commandLine.Bind(command, (parsed, session) =>
+        {
+            var (setting, isAdd) = (Find(parsed.GetRequiredValue(name)), parsed.GetValue(add));
+            List<string> given = [.. (parsed.GetValue(values) ?? []).Select(
+                value => value == "-" ? session.Terminal.In.ReadLine()?.Trim() ?? "" : value)];
+            if (!setting.IsList && (isAdd || isUnset && given.Count > 0))
+                throw CliException.Usage($"{setting.Name} is not a list: leave out {(isAdd ? "--add" : "the value")}");
+            return RunAsync(setting, parsed.GetValue(file), session, old =>
+                isUnset ? old.Where(value => given.Count > 0 && !given.Contains(value))
+                : isAdd ? old.Union(given)
+                : setting.IsList ? given : [string.Join(' ', given)]);
+        });
+    }
+
+    /// <summary>
+    /// Writes a change and has the daemon, if any, load it. A change that the daemon cannot use is undone, because it
+    /// would also prevent the next start.
+    /// </summary>
+    public static async Task<SettingsReply?> ApplyAsync(
+        ConfigFileEdit edit, DaemonConnection? daemon, CliSession session)
+    {
+        edit.Commit();
+        var reply = daemon is null ? null : await daemon.Client.ReloadSettingsAsync(new(), daemon.Unary());
+        var problem = reply is null ? ""
+            : reply.Faults.Count > 0 ? SettingsReport.FormatFault(reply.Faults[0])
+            : edit.IsChange && !reply.HasFile ? $"the daemon cannot see {reply.File}; run the command in its container"
+            : reply.Settings.FirstOrDefault(info => info.Name == edit.Setting.Name)?.Problem;
+        if (problem is { Length: > 0 })
+        {
+            edit.Undo();
+            await daemon!.Client.ReloadSettingsAsync(new(), daemon.Unary());
+            throw new CliException(ExitCode.Usage, "configuration", $"{edit.Setting.Name} is unchanged: {problem}");
+        }
+        if (edit.ClosesFile) session.PrintHint("The file now holds a secret, so only its owner and group can read it.");
+        return reply;
+    }
+
+    private static Setting Find(string name) => SettingTable.All.FirstOrDefault(setting => setting.Name == name) switch
+    {
+        null when name is "name" or "node.name" =>
+            throw CliException.Usage("a node's name is not in the file: run `weightswarm labels set --name NAME`"),
+        null => throw CliException.Usage(
+            $"there is no setting '{name}'; {SettingNameSuggester.Suggest(name, isCommand: true)}"),
+        { IsRepeated: true, Section: var section } => throw CliException.Usage(
+            $"{name} can appear several times in the file: use " +
+            (section == SettingTable.DonationSize.Section ? "`weightswarm donate`" : "`weightswarm limits set`")),
+        var setting => setting,
+    };
+
+    private static async Task<ExitCode> RunAsync(
+        Setting setting, string? file, CliSession session, Func<IReadOnlyList<string>, IEnumerable<string>> change)
+    {
+        using var daemon = await ConfigCommand.ConnectAsync(session, mayBeDenied: file is not null);
+        var used = daemon is null ? null : (await daemon.Client.ShowSettingsAsync(new(), daemon.Unary())).File;
+        var sources = DaemonConfigSources.Resolve(file, session.DaemonFolder, session.Terminal.Environment);
+        var path = file is null ? used ?? sources.File : sources.File;
+        using var edit = ConfigFileEdit.Prepare(path, setting, change);
+        var running = await ApplyAsync(edit, path == used ? daemon : null, session);
+        var reply = running ?? SettingMapper.Map(NodeSettings.Read(sources));
+        return session.Print(new ConfigOutput { Settings = reply, Running = running is not null }, text =>
+        {
+            // The value is not repeated, because it may be a secret.
+            text.Line($"{(edit.IsChange ? "Changed" : "No change to")} {setting.Name} in {path}.");
+            text.Line(reply.Settings.FirstOrDefault(info => info.Name == setting.Name) switch
+            {
+                { Source: "command" } info => $"A value from `{info.Place}` overrides the file. To remove the limits " +
+                    "that commands have set: `weightswarm limits clear`",
+                { Source: "flag" or "environment" } info =>
+                    $"{info.Place} overrides the file until the daemon is started without it.",
+                _ when running is null => "The setting takes effect when a daemon starts with this file.",
+                { Restart: null } => "The daemon has loaded the file.",
+                _ when session.DaemonFolder == StateFolder.SystemPath =>
+                    "The setting takes effect after a restart: `sudo systemctl restart weightswarm`",
+                _ => "The setting takes effect after you restart the daemon.",
+            });
+        });
+    }
+}

@@ -1,0 +1,19 @@
+using WeightSwarm.Core.Common.Identity;
+
+namespace WeightSwarm.Tests.Core.Common.Identity;
+
+public sealed class NodeNameTests
+{
+    [Fact]
+    public void OrdinaryNames_AreValid() => Assert.All(
+        ["", "a", "Anna's NAS", "homeserver", "raspberrypi4", "nas_2.attic", "Jürgen", "家のサーバー", "हिन्दी"],
+        name => Assert.Null(NodeName.Validate(name)));
+
+    [Fact]
+    public void NamesThatCouldActAsMoreThanText_AreInvalid() => Assert.All(
+        [
+            new string('x', 33), "anna (abcdefghij)", "k3xq7abcde", "anna k3xq7abcde", "This Node", "a\n", "a\u001b[2J",
+            "a\u202Eb", "a\u200Db", "a\u3164", "<b>", "`id`", "@everyone", "--yes", "a   b", "a ", "weightswarm drain",
+        ],
+        name => Assert.NotNull(NodeName.Validate(name)));
+}
