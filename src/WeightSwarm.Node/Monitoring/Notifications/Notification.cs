@@ -1,3 +1,4 @@
+using System.Text.Unicode;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 
@@ -9,7 +10,8 @@ namespace WeightSwarm.Node.Monitoring.Notifications;
 /// </summary>
 internal sealed record Notification(string Title, string Body, AlertChanges Changes)
 {
-    private const int MaxNamed = 3, MaxItems = 10, MaxItemLength = 1000;
+    private const int MaxNamed = 3, MaxItems = 10, MaxLineBytes = 1400, MaxRemedyBytes = 1100;
+    private const int Silent = 2, Audible = 5, Urgent = 8;
 
     public string Text => $"{Title}\n\n{Body}";
 
@@ -17,11 +19,19 @@ internal sealed record Notification(string Title, string Body, AlertChanges Chan
     public string Severity =>
         Changes.Raised.IsEmpty ? "" : SeverityText.Format(Changes.Raised.Max(m => m.Diagnostic.Kind.Severity));
 
+    /// <summary>The priority on Gotify's scale of 0 to 10. Its app sounds from 4, and pops up from 8.</summary>
+    public int Priority
+    {
+        get => Severity switch { "danger" => Urgent, "attention" => Audible, _ => field };
+        private init;
+    } = Silent;
+
     /// <summary>Creates a notification for a non-empty set of changes on the named machine.</summary>
     public static Notification FromChanges(AlertChanges changes, string machine)
     {
         var body = new StringBuilder();
-        var raised = changes.Raised.GroupBy(alert => alert.Diagnostic).ToList();
+        var raised = changes.Raised.GroupBy(alert => alert.Diagnostic)
+            .OrderByDescending(alerts => alerts.Key.Kind.Severity).ToList();
         foreach (var item in raised.Take(MaxItems).Select(FormatRaised)
             .Concat(changes.Resolved.GroupBy(t => t.Name).Select(FormatResolved)))
             body.Append(SanitiseLine(item)).Append("\n\n");
@@ -36,11 +46,21 @@ internal sealed record Notification(string Title, string Body, AlertChanges Chan
 
     public static Notification CreateTest(string machine) => new(
         $"WeightSwarm on {machine}: test message", "You will be notified here when something needs your attention.",
-        new AlertChanges([], [], 0));
+        new AlertChanges([], [], 0))
+    {
+        Priority = Audible,
+    };
 
     public static Notification CreateHeartbeat(string machine) => new(
         $"WeightSwarm on {machine}: running",
         "This heartbeat is sent every few minutes. If it stops, the node is down.", new AlertChanges([], [], 0));
+
+    /// <summary>Limits a text to a number of UTF-8 bytes, without splitting a character.</summary>
+    public static string Truncate(string text, int maxBytes)
+    {
+        _ = Utf8.FromUtf16(text, new byte[Math.Max(0, maxBytes)], out var kept, out _);
+        return text[..kept];
+    }
 
     private static string FormatSubject(AlertChanges changes)
     {
@@ -60,7 +80,10 @@ internal sealed record Notification(string Title, string Body, AlertChanges Chan
         var diagnostic = alerts.Key;
         var isPart = alerts.Count() < diagnostic.Items.Distinct().Count();
         var added = isPart ? $" New: {SentenceFormatter.JoinFirst([.. alerts.Select(alert => alert.About)])}." : "";
-        return $"{diagnostic.Text}.{added} {diagnostic.Remedy}.";
+        // Only the description is shortened: part of a command could do something else when pasted.
+        var remedy = PlainText.ToPrintable($" {diagnostic.Remedy}.");
+        if (Encoding.UTF8.GetByteCount(remedy) > MaxRemedyBytes) remedy = " `weightswarm doctor` shows the remedy.";
+        return SanitiseLine($"{diagnostic.Text}.{added}", MaxLineBytes - Encoding.UTF8.GetByteCount(remedy)) + remedy;
     }
 
     private static string FormatResolved(IGrouping<string, ProblemNotification> resolved) => resolved.Count() == 1
@@ -69,9 +92,9 @@ internal sealed record Notification(string Title, string Body, AlertChanges Chan
             $"{resolved.Key.Replace('-', ' ')}.";
 
     /// <summary>Reduces untrusted text to one line, so that it cannot end a header or start a paragraph.</summary>
-    private static string SanitiseLine(string text)
+    private static string SanitiseLine(string text, int maxBytes = MaxLineBytes)
     {
         var line = PlainText.ToPrintable(text);
-        return line.Length <= MaxItemLength ? line : $"{line[..MaxItemLength]}…";
+        return Encoding.UTF8.GetByteCount(line) <= maxBytes ? line : $"{Truncate(line, maxBytes - "…"u8.Length)}…";
     }
 }

@@ -1,16 +1,27 @@
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using System.Text.Unicode;
 using WeightSwarm.Node.State.Diagnostics;
 
 namespace WeightSwarm.Node.Monitoring.Notifications;
+
+/// <summary>The receivers of webhooks that have limits or fields of their own.</summary>
+internal enum WebhookService
+{
+    Other,
+    Discord,
+    Gotify,
+    Ntfy,
+}
 
 /// <summary>Serialises a notification for webhooks. Chat tools show <c>text</c>, and Gotify <c>message</c>.</summary>
 internal static partial class NotificationJson
 {
     // ntfy's limit for a message, and in some versions for the JSON that a template reads.
     private const int MaxBytes = 4096;
+
+    // Discord counts characters, which are never more than the bytes.
+    private const int MaxDiscordBytes = 2000;
     private const string Shortened = "… `weightswarm doctor` shows the rest.";
 
     // Relaxed escaping keeps the JSON readable; it is never embedded in HTML.
@@ -19,18 +30,21 @@ internal static partial class NotificationJson
 
     /// <summary>
     /// Returns one JSON object in UTF-8, with the node's id and the time in Unix milliseconds. Each text is limited to
-    /// 4,096 bytes. <paramref name="isSmall"/> applies that limit to the whole object, emptying its lists if needed.
+    /// 4,096 bytes. For ntfy, that limit applies to the whole object, whose lists are emptied if needed.
     /// </summary>
-    public static byte[] Serialize(Notification notification, string node, long nowMs, bool isSmall = false)
+    public static byte[] Serialize(
+        Notification notification, string node, long nowMs, WebhookService service = WebhookService.Other)
     {
-        var json = Serialize(notification, notification.Changes, node, nowMs, MaxBytes);
-        for (var limit = MaxBytes; isSmall && json.Length > MaxBytes; limit = limit * 7 / 8)
-            json = Serialize(notification, new AlertChanges([], [], 0), node, nowMs, limit);
+        var limit = service == WebhookService.Discord ? MaxDiscordBytes : MaxBytes;
+        var json = Serialize(notification, notification.Changes, node, nowMs, limit, service);
+        for (; service == WebhookService.Ntfy && json.Length > MaxBytes; limit = limit * 7 / 8)
+            json = Serialize(notification, new AlertChanges([], [], 0), node, nowMs, limit, service);
         return json;
     }
 
     private static byte[] Serialize(
-        Notification notification, AlertChanges lists, string node, long nowMs, int maxTextBytes)
+        Notification notification, AlertChanges lists, string node, long nowMs, int maxTextBytes,
+        WebhookService service)
     {
         using var buffer = new MemoryStream();
         using (var json = new Utf8JsonWriter(buffer, _options))
@@ -41,6 +55,8 @@ internal static partial class NotificationJson
             json.WriteString("title", Shorten(notification.Title, maxTextBytes));
             json.WriteString("message", Shorten(StripMentions(notification.Body), maxTextBytes));
             json.WriteString("gravity", notification.Severity.Length == 0 ? null : notification.Severity);
+            // Mattermost has a field of this name with another type.
+            if (service == WebhookService.Gotify) json.WriteNumber("priority", notification.Priority);
             json.WriteString("node_id", node);
             WriteTime(json, "at", nowMs);
             json.WriteStartArray("troubles");
@@ -79,13 +95,13 @@ internal static partial class NotificationJson
         name, DateTimeOffset.FromUnixTimeMilliseconds(unixMs)
             .ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture));
 
-    /// <summary>Limits a text to a number of UTF-8 bytes, without splitting a character.</summary>
+    /// <summary>Limits a text to a number of UTF-8 bytes, at the end of an alert so that no remedy is cut.</summary>
     private static string Shorten(string text, int maxBytes)
     {
         if (Encoding.UTF8.GetByteCount(text) <= maxBytes) return text;
-        var room = new byte[Math.Max(0, maxBytes - Encoding.UTF8.GetByteCount(Shortened))];
-        _ = Utf8.FromUtf16(text, room, out var kept, out _);
-        return text[..kept] + Shortened;
+        var kept = Notification.Truncate(text, maxBytes - Encoding.UTF8.GetByteCount(Shortened));
+        return (kept.LastIndexOf(".\n\n", StringComparison.Ordinal) is > 0 and var end ? kept[..(end + 3)] : kept)
+            + Shortened;
     }
 
     /// <summary>Defuses chat links and mentions, so that an untrusted name cannot notify a whole team.</summary>

@@ -40,7 +40,8 @@ internal sealed class NotificationSender(DaemonOptions options, LiveSettings set
                     await NotificationCommandRunner.RunAsync(recipient.Address, notification, cancellation.Token),
                 NotificationChannel.Webhook => await _webhooks.CallAsync(
                     recipient.Address,
-                    NotificationJson.Serialize(notification, $"{key.Id}", clock.Now.UnixMs, IsNtfy(recipient.Address)),
+                    NotificationJson.Serialize(
+                        notification, $"{key.Id}", clock.Now.UnixMs, IdentifyService(recipient.Address)),
                     cancellation.Token),
                 _ => await MailSender.SendAsync(
                     settings.Latest.GetAll<string>(SettingTable.MailFrom).FirstOrDefault(), recipient.Address,
@@ -61,11 +62,18 @@ internal sealed class NotificationSender(DaemonOptions options, LiveSettings set
 
     public void Dispose() => _webhooks.Dispose();
 
-    /// <summary>
-    /// Whether a URL points to an ntfy push notification server. True if the host name contains "ntfy" or the query has
-    /// ntfy's template parameter.
-    /// </summary>
-    internal static bool IsNtfy(string address) => new Uri(address) is var url
-        && (url.Host.Contains("ntfy", StringComparison.Ordinal)
-            || url.Query.Split('?', '&').Any(pair => pair.Split('=')[0] is "tpl" or "template" or "x-template"));
+    /// <summary>Recognises a service by its URL: ntfy by its host or template parameter, others by the path.</summary>
+    internal static WebhookService IdentifyService(string address)
+    {
+        var url = new Uri(address);
+        if (url.Host.Contains("ntfy", StringComparison.Ordinal)
+            || url.Query.Split('?', '&').Any(pair => pair.Split('=')[0] is "tpl" or "template" or "x-template"))
+            return WebhookService.Ntfy;
+        return url.Segments[^1].TrimEnd('/') switch
+        {
+            "slack" => WebhookService.Discord,
+            "message" => WebhookService.Gotify,
+            _ => WebhookService.Other,
+        };
+    }
 }

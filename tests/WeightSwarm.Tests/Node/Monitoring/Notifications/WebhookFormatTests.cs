@@ -2,7 +2,7 @@ using System.Text;
 using System.Text.Json;
 using WeightSwarm.Node.Monitoring.Notifications;
 using WeightSwarm.Node.Platform.Runtime;
-using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Diagnostics;
 
 namespace WeightSwarm.Tests.Node.Monitoring.Notifications;
 
@@ -24,7 +24,28 @@ public sealed class WebhookFormatTests
     [InlineData("https://push.example.org/topic?tpl=1&m={{.text}}", true)]
     [InlineData("https://chat.example.org/hook?token=tpl", false)]
     public void Ntfy_IsRecognised(string address, bool isNtfy) =>
-        Assert.Equal(isNtfy, NotificationSender.IsNtfy(address));
+        Assert.Equal(isNtfy, NotificationSender.IdentifyService(address) == WebhookService.Ntfy);
+
+    [Theory]
+    [InlineData("https://chat.example.org/api/webhooks/1/a/slack?wait=true", 2000, null)]
+    [InlineData("https://ntfy.example.org/topic", 2000, null)]
+    [InlineData("https://chat.example.org/hooks/a", 4096, null)]
+    [InlineData("https://example.org/gotify/message?token=a", 4096, 8)]
+    public void ManyLongAlerts_FitTheService_AndKeepTheMostUrgentRemedy(string address, int maxBytes, int? priority)
+    {
+        var problems = Enumerable.Range(0, 12).Select(n => new Diagnostic(
+            n == 11 ? DiagnosticKinds.ModelAtRisk : DiagnosticKinds.DonationUnavailable, $"{n}",
+            new string('模', 2000), $"Run `fix {n}`"));
+        var notice = Notification.FromChanges(new AlertChanges([.. Alert.FromDiagnostics(problems)], [], 0), "nas");
+        using var json = JsonDocument.Parse(
+            NotificationJson.Serialize(notice, "node", 0, NotificationSender.IdentifyService(address)));
+
+        var text = json.RootElement.GetProperty("text").GetString()!;
+        Assert.InRange(Encoding.UTF8.GetByteCount(text), 1, maxBytes);
+        Assert.Contains("Run `fix 11`.", text, StringComparison.Ordinal);
+        Assert.All(text.Split("\n\n")[1..^1], alert => Assert.EndsWith("`.", alert, StringComparison.Ordinal));
+        Assert.Equal(priority, json.RootElement.TryGetProperty("priority", out var level) ? level.GetInt32() : null);
+    }
 
     [Theory]
     [InlineData("a", false)]
@@ -35,7 +56,7 @@ public sealed class WebhookFormatTests
     {
         var text = string.Concat(Enumerable.Repeat(letter, 5000));
         var notice = new Notification("title", text, new AlertChanges([], [new("disk-full", "", text, 0, 0, 0)], 0));
-        var bytes = NotificationJson.Serialize(notice, "node", 0, isSmall);
+        var bytes = NotificationJson.Serialize(notice, "node", 0, isSmall ? WebhookService.Ntfy : WebhookService.Other);
         using var json = JsonDocument.Parse(bytes);
         Assert.Equal(isSmall, bytes.Length <= 4096);
         Assert.Equal(isSmall ? 0 : 1, json.RootElement.GetProperty("over").GetArrayLength());
