@@ -68,7 +68,7 @@ internal static class LimitsCommand
 
     private static Option<ulong?> CreateRateOption(string name, string label) => new(name)
     {
-        Description = $"{label} per second, such as 2MB or 500kB, or unlimited",
+        Description = $"{label} per second, such as 2MB, 500kB or 20Mbps, or unlimited",
         HelpName = "RATE",
         CustomParser = ParseRate,
     };
@@ -87,9 +87,8 @@ internal static class LimitsCommand
     {
         var text = result.Tokens[0].Value;
         if (text.Equals("unlimited", StringComparison.OrdinalIgnoreCase)) return 0;
-        var size = text.EndsWith("/s", StringComparison.OrdinalIgnoreCase) ? text[..^2] : text;
-        if (ByteSize.TryParseUnsigned(size, out var bytes) && bytes > 0) return bytes;
-        result.AddError($"'{text}' is not a rate: write a size per second, such as 2MB or 500kB, or unlimited");
+        if (ByteSize.TryParseRate(text, out var bytes) && bytes > 0) return (ulong)bytes;
+        result.AddError($"'{text}' is not a rate: write a size per second, such as 2MB, 500kB or 20Mbps, or unlimited");
         return null;
     }
 }

@@ -37,6 +37,21 @@ public static class ByteSize
         return true;
     }
 
+    /// <summary>
+    /// Parses a rate into bytes per second. "20Mbps", "20Mbit" and "20 Mbit/s" are bits. "2MB", "2MB/s" and "2MBps" are
+    /// bytes, and so is "2Mb/s", because sizes ignore case.
+    /// </summary>
+    public static bool TryParseRate(string text, out long bytes)
+    {
+        var size = text.Trim();
+        if (size.EndsWith("/s", StringComparison.OrdinalIgnoreCase) || size.EndsWith("Bps", StringComparison.Ordinal))
+            size = size[..^2];
+        var bits = Array.Find(["bps", "bit", "bits"], unit => size.EndsWith(unit, StringComparison.OrdinalIgnoreCase));
+        var isValid = TryParse(bits is null ? size : size[..^bits.Length] + "B", out bytes);
+        if (bits is not null) bytes /= 8;
+        return isValid;
+    }
+
     /// <summary>Like <see cref="TryParse"/>, but returns the unsigned type that the control API uses.</summary>
     public static bool TryParseUnsigned(string text, out ulong bytes)
     {

@@ -164,9 +164,7 @@ public sealed record SettingValueType(string Name, string Placeholder, string Re
     private static object? ParseRate(string text)
     {
         if (text.Trim().Equals("unlimited", StringComparison.OrdinalIgnoreCase)) return 0;
-        var size = text.TrimEnd();
-        if (size.EndsWith("/s", StringComparison.OrdinalIgnoreCase)) size = size[..^2];
-        return ByteSize.TryParse(size, out var bytes) && bytes is >= MinRate and <= int.MaxValue ? (int)bytes : null;
+        return ByteSize.TryParseRate(text, out var rate) && rate is >= MinRate and <= int.MaxValue ? (int)rate : null;
     }
 
     /// <summary>

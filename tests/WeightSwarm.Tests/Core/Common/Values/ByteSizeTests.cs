@@ -7,6 +7,18 @@ namespace WeightSwarm.Tests.Core.Common.Values;
 public sealed class ByteSizeTests
 {
     [Theory]
+    [InlineData("20Mbps", 2_500_000L)]
+    [InlineData("20 mbit/s", 2_500_000L)]
+    [InlineData("0.5Gbit", 62_500_000L)]
+    [InlineData("20MBps", 20_000_000L)]
+    [InlineData("20Mb/s", 20_000_000L)]
+    [InlineData("20mb", 20_000_000L)]
+    [InlineData("20MBbit", null)]
+    [InlineData("bps", null)]
+    public void TryParseRate_TellsBitsFromBytes(string text, long? expected) =>
+        Assert.Equal(expected, ByteSize.TryParseRate(text, out var bytes) ? bytes : null);
+
+    [Theory]
     [InlineData("0", 0)]
     [InlineData("1000000", 1_000_000)]
     [InlineData("7B", 7)]
