@@ -46,7 +46,7 @@ internal sealed class CliSession(
 
     /// <summary>Absolute path of the state folder of the daemon to connect to.</summary>
     public string DaemonFolder =>
-        StateFolderResolver.ResolveForClient(stateOption, terminal.Environment, IsRoot, Directory.Exists);
+        StateFolderResolver.ResolveForClient(stateOption, terminal.Environment, IsRoot, StateFolderResolver.IsUsed);
 
     public CliSession WithTerminal(Terminal other) =>
         new(other, json, isWide, stateOption, cancellation) { CommandName = CommandName };

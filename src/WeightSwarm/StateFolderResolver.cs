@@ -6,6 +6,13 @@ namespace WeightSwarm.Cli;
 /// <summary>Resolves the state folder: <c>--state</c>, then WEIGHTSWARM_STATE, then the user's default.</summary>
 internal static class StateFolderResolver
 {
+    /// <summary>A file that marks a state folder in which no daemon has ever started successfully.</summary>
+    public const string UnusedMarker = "never-started";
+
+    /// <summary>Whether a state folder exists, and is more than what a failed first start left behind.</summary>
+    public static bool IsUsed(string folder) =>
+        Directory.Exists(folder) && !File.Exists(Path.Combine(folder, UnusedMarker));
+
     /// <summary>
     /// Returns the state folder of the daemon to connect to. If the user has no state folder, falls back to the system
     /// service's, provided it exists.

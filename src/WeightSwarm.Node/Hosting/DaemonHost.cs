@@ -5,6 +5,7 @@ using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Settings;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Torrent;
+using WeightSwarm.Torrent.Interop;
 
 namespace WeightSwarm.Node.Hosting;
 
@@ -30,6 +31,7 @@ public static partial class DaemonHost
     {
         try
         {
+            NativeLibraryCheck.Run();
             // Raises the limit before any service opens a file.
             var descriptors = FileDescriptorBudget.Current;
             using var host = Build(options, settings, replace);

@@ -112,6 +112,7 @@ internal sealed unsafe class NativeTorrentSession : IDisposable
 
     public static string[] GetCounterNames()
     {
+        NativeLibraryCheck.Run();
         Check(ws_counter_names(out var names, out var error), error, "list the torrent engine's counters");
         return Encoding.UTF8.GetString(CopyAndFree(names)).Split('\n', StringSplitOptions.RemoveEmptyEntries);
     }

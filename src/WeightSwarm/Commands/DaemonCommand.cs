@@ -35,6 +35,9 @@ internal static class DaemonCommand
         var input = DaemonConfigSources.Resolve(options.Config, session.StateFolder, session.Terminal.Environment);
         var settings = NodeSettings.Read(input with { Flags = options.Flags });
         if (settings.Errors.Count > 0) throw CreateSettingsError(settings.Errors);
+        var marker = Path.Combine(session.StateFolder, StateFolderResolver.UnusedMarker);
+        var isFirstStart = !StateFolderResolver.IsUsed(session.StateFolder);
+        if (File.Exists(marker)) File.Delete(marker);
         try
         {
             return (ExitCode)await daemon(
@@ -42,7 +45,27 @@ internal static class DaemonCommand
         }
         catch (Exception e) when (GetErrorCode(e) is { } code)
         {
-            throw new CliException(ExitCode.Failure, code, e.Message);
+            if (isFirstStart && e is DaemonSetupException) MarkUnused(session.StateFolder, marker);
+            throw new CliException(ExitCode.Failure, code, e.Message)
+            {
+                Details = session.DaemonFolder == session.StateFolder ? []
+                    : ["The system service is installed, so you may not need another daemon: `weightswarm status`"],
+            };
+        }
+    }
+
+    // Unmarked, the folder would hide the system service. It is not deleted, because a donation may depend on its key.
+    private static void MarkUnused(string folder, string marker)
+    {
+        if (!Directory.Exists(folder) || folder == StateFolder.SystemPath) return;
+        try
+        {
+            using var unlessRunning = StateFolder.Acquire(folder);
+            File.WriteAllBytes(marker, []);
+        }
+        catch (Exception e) when (e is DaemonSetupException or IOException or UnauthorizedAccessException)
+        {
+            // The reason for the failed start matters more.
         }
     }
 

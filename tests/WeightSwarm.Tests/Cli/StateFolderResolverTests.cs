@@ -1,4 +1,5 @@
 using WeightSwarm.Cli;
+using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Tests.Cli;
 
@@ -37,6 +38,27 @@ public class StateFolderResolverTests
         var variables = new Dictionary<string, string?> { ["WEIGHTSWARM_STATE"] = variable, ["HOME"] = "/h" };
         Assert.Equal(expected, StateFolderResolver.ResolveForClient(
             option, variables.GetValueOrDefault, isRoot, folders.Split(' ').Contains));
+    }
+
+    [Fact]
+    public async Task Folder_CountsAsUsed_OnlyOnceADaemonHasStartedThere()
+    {
+        var home = Directory.CreateTempSubdirectory();
+        var state = Path.Combine(home.FullName, "state");
+        foreach (var (starts, isUsed) in new[] { (false, false), (false, false), (true, true), (false, true) })
+        {
+            var run = new CliRun
+            {
+                Daemon = (options, _) =>
+                {
+                    Directory.CreateDirectory(options.StateFolder);
+                    return starts ? Task.FromResult(0) : throw new DaemonSetupException("the port is in use");
+                },
+            };
+            await run.RunAsync(["--state", state, "daemon"]);
+            Assert.Equal(isUsed, StateFolderResolver.IsUsed(state));
+        }
+        home.Delete(recursive: true);
     }
 
     [Fact]

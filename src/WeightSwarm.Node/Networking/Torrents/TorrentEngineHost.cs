@@ -50,7 +50,7 @@ internal sealed partial class TorrentEngineHost : IAsyncDisposable
         }
         catch (TorrentEngineException e)
         {
-            throw new DaemonSetupException($"{e.Message}; choose another port with --torrent-port", e);
+            throw new DaemonSetupException($"{e.Message.TrimEnd('.')}. The option for this port is --torrent-port", e);
         }
     }
 
