@@ -15,50 +15,93 @@ internal static class LsCommand
             Description = "With --from: read all data on the disks and verify its hashes",
             Arity = ArgumentArity.Zero,
         };
-        var command = new Command("ls", "List the catalogued models") { from, verify };
+        var sort = new Option<string>("--sort")
+        {
+            Description = "Sort by name, or put the largest size, most space used here or highest risk first",
+        }.AcceptOnlyFromAmong(ModelListQuery.Orders);
+        var here = new Option<bool>("--here") { Description = "Only models that this node stores, wholly or in part" };
+        var atRisk = new Option<bool>("--at-risk")
+        {
+            Description = "Only models that are endangered, critical, unreachable or lost",
+        };
+        var minSize = new Option<ulong>("--min-size")
+        {
+            Description = "Only models of at least this size",
+            HelpName = "SIZE",
+            CustomParser = CommonOptions.ParseSize,
+        };
+        var command = new Command("ls", "List the catalogued models") { sort, here, atRisk, minSize, from, verify };
         command.Validators.Add(result =>
         {
             if (result.GetResult(verify) is { Implicit: false } && result.GetResult(from) is null)
                 result.AddError("--verify requires --from; use `weightswarm verify` to check this node's data");
         });
-        return commandLine.Bind(command, (parsed, session) => parsed.GetValue(from) is { Length: > 0 } sources
-            ? ListAsync(sources, parsed.GetValue(verify), session)
-            : session.PrintReplyAsync(daemon => daemon.Client.ListAsync(new(), daemon.Unary()), WriteText));
+        return commandLine.Bind(command, (parsed, session) =>
+        {
+            var query = new ModelListQuery(
+                parsed.GetValue(sort), parsed.GetValue(here), parsed.GetValue(atRisk), parsed.GetValue(minSize));
+            return parsed.GetValue(from) is { Length: > 0 } sources
+                ? ListAsync(sources, parsed.GetValue(verify), query, session) : ListAsync(query, session);
+        });
     }
 
-    private static async Task<ExitCode> ListAsync(string[] sources, bool verify, CliSession session)
+    private static async Task<ExitCode> ListAsync(ModelListQuery query, CliSession session)
+    {
+        using var daemon = await session.ConnectAsync();
+        var all = (await daemon.Client.ListAsync(new(), daemon.Unary())).Models;
+        var health = query.NeedsRisk ? await daemon.Client.HealthAsync(new(), daemon.Unary()) : null;
+        var risks = health?.Models.ToDictionary(model => model.InfoHashV2, model => model.Risk);
+        var reply = new ListReply
+        {
+            Models = { query.Apply(all, m => (m.Name, m.Bytes, m.BytesHeld, risks?.GetValueOrDefault(m.InfoHashV2))) },
+        };
+        if (all.Count - risks?.Count is > 0 and int unrated)
+            session.PrintHint($"The risk of {Plural.Format(unrated, "model")} is unknown: see `weightswarm health`");
+        return session.Print(reply, text =>
+        {
+            if (reply.Models.Count > 0) WriteText(text, reply, risks);
+            else if (all.Count > 0) session.PrintHint("No model matches.");
+            else text.Line("No models yet. To add one: `weightswarm add ORG/MODEL`");
+        });
+    }
+
+    private static async Task<ExitCode> ListAsync(
+        string[] sources, bool verify, ModelListQuery query, CliSession session)
     {
         using var standalone = new StandaloneSession(session, sources);
         var warnings = standalone.Warnings;
         if (!standalone.HasSites)
         {
+            if (query.NeedsRisk) throw CliException.Usage("disks record no risk: leave out --at-risk and --sort risk");
             var models = await standalone.RunAsync(report => Task.FromResult(
                 ModelCompletenessReport.List(sources, verify, report, warnings.Add, session.Cancellation)));
-            OfflineDiskReport.Print(session, models, verify, warnings);
+            var shown = query.Apply(
+                models,
+                m => (m.Entry?.Model ?? m.Id, (ulong)(m.Entry?.Bytes ?? 0), (ulong)(m.PresentBytes ?? 0), null));
+            OfflineDiskReport.Print(session, shown, verify, warnings);
             return ExitCode.Ok;
         }
         if (verify) throw CliException.Usage("--verify reads disks; leave it out, as a catalogue is always verified");
+        if (query is { Here: true } or { Sort: "here" })
+            throw CliException.Usage("--here and --sort here apply to this node or to disks, not to a site");
         var sites = await standalone.OpenSitesAsync();
-        var output = new ListSitesOutput { Models = { sites.List() }, Sites = { sites.Sites } };
+        var listed = query.Apply(sites.List(), one => (one.Model.Name, one.Model.Bytes, 0, one.Health));
+        var output = new ListSitesOutput { Models = { listed }, Sites = { sites.Sites } };
         output.Warnings.Add(warnings);
         session.Print(output, text => PublishedSitesReport.WriteList(text, output));
         foreach (var line in PublishedSitesReport.Describe(sites.Sites)) session.PrintHint(line);
         return ExitCode.Ok;
     }
 
-    private static void WriteText(TextOutput text, ListReply reply)
+    private static void WriteText(TextOutput text, ListReply reply, Dictionary<string, string>? risks)
     {
-        if (reply.Models.Count == 0)
-        {
-            text.Line("No models yet. To add one: `weightswarm add ORG/MODEL`");
-            return;
-        }
-        var table = new Table("NAME", "?REVISION", "?>SIZE", "HERE", "STATE");
+        var table = new Table("NAME", "?REVISION", "?>SIZE", "HERE", risks is null ? "STATE" : "RISK");
         foreach (var model in reply.Models)
         {
             table.Add(
                 model.Name, DisplayFormatter.Abbreviate(model.Revision), ByteSize.FormatCompact(model.Bytes),
-                FormatLocalShare(model), MissingFilesFormatter.AppendLabel(model.State, model.Missing));
+                FormatLocalShare(model), MissingFilesFormatter.AppendLabel(
+                    risks?.GetValueOrDefault(model.InfoHashV2, "unknown") ?? model.State, model.Missing));
         }
         text.Table(table);
         foreach (var model in reply.Models)
