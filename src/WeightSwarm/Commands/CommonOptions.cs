@@ -11,6 +11,12 @@ internal static class CommonOptions
         Description = "Name, name@revision, or the first 8 or more characters of an info-hash",
     };
 
+    public static Argument<string[]> Models() => new("MODEL")
+    {
+        Description = $"{Model().Description}; may be repeated",
+        Arity = ArgumentArity.OneOrMore,
+    };
+
     public static Option<string[]> Files() => new("--files")
     {
         Description = "Only files whose relative path matches (* within a folder, ** across folders); may be repeated",

@@ -3,47 +3,57 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary><c>pin [MODEL]</c> and <c>unpin MODEL</c>: choose the models that this node keeps whole.</summary>
+/// <summary><c>pin [MODEL…]</c> and <c>unpin MODEL…</c>: choose the models that this node keeps whole.</summary>
 internal static class PinCommand
 {
     public static Command CreatePin(CommandLine commandLine)
     {
-        var model = new Argument<string?>("MODEL")
+        var model = new Argument<string[]>("MODEL")
         {
-            Description = "Model to pin; without it, list the pinned models",
-            Arity = ArgumentArity.ZeroOrOne,
+            Description = "Models to pin; without any, list the pinned models",
+            Arity = ArgumentArity.ZeroOrMore,
         };
         var command = new Command("pin", "Keep a whole copy of a model in this node's donated space") { model };
-        return commandLine.BindCall(
-            command,
-            (daemon, parsed) => daemon.Client.PinAsync(new() { Model = parsed.GetValue(model) ?? "" }, daemon.Unary()),
-            (text, reply) => WriteText(text, reply, pin: true));
+        return commandLine.Bind(command, (parsed, session) => RunAsync(parsed.GetValue(model) ?? [], true, session));
     }
 
     public static Command CreateUnpin(CommandLine commandLine)
     {
-        var model = CommonOptions.Model();
+        var model = CommonOptions.Models();
         var command = new Command("unpin", "Unpin a model, so that this node no longer has to keep all of it")
         {
             model,
         };
-        return commandLine.BindCall(
-            command,
-            (daemon, parsed) => daemon.Client.UnpinAsync(
-                new() { Model = parsed.GetRequiredValue(model) }, daemon.Unary()),
-            (text, reply) => WriteText(text, reply, pin: false));
+        return commandLine.Bind(command, (parsed, session) => RunAsync(parsed.GetRequiredValue(model), false, session));
     }
 
-    private static void WriteText(TextOutput text, PinsReply reply, bool pin)
+    private static async Task<ExitCode> RunAsync(string[] names, bool pin, CliSession session)
     {
-        if (reply.Model is { } model)
+        var request = names is [var only] ? new PinRequest { Model = only } : new PinRequest { Models = { names } };
+        var reply = await session.CallAsync(daemon =>
+            pin ? daemon.Client.PinAsync(request, daemon.Unary()) : daemon.Client.UnpinAsync(request, daemon.Unary()));
+        if (names.Length > 1 && reply.Changed.Count == 0)
+            throw new CliException(
+                ExitCode.Failure, "old-daemon", "the running daemon takes one model: restart it with this version");
+        return session.Print(reply, text =>
         {
-            text.Line(!pin ? $"Unpinned {model.Name}. Its parts stay here until the network no longer needs them."
-                : model.SlicesHeld == model.Slices ? $"Pinned {model.Name}. This node has all of it."
-                : $"Pinned {model.Name}. This node has {model.SlicesHeld} of {Plural.Format(model.Slices, "part")} " +
-                    "and is fetching the rest; `weightswarm pin` shows the progress.");
-            return;
-        }
+            if (reply.Model is null) WriteList(text, reply);
+            else text.Line(FormatChange(reply.Model, pin));
+            foreach (var model in reply.Changed.Skip(1)) text.Line(FormatChange(model, pin));
+        });
+    }
+
+    private static string FormatChange(ModelInfo model, bool pin)
+    {
+        var name = $"{model.Name}@{DisplayFormatter.Abbreviate(model.Revision)}";
+        return !pin ? $"Unpinned {name}. Its parts stay here until the network no longer needs them."
+            : model.SlicesHeld == model.Slices ? $"Pinned {name}. This node has all of it."
+            : $"Pinned {name}. This node has {model.SlicesHeld} of {Plural.Format(model.Slices, "part")} and is " +
+                "fetching the rest; `weightswarm pin` shows the progress.";
+    }
+
+    private static void WriteList(TextOutput text, PinsReply reply)
+    {
         if (reply.Pinned.Count == 0)
         {
             text.Line("No model is pinned. To pin one: weightswarm pin MODEL");

@@ -33,6 +33,30 @@ public sealed partial class PinTests
         Assert.Equal("declined", (await swarm[1].RunAsync("pin", Model)).ErrorCode);
     }
 
+    [Fact]
+    public async Task SeveralModels_AreAllChecked_BeforeAnyIsChanged()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 1, slice: "1MiB");
+        string[] names = ["org/a", "org/b"];
+        foreach (var (seed, name) in names.Index())
+        {
+            await swarm.AddAsync(0, ModelFolder.Create(swarm.At($"m{seed}"), seed, 2, 2 * ModelFolder.MiB), name);
+            await swarm.WaitForCopiesAsync(swarm[1], name, 1);
+        }
+        await swarm.DonateAsync(1, "6MB");
+
+        Assert.Equal("no-such-model", (await swarm[1].RunAsync("pin", "org/a", "org/typo")).ErrorCode);
+        var remedy = DonateCommand().Match((await swarm[1].RunAsync(["pin", .. names])).ErrorMessage);
+        Assert.Empty(await ListAsync(swarm[1], "pin"));
+        await swarm[1].AskAsync("donate", remedy.Groups[1].Value, remedy.Groups[2].Value);
+        await swarm[1].AskAsync(["pin", .. names, "org/a"]);
+        foreach (var command in new[] { "unpin", "rm" })
+            Assert.Equal("no-such-model", (await swarm[1].RunAsync(command, "org/a", "org/typo")).ErrorCode);
+        Assert.Equal(2, (await ListAsync(swarm[1], "pin")).Count);
+        Assert.Empty(await ListAsync(swarm[1], ["unpin", .. names]));
+        Assert.Equal(2, (await ListAsync(swarm[1], ["rm", .. names, "org/a"])).Count);
+    }
+
     private static async Task<List<JsonElement>> ListAsync(DaemonProcess node, params string[] command) =>
         [.. (await node.AskAsync(command)).GetProperty("models").EnumerateArray()];
 

@@ -1,7 +1,6 @@
 using WeightSwarm.Core.Content.Formats;
 using WeightSwarm.Core.Content.Metadata;
 using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Export.Endpoint;
 using WeightSwarm.Node.Networking.Manifests;
@@ -14,8 +13,7 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>
 /// Finds the model for a command that reads its files. If the name is ambiguous, prefers the main branch and the
-/// catalogue entry that has the requested files. Commands that change a model use <see cref="ModelLookup"/> instead,
-/// which does not guess.
+/// catalogue entry that has the requested files. Other commands use <see cref="ModelLookup"/>.
 /// </summary>
 internal sealed class ModelFileLookup(
     SwarmHandle swarm, NodeStore store, ModelContentProvider metadata, ServedModelLibrary library,
@@ -39,7 +37,7 @@ internal sealed class ModelFileLookup(
 
         var isMain = GitRef.Shorten(reference.Revision) == GitRef.Main;
         var preferred = isMain || reference.Revision.Length == 0
-            ? PreferMain(snapshot, found, orLatest: isMain || isOllamaTag) : found;
+            ? ModelLookup.PreferMain(snapshot, found, orLatest: isMain || isOllamaTag) : found;
         // Ollama stores several tags with the same content as one model.
         if (isOllamaTag || tag == GgufQuantisationSelector.DefaultTag && found.All(entry => entry.Source.Length > 0))
             tag = "";
@@ -142,23 +140,6 @@ internal sealed class ModelFileLookup(
         var at = partial.FindIndex(one => one.Matched.Length == required);
         return at >= 0 ? (partial[at].Entries, partial[at].Paths)
             : throw ModelLookup.CreateAmbiguousError(name, [.. partial.SelectMany(one => one.Entries)]);
-    }
-
-    /// <summary>
-    /// Narrows a model's catalogue entries to those on the main Git branch. If none is on main, returns the most
-    /// recently added revision when <c>orLatest</c> is set, and otherwise all entries.
-    /// </summary>
-    private static ImmutableArray<CatalogueEntry> PreferMain(
-        SwarmSnapshot? snapshot, ImmutableArray<CatalogueEntry> found, bool orLatest)
-    {
-        if (found.Any(entry => entry.Model != found[0].Model)) return found;
-        // The branch may be recorded only on another entry, which has a subset of the same commit's files.
-        List<CatalogueEntry> revisions = [.. (snapshot?.View?.Models ?? []).Select(model => model.Entry).Concat(found)
-            .Where(entry => entry.Model == found[0].Model)];
-        ImmutableArray<CatalogueEntry> main =
-            [.. found.Intersect(ModelReferenceResolver.FindByRef(revisions, GitRef.Main))];
-        return !main.IsEmpty ? main : !orLatest ? found : ModelReferenceResolver.SelectSameRevision(
-            found, found.MaxBy(entry => snapshot?.View?.Find(entry.ModelId)?.AddedMs ?? 0)!);
     }
 
     /// <summary>Chooses an entry with all requested files: by rank, then one stored here, then the smallest.</summary>

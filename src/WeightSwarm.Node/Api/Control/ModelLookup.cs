@@ -45,29 +45,56 @@ internal sealed class ModelLookup(SwarmHandle swarm, NodeStore store, ReplicaTab
     public Task<List<V1.ModelInfo>> MapAsync(List<CatalogueEntry> entries, CancellationToken cancellation) =>
         swarm.QueryAsync(core => ModelReplyMapper.Map(core, entries), cancellation);
 
-    /// <summary>Finds the one catalogued model that matches a name; see <see cref="ModelReferenceResolver"/>.</summary>
-    public static ModelView Find(SwarmSnapshot? snapshot, string name)
+    /// <summary>
+    /// Finds the one catalogued model that matches a name; see <see cref="ModelReferenceResolver"/>. A command that can
+    /// cause deletions clears <paramref name="prefersMain"/>, so that the user has to choose among revisions.
+    /// </summary>
+    public static ModelView Find(SwarmSnapshot? snapshot, string name, bool prefersMain = true)
     {
         var entries = RequireModels(snapshot).Select(m => m.Entry).ToList();
-        var found = CommitEntryRanking.SelectBest(ModelReferenceResolver.Find(name, entries));
+        var found = ModelReferenceResolver.Find(name, entries);
+        found = prefersMain ? SelectDefault(snapshot, name, found) : CommitEntryRanking.SelectBest(found);
         return snapshot!.View!.Find(GetSingle(name, found, entries).ModelId)!;
     }
 
     /// <summary>
     /// Finds a model by name, in the catalogue or on this node. <paramref name="snapshot"/> is null if the node has no
     /// network. If several models match and <paramref name="prefersCatalogue"/> is set, catalogued models take priority
-    /// over local ones, and <see cref="CommitEntryRanking"/> decides between the entries of one commit.
+    /// over local ones, and <see cref="SelectDefault"/> decides between them.
     /// </summary>
     public static CatalogueEntry FindEntry(
         SwarmSnapshot? snapshot, NodeStore store, string name, bool prefersCatalogue = true)
     {
         var found = FindAll(snapshot, store, name, prefersCatalogue);
-        if (prefersCatalogue) found = CommitEntryRanking.SelectBest(found);
+        if (prefersCatalogue) found = SelectDefault(snapshot, name, found);
         if (found is [var only]) return only;
         var entries = ListAll(snapshot, store);
         // A missing network or charter explains more than "no such model".
         if (found.IsEmpty && (snapshot is not null || entries.Count == 0)) _ = RequireModels(snapshot);
         return GetSingle(name, found, entries);
+    }
+
+    /// <summary>Narrows a name's matches to main if it has no revision, and to each commit's best entry.</summary>
+    public static ImmutableArray<CatalogueEntry> SelectDefault(
+        SwarmSnapshot? snapshot, string name, ImmutableArray<CatalogueEntry> found) => CommitEntryRanking.SelectBest(
+        found.Length > 1 && ModelReference.Parse(name).Revision.Length == 0
+            ? PreferMain(snapshot, found, orLatest: false) : found);
+
+    /// <summary>
+    /// Narrows a model's catalogue entries to those on the main Git branch. If none is on main, returns the most
+    /// recently added revision when <c>orLatest</c> is set, and otherwise all entries.
+    /// </summary>
+    public static ImmutableArray<CatalogueEntry> PreferMain(
+        SwarmSnapshot? snapshot, ImmutableArray<CatalogueEntry> found, bool orLatest)
+    {
+        if (found.Any(entry => entry.Model != found[0].Model)) return found;
+        // The branch may be recorded only on another entry, which has a subset of the same commit's files.
+        List<CatalogueEntry> revisions = [.. (snapshot?.View?.Models ?? []).Select(model => model.Entry).Concat(found)
+            .Where(entry => entry.Model == found[0].Model)];
+        ImmutableArray<CatalogueEntry> main =
+            [.. found.Intersect(ModelReferenceResolver.FindByRef(revisions, GitRef.Main))];
+        return !main.IsEmpty ? main : !orLatest ? found : ModelReferenceResolver.SelectSameRevision(
+            found, found.MaxBy(entry => snapshot?.View?.Find(entry.ModelId)?.AddedMs ?? 0)!);
     }
 
     /// <summary>Returns the models that match a name, including superseded entries of a commit.</summary>

@@ -53,7 +53,7 @@ internal sealed class NetworkCommandHandler(
     {
         var copies = CheckCopies(request.Copies);
         var before = await rules.SetCopiesAsync(
-            core => ModelLookup.Find(core.Snapshot, request.Model), copies, cancellation);
+            core => ModelLookup.Find(core.Snapshot, request.Model, prefersMain: false), copies, cancellation);
         var snapshot = await swarm.RequireSnapshotAsync(cancellation);
         var (after, policy) = (ModelLookup.Find(snapshot, before.Entry.ModelId.ToString()), snapshot.View!.Policy);
         var reply = new ModelCopiesReply

@@ -23,26 +23,29 @@ internal sealed class PinHandler(
 
     public IEnumerable<Rpc> Rpcs => [new("Pin", PinAsync), new("Unpin", UnpinAsync)];
 
-    /// <summary>Pins the requested model, if any, and lists the pinned models.</summary>
+    /// <summary>Pins all of the requested models or none, and lists the pinned models.</summary>
     /// <exception cref="CommandException">The model is unknown, is declined by this node, or does not fit.</exception>
     public async Task<PinsReply> PinAsync(PinRequest request, CancellationToken cancellation)
     {
-        if (request.Model.Length == 0) return await ListAsync(changed: null, cancellation);
+        if (request is { Model: "", Models: [] }) return await ListAsync(changed: [], cancellation);
         var freeBytes = await replicas.InvokeAsync(_ => Task.FromResult(GetFreeBytes())).WaitAsync(cancellation);
-        var entry = await swarm.QueryNetworkAsync(core => Check(core, request.Model, freeBytes), cancellation);
-        Set(entry.ModelId, isPinned: true);
-        return await ListAsync(entry, cancellation);
+        var entries = await swarm.QueryNetworkAsync(core => Check(core, request, freeBytes), cancellation);
+        foreach (var entry in entries) Set(entry.ModelId, isPinned: true);
+        return await ListAsync(entries, cancellation);
     }
 
-    /// <summary>Unpins a model, which deletes nothing, and lists the pinned models.</summary>
+    /// <summary>Unpins models, which deletes nothing, and lists the pinned models.</summary>
     /// <exception cref="CommandException">The model is unknown.</exception>
     public async Task<PinsReply> UnpinAsync(PinRequest request, CancellationToken cancellation)
     {
         var snapshot = await swarm.GetSnapshotAsync(cancellation);
-        var entry = ModelReferenceResolver.Find(request.Model, [.. ListPinned(snapshot?.View)]) is [var pinned] ? pinned
-            : ModelLookup.FindEntry(snapshot, store, request.Model);
-        Set(entry.ModelId, isPinned: false);
-        return await ListAsync(entry, cancellation);
+        var pinned = ListPinned(snapshot?.View).ToList();
+        var entries = GetNames(request).Select(name => ModelReferenceResolver.Find(name, pinned) is [_, ..] found
+                ? ModelLookup.GetSingle(name, ModelLookup.SelectDefault(snapshot, name, found), pinned)
+                : ModelLookup.FindEntry(snapshot, store, name))
+            .DistinctBy(entry => entry.ModelId).ToList();
+        foreach (var entry in entries) Set(entry.ModelId, isPinned: false);
+        return await ListAsync(entries, cancellation);
     }
 
     /// <summary>Stores whether a model is pinned, and notifies the replication planner.</summary>
@@ -55,11 +58,15 @@ internal sealed class PinHandler(
         }
     }
 
-    private async Task<PinsReply> ListAsync(CatalogueEntry? changed, CancellationToken cancellation) => new()
+    private static string[] GetNames(PinRequest request) =>
+        request.Models.Count > 0 ? [.. request.Models] : [request.Model];
+
+    private async Task<PinsReply> ListAsync(List<CatalogueEntry> changed, CancellationToken cancellation)
     {
-        Model = changed is null ? null : (await lookup.MapAsync([changed], cancellation))[0],
-        Pinned = { await lookup.MapAsync([.. ListPinned(await swarm.GetViewAsync(cancellation))], cancellation) },
-    };
+        var models = await lookup.MapAsync(changed, cancellation);
+        var pinned = await lookup.MapAsync([.. ListPinned(await swarm.GetViewAsync(cancellation))], cancellation);
+        return new PinsReply { Model = models.FirstOrDefault(), Changed = { models }, Pinned = { pinned } };
+    }
 
     private IEnumerable<CatalogueEntry> ListPinned(SwarmView? view) => store.Pins.List()
         .Select(model => view?.Find(model)?.Entry ?? store.Entries.Get(model)).OfType<CatalogueEntry>()
@@ -68,9 +75,8 @@ internal sealed class PinHandler(
     private long GetFreeBytes() => ledger.GetStatus().Where(status => status.AcceptsSlices)
         .Sum(status => Math.Max(0, status.AvailableBytes + table.GetReclaimableBytes(status.Donation.Id)));
 
-    private CatalogueEntry Check(SwarmCore core, string name, long freeBytes)
+    private void CheckAllowed(SwarmCore core, ModelView model, string name)
     {
-        var model = ModelLookup.Find(core.Snapshot, name);
         var entry = model.Entry;
         if (store.Values.Drain.Get() is not null)
             throw CreateError(
@@ -79,21 +85,33 @@ internal sealed class PinHandler(
             throw CreateError(
                 "declined", entry, "a rule on this node declines the model. " +
                 "`weightswarm declined` shows the rule and how to remove it");
-        var missing = GetMissingBytes(core, entry);
-        if (missing == 0) return entry;
-        if (model.Holders.Any(holder => holder.Node == core.Self && holder.InPlace))
+        if (GetMissingBytes(core, entry) > 0 && model.Holders.Any(holder => holder.Node == core.Self && holder.InPlace))
             throw CreateError("in-place", entry, "the folder that you added has only part of the model, and " +
                 $"this node never writes there. Run `weightswarm restore {ShellQuoting.Quote(name)} DIR` to get a " +
                 "complete copy, and add DIR instead");
-        freeBytes += core.GetCacheSpace(new SliceReadRequest(entry.ModelId, 0, entry.Slices - 1)).SpareBytes;
+    }
+
+    private List<CatalogueEntry> Check(SwarmCore core, PinRequest request, long freeBytes)
+    {
+        var named = GetNames(request).Select(name => (Name: name, Model: ModelLookup.Find(core.Snapshot, name)))
+            .DistinctBy(one => one.Model.Entry.ModelId).ToList();
+        foreach (var (name, model) in named) CheckAllowed(core, model, name);
+        var entries = named.ConvertAll(one => one.Model.Entry);
+        var missing = entries.Sum(entry => GetMissingBytes(core, entry));
+        // The cached slices of these models stay, so they cannot make room for each other.
+        var first = entries[0];
+        var spare = core.GetCacheSpace(new SliceReadRequest(first.ModelId, 0, first.Slices - 1)).SpareBytes;
+        freeBytes += Math.Max(0, spare - entries.Skip(1).Sum(
+            entry => core.Cached.GetValueOrDefault(entry.ModelId, SliceSet.Empty).Slices.Sum(entry.GetSliceBytes)));
         // A pin on a model that has left the catalogue fetches nothing.
-        var promised = ListPinned(core.View)
-            .Where(other => other.ModelId != entry.ModelId && core.View?.Find(other.ModelId) is not null)
+        var promised = ListPinned(core.View).ExceptBy(entries.Select(entry => entry.ModelId), other => other.ModelId)
+            .Where(other => core.View?.Find(other.ModelId) is not null)
             .Sum(other => GetMissingBytes(core, other));
         var available = Math.Max(0, freeBytes - promised);
-        return missing <= available ? entry : throw new CommandException(
+        var subject = entries.Count == 1 ? $"{first.Model}: it needs" : $"these {entries.Count} models: they need";
+        return missing <= available ? entries : throw new CommandException(
             CommandExitCode.NoSpace, "no-room",
-            $"cannot pin {entry.Model}: it needs {ByteSize.Format(missing)} more, and donated folders have " +
+            $"cannot pin {subject} {ByteSize.Format(missing)} more, and donated folders have " +
             $"{ByteSize.Format(available)} free. Donate more with " +
             $"`{FormatDonateCommand(missing + promised - freeBytes)}`");
     }
@@ -109,7 +127,8 @@ internal sealed class PinHandler(
         var emptiest = ledger.GetStatus().Where(status => status.AcceptsSlices).MaxBy(status => status.VolumeFreeBytes);
         // The extra hundredth covers file system overhead.
         var megabytes = ((emptiest?.Donation.QuotaBytes ?? 0) + moreBytes + moreBytes / 100) / Megabyte + 2;
-        var path = emptiest is null ? "" : $" {ShellQuoting.Quote(emptiest.Donation.Path)}";
+        var path = emptiest is not null ? $" {ShellQuoting.Quote(emptiest.Donation.Path)}"
+            : ledger.GetRecentStatus().Any() ? " PATH" : "";
         return FormattableString.Invariant($"weightswarm donate {megabytes}MB{path}");
     }
 
