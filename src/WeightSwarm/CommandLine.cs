@@ -49,6 +49,8 @@ internal sealed class CommandLine(Terminal terminal, HostMachine machine, Daemon
             return (int)ExitCode.Usage;
         }
         var parsed = Parse(args);
+        // `help COMMAND` and `COMMAND help` mean `COMMAND --help`, wherever "help" cannot be an argument.
+        if (parsed.UnmatchedTokens is ["help", ..]) parsed = Parse([.. args.Where(word => word != "help"), "--help"]);
         if (ParseErrorFormatter.Describe(parsed) is { } problem)
             return (int)Report(CliException.Usage(problem), parsed.Tokens.Any(t => t.Value == "--json"), terminal);
         var configuration = new InvocationConfiguration

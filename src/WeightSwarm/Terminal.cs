@@ -48,8 +48,8 @@ internal sealed record Terminal
             Commands = Commands,
         };
 
-    public TextOutput CreateErrorOutput() =>
-        new(Error, Clock, colour: false, GetWrapWidth(ErrorIsTerminal)) { Commands = Commands };
+    public TextOutput CreateErrorOutput(bool isWide = false) =>
+        new(Error, Clock, colour: false, GetWrapWidth(ErrorIsTerminal)) { IsWide = isWide, Commands = Commands };
 
     private int GetWrapWidth(bool isTerminal) => isTerminal ? Columns : int.MaxValue;
 }

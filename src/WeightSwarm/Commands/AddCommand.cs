@@ -131,10 +131,12 @@ internal static class AddCommand
         if (options.Hub.Length > 0 && !options.WithNeeded || options.Files.Length > 0)
             throw CliException.Usage(
                 $"--hub and --files apply only to Hugging Face models, but '{options.Request.Path}' is a path");
+        Task<ExitCode> RunOnceAsync() =>
+            ExistingPathCheck.RunAsync(options.Request.Path, machine, AddPathAsync(options, session));
         // A dry run changes nothing, not even the sandbox.
-        if (options.DryRun) return await AddPathAsync(options, session);
+        if (options.DryRun) return await RunOnceAsync();
         return await new FolderAccessGranter(session, machine, options.Yes)
-            .ReadAsync(options.Request.Path, () => CreateFilter(options.Request), () => AddPathAsync(options, session));
+            .ReadAsync(options.Request.Path, () => CreateFilter(options.Request), RunOnceAsync);
     }
 
     private static ModelFileFilter CreateFilter(AddRequest request)
@@ -160,6 +162,8 @@ internal static class AddCommand
             return AddedModelsReport.Print(
                 session, [await AddAsync(daemon, session, options.Request)]);
         var preview = await daemon.Client.PreviewAsync(options.Request, daemon.Streaming());
+        if (shouldConfirm && !options.DryRun)
+            foreach (var model in preview.Models) model.Problem ??= model.Obstacle;
         var needed = await FindNeededAsync(daemon, session, options, preview);
         var shown = preview.Clone();
         if (options.WithNeeded) shown.Models.AddRange(needed);
@@ -217,9 +221,9 @@ internal static class AddCommand
     /// <exception cref="CliException">The user did not confirm.</exception>
     public static void Confirm(CliSession session, PreviewReply preview)
     {
-        AddModelPreviewReport.Write(session.Terminal.CreateErrorOutput(), preview);
+        AddModelPreviewReport.Write(session.Terminal.CreateErrorOutput(session.IsWide), preview);
         session.PrintMessage(PrePublishNotices.DescribeAudience(preview.PrivateNetwork));
-        if (!session.Confirm("Publish it?"))
+        if (!session.Confirm(preview.Models.Count == 1 ? "Publish it?" : "Publish them?"))
             throw new CliException(ExitCode.Failure, "not-confirmed", "nothing was published");
     }
 

@@ -44,7 +44,9 @@ internal sealed class DiscoveredModelSelection
         if (matches.Count == 0)
             throw new CliException(
                 ExitCode.NotFound, "no-such-model",
-                $"no model '{argument}' was found on this machine: 'weightswarm adopt --scan' lists the local models");
+                (Path.IsPathRooted(argument) ? $"'{argument}' does not exist, or you may not read it"
+                    : $"no model '{argument}' was found on this machine")
+                + ": 'weightswarm adopt --scan' lists the local models");
         // A locally created tag of a downloaded model shares that model's name.
         var hasPublic = matches.Exists(model => model.PrivateReason.Length == 0);
         _named.UnionWith(matches.Where(model => !hasPublic || model.PrivateReason.Length == 0));

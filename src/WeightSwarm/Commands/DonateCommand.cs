@@ -82,7 +82,14 @@ internal static class DonateCommand
             DeadlineS = options.DeadlineS,
             TakeOver = options.TakeOver,
         };
+        if (request.Path.Length == 0 && session.CanAsk && !options.Yes)
+            request.Path = await DonationFolderPrompt.AskAsync(session, mayAdd: size.Bytes > 0);
         var reply = await DonateAsync(request, options.Yes, session, machine);
+        if (request.Path.Length == 0 && DonationFolderPrompt.GetWarning(reply) is { } warning)
+        {
+            if (session.Json) reply.Warnings.Add(warning);
+            else session.PrintMessage($"Warning: {warning}");
+        }
         return session.Print(reply, text => DonationSummary.Write(text, reply));
     }
 
@@ -97,7 +104,8 @@ internal static class DonateCommand
             session.BeginChange("weightswarm donations");
             // Importing the metadata of a large disk can take longer than the usual timeout.
             var call = request.TakeOver ? daemon.Streaming() : daemon.Unary();
-            return await daemon.Client.DonateAsync(new DonateRequest(request) { Path = folder }, call);
+            var reply = daemon.Client.DonateAsync(new DonateRequest(request) { Path = folder }, call).ResponseAsync;
+            return await (request.TakeOver ? ExistingPathCheck.RunAsync(folder, machine, reply) : reply);
         });
 
     private static async Task<ExitCode> ShowAsync(CliSession session)

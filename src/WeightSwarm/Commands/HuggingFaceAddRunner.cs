@@ -61,9 +61,7 @@ internal static class HuggingFaceAddRunner
         var asks = AddCommand.ShouldConfirm(options, session);
         if (options.DryRun || asks || options.WithNeeded || options.Request.Exclude.Count > 0)
         {
-            var preview = new PreviewReply();
-            foreach (var request in requests)
-                preview.MergeFrom(await JobWaitReasonPrinter.PreviewAsync(daemon, session, request));
+            var preview = await PreviewAsync(daemon, session, requests);
             if (options.Request.Exclude.Count > 0 && !preview.HubExclude)
                 throw CliException.Usage(
                     "the running daemon is too old for --exclude, and would publish every file: restart it with " +
@@ -77,6 +75,25 @@ internal static class HuggingFaceAddRunner
                 requests.AddRange(needed.Select(model => CreateDependencyRequest(options, model.Name, session)));
         }
         return await FetchAsync(daemon, session, requests, []);
+    }
+
+    /// <exception cref="CliException">Some models cannot be added. The error lists all of them.</exception>
+    private static async Task<PreviewReply> PreviewAsync(
+        DaemonConnection daemon, CliSession session, List<AddRequest> requests)
+    {
+        var (preview, failures) = (new PreviewReply(), new List<(CliException Error, string Text)>());
+        foreach (var request in requests)
+            try
+            {
+                preview.MergeFrom(await JobWaitReasonPrinter.PreviewAsync(daemon, session, request));
+            }
+            catch (RpcException e) when (requests.Count > 1 && DaemonErrorMapper.From(e) is
+            { ExitCode: ExitCode.Usage or ExitCode.NotFound or ExitCode.Refused or ExitCode.NoSpace } error)
+            {
+                failures.Add((error, AddModelPreviewReport.FormatProblem(request.Path, error.Message)));
+            }
+        if (failures is not [var (first, text), .. var others]) return preview;
+        throw new CliException(first.ExitCode, first.Code, text) { Details = others.ConvertAll(other => other.Text) };
     }
 
     /// <summary>Creates a request to add a dependency, with all files of its latest revision.</summary>

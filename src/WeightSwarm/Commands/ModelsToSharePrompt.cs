@@ -21,6 +21,8 @@ internal static class ModelsToSharePrompt
             session.PrintMessage($"{row.Title} {row.PrivateReason}");
         foreach (var row in rows.Where(row => row.IsNameUnconfirmed))
             session.PrintMessage(GuessedNameMessages.Warn(row.Title));
+        if (rows.Length > 1)
+            session.PrintMessage($"Total: {ModelListSummary.FormatTotal([.. rows.Select(r => (ulong)r.Model.Bytes)])}");
         session.PrintMessage(PrePublishNotices.DescribeAudience(isPrivateNetwork));
         var answer = ReadSelection(session, "Share", rows.Length);
         return ParseSelection(answer, rows) ?? throw CliException.Usage(

@@ -44,13 +44,16 @@ internal static class PlanCommand
             text.Line("Nothing to do: this node stores no copies, and no model it could store needs another copy.");
             return;
         }
-        var table = new Table("MODEL", "?PARTS", "?>SIZE", "?HURRY", "WHAT", "WHEN", "WHY");
+        // Scripts may depend on the words of the piped table.
+        var table = new Table(
+            "MODEL", "?PARTS", "?>SIZE", text.IsTerminal ? "?URGENCY" : "?HURRY", "WHAT", "WHEN", "WHY");
         var names = new ModelNameFormatter(reply.Lines.Select(line => (line.Model, line.Revision)));
         foreach (var line in reply.Lines)
         {
             table.Add(
                 names.Format(line.Model, line.Revision), FormatParts(line), ByteSize.FormatCompact(line.Bytes),
-                FormatUrgency(line.Urgency), line.Action, FormatDue(line), line.Reason);
+                FormatUrgency(line.Urgency, text.IsTerminal),
+                text.IsTerminal && line.Action == "take" ? "copy" : line.Action, FormatDue(line), line.Reason);
         }
         text.Table(table);
     }
@@ -59,12 +62,12 @@ internal static class PlanCommand
         ? FormattableString.Invariant($"{line.FirstSlice}")
         : FormattableString.Invariant($"{line.FirstSlice}-{line.LastSlice}");
 
-    private static string FormatUrgency(string urgency) => urgency switch
+    private static string FormatUrgency(string urgency, bool isTerminal) => urgency switch
     {
-        "U0" => "at once",
-        "U1" => "great",
-        "U2" => "some",
-        "U3" => "little",
+        "U0" => isTerminal ? "highest" : "at once",
+        "U1" => isTerminal ? "high" : "great",
+        "U2" => isTerminal ? "medium" : "some",
+        "U3" => isTerminal ? "low" : "little",
         _ => "-",
     };
 

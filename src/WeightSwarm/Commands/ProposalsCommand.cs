@@ -75,13 +75,14 @@ internal static class ProposalsCommand
                 proposal.Name, DisplayFormatter.Abbreviate(proposal.Revision), ByteSize.FormatCompact(proposal.Bytes),
                 DisplayFormatter.OrDash(proposal.Licence), proposal.Own
                     ? "this node" : text.FormatNode(proposal.ProposerName, proposal.Proposer),
-                DisplayFormatter.FormatAge(proposal.ProposedMs, text.Now), FormatState(proposal));
+                DisplayFormatter.FormatAge(proposal.ProposedMs, text.Now), FormatState(proposal, text.IsTerminal));
         text.Table(table);
     }
 
-    private static string FormatState(ProposalInfo proposal) =>
+    private static string FormatState(ProposalInfo proposal, bool inWords) =>
         (proposal.Refusal.Length > 0 ? $"refused: {proposal.Refusal}"
             : proposal.Queued ? "queued on this node" : "waits for a curator")
-        + (proposal.Hazards.Count > 0 ? $" ({string.Join(", ", proposal.Hazards)})" : "")
+        + (proposal.Hazards.Count == 0 ? "" : inWords ? $" ({WeightMetadataPrinter.DescribeHazards(proposal.Hazards)})"
+            : $" ({string.Join(", ", proposal.Hazards)})")
         + string.Concat(proposal.Effects.Where(_ => proposal.Refusal.Length == 0).Select(effect => $"; {effect}"));
 }

@@ -2,6 +2,7 @@ using System.CommandLine.Parsing;
 using Grpc.Core;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Cli.Service;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Api.Control;
 using WeightSwarm.Node.Export.Restore;
@@ -153,7 +154,9 @@ internal static class RestoreCommand
     {
         var daemonUser = FileOwner.GetUserId(daemon.SocketPath);
         if (request.Drill || (session.SudoUser?.Id ?? FileOwner.CurrentUserId) == daemonUser)
-            return await RestoreInDaemonAsync(daemon, request, report);
+            return await ExistingPathCheck.RunAsync(
+                request.Verify ? request.Folder : "", HostMachine.Current,
+                RestoreInDaemonAsync(daemon, request, report));
         var writer = RestoreTargetPermissions.Choose(request.Folder, request.Verify, session);
         // The daemon must not follow a user's links with its own rights, nor write as root where a user can add links.
         if (writer.IsDenied && !request.Verify

@@ -5,14 +5,14 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary><c>unshare MODEL</c>: stops sharing a model from this node.</summary>
+/// <summary><c>unshare MODEL…</c>: stops sharing models from this node.</summary>
 internal static class UnshareCommand
 {
-    private sealed record Options(string Model, bool Now, bool Yes);
+    private sealed record Options(string[] Models, bool Now, bool Yes);
 
     public static Command Create(CommandLine commandLine)
     {
-        var model = CommonOptions.Model();
+        var model = CommonOptions.Models();
         var now = new Option<bool>("--now")
         {
             Description = "Delete the model from donated folders without waiting for other nodes to copy it",
@@ -34,29 +34,45 @@ internal static class UnshareCommand
     private static async Task<ExitCode> RunAsync(Options options, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
-        var model = options.Now ? await ConfirmAsync(options, session, daemon) : options.Model;
+        var models = options is { Now: false, Models: [_] }
+            ? options.Models : await ResolveAsync(options, session, daemon);
         session.BeginChange("weightswarm ls");
-        // No timeout: deleting terabytes can take minutes.
-        var reply = await daemon.Client.UnshareAsync(
-            new UnshareRequest { Model = model, Now = options.Now }, daemon.Streaming());
-        return session.Print(reply, text => WriteText(text, reply));
+        var output = new UnshareOutput();
+        foreach (var model in models)
+        {
+            // No timeout: deleting terabytes can take minutes.
+            var reply = await daemon.Client.UnshareAsync(
+                new UnshareRequest { Model = model, Now = options.Now }, daemon.Streaming());
+            if (session.Json && options.Models.Length > 1) output.Models.Add(reply);
+            else session.Print(reply, text => WriteText(text, reply));
+        }
+        return output.Models.Count == 0 ? ExitCode.Ok : session.Print(output, _ => { });
     }
 
-    /// <summary>Shows what would be lost and asks for confirmation on a terminal. Returns the model's id.</summary>
+    /// <summary>Returns the models' ids. With <c>--now</c>, shows what would be lost, and asks on a terminal.</summary>
     /// <exception cref="CliException">The user did not confirm, or the daemon is too old.</exception>
-    private static async Task<string> ConfirmAsync(Options options, CliSession session, DaemonConnection daemon)
+    private static async Task<string[]> ResolveAsync(Options options, CliSession session, DaemonConnection daemon)
     {
-        var preview = await daemon.Client.UnshareAsync(
-            new UnshareRequest { Model = options.Model, Now = true, Preview = true }, daemon.Unary());
-        if (!preview.Deletes)
-            throw new CliException(ExitCode.Failure, "old-daemon",
-                $"the running daemon is too old for --now: it has stopped sharing {preview.Name}, but deletes it " +
-                "only after other nodes have copied it. Restart it with this version, then repeat the command");
-        if (!preview.InDonation || session.Json) return preview.InfoHashV2;
-        var text = session.Terminal.CreateErrorOutput();
-        text.Line(StopSharingMessages.DescribeDeletion(preview));
-        text.Line(StopSharingMessages.DescribeOtherCopies(preview));
-        return options.Yes || !session.CanAsk || session.Confirm("Delete it?") ? preview.InfoHashV2
+        List<UnshareReply> previews = [];
+        foreach (var name in options.Models)
+        {
+            var preview = await daemon.Client.UnshareAsync(
+                new UnshareRequest { Model = name, Now = true, Preview = true }, daemon.Unary());
+            if (!preview.Deletes)
+                throw new CliException(ExitCode.Failure, "old-daemon",
+                    $"the running daemon is too old for this command: it has stopped sharing {preview.Name}, but " +
+                    "deletes it only after other nodes have copied it. Restart it with this version, then try again");
+            if (!previews.Exists(other => other.InfoHashV2 == preview.InfoHashV2)) previews.Add(preview);
+        }
+        var deleted = previews.FindAll(preview => options.Now && preview.InDonation);
+        foreach (var preview in deleted)
+        {
+            session.PrintHint(StopSharingMessages.DescribeDeletion(preview));
+            session.PrintHint(StopSharingMessages.DescribeOtherCopies(preview));
+        }
+        var question = deleted.Count == 1 ? "Delete it?" : $"Delete these {deleted.Count} models?";
+        return deleted.Count == 0 || options.Yes || !session.CanAsk || session.Confirm(question)
+            ? [.. previews.Select(preview => preview.InfoHashV2)]
             : throw new CliException(ExitCode.Failure, "not-confirmed", "nothing was changed");
     }
 

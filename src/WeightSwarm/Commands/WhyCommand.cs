@@ -37,7 +37,7 @@ internal static class WhyCommand
                 text.Hanging(
                     $"  {text.FormatNode(copy.NodeName, copy.NodeId)}   ",
                     FormatVerdict(copy) + (text.IsTerminal || copy.NodeName.Length == 0 ? "" : $"   {copy.NodeName}"));
-            text.Hanging("  next: ", first.Next);
+            text.Hanging("  next: ", FormatNextStep(first.Next));
         }
         if (reply.Slices.All(slice => slice.Durable > 0)) return;
         text.Line();
@@ -73,6 +73,16 @@ internal static class WhyCommand
         return copies + known + (slice.Claims > 0 ? $"; {slice.Claims} in progress" : "")
             + (slice.Need > 0 ? $"; {slice.Need} more wanted" : "");
     }
+
+    private static string FormatNextStep(string next) => next.Split(": ", 3) switch
+    {
+        ["here", "take", var reason] => $"this node will make a copy: {reason}",
+        ["here", "fetch", var reason] => $"this node is making a copy: {reason}",
+        ["here", "cancel", var reason] => $"this node will stop copying: {reason}",
+        ["here", "wait", var reason] => $"this node is waiting: {reason}",
+        ["here", "blocked", var reason] => $"this node cannot make a copy: {reason}",
+        _ => next,
+    };
 
     private static string FormatVerdict(WhyCopy copy)
     {

@@ -18,6 +18,41 @@ internal static class AddModelPreviewReport
 
     public static void Write(TextOutput text, PreviewReply preview)
     {
+        var valid = preview.Models.Where(model => model.Problem is null).ToList();
+        if (ModelListSummary.Applies(text, preview.Models.Count)) WriteRows(text, preview, valid);
+        else WriteDetails(text, preview);
+        foreach (var model in valid.Where(model => model.Obstacle is not null))
+            text.Field("Warning", $"cannot be added as it is: {model.Obstacle.Message}");
+        if (preview.Models.Count < 2) return;
+        var sizes = valid.Where(model => model.Alike.Length == 0).Select(model => model.Bytes).ToList();
+        text.Field("Total", $"{ModelListSummary.FormatTotal(sizes)}, new to the catalogue"
+            + (valid.Count > sizes.Count ? $"; {valid.Count - sizes.Count} already catalogued" : ""));
+        var bytes = sizes.Sum(size => (decimal)size);
+        if (preview.HasFreeBytes && bytes > preview.FreeBytes)
+            Warn($"only {ByteSize.FormatCompact(preview.FreeBytes)} of donated space is free");
+        if (preview.HasBudgetBytes && bytes > preview.BudgetBytes)
+            Warn($"only {ByteSize.FormatCompact(preview.BudgetBytes)} of this curator's budget is left");
+        if (preview.HasProposalsLeft && sizes.Count > preview.ProposalsLeft)
+            Warn($"this node may propose only {preview.ProposalsLeft} more until a curator accepts some");
+
+        void Warn(string limit) => text.Field("Warning", $"{limit}, so some of these models may not be added");
+    }
+
+    private static void WriteRows(TextOutput text, PreviewReply preview, List<PreviewInfo> valid)
+    {
+        var table = new Table("MODEL", ">SIZE", "LICENCE", "?STATE");
+        foreach (var model in valid)
+            table.Add(
+                model.Name.Length > 0 ? model.Name : model.Alike, ByteSize.FormatCompact(model.Bytes),
+                DisplayFormatter.OrDash(model.Licence), model.Alike.Length > 0 ? "catalogued" : "new");
+        text.Table(table);
+        text.Line("(--wide shows each model's files and notes)");
+        ModelListSummary.WriteNotes(text, valid.SelectMany(model => model.Notes, (model, note) => (model.Name, note)));
+        foreach (var model in preview.Models.Where(model => model.Problem is not null)) text.Line(GetHeadline(model));
+    }
+
+    private static void WriteDetails(TextOutput text, PreviewReply preview)
+    {
         foreach (var model in preview.Models)
         {
             text.Line(GetHeadline(model));

@@ -20,12 +20,24 @@ internal static class AddedModelsReport
 
     private static void WriteAll(TextOutput text, IReadOnlyList<AddResult> results)
     {
-        foreach (var result in results) Write(text, result);
+        if (ModelListSummary.Applies(text, results.Count)) WriteRows(text, results);
+        else foreach (var result in results) Write(text, result);
         foreach (var needed in results.SelectMany(result => result.Needed).Where(ModelDependencyFormatter.IsMissing)
             .Where(needed => !results.Any(result => IsSameName(result.Model.Name, needed.Model)))
             .DistinctBy(needed => needed.Model))
             text.Line($"It also needs {ModelDependencyFormatter.FormatName(needed)}: " +
                 $"{ModelDependencyFormatter.FormatRemedy(needed)}");
+    }
+
+    private static void WriteRows(TextOutput text, IReadOnlyList<AddResult> results)
+    {
+        foreach (var one in results)
+            text.Line($"{GetHeadline(one)} {one.Model.Name}@{DisplayFormatter.Abbreviate(one.Model.Revision)}, " +
+                ByteSize.FormatCompact(one.Model.Bytes));
+        ModelListSummary.WriteNotes(text, results.SelectMany(one => one.Notes, (one, note) => (one.Model.Name, note)));
+        text.Field("Total", $"{ModelListSummary.FormatTotal([.. results.Select(one => one.Model.Bytes)])}; " +
+            $"`weightswarm {(results.Any(one => one.Proposed) ? "proposals" : "health")}` shows their state");
+        SpaceShortfallReport.WriteText(text, results.Max(one => one.SpaceNeededBytes));
     }
 
     private static void Write(TextOutput text, AddResult result)

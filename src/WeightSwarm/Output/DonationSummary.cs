@@ -22,7 +22,8 @@ internal static class DonationSummary
             return;
         }
         var table = new Table(
-            "FOLDER", ">GIVEN", ">USED", "?>PARTS", "?>TRASH", "?>STAYS FREE", "?>DISK FREE", "STATE");
+            "FOLDER", text.IsTerminal ? ">DONATED" : ">GIVEN", ">USED", "?>PARTS", "?>TRASH",
+            text.IsTerminal ? "?>RESERVE" : "?>STAYS FREE", "?>DISK FREE", "STATE");
         foreach (var donation in donations)
         {
             table.Add(

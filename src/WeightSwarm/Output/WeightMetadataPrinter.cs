@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Common.Names;
+using WeightSwarm.Core.Content.Formats;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
@@ -12,19 +13,31 @@ internal static class WeightMetadataPrinter
         if (facts is null) return;
         if (facts.ShardsExpected == 0 && DatasetName.IsDataset(model.Name, model.Source))
         {
-            text.Field("Hazards", string.Join(", ", facts.Hazards));
+            text.Field("Safety", DescribeHazards(facts.Hazards));
             return;
         }
         text.Field("Weights", $"{DisplayFormatter.OrDash(facts.Architecture)}, "
             + (facts.Parameters == 0 ? "parameter count unknown" : $"{FormatGrouped(facts.Parameters)} parameters"));
-        if (facts.Dtypes.Count > 0) text.Field("Dtypes", string.Join(", ", facts.Dtypes.Select(FormatDtype)));
+        if (facts.Dtypes.Count > 0) text.Field("Data types", string.Join(", ", facts.Dtypes.Select(FormatDtype)));
         text.Field("Shards", $"{facts.ShardsPresent} of {facts.ShardsExpected} present{FormatMissing(facts)}");
-        text.Field("Hazards", string.Join(", ", facts.Hazards));
+        text.Field("Safety", DescribeHazards(facts.Hazards));
         if (facts.BrokenFiles > 0)
             text.Field("Broken", $"{Plural.Format(facts.BrokenFiles, "weight file")} in an invalid format, stored " +
                 "unchanged");
         if (facts.MadeFrom.Count > 0) text.Field("Made from", string.Join(", ", facts.MadeFrom));
     }
+
+    /// <summary>Describes a model's <see cref="ModelSafetyLabels"/> in plain words.</summary>
+    public static string DescribeHazards(IEnumerable<string> labels) => string.Join("; ", labels.Select(label =>
+        label switch
+        {
+            ModelSafetyLabels.SafeFormatsOnly => "loading these files runs no code",
+            ModelSafetyLabels.ContainsPickle => "has pickle files, which can run code when loaded",
+            ModelSafetyLabels.DangerousPickle => "do not load it: a pickle file looks dangerous",
+            ModelSafetyLabels.ContainsCode => "includes scripts or programs",
+            ModelSafetyLabels.Unknown => "has files of an unknown format",
+            _ => label,
+        }).DefaultIfEmpty("not checked"));
 
     private static string FormatDtype(DtypeInfo dtype) =>
         $"{dtype.Dtype} " +

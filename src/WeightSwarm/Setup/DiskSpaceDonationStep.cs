@@ -21,8 +21,14 @@ internal sealed class DiskSpaceDonationStep(CliSession session, HostMachine mach
     public async Task<IReadOnlyList<string>> RunAsync(SetupOptions options, StatusReply status)
     {
         if (options.Donate is { } given)
-            return ParseSize(given) is { } size
-                ? await DonateAsync(size with { Path = options.Folder ?? "" }, options.Yes) : [];
+        {
+            if (ParseSize(given) is not { } size) return [];
+            var path = options.Folder ?? (session.CanAsk && !options.Yes && status.Donations.Count > 0
+                ? await DonationFolderPrompt.AskAsync(session, mayAdd: true) : "");
+            var reply = await DonateAsync(size with { Path = path }, options.Yes);
+            if (path.Length == 0 && DonationFolderPrompt.GetWarning(reply) is { } warning) reply.Warnings.Add(warning);
+            return reply.Warnings;
+        }
         if (status.Donations.Count > 0 && options.Folder is null)
         {
             prompt.Introduce($"This node donates {SetupReport.FormatDonations(status.Donations)}.");
@@ -38,7 +44,8 @@ internal sealed class DiskSpaceDonationStep(CliSession session, HostMachine mach
             if ((disks.Count == 0 ? options.Folder ?? "" : await AskFolderAsync(disks)) is not { } folder) return;
             var answer = await prompt.AskAsync(
                 "Size to donate, such as 500GB or 50%, or 'none'", await SuggestSizeAsync(folder, status));
-            if (ParseSize(answer) is { } size) warnings = await DonateAsync(size with { Path = folder }, options.Yes);
+            if (ParseSize(answer) is { } size)
+                warnings = (await DonateAsync(size with { Path = folder }, options.Yes)).Warnings;
         });
         return warnings;
     }
@@ -107,9 +114,9 @@ internal sealed class DiskSpaceDonationStep(CliSession session, HostMachine mach
             machine.ResolvePath(path), session.Terminal.Clock, session.Cancellation));
     }
 
-    private async Task<IReadOnlyList<string>> DonateAsync(DonateArguments size, bool yes)
+    private Task<DonationsReply> DonateAsync(DonateArguments size, bool yes)
     {
         var request = new DonateRequest { Bytes = size.Bytes, Share = size.Share, Path = size.Path };
-        return (await DonateCommand.DonateAsync(request, yes, session, machine)).Warnings;
+        return DonateCommand.DonateAsync(request, yes, session, machine);
     }
 }

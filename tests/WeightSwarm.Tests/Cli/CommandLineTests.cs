@@ -55,6 +55,26 @@ public class CommandLineTests
         Assert.Empty(result.Out);
     }
 
+    [Theory]
+    [InlineData("help", "--help")]
+    [InlineData("help add", "add --help")]
+    [InlineData("--state /s help network join", "network join --help")]
+    [InlineData("network help", "network --help")]
+    public async Task HelpWord_MeansTheHelpOption(string word, string option) =>
+        Assert.Equal(await CliRun.ExecuteAsync(option.Split(' ')), await CliRun.ExecuteAsync(word.Split(' ')));
+
+    [Theory]
+    [InlineData("unreadable", "add /home/ann/nosuch --name a/b")]
+    [InlineData("not-writable", "donate all /home/ann/nosuch --take-over")]
+    public async Task MissingPath_IsNotBlamedOnTheSandbox(string code, string command)
+    {
+        await using var daemon = await FakeDaemon.StartAsync();
+        daemon.Fail(StatusCode.FailedPrecondition, "the service cannot see it", ("weightswarm-code", code));
+        var result = await daemon.RunAsync(command.Split(' '));
+        Assert.Equal(3, result.Code);
+        Assert.Contains("does not exist", result.Error, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task InvalidArguments_WithJson_PrintJsonError()
     {

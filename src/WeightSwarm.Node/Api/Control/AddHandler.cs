@@ -1,14 +1,17 @@
 using Grpc.Core;
+using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Import.Add;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>add</c>. A model that must be downloaded goes to <see cref="ModelDownloadHandler"/>.</summary>
 internal sealed class AddHandler(
-    ModelAdder adder, AddModelPlanner planner, ModelDownloadHandler downloads, AddReplyWriter replies) : IControlHandler
+    ModelAdder adder, AddModelPlanner planner, ModelDownloadHandler downloads, AddReplyWriter replies,
+    CatalogueService catalogue, DonationLedger ledger) : IControlHandler
 {
     public IEnumerable<Rpc> Rpcs =>
     [
@@ -27,9 +30,22 @@ internal sealed class AddHandler(
 
     public async Task<PreviewReply> PreviewAsync(AddRequest request, UnixUser caller, CancellationToken cancellation)
     {
-        if (request is not { FromHub: null, FromTorrent: null })
-            return await downloads.PreviewAsync(request, cancellation);
-        var previews = await planner.PreviewAsync(Map(request, caller), cancellation);
+        var isLocal = request is { FromHub: null, FromTorrent: null };
+        var reply = await (isLocal
+            ? PreviewPathAsync(Map(request, caller), cancellation) : downloads.PreviewAsync(request, cancellation));
+        if (!isLocal)
+            reply.FreeBytes = (ulong)ledger.GetRecentStatus().Where(status => status.AcceptsSlices)
+                .Sum(status => Math.Max(0, status.AvailableBytes));
+        var (bytes, proposals) = await catalogue.GetAllowanceAsync(
+            reply.Models.FirstOrDefault(model => model.Name.Length > 0)?.Name ?? "", cancellation);
+        if (bytes is not null) reply.BudgetBytes = (ulong)Math.Max(0, bytes.Value);
+        if (proposals is not null) reply.ProposalsLeft = (uint)Math.Max(0, proposals.Value);
+        return reply;
+    }
+
+    private async Task<PreviewReply> PreviewPathAsync(AddModelRequest request, CancellationToken cancellation)
+    {
+        var previews = await planner.PreviewAsync(request, adder.CheckAsync, cancellation);
         return await replies.MapAsync(
             [.. previews.Select(preview => (AddModelPreviewMapper.Map(preview), preview.Related))], cancellation);
     }

@@ -3,6 +3,7 @@ using WeightSwarm.Node.Import.Add;
 using WeightSwarm.Node.Import.Add.Formats;
 using WeightSwarm.Node.Import.Add.Scanning;
 using WeightSwarm.Node.Import.Downloads;
+using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
@@ -64,18 +65,16 @@ internal static class AddModelPreviewMapper
             Path = preview.Path,
             Held = preview.Plan?.Served is not null,
             Alike = preview.Plan?.Match is { } entry ? $"{entry.Model}@{entry.Revision}" : "",
+            Problem = MapProblem(preview.Problem),
+            Obstacle = MapProblem(preview.Obstacle),
         };
-        if (preview.Problem is { } problem)
-            info.Problem = new PreviewProblem
-            {
-                Code = problem.Code,
-                Message = problem.Message,
-                ExitCode = (uint)problem.Exit,
-            };
         if (preview.Plan is { } plan) Fill(info, plan);
         if (preview.Inspection is { } inspection) info.Notes.AddRange(ModelFileProblemFormatter.Format(inspection));
         return info;
     }
+
+    private static PreviewProblem? MapProblem(CommandException? error) =>
+        error is null ? null : new() { Code = error.Code, Message = error.Message, ExitCode = (uint)error.Exit };
 
     private static void Fill(PreviewInfo info, AddModelPlan plan)
     {

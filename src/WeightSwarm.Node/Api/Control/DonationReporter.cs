@@ -26,7 +26,7 @@ internal sealed class DonationReporter(
 
     public async Task<DonationsReply> GetDonationsAsync(CancellationToken cancellation)
     {
-        var reply = new DonationsReply();
+        var reply = new DonationsReply { DefaultPath = ledger.Find(path: null)?.Path ?? ledger.DefaultPath };
         reply.Donations.AddRange(ListDonations());
         var (snapshot, releases) = await ReleaseReplyMapper.ReadAsync(swarm, cancellation);
         var view = snapshot?.View;

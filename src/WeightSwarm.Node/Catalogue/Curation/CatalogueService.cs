@@ -285,8 +285,7 @@ internal sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swar
         await CheckBudgetAsync(name.ToString(), bytes, cancellation);
         using var key = keys.FindForModel(name.ToString());
         if (key is not null) return;
-        var open = (await swarm.ListProposalsAsync(cancellation))
-            .Count(proposal => proposal.Proposer == swarm.Current?.Self && proposal.RejectionReason is null);
+        var open = await CountOpenProposalsAsync(cancellation);
         if (open >= CatalogueProposal.MaxPerProposer)
             throw new CommandException(
                 CommandExitCode.Refused, "too-many-proposals",
@@ -294,6 +293,20 @@ internal sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swar
                 $"{CatalogueProposal.MaxPerProposer}: wait until some are accepted " +
                 "(`weightswarm proposals` lists them)");
     }
+
+    /// <summary>Returns how much more this node may add under a name. A limit that does not apply is null.</summary>
+    public async Task<(long? Bytes, int? Proposals)> GetAllowanceAsync(string model, CancellationToken cancellation)
+    {
+        using var key = keys.FindForModel(model);
+        if (key is null) return (null, CatalogueProposal.MaxPerProposer - await CountOpenProposalsAsync(cancellation));
+        if (key.Curator is not { BudgetBytes: > 0 } curator) return default;
+        var accounts = (await swarm.RequireSnapshotAsync(cancellation)).Curation.Accounts;
+        return (curator.BudgetBytes - (accounts.GetValueOrDefault(curator.Key)?.Bytes ?? 0), null);
+    }
+
+    private async Task<int> CountOpenProposalsAsync(CancellationToken cancellation) =>
+        (await swarm.ListProposalsAsync(cancellation))
+            .Count(proposal => proposal.Proposer == swarm.Current?.Self && proposal.RejectionReason is null);
 
     public static CommandException CreateNoLicenceError(string name, string cardProblem) => new(
         CommandExitCode.Usage, "no-licence",

@@ -228,7 +228,7 @@ internal sealed class OnDemandFetcher(
         throw CreateNoSpaceError(
             $"{ByteSize.Format(bytes)} of {file.File.Path} is missing on this node, and its donated folders have " +
             $"only {ByteSize.Format(free + cache.SpareBytes)} of free space{kept}: donate more with " +
-            "`weightswarm donate SIZE`");
+            "`weightswarm donate SIZE PATH`");
 
         long GetMissingBytes() =>
             slices.Where(slice => table.FindShared(entry)?[slice] is null or SliceState.Missing)

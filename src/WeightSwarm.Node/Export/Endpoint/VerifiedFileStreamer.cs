@@ -76,7 +76,7 @@ internal sealed partial class VerifiedFileStreamer(
             if (!context.Response.HasStarted && clock.Now.Since(lastProgress) > FirstByteTimeoutMs)
                 throw ModelEndpointException.Unavailable(waitsForSpace
                     ? $"{file.File.Path} needs space that other downloads from this node are using; retry when they " +
-                        "have finished, or donate more with `weightswarm donate SIZE`"
+                        "have finished, or donate more with `weightswarm donate SIZE PATH`"
                     : $"{file.File.Path} is being fetched, but no data has arrived yet");
             var hasArrived = await fetcher.WaitForPieceAsync(read, awaited, _trickleInterval, cancellation);
             if (!hasArrived && offset < ready)

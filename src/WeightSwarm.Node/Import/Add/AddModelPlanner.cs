@@ -31,12 +31,12 @@ internal sealed class AddModelPlanner(
         return new PendingModelAdd(request, await PlanAsync(request, cancellation), policy, network);
     }
 
-    /// <summary>Previews an <c>add</c> for each model at the path.</summary>
+    /// <summary>Previews an <c>add</c> for each model at the path, and runs <c>check</c> on it.</summary>
     /// <exception cref="CommandException">The request is invalid, or the node has no network.</exception>
     public async Task<IReadOnlyList<AddModelPreview>> PreviewAsync(
-        AddModelRequest request, CancellationToken cancellation)
+        AddModelRequest request, Func<PendingModelAdd, CancellationToken, Task> check, CancellationToken cancellation)
     {
-        Validate(request);
+        var policy = Validate(request).Policy;
         var requests = await Task.Run(() => AddModelPlan.SplitByModel(request), cancellation);
         var previews = new List<AddModelPreview>(requests.Count);
         foreach (var one in requests)
@@ -50,6 +50,7 @@ internal sealed class AddModelPlanner(
                     Inspection = plan.Served is not null
                         ? null : await Task.Run(() => plan.Inspect(request.Options.Force, cancellation), cancellation),
                     Related = plan.ReadRelated(),
+                    Obstacle = await FindObstacleAsync(new PendingModelAdd(one, plan, policy, swarm.Network)),
                 });
             }
             catch (CommandException e) when (requests.Count > 1)
@@ -58,6 +59,20 @@ internal sealed class AddModelPlanner(
             }
         }
         return previews;
+
+        async Task<CommandException?> FindObstacleAsync(PendingModelAdd add)
+        {
+            try
+            {
+                _ = ParseOrigin(add.Request);
+                await check(add, cancellation);
+                return null;
+            }
+            catch (CommandException e)
+            {
+                return e;
+            }
+        }
     }
 
     private Charter Validate(AddModelRequest request)
@@ -133,6 +148,9 @@ internal sealed record AddModelPreview(string Path, AddModelPlan? Plan, CommandE
 {
     /// <summary>The models that the model card and configuration refer to; null if <c>Problem</c> is set.</summary>
     public RelatedModels? Related { get; init; }
+
+    /// <summary>The error that adding would fail with, although the files could be read; usually null.</summary>
+    public CommandException? Obstacle { get; init; }
 
     /// <summary>The result of inspecting the files; null if the model is held or cannot be added.</summary>
     public ModelInspectionResult? Inspection { get; init; }

@@ -33,21 +33,8 @@ internal sealed class ModelAdder(
         }
         if (await TryJoinWithSpareFilesAsync(add, progress, cancellation) is { } joined) return joined;
 
-        // A folder that differs from the catalogued model of that name is more likely a damaged copy than a new
-        // revision, unless the user signals a new revision by giving a licence.
-        var named = await matcher.FindPossibleOriginalsAsync(add, cancellation);
-        var mayBeNew = plan.Name is not null && (add.Options.Licence.Length > 0 || named.IsEmpty);
-        var hasLicence = (mayBeNew || plan.Completes is not null) && plan.Licence.Length > 0;
-        using var key = hasLicence ? keys.FindForModel(add.Name.ToString()) : null;
-        var mayAdd = key is not null || hasLicence && named.IsEmpty;
-        // Hashing can take hours, so reject a folder first if it can be neither a copy nor a new model.
-        if (plan.Match is null)
-        {
-            if (!mayAdd) throw await matcher.CreateMismatchErrorAsync(add, named, hashed: null, cancellation);
-            plan.CheckFinished(add.Options.Force);
-            await publisher.CheckNewAsync(add, cancellation);
-        }
-
+        var (named, mayBeNew, mayAdd) = await CheckMayAddAsync(add, cancellation);
+        using var key = mayAdd ? keys.FindForModel(add.Name.ToString()) : null;
         var (inspection, model) = await InspectAndHashAsync(add, progress, cancellation);
         if (await matcher.FindExactAsync(model, cancellation) is { } existing)
             return await JoinExistingAsync(add, existing, inspection, model, cancellation);
@@ -58,6 +45,37 @@ internal sealed class ModelAdder(
         if (mayAdd) return await AddNewAsync(add, key, named, inspection, model, cancellation);
         throw plan.Name is null
             ? plan.CreateNoNameError() : await matcher.CreateMismatchErrorAsync(add, named, model, cancellation);
+    }
+
+    /// <summary>Runs the checks of <see cref="AddAsync"/> that need no hashing. Changes nothing.</summary>
+    /// <exception cref="CommandException">The model would be rejected.</exception>
+    public async Task CheckAsync(PendingModelAdd add, CancellationToken cancellation)
+    {
+        if (add.Plan.Served is not null || add.Plan.Match is null
+            && await matcher.IncludeSpareFilesAsync(add.Name, add.Scan, cancellation) is not null) return;
+        await CheckMayAddAsync(add, cancellation);
+        WriteInProgressCheck.CheckWriters(add.Scan);
+    }
+
+    /// <summary>Rejects a folder that can be neither a copy nor a new model, before hours of hashing.</summary>
+    private async Task<(ImmutableArray<CatalogueEntry> Named, bool MayBeNew, bool MayAdd)> CheckMayAddAsync(
+        PendingModelAdd add, CancellationToken cancellation)
+    {
+        var plan = add.Plan;
+        // A folder that differs from the catalogued model of that name is more likely a damaged copy than a new
+        // revision, unless the user signals a new revision by giving a licence.
+        var named = await matcher.FindPossibleOriginalsAsync(add, cancellation);
+        var mayBeNew = plan.Name is not null && (add.Options.Licence.Length > 0 || named.IsEmpty);
+        var hasLicence = (mayBeNew || plan.Completes is not null) && plan.Licence.Length > 0;
+        using var key = hasLicence ? keys.FindForModel(add.Name.ToString()) : null;
+        var mayAdd = key is not null || hasLicence && named.IsEmpty;
+        if (plan.Match is null)
+        {
+            if (!mayAdd) throw await matcher.CreateMismatchErrorAsync(add, named, hashed: null, cancellation);
+            plan.CheckFinished(add.Options.Force);
+            await publisher.CheckNewAsync(add, cancellation);
+        }
+        return (named, mayBeNew, mayAdd);
     }
 
     /// <summary>

@@ -184,7 +184,7 @@ internal sealed class DownloadScheduler(DownloadSpace space, DonationLedger ledg
         var timeout = isBlocked ? TimeSpan.FromMilliseconds(3 * swarm.Timings.StartupQuietMs) : _maxHandoverWait;
         var bytes = ByteSize.Format(layout.Files.Sum(file => file.MissingBytes));
         var reason = $"this node cannot yet spare {bytes} of free space{detail}";
-        var remedy = "Donate more with `weightswarm donate SIZE`"
+        var remedy = "Donate more with `weightswarm donate SIZE PATH`"
             + (obstacle?.Commands is { } commands ? $", or accept fewer copies: the founder runs {commands}" : "");
         job.IsWaitingForSpace = true;
         job.Progress.SetWaiting(isBlocked ? $"{reason}. {remedy}" : reason);

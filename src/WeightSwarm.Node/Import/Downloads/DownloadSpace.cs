@@ -60,7 +60,7 @@ internal sealed class DownloadSpace(
                 : $"no donated folder on this node has more than {ByteSize.Format(free.Max())} free")
                 + (free.Count > 1 && !wanted.IsTorrent
                     ? $", and its files cannot be divided among the {ByteSize.Format(free.Sum())} in all of them" : "")
-                + ": donate more with `weightswarm donate SIZE`"
+                + ": donate more with `weightswarm donate SIZE PATH`"
                 + (wanted.IsTorrent || wanted.IsFollowed ? "" : ", or download only some files with --files"));
     }
 

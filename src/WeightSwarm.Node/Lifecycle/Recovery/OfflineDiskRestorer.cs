@@ -37,8 +37,8 @@ internal sealed class OfflineDiskRestorer(
         return content is not null ? new OfflineDiskRestorer(model, content, report, warn) : throw new CommandException(
             CommandExitCode.Incomplete, "no-metainfo",
             $"{name} is in {model.Folders[0]}, but cannot be verified: {problem}. If another disk has parts of " +
-            "this model, add that disk to --from; or run `weightswarm donate --take-over` on a node whose network " +
-            "lists the model");
+            "this model, add that disk to --from; or run `weightswarm donate SIZE PATH --take-over` " +
+            "on a node whose network lists the model");
     }
 
     private static RecoverableModel Choose(

@@ -97,9 +97,9 @@ public class TextOutputTests
         var reply = new ShowReply { Model = Samples.Model(), Facts = Samples.Facts() };
         Assert.Contains("""
             Weights:     LlamaForCausalLM, 8,030,261,248 parameters
-            Dtypes:      BF16 8,030,261,248 (16.1 GB)
+            Data types:  BF16 8,030,261,248 (16.1 GB)
             Shards:      3 of 4 present; incomplete; missing: model-00002-of-00004.safetensors
-            Hazards:     contains-pickle
+            Safety:      has pickle files, which can run code when loaded
             Broken:      1 weight file in an invalid format, stored unchanged
 
             """, (await FakeDaemon.Run(reply, "show", "m")).Out, StringComparison.Ordinal);

@@ -28,7 +28,7 @@ internal sealed class DonatePage(
             <div class="stack">
             <section class="card" aria-label="Folder and size">
             <p>The network fills donated space with copies. You can take it back at any time.</p>
-            {controls.Form("donate", "Donate", "weightswarm donate 500GB", Html.Of($"""
+            {controls.Form("donate", "Donate", "weightswarm donate SIZE FOLDER", Html.Of($"""
                 <fieldset><legend>Folder</legend>
                 {Html.Each(permitted, folder => RenderChoice(folder, folder.Path == chosen))}</fieldset>
                 {DashboardActionControls.Field("size", "Total size in this folder", form["size"], "500 GB")}

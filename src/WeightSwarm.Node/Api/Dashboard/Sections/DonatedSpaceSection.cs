@@ -13,7 +13,8 @@ internal static class DonatedSpaceSection
             <p>You have not donated any space yet. The network fills donated space with copies, and you can take
             it back at any time.</p>
             """))}
-        {controls.Link("/donate", donations.Count > 0 ? "Donate more" : "Donate space", "weightswarm donate 500GB")}
+        {controls.Link("/donate", donations.Count > 0 ? "Donate more" : "Donate space",
+            "weightswarm donate SIZE FOLDER")}
         """);
 
     public static Html RenderBar(ulong usedBytes, ulong quotaBytes) => Html.Of($"""

@@ -1,0 +1,41 @@
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Cli.Commands;
+
+/// <summary>
+/// Handles a size that is donated without a folder. That means the default folder, but an owner who has donated another
+/// folder may mean that one.
+/// </summary>
+internal static class DonationFolderPrompt
+{
+    /// <summary>Returns the folder that the user chooses; empty, without asking, if no other one is donated.</summary>
+    /// <exception cref="CliException">The user chose none.</exception>
+    public static async Task<string> AskAsync(CliSession session, bool mayAdd)
+    {
+        var reply = await session.CallAsync(daemon => daemon.Client.DonationsAsync(new(), daemon.Unary()));
+        if (FindOther(reply) is null) return "";
+        var choices = reply.Donations
+            .Select(one => (one.Path, Effect: $"instead of the current {ByteSize.FormatCompact(one.QuotaBytes)}"))
+            .ToList();
+        if (mayAdd && !choices.Exists(choice => choice.Path == reply.DefaultPath))
+            choices.Add((reply.DefaultPath, "as an additional donation"));
+        foreach (var (index, (path, effect)) in choices.Index())
+            session.PrintMessage($"  {index + 1}  {path}, {effect}");
+        var answer = session.ReadAnswer("Which folder is this size for? [its number, or Enter to cancel] ");
+        return int.TryParse(answer, CultureInfo.InvariantCulture, out var number)
+            && number > 0 && number <= choices.Count
+            ? choices[number - 1].Path
+            : throw new CliException(ExitCode.Failure, "not-confirmed", "no folder was chosen, so nothing was changed");
+    }
+
+    /// <summary>Returns the warning for a donation that was made without asking; null if it was unambiguous.</summary>
+    public static string? GetWarning(DonationsReply reply) => FindOther(reply) is not { } other ? null
+        : $"no folder was given, so the size applies to {reply.DefaultPath}, and {other.Path} stays at " +
+            $"{ByteSize.FormatCompact(other.QuotaBytes)}. To change that one: " +
+            $"`weightswarm donate SIZE {ShellQuoting.Quote(other.Path)}`";
+
+    // An older daemon does not report its default folder.
+    private static DonationInfo? FindOther(DonationsReply reply) =>
+        reply.Donations.FirstOrDefault(one => reply.DefaultPath.Length > 0 && one.Path != reply.DefaultPath);
+}

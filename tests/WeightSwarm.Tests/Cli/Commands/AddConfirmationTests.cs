@@ -1,0 +1,41 @@
+using WeightSwarm.Cli;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Tests.Cli.Commands;
+
+public sealed class AddConfirmationTests
+{
+    private readonly CliRun _terminal = new() { IsTerminal = true, Answers = "n\n", Width = 200 };
+
+    [Fact]
+    public async Task LongList_HasOneRowPerModel_ItsWarningsAndATotal()
+    {
+        await using var daemon = await FakeDaemon.StartAsync();
+        daemon.Control.OnPreview = request =>
+        {
+            var note = request.Path == "org/m7" ? "warning: a secret" : $"missing: '{request.Path}.bin'";
+            var model = new PreviewInfo { Name = request.Path, Bytes = 1_000_000, Notes = { note } };
+            return new PreviewReply { Models = { model }, FreeBytes = 5_000_000, ProposalsLeft = 3 };
+        };
+        var result = await daemon.RunAsync(_terminal, ["add", .. Enumerable.Range(0, 30).Select(n => $"org/m{n}")]);
+
+        Assert.InRange(result.Error.Split('\n').Length, 30, 42);
+        foreach (var expected in new[] { "30 models, 30 MB", "org/m7: warning: a secret", "only 5 MB", "only 3 more" })
+            Assert.Contains(expected, result.Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(2)]
+    [InlineData(0, "--dry-run")]
+    public async Task ModelThatWouldBeRejected_IsReportedWithoutAQuestion(int code, params string[] options)
+    {
+        await using var daemon = await FakeDaemon.StartAsync();
+        var obstacle = new PreviewProblem { Code = "no-licence", Message = "give --licence", ExitCode = 2 };
+        daemon.Control.OnPreview = _ => new PreviewReply { Models = { new PreviewInfo { Obstacle = obstacle } } };
+        var result = await daemon.RunAsync(_terminal, ["add", "/model", "--name", "me/mine", .. options]);
+
+        Assert.Equal(code, result.Code);
+        Assert.Contains(obstacle.Message, result.Out + result.Error, StringComparison.Ordinal);
+        Assert.DoesNotContain("[y/N]", result.Error, StringComparison.Ordinal);
+    }
+}
