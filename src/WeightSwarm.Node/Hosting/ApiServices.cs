@@ -6,6 +6,7 @@ using WeightSwarm.Node.Api.Dashboard.Adding;
 using WeightSwarm.Node.Api.Dashboard.Donating;
 using WeightSwarm.Node.Api.Dashboard.Limits;
 using WeightSwarm.Node.Api.Dashboard.Listing;
+using WeightSwarm.Node.Api.Dashboard.Members;
 using WeightSwarm.Node.Api.Dashboard.Models;
 using WeightSwarm.Node.Api.Http;
 using WeightSwarm.Node.Api.Publishing;
@@ -82,6 +83,9 @@ internal static class ApiServices
         .Add<PinAndRemoveActions>()
         .Add<CataloguePage>()
         .Add<DownloadTimeEstimator>()
+        .Add<MembersPage>()
+        .Add<ProposalsPage>()
+        .Add<RepositoryLookup>()
         .Add<AddModelPage>()
         .Add<FollowPage>()
         .Add<DonatableFolderFinder>()

@@ -46,7 +46,7 @@ public sealed class CatalogueSizeTests(BrowserFixture fixture, ITestOutputHelper
         await using var tab = await SignInAsync(node);
 
         await CheckOverviewAsync(tab, 60);
-        await tab.PressAsync("55 more at equal or lower risk");
+        await tab.PressAsync("All 60 models");
         await tab.ExpectAsync("1–20 of 60");
         await Assertions.Expect(tab.Page.GetByText("No node is making another copy")).ToHaveCountAsync(1);
         await CheckPageAsync(tab, "catalogue-60");
@@ -59,6 +59,7 @@ public sealed class CatalogueSizeTests(BrowserFixture fixture, ITestOutputHelper
         await Assertions.Expect(GetNames(tab)).ToHaveTextAsync(["acme/m-40", "acme/m-20", "acme/m-0"]);
 
         await tab.PressAsync("Overview");
+        await tab.Page.Locator(".troubles summary").First.ClickAsync();
         await tab.PressAsync("Use this machine on its own");
         await tab.ExpectAsync("No problems");
         await tab.ExpectAsync("the last copy");
@@ -98,6 +99,7 @@ public sealed class CatalogueSizeTests(BrowserFixture fixture, ITestOutputHelper
         await tab.Page.SetViewportSizeAsync(DisplayProfile.Phone.Width, 640);
         await Assertions.Expect(tab.Page.GetByText("Pause for an hour")).ToBeInViewportAsync();
         await Assertions.Expect(tab.Page.Locator(".usage")).ToBeInViewportAsync();
+        if (models > 0) await Assertions.Expect(GetNames(tab).First).ToBeInViewportAsync();
         await CheckPageAsync(tab, $"overview-{models}");
     }
 

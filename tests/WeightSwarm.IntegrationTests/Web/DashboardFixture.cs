@@ -2,7 +2,6 @@ using Microsoft.Data.Sqlite;
 using WeightSwarm.IntegrationTests.Daemon.Support;
 using WeightSwarm.IntegrationTests.Donations;
 using WeightSwarm.Node.State.Store;
-using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Web;
 
@@ -48,6 +47,8 @@ public sealed class DashboardFixture : IAsyncLifetime, IDisposable
             "network", "create", $"Friends {Hostile}", "--copies", "3", "--pace", "drill", "--domains", "node",
             "--slice", "1MiB");
         await _swarm.JoinAsync(_swarm.Nodes.Skip(1));
+        foreach (var (node, name) in _swarm.Nodes.Zip(["attic-nas", "office-rack", "garage-pi", "old-laptop"]))
+            await node.AskAsync("labels", "set", "--name", name);
         (string Site, string Country)[] places = [("Ghent", "BE"), ("Oslo", "NO"), (Hostile, "PT")];
         for (var node = 1; node <= places.Length; node++)
         {

@@ -111,6 +111,7 @@ public sealed partial class HeadlessNodeTests(BrowserFixture fixture) : IClassFi
         await using var tab = await SignInAsync(swarm[0]);
 
         await tab.PressAsync(Model);
+        await tab.ExpectAsync("Pin it");
         await tab.PressAsync("Pin");
         await tab.ExpectAsync("Pinned:");
         Assert.True((await ListAsync(swarm[0], "ls", "models")).Single().GetProperty("pinned").GetBoolean());
@@ -267,7 +268,7 @@ public sealed partial class HeadlessNodeTests(BrowserFixture fixture) : IClassFi
         await swarm.AddAsync(0, ModelFolder.Create(swarm.At("own"), seed: 1, shards: 1, ModelFolder.MiB), Model);
         await swarm[0].AskAsync("pause", "1h");
         await tab.ExpectAsync("Resume now");
-        await tab.ExpectAsync("Models you keep alive");
+        await tab.ExpectAsync("1 in the network");
 
         await tab.Page.Keyboard.TypeAsync("ped");
         await Assertions.Expect(name).ToHaveValueAsync("org/half-typed");
@@ -276,7 +277,7 @@ public sealed partial class HeadlessNodeTests(BrowserFixture fixture) : IClassFi
     [GeneratedRegex(@"of 4\.2 MB at .+/s, about .+ left")]
     private static partial Regex TimeLeftRegex();
 
-    private static async Task<Swarm> StartAsync(HubUnderTest hub)
+    internal static async Task<Swarm> StartAsync(HubUnderTest hub)
     {
         var start = new DaemonStart { Wrapper = ["env", $"WEIGHTSWARM_DASHBOARD_HUB={hub.Url}"] };
         var swarm = await Swarm.StartAsync(nodes: 1, copies: 1, start: start);
@@ -292,7 +293,7 @@ public sealed partial class HeadlessNodeTests(BrowserFixture fixture) : IClassFi
         return repository;
     }
 
-    private static async Task LookUpAsync(Tab tab, string text)
+    internal static async Task LookUpAsync(Tab tab, string text)
     {
         await tab.Page.GetByLabel(NameField).FillAsync(text);
         await tab.PressAsync("Look up");
@@ -302,7 +303,7 @@ public sealed partial class HeadlessNodeTests(BrowserFixture fixture) : IClassFi
         tab.Page.RunAndWaitForDownloadAsync(
             () => tab.Page.GetByRole(AriaRole.Link, new() { Name = link }).ClickAsync());
 
-    private static async Task<List<JsonElement>> ListAsync(DaemonProcess node, string command, string field) =>
+    internal static async Task<List<JsonElement>> ListAsync(DaemonProcess node, string command, string field) =>
         [.. (await node.AskAsync(command)).GetProperty(field).EnumerateArray()];
 
     private async Task<Tab> SignInAsync(DaemonProcess node) =>

@@ -14,6 +14,7 @@ public sealed class PagesTests(DashboardFixture network) : IClassFixture<Dashboa
     public static TheoryData<string> Views => new()
     {
         "/", OwnerView, $"/models/{DashboardFixture.UnderReplicated}", $"/models/{DashboardFixture.LastCopy}",
+        "/members",
     };
 
     [Theory, MemberData(nameof(Views))]
@@ -33,9 +34,27 @@ public sealed class PagesTests(DashboardFixture network) : IClassFixture<Dashboa
             var tabOrder = await tab.GetTabOrderAsync();
             Assert.Equal("Skip to content", tabOrder[0]);
             Assert.DoesNotContain(tabOrder, name => name.StartsWith("UNSEEN", StringComparison.Ordinal));
-            var reachable = tab.Page.Locator("a[href], button, input:not([type=hidden]), summary");
+            var reachable = tab.Page.Locator("a[href], button:enabled, input:not([type=hidden]), summary");
             Assert.Equal(await reachable.CountAsync(), tabOrder.Count);
         }
+    }
+
+    [Fact]
+    public async Task Overview_OnAPhone_ShowsTheDangerAndItsModel_WithoutScrolling()
+    {
+        await using var tab = await OpenAsync(OwnerView, DisplayProfile.Phone);
+        await tab.Page.SetViewportSizeAsync(DisplayProfile.Phone.Width, 640);
+        await Assertions.Expect(tab.Page.GetByText("Danger:")).ToBeInViewportAsync();
+        await Assertions.Expect(tab.Page.GetByRole(AriaRole.Link, new() { Name = DashboardFixture.LastCopy }))
+            .ToBeInViewportAsync();
+        await tab.CheckLayoutAsync("overview");
+
+        await tab.PressAsync("Members");
+        await Assertions.Expect(tab.Page.Locator(".entry .online")).ToHaveCountAsync(3);
+        await Assertions.Expect(tab.Page.Locator(".entry", new() { HasText = "old-laptop (" }))
+            .ToContainTextAsync("last seen");
+        await Assertions.Expect(tab.Page).ToHaveTitleAsync("Members · attic-nas · WeightSwarm");
+        await tab.CheckLayoutAsync("members");
     }
 
     [Fact]
@@ -63,7 +82,7 @@ public sealed class PagesTests(DashboardFixture network) : IClassFixture<Dashboa
         var buttons = await page.Locator("button:not(.copy)").AllTextContentsAsync();
         Assert.Equal(
             ["Accept these copies", "Change", "Create an invite", "Invite someone", "Look up", "Pause for an hour",
-                "Run a test restore", "Take it all back"],
+                "Pin", "Remove…", "Run a test restore", "Take it all back", "Unpin"],
             buttons.Distinct().Order(StringComparer.Ordinal));
 
         await PressAsync("Pause for an hour");
@@ -72,8 +91,7 @@ public sealed class PagesTests(DashboardFixture network) : IClassFixture<Dashboa
         await Assertions.Expect(Button("Pause for an hour")).ToBeVisibleAsync();
 
         await PressAsync("Invite someone");
-        Assert.StartsWith("wsw1", await page.GetByLabel("The invite").InputValueAsync(), StringComparison.Ordinal);
-        await tab.AssertNoFaultsAsync();
+        await CheckInviteAsync(tab);
         await page.GetByText("Back to the overview").ClickAsync();
 
         var spare = page.Locator(".disk").Filter(new() { HasText = network.Spare });
@@ -131,12 +149,45 @@ public sealed class PagesTests(DashboardFixture network) : IClassFixture<Dashboa
         if (Environment.GetEnvironmentVariable("WEIGHTSWARM_PICTURES") is { Length: > 0 })
         {
             await using var tab = await OpenAsync(view, new DisplayProfile(1100, IsDark: false));
-            await tab.SaveScreenshotAsync(path, network.ScreenshotReplacements);
+            if (view == OwnerView) await ExampleOverview.SaveAsync(tab.Page, path);
+            else await tab.SaveScreenshotAsync(path, network.ScreenshotReplacements);
         }
         Assert.True(File.Exists(path), $"{path} is missing: run this test with WEIGHTSWARM_PICTURES=1");
         Assert.InRange(new FileInfo(path).Length, 1, 300_000);
         Assert.Contains(RepositoryFiles.Below("docs", ".md"), page =>
             RepositoryFiles.Text(page).Contains($"images/{picture}.png)", StringComparison.Ordinal));
+    }
+
+    private static async Task CheckInviteAsync(Tab tab)
+    {
+        const int side = 400;
+        var invite = await tab.Page.GetByLabel("The invite").InputValueAsync();
+        Assert.StartsWith("wsw1", invite, StringComparison.Ordinal);
+        await tab.CheckLayoutAsync("invite");
+
+        await tab.Page.EmulateMediaAsync(new() { ColorScheme = ColorScheme.Dark });
+        var png = Convert.ToBase64String(await tab.Page.GetByLabel("QR code").ScreenshotAsync());
+        var grey = await tab.Page.EvaluateAsync<string>(
+            """
+            async ({ png, side }) => {
+              const image = await createImageBitmap(new Blob([Uint8Array.from(atob(png), c => c.charCodeAt(0))]));
+              const canvas = new OffscreenCanvas(side, side).getContext("2d");
+              canvas.drawImage(image, 0, 0, side, side);
+              const red = canvas.getImageData(0, 0, side, side).data.filter((_, at) => at % 4 === 0);
+              return btoa(Array.from(red, value => String.fromCharCode(value)).join(""));
+            }
+            """, new { png, side });
+        var scanned = new ZXing.BarcodeReaderGeneric { Options = { PossibleFormats = [ZXing.BarcodeFormat.QR_CODE] } }
+            .Decode(Convert.FromBase64String(grey), side, side, ZXing.RGBLuminanceSource.BitmapFormat.Gray8);
+        Assert.Equal(invite, scanned?.Text);
+
+        await tab.Page.Locator(".command .copy").ClickAsync();
+        Assert.Equal($"weightswarm network join {invite}", await tab.ReadClipboardAsync());
+        // Over plain HTTP on a LAN, browsers have no clipboard API.
+        await tab.Page.EvaluateAsync("() => { Object.defineProperty(navigator, 'clipboard', { configurable: true }) }");
+        await tab.PressAsync("Copy invite");
+        await tab.Page.EvaluateAsync("() => delete navigator.clipboard");
+        Assert.Equal(invite, await tab.ReadClipboardAsync());
     }
 
     private Task<Tab> OpenAsync(string view, DisplayProfile display)

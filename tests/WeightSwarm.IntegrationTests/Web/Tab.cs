@@ -86,8 +86,8 @@ internal sealed class Tab : IAsyncDisposable
     public Task ExpectAsync(string text) => Assertions.Expect(Page.Locator("main")).ToContainTextAsync(text);
 
     /// <summary>
-    /// Asserts that the page has no faults at phone and desktop width. If WEIGHTSWARM_SCREENSHOTS names a folder, saves
-    /// both views there for review.
+    /// Asserts that the page has no faults on a dark phone and a light desktop. If WEIGHTSWARM_SCREENSHOTS names a
+    /// folder, saves both views there for review.
     /// </summary>
     public async Task CheckLayoutAsync(string name)
     {
@@ -95,6 +95,8 @@ internal sealed class Tab : IAsyncDisposable
         foreach (var width in new[] { DisplayProfile.Phone.Width, DisplayProfile.Desktop.Width })
         {
             await Page.SetViewportSizeAsync(width, 800);
+            await Page.EmulateMediaAsync(
+                new() { ColorScheme = width == DisplayProfile.Phone.Width ? ColorScheme.Dark : ColorScheme.Light });
             if (Environment.GetEnvironmentVariable("WEIGHTSWARM_SCREENSHOTS") is { Length: > 0 } folder)
                 await Page.ScreenshotAsync(new() { Path = $"{folder}/{name}-{width}.png", FullPage = true });
             await AssertNoFaultsAsync();

@@ -23,13 +23,17 @@ internal sealed class ProposalHandler(
         new("Withdraw", WithdrawAsync),
     ];
 
-    public async Task<ProposalsReply> ListProposalsAsync(CancellationToken cancellation)
+    public Task<ProposalsReply> ListProposalsAsync(CancellationToken cancellation) =>
+        ListAsync(isSeen: true, cancellation);
+
+    /// <summary>Lists the proposals. If <paramref name="isSeen"/>, <c>accept</c> refuses later changes.</summary>
+    public async Task<ProposalsReply> ListAsync(bool isSeen, CancellationToken cancellation)
     {
         var offers = store.Offers.List();
         var listed = await swarm.QueryNetworkAsync(core => ListProposals(core, offers).ToList(), cancellation);
         var infos = await DescribeAsync(listed.ConvertAll(one => one.Proposal), cancellation);
         foreach (var (info, one) in infos.Zip(listed)) info.Queued = one.IsQueued;
-        reviews.Listed = listed.ConvertAll(one => one.Proposal.Entry);
+        if (isSeen) reviews.Listed = listed.ConvertAll(one => one.Proposal.Entry);
         return new ProposalsReply { Proposals = { infos } };
     }
 
@@ -44,19 +48,31 @@ internal sealed class ProposalHandler(
 
     public async Task<ProposalsReply> AcceptProposalAsync(AcceptProposalRequest request, CancellationToken cancellation)
     {
+        await AcceptAsync(request, seenDigest: null, cancellation);
+        return await ListProposalsAsync(cancellation);
+    }
+
+    /// <summary>Accepts a proposal, unless it differs from the last review or from a given digest.</summary>
+    public async Task AcceptAsync(AcceptProposalRequest request, string? seenDigest, CancellationToken cancellation)
+    {
         var found = await reviews.FindAsync(request.Model, cancellation);
         var entry = found[0].Entry;
-        if (reviews.HasChanged(entry))
+        if (reviews.HasChanged(entry) || seenDigest is not null && seenDigest != ProposalReviews.GetDigest(entry))
             throw new CommandException(
                 CommandExitCode.Refused, "proposal-changed",
                 $"the proposal for {entry.Model} is not the one that you last saw: review it with " +
                 $"`weightswarm proposals show {ShellQuoting.Quote(request.Model)}`");
         await proposals.AcceptAsync(found, (int)Math.Min(request.Copies, 64), cancellation);
         reviews.SetReviewed(entry, isReviewed: false);
-        return await ListProposalsAsync(cancellation);
     }
 
     public async Task<ProposalsReply> RefuseProposalAsync(RefuseProposalRequest request, CancellationToken cancellation)
+    {
+        await RefuseAsync(request, cancellation);
+        return await ListProposalsAsync(cancellation);
+    }
+
+    public async Task RefuseAsync(RefuseProposalRequest request, CancellationToken cancellation)
     {
         if (request.Reason.Length is 0 or > 256)
             throw CommandException.Usage(
@@ -64,7 +80,6 @@ internal sealed class ProposalHandler(
         var found = await reviews.FindAsync(request.Model, cancellation);
         await proposals.RejectAsync(found, request.Reason, cancellation);
         reviews.SetReviewed(found[0].Entry, isReviewed: false);
-        return await ListProposalsAsync(cancellation);
     }
 
     public async Task<WithdrawReply> WithdrawAsync(WithdrawRequest request, CancellationToken cancellation)

@@ -28,7 +28,7 @@ internal sealed class DashboardActions(
         MapChange(app, "few-copies", (_, stop) => copyCount.AcknowledgeFewCopiesAsync(stop));
         MapChange(app, "try-restore", (_, _) => testRestore.StartAsync());
         app.MapAction("invite", async (_, stop) =>
-            DashboardActionResult.Show(RenderInvitePage(await network.InviteAsync(stop))));
+            DashboardActionResult.Show(InvitePage.Render(await network.InviteAsync(stop))));
     }
 
     /// <summary>Registers a form's POST route, which redirects to the overview page on success.</summary>
@@ -38,16 +38,4 @@ internal sealed class DashboardActions(
             await work(form, cancellation);
             return DashboardActionResult.Overview;
         });
-
-    private static DashboardPage RenderInvitePage(InviteReply reply) => new("Invite", Html.Of($"""
-        <section class="answer well"><h1>Your invite</h1>
-        <p class="lead">{(reply.Secret
-            ? "This invite is a secret: whoever has it can join your private network and fetch every model, and it "
-                + "cannot be revoked. Send it privately, and only to people you trust."
-            : "Send it to someone at another location. Your network is public, so the invite is not a secret.")}</p>
-        <textarea class="invite" readonly rows="5" aria-label="The invite">{reply.Invite}</textarea>
-        <p>They run {ShellCommandMarkup.Inline("`weightswarm network join '…'`")}, with the invite between
-        the quotes.</p>
-        <p><a href="/">Back to the overview</a></p></section>
-        """));
 }

@@ -20,6 +20,9 @@ internal sealed record DashboardPage(string Title, Html Main)
     /// <summary>Whether to show the sign-out button, which is for users who are signed in remotely.</summary>
     public bool CanSignOut { get; init; }
 
+    /// <summary>This node's display name; empty if it has none.</summary>
+    public string NodeName { get; init; } = "";
+
     public static DashboardPage FromError(CommandException error, bool isOwner = false) =>
         new("Error", Html.None) { Problem = error, IsOwner = isOwner };
 
@@ -49,16 +52,17 @@ internal sealed record DashboardPage(string Title, Html Main)
         """);
 
     public Html Render() => Html.Of($"""
-        {RenderStart(Title)}
+        {RenderStart(NodeName.Length == 0 ? Title : $"{Title} · {NodeName}")}
         <script src="{DashboardAssets.GetUrl("page.js")}" defer></script>
         </head>
         <body>
         <a class="skip" href="#main">Skip to content</a>
-        <header class="top">
+        <header class="top panel">
         <a class="brand" href="/"><img src="{DashboardAssets.GetUrl("icon.svg")}" alt="" width="30" height="30"
-            >WeightSwarm</a>
+            >WeightSwarm <bdi class="small">{NodeName}</bdi></a>
         <nav aria-label="Main"><a href="/">Overview</a><a href="/models">Catalogue</a>
-        <a href="/add">Add a model</a></nav>
+        <a href="/add">Add a model</a><a href="/members">Members</a><a href="/proposals">Proposals</a>
+        <a href="/history">History</a></nav>
         {RenderAccess()}
         </header>
         <p class="silence" role="status" hidden></p>
@@ -76,7 +80,7 @@ internal sealed record DashboardPage(string Title, Html Main)
             <form class="reader" method="post" action="{SignInPage.SignOutPath}"><button>Sign out</button></form>
             """)
         : Html.Of($"""
-            <p class="reader">{(IsOwner ? Html.Of($"Signed in. You can make changes")
+            <p class="reader">{(IsOwner ? Html.Of($"Signed in")
                 : Html.Of($"Read-only. Run {ShellCommandMarkup.Inline("`weightswarm open`")} to make changes"))}</p>
             """);
 }

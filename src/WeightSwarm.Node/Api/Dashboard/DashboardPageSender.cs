@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 using WeightSwarm.Node.Api.Control;
 using WeightSwarm.Node.Api.Dashboard.Markup;
 using WeightSwarm.Node.Api.Http;
@@ -15,6 +16,9 @@ internal static class DashboardPageSender
     private const string ContentSecurityPolicy =
         "default-src 'none'; style-src 'self'; script-src 'self'; img-src 'self'; connect-src 'self'; "
         + "form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
+
+    // The size of a form is limited already.
+    private static readonly FormOptions _formLimits = new() { ValueCountLimit = int.MaxValue };
 
     public delegate Task<T> FormHandler<T>(FormValues form, CancellationToken cancellation);
 
@@ -37,7 +41,7 @@ internal static class DashboardPageSender
         app.MapPost($"/do/{name}", context => RespondAsync(context, async () =>
         {
             var cancellation = context.RequestAborted;
-            var form = new FormValues(await context.Request.ReadFormAsync(cancellation))
+            var form = new FormValues(await context.Request.ReadFormAsync(_formLimits, cancellation))
             {
                 IsFromLocalScript =
                     !DashboardSessions.IsSignedIn(context) && !CrossSiteRequestDetector.IsBrowser(context.Request),
@@ -62,7 +66,11 @@ internal static class DashboardPageSender
 
     public static Task SendAsync(HttpContext context, int status, DashboardPage page)
     {
-        page = page with { CanSignOut = DashboardSessions.IsSignedIn(context) };
+        page = page with
+        {
+            CanSignOut = DashboardSessions.IsSignedIn(context),
+            NodeName = DashboardWriteAuthorizer.GetNodeName(context),
+        };
         return SendHtmlAsync(context, status, PrefixLinks(context.Request.PathBase, page.Render().ToString()));
     }
 
@@ -79,6 +87,7 @@ internal static class DashboardPageSender
     // are escaped.
     private static string PrefixLinks(PathString scope, string html) => !scope.HasValue ? html : html
         .Replace(" href=\"/", $" href=\"{scope}/", StringComparison.Ordinal)
+        .Replace(" formaction=\"/", $" formaction=\"{scope}/", StringComparison.Ordinal)
         .Replace(" action=\"/", $" action=\"{scope}/", StringComparison.Ordinal);
 
     public static void SetSecurityHeaders(HttpResponse response)

@@ -1,8 +1,10 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Routing;
 using WeightSwarm.Node.Api.Http;
 using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Api.Dashboard;
 
@@ -10,16 +12,20 @@ namespace WeightSwarm.Node.Api.Dashboard;
 /// Authorises all dashboard requests other than GET and HEAD. They must come from a signed-in user and, to prevent
 /// cross-site request forgery, from a form on this dashboard.
 /// </summary>
-internal sealed class DashboardWriteAuthorizer(DashboardAuthenticator authenticator) : IHttpRouteProvider
+internal sealed class DashboardWriteAuthorizer(DashboardAuthenticator authenticator, SwarmHandle swarm)
+    : IHttpRouteProvider
 {
-    private const int MaxFormBytes = 16 * 1024;
+    private const int MaxFormBytes = 16 * 1024, MaxFileSelectionBytes = 256 * 1024;
 
-    private static readonly object _ownerKey = new();
+    private static readonly object _ownerKey = new(), _nameKey = new();
 
     public void Map(WebApplication app) => app.Use((context, next) =>
     {
         if (context.GetEndpoint() is not RouteEndpoint) return next(context);
         context.Items[_ownerKey] = authenticator.IsOwner(context.Request);
+        context.Items[_nameKey] = swarm.Current is { } status ? status.GetName(status.Self) : null;
+        if (IsFileSelection(context.Request))
+            context.Features.Get<IHttpMaxRequestBodySizeFeature>()?.MaxRequestBodySize = MaxFileSelectionBytes;
         return FindError(context.Request) is { } error
             ? DashboardPageSender.SendAsync(context, DashboardPage.FromError(error)) : next(context);
     });
@@ -27,9 +33,16 @@ internal sealed class DashboardWriteAuthorizer(DashboardAuthenticator authentica
     /// <summary>Whether the request comes from a signed-in user; false unless this middleware has seen it.</summary>
     public static bool IsOwner(HttpContext context) => context.Items[_ownerKey] is true;
 
-    /// <summary>Whether a request is a same-origin form post of at most 16 KiB.</summary>
+    /// <summary>Returns this node's display name; empty unless this middleware has seen the request.</summary>
+    public static string GetNodeName(HttpContext context) => context.Items[_nameKey] as string ?? "";
+
+    /// <summary>Whether a request is a same-origin form post of at most 16 KiB, or 256 KiB to add files.</summary>
     public static bool IsOwnForm(HttpRequest request) => request.Headers.Origin == GetOrigin(request)
-        && request.HasFormContentType && request.ContentLength is <= MaxFormBytes;
+        && request.HasFormContentType
+        && request.ContentLength <= (IsFileSelection(request) ? MaxFileSelectionBytes : MaxFormBytes);
+
+    private static bool IsFileSelection(HttpRequest request) =>
+        IsOwner(request.HttpContext) && request.Path == "/do/add";
 
     /// <summary>
     /// Returns the request's origin as browsers write it: without the default port that a proxy may add.

@@ -1,20 +1,23 @@
 using Google.Protobuf.Collections;
 using Microsoft.AspNetCore.Builder;
-using WeightSwarm.Node.Api.Control;
 using WeightSwarm.Node.Api.Dashboard.Adding;
+using WeightSwarm.Node.Api.Dashboard.Listing;
 using WeightSwarm.Node.Api.Dashboard.Markup;
 using WeightSwarm.Node.Api.Dashboard.Sections;
 using WeightSwarm.Node.Api.Http;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Dashboard;
 
 /// <summary>The data shown on the overview page. <c>Models</c> is empty if nothing is known yet.</summary>
-internal sealed record OverviewPageData(StatusReply Node, HealthReply Models, DateTimeOffset Now)
+internal sealed record OverviewPageData(StatusReply Node, IReadOnlyList<ModelRow> Models, DateTimeOffset Now)
 {
+    public IReadOnlyList<MemberSummary> Members { get; init; } = [];
+
     /// <summary>The total amount that this node has uploaded to peers.</summary>
     public UploadTotal Uploaded { get; init; } = new(0, 0);
 
@@ -25,22 +28,20 @@ internal sealed record OverviewPageData(StatusReply Node, HealthReply Models, Da
 
 /// <summary>Serves the overview page at /.</summary>
 internal sealed class OverviewPage(
-    StatusHandler status, ModelHealthHandler health, TrafficMeter traffic, TestRestoreRunner testRestore,
+    CataloguePage catalogue, SwarmHandle swarm, TrafficMeter traffic, TestRestoreRunner testRestore,
     AddModelPage addPage, Clock clock) : IHttpRouteProvider
 {
-    private const int MaxShown = 5;
+    private const int MaxShown = 10;
 
     public void Map(WebApplication app) =>
         app.MapPage("/", async (context, controls) => Render(await ReadAsync(context.RequestAborted), controls));
 
     private async Task<OverviewPageData> ReadAsync(CancellationToken cancellation)
     {
-        var node = await status.StatusAsync(cancellation);
-        // A node that has just joined has no charter yet, and therefore no models.
-        var models = node.Network?.CharterKnown != true ? new HealthReply()
-            : await health.ReadAsync(new HealthRequest(), cancellation);
+        var (node, models) = await catalogue.ReadAsync(cancellation);
         return new OverviewPageData(node, models, clock.Time.GetLocalNow())
         {
+            Members = NetworkStatusSection.ListMembers(await swarm.GetSnapshotAsync(cancellation)),
             Uploaded = await traffic.GetTotalUploadAsync(cancellation),
             Jobs = addPage.ListJobs(),
             IsTestRestoreRunning = testRestore.IsRunning,
@@ -49,16 +50,20 @@ internal sealed class OverviewPage(
 
     internal static DashboardPage Render(OverviewPageData data, DashboardActionControls controls)
     {
-        var (node, models, now) = (data.Node, data.Models, data.Now);
-        var held = ModelRow.ListHeld(models, node);
+        var (node, now) = (data.Node, data.Now);
+        var models = new HealthReply { Models = { data.Models.Select(row => row.Health).OfType<ModelHealth>() } };
         // The status lists jobs among the fetches.
         var jobs = data.Jobs.Where(timed => timed.Job.EndedMs == 0)
             .Select(timed => (timed.Job.Model, timed.Job.Revision));
         var fetches = node.Fetches.Where(fetch => !jobs.Contains((fetch.Name, fetch.Revision))).ToList();
         return new DashboardPage(OverviewHeadlineSection.GetTitle(node), Html.Of($"""
             {(node.Network is null ? Html.None : QuickControlsSection.Render(node, controls))}
-            {OverviewHeadlineSection.Render(node, held, controls, now)}
+            {OverviewHeadlineSection.Render(node, controls, now)}
             {(node.Network is null ? GettingStartedSection.Render(node.Donations, controls) : Html.Of($"""
+                <div class="columns">
+                {RenderModels(data, controls)}
+                {NetworkStatusSection.Render(node, data.Members, controls)}
+                </div>
                 <div class="cards" id="controls">
                 {DonatedSpaceSection.Render(node.Donations, controls)}
                 <section class="card adding" aria-labelledby="add"><h2 id="add">Add a model</h2>
@@ -67,10 +72,8 @@ internal sealed class OverviewPage(
                 {FollowPage.RenderSummary(node, now)}</section>
                 {TransferActivitySection.Render(node, fetches, controls, now)}
                 </div>
-                {RenderHeld(held, controls, now)}
                 <div class="cards" id="reports">
                 {RenderContribution(node, data.Uploaded, now)}
-                {NetworkStatusSection.Render(node, controls)}
                 {VerificationSection.Render(models, node.Reads, data.IsTestRestoreRunning, controls, now)}
                 </div>
                 """))}{RenderUnlisted(node.Unlisted, controls, now)}
@@ -78,19 +81,25 @@ internal sealed class OverviewPage(
         { IsOwner = controls.IsOwner };
     }
 
-    /// <summary><paramref name="held"/> must list the models most at risk first.</summary>
-    private static Html RenderHeld(
-        List<ModelRow> held, DashboardActionControls controls, DateTimeOffset now) =>
-        held.Count == 0 ? Html.None : Html.Of($"""
+    private static Html RenderModels(OverviewPageData data, DashboardActionControls controls)
+    {
+        var rows = new CatalogueQuery().Order(data.Models.Where(row => ModelList.IsCatalogued(row.Model))).ToList();
+        return Html.Of($"""
             <section class="models" aria-labelledby="models">
-            <h2 id="models">Models you keep alive</h2>
-            {ModelList.Render([.. held.Take(MaxShown)], controls, now)}
-            {(held.Count <= MaxShown ? Html.None : Html.Of($"""
-                <p class="more"><a href="/models?show=here">{held.Count - MaxShown} more at equal or lower risk</a></p>
+            <h2 id="models">Models <span class="small">{rows.Count} in the network,
+                {ByteSize.Format(rows.Aggregate(0UL, (sum, row) => sum + row.Model.Bytes))}</span></h2>
+            {(rows.Count == 0 ? Html.Of($"""<p class="empty"><a href="/add">Add the first model</a></p>""")
+                : Html.Of($"""
+                {ModelList.RenderActions("/", controls)}
+                {ModelList.Render([.. rows.Take(MaxShown)], controls, data.Now)}
+                {ModelReplicaCountDiagram.RenderLegend()}
                 """))}
-            {ModelReplicaCountDiagram.RenderLegend()}
+            {(rows.Count <= MaxShown ? Html.None : Html.Of($"""
+                <p class="more"><a href="/models">All {rows.Count} models</a></p>
+                """))}
             </section>
             """);
+    }
 
     private static Html RenderUnlisted(
         RepeatedField<ModelInfo> models, DashboardActionControls controls, DateTimeOffset now) =>

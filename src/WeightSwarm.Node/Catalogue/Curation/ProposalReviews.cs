@@ -90,6 +90,7 @@ internal sealed class ProposalReviews(SwarmHandle swarm, NodeStore store, Signin
         store.Values.ReviewedProposal($"/{Path.GetFileName(entry.Model).ToLowerInvariant()}"),
     ];
 
-    private static string GetDigest(CatalogueEntry entry) =>
+    /// <summary>Returns a hash that changes with any field of a proposed entry.</summary>
+    public static string GetDigest(CatalogueEntry entry) =>
         $"{Hash256.Compute(RecordBodyCodec.MapEntry(entry).ToByteArray())}";
 }

@@ -139,12 +139,15 @@ internal sealed record HuggingFaceAddPlan(
     private static ImmutableArray<HuggingFaceFile> SelectByPatterns(
         HuggingFaceAddRequest request, ImmutableArray<HuggingFaceFile> files)
     {
-        var globs = request.Files.Select(ParseGlob).ToList();
+        // A leading slash marks a literal path, since a name may contain wildcards or recur in a subfolder.
+        var literal = files.Select(file => $"/{file.Path}").Intersect(request.Files).ToHashSet();
+        var globs = request.Files.Except(literal).Select(ParseGlob).ToList();
         if (globs.Find(glob => !files.Any(file => glob.Matches(file.Path))) is { } unmatched)
             throw CommandException.Usage(
                 "no-such-file",
                 $"--files '{unmatched.Pattern}' matches no file of {request.Model}, which has {FormatNames(files)}");
-        return [.. files.Where(file => globs.Exists(glob => glob.Matches(file.Path)))];
+        return files.RemoveAll(
+            file => !literal.Contains($"/{file.Path}") && !globs.Exists(glob => glob.Matches(file.Path)));
     }
 
     private static FileGlob ParseGlob(string pattern)

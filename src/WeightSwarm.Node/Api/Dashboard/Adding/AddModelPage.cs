@@ -4,24 +4,16 @@ using WeightSwarm.Node.Api.Control;
 using WeightSwarm.Node.Api.Dashboard.Listing;
 using WeightSwarm.Node.Api.Dashboard.Markup;
 using WeightSwarm.Node.Api.Http;
-using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
-using WeightSwarm.Node.State.Settings;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Dashboard.Adding;
 
 /// <summary>Serves /add, whose forms look up a model, add it and cancel its download.</summary>
 internal sealed class AddModelPage(
-    ModelDownloadHandler downloads, DownloadTimeEstimator estimator, LiveSettings settings, TimeProvider time)
-    : IHttpRouteProvider
+    ModelDownloadHandler downloads, DownloadTimeEstimator estimator, RepositoryLookup lookup) : IHttpRouteProvider
 {
-    // Hugging Face's rate limit lasts minutes, but reverse proxies time out after one minute.
-    private static readonly TimeSpan _lookupTimeout = TimeSpan.FromSeconds(50);
-
     public const string Path = "/add";
-
-    private Uri Hub => settings.Latest.Get<Uri>(SettingTable.DashboardHub);
 
     public void Map(WebApplication app)
     {
@@ -51,14 +43,25 @@ internal sealed class AddModelPage(
     }
 
     private async Task<DashboardActionResult> LookUpAsync(FormValues form, CancellationToken cancellation) =>
-        DashboardActionResult.Show(AddModelPreviewPage.Render(await PreviewAsync(form, cancellation), form));
+        DashboardActionResult.Show(AddModelPreviewPage.Render(await lookup.LookUpAsync(form, cancellation), form));
 
     /// <summary>Starts the download, unless the model differs from the one that the owner was shown.</summary>
     private async Task<DashboardActionResult> AddAsync(FormValues form, CancellationToken cancellation)
     {
-        var preview = await PreviewAsync(form, cancellation);
-        if (form["terms"] != AddModelPreviewPage.GetTerms(preview))
-            return DashboardActionResult.Show(AddModelPreviewPage.Render(preview, form) with
+        var selection = await lookup.LookUpAsync(form, cancellation);
+        var page = AddModelPreviewPage.Render(selection, form);
+        if (selection.Preview is not { } preview) return DashboardActionResult.Show(page);
+        // The page showed a problem instead of the terms.
+        if (form.Has("commit") && form["terms"].Length == 0) return DashboardActionResult.Show(page);
+        var isAsShown = form["terms"] == AddModelPreviewPage.GetTerms(preview);
+        var areOnlyFilesNew = form["commit"] == selection.Repository.Commit
+            && form["terms"].EndsWith(AddModelPreviewPage.GetConditions(preview), StringComparison.Ordinal);
+        // Publishing is permanent, so the owner first sees any notes on the new selection, such as a missing shard.
+        if (!isAsShown && areOnlyFilesNew && preview.Models[0].Notes.Count > 0)
+            return DashboardActionResult.Show(AddModelPreviewPage.Render(
+                selection, form, "Nothing was added yet. Check the notes on your selection, then confirm it."));
+        if (!isAsShown && !areOnlyFilesNew)
+            return DashboardActionResult.Show(page with
             {
                 Problem = new CommandException(
                     CommandExitCode.Failure, "changed",
@@ -67,7 +70,7 @@ internal sealed class AddModelPage(
             });
         using var call = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         var events = new FirstEventCapturingWriter();
-        var adding = downloads.AddAsync(AddModelForm.ToRequest(form, Hub), events, call.Token);
+        var adding = downloads.AddAsync(selection.Request, events, call.Token);
         await await Task.WhenAny(adding, events.First);
         // The job belongs to the daemon, and continues without the call.
         await call.CancelAsync();
@@ -87,29 +90,6 @@ internal sealed class AddModelPage(
         }
         throw new CommandException(
             CommandExitCode.NotFound, "no-such-job", $"the download of {form["model"]} has already ended");
-    }
-
-    private async Task<PreviewReply> PreviewAsync(FormValues form, CancellationToken cancellation)
-    {
-        using var timeout = new CancellationTokenSource(_lookupTimeout, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, timeout.Token);
-        var command = $"`weightswarm add {ShellQuoting.Quote(form["model"])}`";
-        try
-        {
-            return await downloads.PreviewAsync(AddModelForm.ToRequest(form, Hub), either.Token);
-        }
-        catch (OperationCanceledException) when (timeout.IsCancellationRequested)
-        {
-            throw new CommandException(
-                CommandExitCode.Incomplete, "timeout",
-                $"{Hub.Host} is not responding, or its rate limit was reached: try again in a few minutes");
-        }
-        catch (CommandException e) when (e.Code == "gated")
-        {
-            // The message ends with "and add it again".
-            throw new CommandException(
-                e.Exit, e.Code, $"{e.Message} with {command}. The dashboard does not handle access tokens");
-        }
     }
 
     private sealed class FirstEventCapturingWriter : IServerStreamWriter<AddEvent>

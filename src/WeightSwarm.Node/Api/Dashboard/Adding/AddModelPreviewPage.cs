@@ -1,6 +1,5 @@
 using WeightSwarm.Node.Api.Control;
 using WeightSwarm.Node.Api.Dashboard.Markup;
-using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Dashboard.Adding;
@@ -8,20 +7,56 @@ namespace WeightSwarm.Node.Api.Dashboard.Adding;
 /// <summary>Renders what adding a model would download and publish, and asks for confirmation.</summary>
 internal static class AddModelPreviewPage
 {
-    private const int MaxFiles = 12;
+    private const int MaxFiles = 10_000;
 
     /// <summary>
     /// Returns a string that changes if the model's revision or licence does, or whether the network is private.
     /// </summary>
     public static string GetTerms(PreviewReply preview) =>
-        $"{preview.Models[0].Name}@{preview.Models[0].Revision} {preview.Models[0].Licence} {preview.PrivateNetwork}";
+        $"{preview.Models[0].Name}@{preview.Models[0].Revision}{GetConditions(preview)}";
 
-    public static DashboardPage Render(PreviewReply preview, FormValues form)
+    /// <summary>Returns the end of the terms, which does not depend on the selected files.</summary>
+    public static string GetConditions(PreviewReply preview) =>
+        $" {preview.Models[0].Licence} {preview.PrivateNetwork}";
+
+    public static DashboardPage Render(RepositorySelection selection, FormValues form, string notice = "")
+    {
+        var (name, preview) = (selection.Repository.Name, selection.Preview);
+        return new DashboardPage($"Add {name}", Html.Of($"""
+            <h1 class="title">Add <bdi>{name}</bdi>?</h1>
+            <div class="stack">
+            {(notice.Length == 0 ? Html.None : Html.Of($"""<p class="warnings" role="alert">{notice}</p>"""))}
+            {(preview is null ? Html.None : RenderFacts(preview))}
+            <section class="card" aria-labelledby="files"><h2 id="files">Files</h2>
+            {DashboardActionControls.Owner.Form("add", preview is null ? "Check these files" : "Add this model", "",
+                Html.Of($"""
+                {AddModelForm.RenderHidden(form)}{RenderFiles(selection)}
+                {DashboardActionControls.Hidden("terms", preview is null ? "" : GetTerms(preview))}
+                """))}
+            <p><a href="/add">Do not add it</a></p></section>
+            {(preview is not null ? Html.None : Html.Card(
+                "again", "Look up again", "", $"{AddModelForm.Render(DashboardActionControls.Owner, form)}"))}
+            </div>
+            """))
+        { Problem = selection.Problem };
+    }
+
+    private static Html RenderFiles(RepositorySelection selection) => selection.Repository.Files.Length > MaxFiles
+        ? Html.Of($"<p>There are too many files to list. To select some, look it up with patterns under Options.</p>")
+        : Html.Of($"""
+            {DashboardActionControls.Hidden("commit", selection.Repository.Commit)}{DashboardActionControls.SelectAll}
+            <input type="search" class="pick-filter scripted" aria-label="Filter files" placeholder="Filter files">
+            <div class="file-list">{Html.Each(selection.Repository.Files.Index(), file => Html.Of($"""
+                <label class="choice"><input type="checkbox" class="pick" name="file" value="{file.Index}"
+                data-bytes="{file.Item.Bytes}" {(selection.Ticked.Contains(file.Item.Path) ? "checked" : "")}><bdi>{(
+                    file.Item.Path)}</bdi> <span class="small">{ByteSize.Format(file.Item.Bytes)}</span></label>
+                """))}</div>
+            """);
+
+    private static Html RenderFacts(PreviewReply preview)
     {
         var model = preview.Models[0];
-        return new DashboardPage($"Add {model.Name}", Html.Of($"""
-            <h1 class="title">Add <bdi>{model.Name}</bdi>?</h1>
-            <div class="stack">
+        return Html.Of($"""
             <section class="card" aria-label="The model">
             <dl class="facts">
             <div><dt>Size</dt><dd>{ByteSize.Format(model.Bytes)} in {Plural.Format(model.Files, "file")}</dd></div>
@@ -32,27 +67,11 @@ internal static class AddModelPreviewPage
                     needed.State is "none" or "lost" ? ", which the network lacks: add it as well" : "")}</dd></div>
                 """))}
             </dl>
-            {Html.Each(model.Notes, note => Html.Of($"""
-                <p class="why">{ShellCommandMarkup.Inline(SentenceFormatter.Capitalise(note))}</p>
-                """))}
+            {ShellCommandMarkup.Notes(model.Notes)}
             <p>{(model.Alike.Length > 0
                 ? "The catalogue has this model already. It is downloaded only if the network has no complete copy."
                 : PrePublishNotices.DescribeAudience(preview.PrivateNetwork))}</p>
-            {DashboardActionControls.Owner.Form("add", "Add this model", "", Html.Of($"""
-                {AddModelForm.RenderHidden(form)}{DashboardActionControls.Hidden("terms", GetTerms(preview))}
-                """))}
-            <p><a href="/add">Do not add it</a></p>
             </section>
-            <section class="card" aria-labelledby="files">
-            <h2 id="files">Files</h2>
-            <table><thead><tr><th scope="col">File</th><th scope="col">Size</th></tr></thead><tbody>{Html.Each(
-                model.Largest.Take(MaxFiles),
-                file => Html.Of($"<tr><td><bdi>{file.Path}</bdi></td><td>{ByteSize.Format(file.Bytes)}</td></tr>")
-                )}</tbody></table>
-            {(model.Files <= MaxFiles ? Html.None
-                : Html.Of($"<p>And {Plural.Format(model.Files - MaxFiles, "smaller file")}.</p>"))}
-            </section>
-            </div>
-            """));
+            """);
     }
 }

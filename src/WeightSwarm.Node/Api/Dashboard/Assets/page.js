@@ -56,6 +56,47 @@ function update(current, fresh) {
   while (at) advance().remove();
 }
 
+// A selected model stays in the list when the order moves it to another page. Its copies are then unknown.
+function keepSelectedRows(fresh) {
+  for (const box of document.querySelectorAll(".model .pick:checked")) {
+    if (fresh.querySelector(`.model[data-key="${box.value}"]`)) continue;
+    const row = box.closest(".model");
+    const section = fresh.querySelector(".models");
+    if (!section) return;
+    if (!section.querySelector(".rows")) section.append(box.form.cloneNode(true), row.parentNode.cloneNode());
+    const kept = section.querySelector(".rows").appendChild(row.cloneNode(true));
+    for (const outdated of kept.querySelectorAll(".comb, .why")) outdated.remove();
+    kept.querySelector(".copies").textContent = "No longer on this page";
+  }
+}
+
+function formatBytes(bytes) {
+  const power = Math.min(5, Math.floor(Math.log10(Math.max(1, bytes)) / 3));
+  return `${(bytes / 1000 ** power).toFixed(power ? 1 : 0)} ${["B", "kB", "MB", "GB", "TB", "PB"][power]}`;
+}
+
+const listVisibleBoxes = () => [...document.querySelectorAll(":not([hidden]) > .pick")];
+
+function showSelection() {
+  const all = document.querySelector(".pick-all");
+  if (!all) return;
+  const visible = listVisibleBoxes();
+  const picked = [...document.querySelectorAll(".pick:checked")];
+  all.checked = visible.length > 0 && visible.every(box => box.checked);
+  all.indeterminate = !all.checked && visible.some(box => box.checked);
+  const size = formatBytes(picked.reduce((sum, box) => sum + Number(box.dataset.bytes), 0));
+  document.querySelector(".picked").textContent = picked.length ? `${picked.length} selected, ${size}` : "Select all";
+  for (const button of all.form.querySelectorAll("button")) button.disabled = picked.length === 0;
+}
+
+function changeSelection({ target }) {
+  if (target.matches(".pick-all")) for (const box of listVisibleBoxes()) box.checked = target.checked;
+  if (target.matches(".pick-filter"))
+    for (const name of document.querySelectorAll(".file-list bdi"))
+      name.parentNode.hidden = !name.textContent.toLowerCase().includes(target.value.toLowerCase());
+  showSelection();
+}
+
 function showStale(reason) {
   document.documentElement.classList.toggle("silent", reason !== "");
   const banner = document.querySelector(".silence");
@@ -75,7 +116,9 @@ async function refresh() {
     const fresh = new DOMParser().parseFromString(await response.text(), "text/html");
     showStale("");
     if (document.title !== fresh.title) document.title = fresh.title;
+    keepSelectedRows(fresh);
     update(document.querySelector("main"), fresh.querySelector("main"));
+    showSelection();
   } catch {
     showStale("The node is not responding. This page may be out of date.");
   }
@@ -89,22 +132,30 @@ async function keepRefreshing() {
 }
 
 async function copy(event) {
-  const button = event.target.closest("button.copy");
+  const button = event.target.closest("button.copy, button[data-copy]");
   if (!button) return;
   const code = button.previousElementSibling;
   // Browsers offer the clipboard API only over HTTPS and on loopback.
   if (navigator.clipboard) await navigator.clipboard.writeText(code.textContent);
   else {
-    getSelection().selectAllChildren(code);
+    if (code.select) code.select();
+    else getSelection().selectAllChildren(code);
     if (!document.execCommand("copy")) return;
   }
   // The next refresh resets the label.
-  button.setAttribute("aria-label", "Copied");
+  if (button.matches(".copy")) button.setAttribute("aria-label", "Copied");
+  else button.textContent = "Copied";
 }
 
 const intervalMs = 1000 * Number(document.querySelector("main").dataset.refresh);
 
 document.documentElement.classList.add("live");
 document.addEventListener("click", copy);
+document.addEventListener("input", changeSelection);
+// Enter in the filter must not publish the model.
+document.querySelector(".pick-filter")?.addEventListener("keydown", event => {
+  if (event.key === "Enter") event.preventDefault();
+});
+addEventListener("pageshow", showSelection);
 document.addEventListener("visibilitychange", refresh);
 if (intervalMs > 0) setTimeout(keepRefreshing, intervalMs);

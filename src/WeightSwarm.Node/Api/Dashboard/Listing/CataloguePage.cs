@@ -13,22 +13,24 @@ internal sealed class CataloguePage(ModelLookup lookup, ModelHealthHandler healt
     : IHttpRouteProvider
 {
     public void Map(WebApplication app) => app.MapPage("/models", async (context, controls) => Render(
-        await ReadAsync(context.RequestAborted), CatalogueQuery.Parse(context.Request.Query), controls,
+        (await ReadAsync(context.RequestAborted)).Rows, CatalogueQuery.Parse(context.Request.Query), controls,
         clock.Time.GetLocalNow()));
 
-    private async Task<IReadOnlyList<ModelRow>> ReadAsync(CancellationToken cancellation)
+    /// <summary>Reads the node's status, and a row for each model that is catalogued or stored here.</summary>
+    public async Task<(StatusReply Node, IReadOnlyList<ModelRow> Rows)> ReadAsync(CancellationToken cancellation)
     {
         var node = await status.StatusAsync(cancellation);
-        if (node.Network?.CharterKnown != true) return [.. node.Unlisted.Select(own => new ModelRow(own, null, null))];
+        if (node.Network?.CharterKnown != true)
+            return (node, [.. node.Unlisted.Select(own => new ModelRow(own, null, null))]);
         var copies = (await health.ReadAsync(new HealthRequest(), cancellation)).Models
             .ToDictionary(model => model.InfoHashV2);
         var (reads, isAccepted) = (node.Reads.ToDictionary(read => read.InfoHashV2), ModelRow.AcceptsSingleCopy(node));
-        return
+        return (node,
         [
             .. (await lookup.ListAsync(cancellation)).Models.Select(model => new ModelRow(
                 model, copies.GetValueOrDefault(model.InfoHashV2), reads.GetValueOrDefault(model.InfoHashV2))
             { IsSingleCopyAccepted = isAccepted }),
-        ];
+        ]);
     }
 
     internal static DashboardPage Render(
@@ -67,6 +69,7 @@ internal sealed class CataloguePage(ModelLookup lookup, ModelHealthHandler healt
             {(rows.Count == 0 ? Html.Of($"""
                 <p class="empty">No model matches. <a href="/models">Show all</a>, or <a href="/add">add one</a>.</p>
                 """) : Html.Of($"""
+                {ModelList.RenderActions(query.ToUrl(), controls)}
                 {ModelList.Render(rows, controls, now)}
                 <nav class="pages chips" aria-label="Pages">
                 <span class="small">{first + 1}–{first + rows.Count} of {shown.Count}</span>

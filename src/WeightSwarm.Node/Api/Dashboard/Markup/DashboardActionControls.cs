@@ -20,6 +20,12 @@ internal readonly record struct DashboardActionControls(bool IsOwner)
             <form method="post" action="/do/{action}">{fields}<button>{label}</button></form>
             """);
 
+    /// <summary>Renders the checkbox and counter that page.js connects to a form's "pick" checkboxes.</summary>
+    public static Html SelectAll { get; } = Html.Of($"""
+        <label class="choice scripted"><input type="checkbox" class="pick-all" aria-label="Select all"><span
+            class="picked small">Select all</span></label>
+        """);
+
     public static Html Hidden(string name, string value) =>
         Html.Of($"""<input type="hidden" name="{name}" value="{value}">""");
 

@@ -18,5 +18,8 @@ internal readonly record struct FormValues(IFormCollection Fields)
     /// <summary>Returns a field's text unchanged, as needed for a folder, whose name may end with a space.</summary>
     public string GetExact(string name) => Fields[name].ToString();
 
+    /// <summary>Returns the distinct values of a repeated field, such as a group of checkboxes.</summary>
+    public List<string> GetAll(string name) => [.. Fields[name].Select(value => $"{value}".Trim()).Distinct()];
+
     public bool Has(string name) => Fields.ContainsKey(name);
 }

@@ -1,3 +1,5 @@
+using WeightSwarm.Node.State.Diagnostics;
+
 namespace WeightSwarm.Node.Api.Dashboard.Markup;
 
 /// <summary>Renders shell commands as HTML that the user can copy.</summary>
@@ -10,6 +12,10 @@ internal static class ShellCommandMarkup
         return Html.Each(sentence.Split('`'), part => (isCode = !isCode)
             ? RenderCode(part) : Html.Of($"{part}"));
     }
+
+    /// <summary>Renders a command's notes and warnings, one paragraph each.</summary>
+    public static Html Notes(IEnumerable<string> notes) =>
+        Html.Each(notes, note => Html.Of($"""<p class="why">{Inline(SentenceFormatter.Capitalise(note))}</p>"""));
 
     public static Html Line(string command) => Html.Of($"""<p class="command">{RenderCode(command)}</p>""");
 

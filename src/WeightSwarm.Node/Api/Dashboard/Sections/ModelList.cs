@@ -29,6 +29,10 @@ internal static class ModelList
                 """))}
             <ul class="rows">{Html.Each(rows, row => Html.Of($"""
                 <li class="model {row.Risk}{(row.IsAccepted ? " accepted" : "")}" data-key="{row.Model.InfoHashV2}">
+                {(!controls.IsOwner || !IsCatalogued(row.Model) ? Html.None : Html.Of($"""
+                    <input type="checkbox" class="pick" form="selection" name="model" value="{row.Model.InfoHashV2}"
+                        data-bytes="{row.Model.Bytes}" aria-label="Select {row.Model.Name}" autocomplete="off">
+                    """))}
                 <div class="name">{RenderName(row.Model)}
                 <p class="small">{Describe(row, now)}</p>
                 {Html.Each(row.GetWarnings(), RenderWarning)}</div>
@@ -38,12 +42,21 @@ internal static class ModelList
             """);
     }
 
+    /// <summary>Renders the buttons for the selected models. They return to the path <paramref name="back"/>.</summary>
+    public static Html RenderActions(string back, DashboardActionControls controls) =>
+        !controls.IsOwner ? Html.None : Html.Of($"""
+            <form id="selection" class="toolbar" method="post" action="/do/pin">
+            {DashboardActionControls.Hidden("back", back)}{DashboardActionControls.SelectAll}
+            <button>Pin</button><button formaction="/do/unpin">Unpin</button>
+            <button formaction="/do/review-removal">Remove…</button></form>
+            """);
+
     /// <summary>Renders the button that leads to the page on which a model's removal is confirmed.</summary>
     public static Html RenderRemoveButton(ModelInfo model, DashboardActionControls controls) => controls.Form(
         "review-removal", "Remove…", $"weightswarm unshare {model.InfoHashV2[..12]}",
         DashboardActionControls.Hidden("model", model.InfoHashV2));
 
-    private static bool IsCatalogued(ModelInfo model) => model.State is "" or "active";
+    public static bool IsCatalogued(ModelInfo model) => model.State is "" or "active";
 
     private static Html RenderName(ModelInfo model)
     {

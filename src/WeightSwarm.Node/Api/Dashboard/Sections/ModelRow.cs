@@ -21,18 +21,6 @@ internal sealed record ModelRow(ModelInfo Model, ModelHealth? Health, ModelReadI
     /// <summary>Whether the model is below its target, but not in a way that the owner wants to be warned of.</summary>
     public bool IsAccepted => IsSingleCopyAccepted && Risk is ("critical" or "endangered");
 
-    /// <summary>Returns rows, without licences, for the catalogued models stored here, most at risk first.</summary>
-    public static List<ModelRow> ListHeld(HealthReply models, StatusReply node)
-    {
-        var held = node.Reads.ToDictionary(read => read.InfoHashV2);
-        var isAccepted = AcceptsSingleCopy(node);
-        var rows = models.Models.Where(model => held.ContainsKey(model.InfoHashV2)).Select(model => new ModelRow(
-            new() { Name = model.Name, InfoHashV2 = model.InfoHashV2, Bytes = model.Bytes, Slices = model.Slices },
-            model, held[model.InfoHashV2])
-        { IsSingleCopyAccepted = isAccepted });
-        return [.. OrderByRisk(rows).ThenBy(row => row.Model.Name, StringComparer.Ordinal)];
-    }
-
     public static bool AcceptsSingleCopy(StatusReply node) =>
         node.Troubles.FirstOrDefault(problem => problem.Name == DiagnosticKinds.ModelAtRisk.Name)?.NextStep
         ?? node.Troubles.Any(

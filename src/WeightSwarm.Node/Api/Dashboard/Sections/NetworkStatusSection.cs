@@ -1,3 +1,5 @@
+using WeightSwarm.Core.Cluster.Membership;
+using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Api.Control;
 using WeightSwarm.Node.Api.Dashboard.Markup;
 using WeightSwarm.Node.State.Diagnostics;
@@ -5,19 +7,34 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Dashboard.Sections;
 
+/// <summary>A member in the overview's short list. <c>Label</c> is its name and short id.</summary>
+internal sealed record MemberSummary(string Label, bool IsOnline, ulong DonatedBytes);
+
 /// <summary>Renders a member's view of its network: the nodes, its own reachability and the invite button.</summary>
 internal static class NetworkStatusSection
 {
-    private const int MaxCells = 56, PerRow = 14;
+    private const int MaxShown = 6;
 
-    public static Html Render(StatusReply node, DashboardActionControls controls) =>
+    /// <summary>Returns this node and the first few others, starting with those whose copies count.</summary>
+    public static List<MemberSummary> ListMembers(SwarmSnapshot? snapshot) => snapshot?.View is not { } view ? [] :
+    [
+        .. view.Nodes.Values.OrderBy(node => (node.Id != view.Self, node.Standing != MemberStanding.Counted))
+            .Take(MaxShown).Select(node => new MemberSummary(
+                snapshot.Describe(node.Id), node.AbsentSinceMs is null,
+                snapshot.Nodes.GetValueOrDefault(node.Id)?.DonatedBytes ?? 0)),
+    ];
+
+    public static Html Render(StatusReply node, IEnumerable<MemberSummary> members, DashboardActionControls controls) =>
         Html.Card("network", "Your network", "network", $"""
         <p class="small"><bdi>{node.Network.Name}</bdi></p>
         <p class="figure">{node.NodesOnline + 1}
             <span>of {Plural.Format(node.NodesKnown + 1, "node")} online</span></p>
-        {RenderNodes((int)node.NodesOnline, (int)(node.NodesKnown - node.NodesOnline))}
-        <p>{DescribeReachability(node)}{(node.Reach is not { UnreachableHolders.Count: > 0 } reach ? ""
-            : $" You cannot reach {UnreachableNodeFormatter.FormatHolders(reach.UnreachableHolders)}.")}</p>
+        <ul class="nodes">{Html.Each(members, member => Html.Of($"""
+            <li class="presence {(member.IsOnline ? "online" : "away")}"><bdi>{member.Label}</bdi><p class="small">{(
+                member.IsOnline ? "online" : "offline")} · {ByteSize.Format(member.DonatedBytes)} donated</p></li>
+            """))}<li><a href="/members">All members</a></li></ul>
+        <p class="small">{DescribeReachability(node)}{(node.Reach is not { UnreachableHolders.Count: > 0 } ? ""
+            : $" You cannot reach {UnreachableNodeFormatter.FormatHolders(node)}.")}</p>
         {controls.Button("invite", "Invite someone", "weightswarm invite")}
         """);
 
@@ -31,21 +48,4 @@ internal static class NetworkStatusSection
                     + (node.Reach.UnreachableHolders.Count == 0 ? " Your outgoing connections are enough." : "")
         : node.NodesOnline == 0 ? "It is not yet known whether other nodes can connect to you."
         : "Other nodes can connect to you.";
-
-    /// <summary>Draws the nodes as a honeycomb. Decorative: the adjacent text has the same information.</summary>
-    private static Html RenderNodes(int online, int offline)
-    {
-        var cells = Enumerable.Repeat("here", 1).Concat(Enumerable.Repeat("checked", online))
-            .Concat(Enumerable.Repeat("missing", offline)).Take(MaxCells).ToList();
-        var rows = (cells.Count + PerRow - 1) / PerRow;
-        var drawn = Html.Each(cells.Index(), cell => RenderCell(cell.Item, cell.Index % PerRow, cell.Index / PerRow));
-        return Html.Of($"""
-            <svg class="comb nodes" aria-hidden="true" width="100%" height="{rows * 16 + 5}">{drawn}</svg>
-            """);
-    }
-
-    private static Html RenderCell(string kind, int column, int row) => Html.Of($"""
-        <path class="{kind}" transform="translate({column * 18 + row % 2 * 9 + 1} {row * 16 + 1})"
-            d="M7.8 0l7.8 4.5v9L7.8 18 0 13.5v-9z"/>
-        """);
 }

@@ -6,9 +6,12 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Dashboard.Sections;
 
-/// <summary>Renders the overview's headline: whether anything needs the owner's attention.</summary>
+/// <summary>
+/// Renders the overview's strip of problems: one line each, which opens to show the remedy. Dangers always have a line.
+/// </summary>
 internal static class OverviewHeadlineSection
 {
+    private const int MaxLines = 3;
     private const string Note = "note", Danger = "danger", Acknowledge = "weightswarm acknowledge single-copy";
     private const string FewCopies = CopyCountAcknowledgement.FewCopiesCommand;
 
@@ -22,43 +25,41 @@ internal static class OverviewHeadlineSection
         var (_, count) => $"{count} problems need attention",
     };
 
-    public static Html Render(
-        StatusReply node, IEnumerable<ModelRow> held, DashboardActionControls controls, DateTimeOffset now)
+    public static Html Render(StatusReply node, DashboardActionControls controls, DateTimeOffset now)
     {
-        var needs = GetActionItems(node);
-        var notes = node.Troubles.Where(diagnostic => diagnostic.Gravity == Note).ToList();
-        var cssClass = needs.Count == 0 ? "well" : needs.Any(need => need[0].Gravity == Danger) ? "danger" : "care";
+        var needs = GetActionItems(node).OrderByDescending(IsDanger).ToList();
+        var lines = Math.Max(MaxLines, needs.Count(IsDanger));
+        var notes = node.Troubles.Where(diagnostic => diagnostic.Gravity == Note).Select(note => new[] { note });
+        var cssClass = needs.Count == 0 ? "well" : IsDanger(needs[0]) ? "danger" : "care";
         return Html.Of($"""
-            <section class="answer split {cssClass}" aria-labelledby="answer">
-            <div>
-            <h1 id="answer"><span role="status">{GetTitle(node)}{RenderSummaries(needs)}</span></h1>
+            <section class="{(node.Network is null ? "answer" : "strip")} {cssClass}" aria-labelledby="answer">
+            <h1 id="answer"><span role="status">{GetTitle(node)}</span></h1>
             <p class="lead">{DescribeContribution(node)}</p>
-            {(needs.Count == 0 ? Html.None : Html.Of($"""
-                <ol class="troubles">{Html.Each(needs, need => Render(need, controls, now))}</ol>
-                """))}
-            {(notes.Count == 0 ? Html.None : Html.Of($"""
-                <details id="notes"><summary>Notes ({notes.Count})</summary>
-                <ul class="troubles">{Html.Each(notes, note => Render([note], controls, now))}</ul></details>
-                """))}
-            </div>
-            {(node.Network is null ? Html.None
-                : StoredModelsDiagram.Render([.. held.Select(row => row.IsAccepted ? "thin" : row.Risk)]))}
+            {RenderList(needs.Take(lines))}
+            {RenderFolded("more-problems", "More problems", [.. needs.Skip(lines)])}
+            {RenderFolded("notes", "Notes", [.. notes])}
             </section>
             """);
+
+        Html RenderList(IEnumerable<IReadOnlyList<TroubleInfo>> items) =>
+            Html.Of($"""<ul class="troubles">{Html.Each(items, need => Render(need, controls, now))}</ul>""");
+
+        Html RenderFolded(string id, string label, List<IReadOnlyList<TroubleInfo>> items) =>
+            items.Count == 0 ? Html.None : Html.Of($"""
+                <details id="{id}"><summary>{label} ({items.Count})</summary>{RenderList(items)}</details>
+                """);
     }
+
+    private static bool IsDanger(IReadOnlyList<TroubleInfo> need) => need.Any(problem => problem.Gravity == Danger);
 
     /// <summary>Returns problems that need attention, except "no network", which has a section of its own.</summary>
     private static IReadOnlyList<IReadOnlyList<TroubleInfo>> GetActionItems(StatusReply node) =>
         DiagnosticGrouper.Group(node.Troubles.Where(diagnostic => diagnostic.Name != DiagnosticKinds.NoNetwork.Name));
 
-    /// <summary>Renders the problem summaries, worded as in the first line of <c>status</c>.</summary>
-    private static Html RenderSummaries(IReadOnlyList<IReadOnlyList<TroubleInfo>> needs)
-    {
-        var briefs = needs.Select(need => need[0].Brief).Where(brief => brief.Length > 0).ToList();
-        return briefs.Count == 0
-            ? Html.None : Html.Of(
-                $" <small>{SentenceFormatter.Capitalise(SentenceFormatter.JoinFirst(briefs))}</small>");
-    }
+    /// <summary>Names a group's first problem and each danger in it, as the first line of <c>status</c> does.</summary>
+    private static string Summarise(IReadOnlyList<TroubleInfo> need) => SentenceFormatter.Capitalise(string.Join(
+        "; ", need.Where((problem, index) => index == 0 || problem.Gravity == Danger)
+            .Select(problem => problem.Brief.Length > 0 ? problem.Brief : problem.Text)));
 
     private static string DescribeContribution(StatusReply node)
     {
@@ -75,7 +76,8 @@ internal static class OverviewHeadlineSection
         var first = need[0];
         var since = first.SinceMs == 0 ? "" : $"First seen {DashboardTimeFormatter.FormatAge(first.SinceMs, now)}";
         return Html.Of($"""
-            <li class="{first.Gravity}" data-key="{first.Name} {first.About}">
+            <li class="{(IsDanger(need) ? Danger : first.Gravity)}" data-key="{first.Name} {first.About}"><details>
+            <summary>{(IsDanger(need) ? Html.Of($"<b>Danger:</b> ") : Html.None)}{Summarise(need)}</summary>
             <p class="what">{string.Join(' ', need.Select(diagnostic => $"{diagnostic.Text}."))}</p>
             <p class="remedy">{ShellCommandMarkup.Inline(first.Remedy.Length == 0 ? "" : $"{first.Remedy}.")}</p>
             {(controls.IsOwner ? RenderButton(first, controls) : Html.None)}
@@ -84,13 +86,15 @@ internal static class OverviewHeadlineSection
             {(controls.IsOwner && first.Remedy.Contains($"`{FewCopies}`", StringComparison.Ordinal)
                 ? controls.Button("few-copies", "Accept these copies", FewCopies) : Html.None)}
             <p class="since">{since}</p>
-            </li>
+            </details></li>
             """);
     }
 
     /// <summary>Renders a button for problems that one click can fix.</summary>
     private static Html RenderButton(TroubleInfo diagnostic, DashboardActionControls controls) =>
         diagnostic.Command == "weightswarm invite" ? controls.Button("invite", "Create an invite", diagnostic.Command)
+        : diagnostic.Name == DiagnosticKinds.ProposalsWait.Name
+            ? controls.Link("/proposals", "Review proposals", diagnostic.Command)
         : diagnostic.Name == DiagnosticKinds.Paused.Name && diagnostic.About == "owner"
             ? controls.Button("resume", "Resume now", diagnostic.Command)
         : Html.None;

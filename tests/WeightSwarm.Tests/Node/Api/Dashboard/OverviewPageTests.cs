@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using WeightSwarm.Node.Api.Dashboard;
 using WeightSwarm.Node.Api.Dashboard.Markup;
+using WeightSwarm.Node.Api.Dashboard.Sections;
 using WeightSwarm.Tests.Cli;
 using WeightSwarm.V1;
 
@@ -29,11 +30,21 @@ public class OverviewPageTests
         node.Troubles.Add(CreateDiagnostic("disk-fails", "danger"));
         node.Troubles.Add(CreateDiagnostic("ports-closed", "note"));
         var page = RenderReadOnly(node);
-        Assert.Contains(
-            ">2 problems need attention <small>It is donation-away, it is disk-fails</small>", page,
-            StringComparison.Ordinal);
+        Assert.Matches("(?s)>2 problems need attention<.*It is disk-fails</summary>.*donation-away</summary>", page);
         Assert.Contains("Notes (1)", page, StringComparison.Ordinal);
         Assert.Contains("<code>weightswarm mend disk-fails</code>", page, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Strip_NamesEveryDanger_AlsoOneThatSharesItsRemedy()
+    {
+        var node = CreateStatus();
+        node.Troubles.Add(
+            Enumerable.Range(0, 10).Select(n => CreateDiagnostic($"p{n}", n < 5 ? "attention" : "danger")));
+        node.Troubles[9].Remedy = node.Troubles[4].Remedy;
+        var parts = RenderReadOnly(node).Split("More problems (4)");
+        Assert.All(Enumerable.Range(5, 5), n => Assert.Matches($"Danger:.* is p{n}</summary>", parts[0]));
+        Assert.DoesNotContain("Danger", parts[1], StringComparison.Ordinal);
     }
 
     [Fact]
@@ -60,7 +71,7 @@ public class OverviewPageTests
     [Fact]
     public void Owner_GetsButtons_AndOthersGetCommands()
     {
-        var facts = new OverviewPageData(CreateStatus(), new HealthReply(), _now);
+        var facts = new OverviewPageData(CreateStatus(), [], _now);
         var (owner, reader) = (RenderPage(facts, isOwner: true), RenderPage(facts, isOwner: false));
         Assert.Contains("action=\"/do/pause\"", owner, StringComparison.Ordinal);
         Assert.DoesNotContain("<form", reader, StringComparison.Ordinal);
@@ -97,7 +108,7 @@ public class OverviewPageTests
         node.Paused.Add(new PauseReasonInfo { Name = Hostile, Text = Hostile });
         var model = Samples.Health(Hostile, "thin", 1);
         model.LastDrill = new DrillInfo { AtMs = 1, Outcome = Hostile };
-        var facts = new OverviewPageData(node, new HealthReply { Models = { model } }, _now);
+        var facts = new OverviewPageData(node, [CreateRow(node, model)], _now) { Members = [new(Hostile, true, 1)] };
         var page = RenderPage(facts, isOwner);
         Assert.DoesNotContain("<img src=x", page, StringComparison.Ordinal);
         Assert.DoesNotContain("\"'&", page, StringComparison.Ordinal);
@@ -135,7 +146,11 @@ public class OverviewPageTests
     };
 
     private static string RenderReadOnly(StatusReply node, params ModelHealth[] models) =>
-        RenderPage(new OverviewPageData(node, new HealthReply { Models = { models } }, _now), isOwner: false);
+        RenderPage(new(node, [.. models.Select(model => CreateRow(node, model))], _now), isOwner: false);
+
+    private static ModelRow CreateRow(StatusReply node, ModelHealth model) => new(
+        new() { Name = model.Name, InfoHashV2 = model.InfoHashV2, Slices = model.Slices }, model,
+        node.Reads.FirstOrDefault(read => read.InfoHashV2 == model.InfoHashV2));
 
     private static string RenderPage(OverviewPageData facts, bool isOwner) =>
         OverviewPage.Render(facts, new DashboardActionControls(isOwner)).Render().ToString();
