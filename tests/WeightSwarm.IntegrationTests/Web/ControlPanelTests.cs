@@ -69,7 +69,7 @@ public sealed class ControlPanelTests(BrowserFixture fixture) : IClassFixture<Br
         ];
     }
 
-    [Fact]
+    [Fact, Trait("takes", "long")]
     public async Task Files_AreSelectedExactly_EvenIfTheWholeRepositoryDoesNotFit()
     {
         await using var hub = await HubUnderTest.StartAsync();
@@ -149,7 +149,7 @@ public sealed class ControlPanelTests(BrowserFixture fixture) : IClassFixture<Br
         Assert.Equal(CommitSubsetRevisionName.GetRevision(repository.Commit, wanted), $"{job.GetProperty("revision")}");
     }
 
-    [Fact]
+    [Fact, Trait("takes", "long")]
     public async Task Proposals_AreDecidedByCurators_AndAcceptedOnlyAsReviewed()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2);

@@ -20,10 +20,10 @@ internal static class ExampleOverview
 
     private static readonly ModelRow[] _models =
     [
-        CreateRow("Qwen/Qwen3-32B", 65_500, "Apache-2.0", isHere: true, isPinned: true),
+        CreateRow("Qwen/Qwen3-32B", 65_500, "Apache-2.0", isHere: true),
         CreateRow("allenai/OLMo-2-1124-13B", 54_900, "Apache-2.0", isHere: false),
         CreateRow("deepseek-ai/DeepSeek-R1", 688_600, "MIT", isHere: true),
-        CreateRow("microsoft/phi-4", 29_300, "MIT", isHere: true),
+        CreateRow("microsoft/phi-4", 29_300, "MIT", isHere: true, isPinned: true),
         CreateRow("mistralai/Mixtral-8x7B-v0.1", 190_500, "Apache-2.0", isHere: false),
         CreateRow("openai/gpt-oss-120b", 195_800, "Apache-2.0", isHere: true),
     ];

@@ -14,7 +14,6 @@ public sealed class PagesTests(DashboardFixture network) : IClassFixture<Dashboa
     public static TheoryData<string> Views => new()
     {
         "/", OwnerView, $"/models/{DashboardFixture.UnderReplicated}", $"/models/{DashboardFixture.LastCopy}",
-        "/members",
     };
 
     [Theory, MemberData(nameof(Views))]
@@ -51,8 +50,8 @@ public sealed class PagesTests(DashboardFixture network) : IClassFixture<Dashboa
 
         await tab.PressAsync("Members");
         await Assertions.Expect(tab.Page.Locator(".entry .online")).ToHaveCountAsync(3);
-        await Assertions.Expect(tab.Page.Locator(".entry", new() { HasText = "old-laptop (" }))
-            .ToContainTextAsync("last seen");
+        await Assertions.Expect(tab.Page.Locator(".entry", new() { HasText = "office-rack (" }))
+            .ToContainTextAsync("100.0 MB donated");
         await Assertions.Expect(tab.Page).ToHaveTitleAsync("Members · attic-nas · WeightSwarm");
         await tab.CheckLayoutAsync("members");
     }

@@ -28,7 +28,10 @@ internal sealed record DashboardPage(string Title, Html Main)
 
     /// <summary>Turns a command's error message, which normally follows the program name, into a sentence.</summary>
     private static string ToSentence(string message) =>
-        message.Length == 0 ? "" : $"{char.ToUpperInvariant(message[0])}{message[1..].TrimEnd('.')}.";
+        message.Length == 0 ? ""
+        // Model names and paths are case-sensitive.
+        : message.Split(' ')[0].Contains('/') ? $"{message.TrimEnd('.')}."
+        : $"{char.ToUpperInvariant(message[0])}{message[1..].TrimEnd('.')}.";
 
     private Html RenderProblem(Html message) => !Main.IsEmpty
         ? Html.Of($"""<p class="problem" role="alert">{message}</p>{Main}""")

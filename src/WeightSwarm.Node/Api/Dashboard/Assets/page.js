@@ -65,7 +65,7 @@ function keepSelectedRows(fresh) {
     if (!section) return;
     if (!section.querySelector(".rows")) section.append(box.form.cloneNode(true), row.parentNode.cloneNode());
     const kept = section.querySelector(".rows").appendChild(row.cloneNode(true));
-    for (const outdated of kept.querySelectorAll(".comb, .why")) outdated.remove();
+    for (const outdated of kept.querySelectorAll(".comb, .why, .name .small")) outdated.remove();
     kept.querySelector(".copies").textContent = "No longer on this page";
   }
 }
