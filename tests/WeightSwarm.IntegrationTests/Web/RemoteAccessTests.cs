@@ -30,6 +30,8 @@ public sealed class RemoteAccessTests
         Assert.Equal("[dashboard]\n\n", await File.ReadAllTextAsync(node.Folder.At("config.toml")));
 
         var on = await node.Daemon.AskAsync("dashboard", "on", "127.0.0.1:0");
+        (await node.Daemon.RunAsync("config", "set", "dashboard.password-file", node.Folder.At("missing")))
+            .Failed(2, "configuration", "cannot read");
         using var user = new WebUser($"http://{on.GetProperty("listen").GetString()}");
         Assert.Equal(401, (await user.GetAsync("/")).Status);
         await user.SignInAsync();

@@ -29,6 +29,9 @@ internal sealed class ConfigCommandHandler(
         reply.ReadMs = (ulong)settings.ReadMs;
         reply.Faults.AddRange(settings.ReloadErrors.Select(SettingMapper.Map));
         reply.Settings.First(info => info.Name == SettingTable.DashboardListen.Name).Problem = dashboard.Problem;
+        if (dashboard.HasBadPasswordFile)
+            reply.Settings.First(info => info.Name == SettingTable.DashboardPasswordFile.Name).Problem =
+                "the daemon cannot read a valid password from that file; its log has the details";
         foreach (var setting in settings.GetPendingRestart())
             Replace(reply, settings.AtStartup.GetValue(setting), (info, written) => info.Restart = written);
         foreach (var value in bandwidth.CliRules.Rules.SelectMany(ToSettingValues))

@@ -32,6 +32,10 @@ internal sealed partial class RemoteDashboardServer(
     /// <summary>The reason why the configured address is not served; empty if there is none.</summary>
     public string Problem { get; private set; } = "";
 
+    /// <summary>Whether the port is open, but its password file is unusable, which would stop the next start.</summary>
+    public bool HasBadPasswordFile =>
+        ports.Dashboard is not null && credentials is { PasswordFile.Length: > 0, Password: null };
+
     protected override string PortOption => $"{SettingTable.DashboardListen.Flag} or `weightswarm dashboard on PORT`";
 
     async Task IHostedService.StartAsync(CancellationToken cancellationToken)

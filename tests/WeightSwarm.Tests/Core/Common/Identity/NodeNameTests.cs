@@ -1,9 +1,22 @@
 using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Tests.Core.Protocol.Records;
 
 namespace WeightSwarm.Tests.Core.Common.Identity;
 
 public sealed class NodeNameTests
 {
+    [Theory]
+    [InlineData("anna", "anna")]
+    [InlineData("`id`", "")]
+    public void NameInARecord_IsIgnoredIfInvalid(string sent, string read)
+    {
+        var body = new V1.Node { Name = sent };
+        var record = TestRecords.CreateSigned(TestRecords.Founder, RecordKind.Node, [], body);
+        Assert.True(RecordBodyCodec.IsWellFormed(record));
+        Assert.Equal(read, RecordBodyCodec.ReadNode(record).Name);
+    }
+
     [Fact]
     public void OrdinaryNames_AreValid() => Assert.All(
         ["", "a", "Anna's NAS", "homeserver", "raspberrypi4", "nas_2.attic", "Jürgen", "家のサーバー", "हिन्दी"],
