@@ -30,6 +30,7 @@ internal static class CliCommandFactory
             new("ls", LsCommand.Create, Alias: "list"),
             new("show", ShowModelCommand.Create, Alias: "info"),
             new("jobs", JobsCommand.Create),
+            new("history", HistoryCommand.Create),
             new("peers", PeersCommand.Create),
             new("donations", DonateCommand.CreateDonations),
         ]),

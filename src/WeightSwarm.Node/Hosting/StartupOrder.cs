@@ -1,6 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
 using WeightSwarm.Node.Api.Control;
-using WeightSwarm.Node.Api.Dashboard.Models;
 using WeightSwarm.Node.Api.Http;
 using WeightSwarm.Node.Api.Publishing;
 using WeightSwarm.Node.Catalogue.Curation;
@@ -13,6 +12,7 @@ using WeightSwarm.Node.Lifecycle.Networks;
 using WeightSwarm.Node.Lifecycle.Recovery;
 using WeightSwarm.Node.Lifecycle.Upgrades;
 using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.Node.Monitoring.History;
 using WeightSwarm.Node.Monitoring.Notifications;
 using WeightSwarm.Node.Monitoring.OriginChecks;
 using WeightSwarm.Node.Networking.Gossip;
@@ -73,7 +73,7 @@ internal static class StartupOrder
             .AddHosted<ScrubLoop>()
             .AddHosted<DiagnosticMonitor>()
             .AddHosted<NotificationLoop>()
-            .AddHosted<ReplicaCountRecorder>()
+            .AddHosted<HistoryRecorder>()
             .AddHosted<LoopbackHttpServer>();
         if (options.LanPort is not null) services.AddHosted<LanHttpServer>();
         return services

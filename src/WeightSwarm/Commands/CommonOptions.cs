@@ -60,11 +60,17 @@ internal static class CommonOptions
     public static ulong ParseDuration(ArgumentResult result)
     {
         var text = result.Tokens[0].Value;
-        var digits = text.TakeWhile(char.IsAsciiDigit).Count();
-        var seconds = text[digits..] switch { "s" => 1UL, "min" => 60UL, "h" => 3600UL, "d" => 86_400UL, _ => 0UL };
-        if (seconds > 0 && uint.TryParse(text[..digits], out var number) && number > 0) return number * seconds;
+        if (ReadSeconds(text) is > 0 and var seconds) return seconds;
         result.AddError($"'{text}' is not a duration: write a number with s, min, h or d, such as 36h");
         return 0;
+    }
+
+    /// <summary>Converts a duration such as 36h to seconds; 0 if the text is not one.</summary>
+    public static ulong ReadSeconds(string text)
+    {
+        var digits = text.TakeWhile(char.IsAsciiDigit).Count();
+        var seconds = text[digits..] switch { "s" => 1UL, "min" => 60UL, "h" => 3600UL, "d" => 86_400UL, _ => 0UL };
+        return uint.TryParse(text[..digits], out var number) ? number * seconds : 0;
     }
 
     /// <summary>Parses a size such as 500GB or 64MiB, or adds a parse error.</summary>

@@ -15,22 +15,29 @@ internal static class JobsCommand
             (daemon, parsed) => daemon.Client.CancelJobAsync(
                 new() { Job = parsed.GetRequiredValue(job) }, daemon.Unary()),
             WriteText);
-        var command = new Command("jobs", "List current downloads and those of the past week") { cancel };
+        var command = new Command("jobs", "List copies in progress and the past week's downloads") { cancel };
         return commandLine.BindCall(command, (daemon, _) => daemon.Client.JobsAsync(new(), daemon.Unary()), WriteText);
     }
 
     private static void WriteText(TextOutput text, JobsReply reply)
     {
-        if (reply.Jobs.Count == 0)
-        {
-            text.Line("No downloads in progress.");
-            return;
-        }
-        var table = new Table(">JOB", "MODEL", "?REVISION", "?>SIZE", "STATE");
+        if (reply.Jobs.Count > 0) WriteJobs(text, reply);
+        else if (reply.Copies.Count == 0) text.Line("No downloads in progress.");
+        if (reply.Jobs.Count > 0 && reply.Copies.Count > 0) text.Line();
+        foreach (var copy in reply.Copies) text.Field("Copying", StatusSummaryPrinter.FormatFetch(copy, text.Clock));
+    }
+
+    private static void WriteJobs(TextOutput text, JobsReply reply)
+    {
+        // Scripts read the state as the rest of the line, so piped output has no place for another column.
+        string[] dates = text.IsTerminal ? ["STARTED", "?ENDED"] : [];
+        var table = new Table([">JOB", "MODEL", "?REVISION", "?>SIZE", .. dates, "STATE"]);
         foreach (var job in reply.Jobs)
-            table.Add(
+            table.Add([
                 FormattableString.Invariant($"{job.Number}"), job.Model, DisplayFormatter.Abbreviate(job.Revision),
-                ByteSize.FormatCompact(job.Bytes), FormatState(job));
+                ByteSize.FormatCompact(job.Bytes),
+                .. dates.Zip([job.StartedMs, job.EndedMs], (_, ms) => FriendlyTime.FormatDate(ms, text.Clock)),
+                FormatState(job)]);
         text.Table(table);
     }
 

@@ -1,8 +1,13 @@
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>Formats times for use in sentences.</summary>
+/// <summary>Formats local times for people to read.</summary>
 internal static class FriendlyTime
 {
+    /// <summary>Formats Unix ms as a local date and time for a table: "2027-05-03 14:05"; a dash for 0.</summary>
+    public static string FormatDate(ulong unixMs, TimeProvider clock) => unixMs == 0 ? "-" : TimeZoneInfo
+        .ConvertTime(DateTimeOffset.FromUnixTimeMilliseconds((long)unixMs), clock.LocalTimeZone)
+        .ToString("yyyy-MM-dd HH:mm", CultureInfo.InvariantCulture);
+
     /// <summary>Formats Unix ms as local time: "14:05", "tomorrow 14:05", "Tuesday 14:05", "3 May 2027".</summary>
     public static string Format(ulong unixMs, TimeProvider clock)
     {

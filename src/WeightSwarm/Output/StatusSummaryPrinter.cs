@@ -23,7 +23,9 @@ internal static class StatusSummaryPrinter
         text.Field("Now", FormatActivity(reply, diagnostics));
         foreach (var fetch in reply.Fetches.Take(MaxFetches)) text.Field("Fetching", FormatFetch(fetch, text.Clock));
         if (reply.Fetches.Count > MaxFetches)
-            text.Field("Fetching", $"{reply.Fetches.Count - MaxFetches} more: `weightswarm plan` lists them");
+            text.Field("Fetching", $"{reply.Fetches.Count - MaxFetches} more: `weightswarm jobs` lists them");
+        if (reply.Traffic?.DownLimitedBy is { Length: > 0 } down) text.Field("Download", down);
+        if (reply.Traffic?.UpLimitedBy is { Length: > 0 } up) text.Field("Upload", up);
         var rules = text.GetShownCount(reply.Following.Count, MaxFollowRules);
         foreach (var rule in reply.Following.Take(rules))
             text.Field("Following", $"{rule.Source}: {FollowFormatter.FormatProgress(rule, text.Now)}");
@@ -95,13 +97,13 @@ internal static class StatusSummaryPrinter
         };
     }
 
-    private static string FormatFetch(FetchInfo fetch, TimeProvider clock)
+    public static string FormatFetch(FetchInfo fetch, TimeProvider clock)
     {
         var progress = fetch.Bytes == 0 ? ""
             : $", {ByteSize.FormatCompact(fetch.BytesDone)} of {ByteSize.FormatCompact(fetch.Bytes)}";
         var end = fetch.WaitsFor.Length > 0 ? $", waiting: {fetch.WaitsFor}"
             : fetch.ExpectedMs > 0 ? $", expected around {FriendlyTime.Format(fetch.ExpectedMs, clock)}" : "";
-        return fetch.Name + progress + end;
+        return fetch.Name + progress + end + (fetch.Path.Length > 0 ? $"; {fetch.Path}" : "");
     }
 
     private static string FormatNetwork(StatusReply reply) => reply.Network switch

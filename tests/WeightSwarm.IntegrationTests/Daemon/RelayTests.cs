@@ -61,6 +61,20 @@ public sealed class RelayTests
 
     [NamespaceFact]
     [Trait("takes", "long")]
+    public async Task SlowCopy_IsListedByJobs_AndStatusNamesTheRelay()
+    {
+        await using var friends = await StartAsync(symmetric: true, mebibytes: 16, "rate = \"200 kB/s\"");
+        await friends.Swarm.DonateAsync(Reader, "100MB");
+        await friends.Swarm.UntilAsync(
+            async () => $"{await friends[Reader].AskAsync("status")}".Contains(
+                "using the relay", StringComparison.Ordinal),
+            "status to name the relay");
+        var copy = Assert.Single((await friends[Reader].AskAsync("jobs")).GetProperty("copies").EnumerateArray());
+        Assert.Equal(FriendsNetwork.Model, copy.GetProperty("name").GetString());
+    }
+
+    [NamespaceFact]
+    [Trait("takes", "long")]
     public async Task RelayTurnedOff_ForwardsNothing()
     {
         const int mebibytes = 8;

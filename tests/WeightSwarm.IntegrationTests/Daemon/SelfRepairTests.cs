@@ -53,6 +53,11 @@ public sealed class SelfRepairTests(OwnerDonorAndReaderWithLargeSlices shared)
             "every slice to be held again", model);
 
         AssertOrder(swarm[1], model);
+        var events = (await swarm[1].AskAsync("history", model, "--since", "1h")).GetProperty("events");
+        Assert.Equal(
+            ["copied", "repaired"],
+            events.EnumerateArray().Where(item => $"{item.GetProperty("bytes")}".Length > 0)
+                .Select(item => $"{item.GetProperty("kind")}"));
         Assert.True(
             quarantined == CountQuarantined(swarm.GetDonation(1)) - quarantinedBefore,
             $"{CountQuarantined(swarm.GetDonation(1))} quarantined, {quarantinedBefore} before:\n{swarm[1].Log}");

@@ -151,6 +151,9 @@ internal sealed class FakeControl : Control.ControlBase
     public override Task<CuratorsReply> ListCurators(ListCuratorsRequest request, ServerCallContext context) =>
         ReplyOnceAsync<CuratorsReply>(request, context);
 
+    public override Task<HistoryReply> History(HistoryRequest request, ServerCallContext context) =>
+        ReplyOnceAsync<HistoryReply>(request, context);
+
     public override Task<JobsReply> Jobs(JobsRequest request, ServerCallContext context) =>
         ReplyOnceAsync<JobsReply>(request, context);
 

@@ -24,6 +24,7 @@ public sealed class NarrowTerminalTests
         ["plan --what-if copies=4"] = FilledMessage.Create<WhatIfReply>,
         ["why m"] = FilledMessage.Create<WhyReply>,
         ["jobs"] = FilledMessage.Create<JobsReply>,
+        ["history"] = FilledMessage.Create<HistoryReply>,
         ["add /m --name a/b"] = FilledMessage.Create<AddEvent>,
         ["proposals"] = FilledMessage.Create<ProposalsReply>,
         ["withdraw m"] = FilledMessage.Create<WithdrawReply>,

@@ -11,9 +11,9 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>Handles <c>jobs</c>, and <c>add</c> for models downloaded from Hugging Face or a torrent.</summary>
 internal sealed class ModelDownloadHandler(
     DownloadJobManager jobs, HuggingFaceAdder huggingFace, TorrentAddPlanner torrents, AddReplyWriter replies,
-    FollowSiteReader sites) : IControlHandler
+    FollowSiteReader sites, TransferStatusMapper transfers) : IControlHandler
 {
-    public IEnumerable<Rpc> Rpcs => [new("Jobs", List), new("CancelJob", CancelAsync)];
+    public IEnumerable<Rpc> Rpcs => [new("Jobs", transfers.ListAsync), new("CancelJob", CancelAsync)];
 
     public async Task<PreviewReply> PreviewAsync(AddRequest request, CancellationToken cancellation)
     {
@@ -60,7 +60,7 @@ internal sealed class ModelDownloadHandler(
     public async Task<JobsReply> CancelAsync(CancelJobRequest request)
     {
         await jobs.CancelAsync(request.Job);
-        return List();
+        return await transfers.ListAsync(CancellationToken.None);
     }
 
     public static AddOptions ToOptions(AddRequest request) => new()

@@ -1,6 +1,8 @@
 using WeightSwarm.Node.Import.Downloads;
 using WeightSwarm.Node.Networking.Torrents;
+using WeightSwarm.Node.Networking.Tunnels;
 using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.V1;
 
@@ -8,16 +10,27 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Reports every model that is being downloaded to this node.</summary>
 internal sealed class TransferStatusMapper(
-    ReplicaTable table, DownloadJobManager jobs, TorrentEngineHost engine, Clock clock) : IStatusSource
+    ReplicaTable table, DownloadJobManager jobs, TorrentEngineHost engine, TunnelDialer tunnels,
+    TransferLimitExplainer limits, Clock clock) : IStatusSource
 {
     // Below this rate, no completion time is estimated.
     private const long MinBytesPerSecond = 1000;
 
     public async Task AddStatusAsync(StatusReply reply, CancellationToken cancellation)
     {
+        var current = await ListAsync(cancellation);
+        reply.Fetches.AddRange(current.Copies);
+        reply.Fetches.AddRange(current.Jobs.Where(job => job.State is "running" or "waiting").Select(MapJob));
+        // The pause and the rates come from sources that are registered earlier.
+        if (reply.Paused.Count == 0) limits.Explain(reply.Traffic, reply.Fetches.Any(fetch => fetch.Path.Length > 0));
+    }
+
+    public async Task<JobsReply> ListAsync(CancellationToken cancellation)
+    {
+        var reply = new JobsReply { Jobs = { jobs.List().Select(DownloadJobMapper.Map) } };
         foreach (var model in table.Models.Values.Where(model => !model.Fetching.IsEmpty))
-            reply.Fetches.Add(await MapFetchAsync(model, cancellation));
-        reply.Fetches.AddRange(jobs.List().Where(job => !job.IsFinished).Select(DownloadJobMapper.Map).Select(MapJob));
+            reply.Copies.Add(await MapFetchAsync(model, cancellation));
+        return reply;
     }
 
     private async Task<FetchInfo> MapFetchAsync(LocalReplica model, CancellationToken cancellation)
@@ -33,10 +46,26 @@ internal sealed class TransferStatusMapper(
             Revision = model.Entry.Revision,
             Bytes = (ulong)bytes,
             BytesDone = (ulong)done,
+            Path = DescribePath(model, status?.Peers ?? 0),
             ExpectedMs = rate < MinBytesPerSecond ? 0
                 : (ulong)(clock.Now.UnixMs + 1000 * (bytes - done) / rate),
         };
     }
+
+    private string DescribePath(LocalReplica model, int connections)
+    {
+        if (model.Folders.FirstOrDefault(folder => HungFolderGuard.IsHung(folder.Disk)) is { } hung)
+            return $"the disk of {hung.Disk} is not responding";
+        if (model.Stopped) return "stopped by a disk error";
+        if (connections == 0) return "no source is connected";
+        var relays = tunnels.DescribeRelays(model.Entry.ModelId);
+        return Plural.Format(connections, "connection")
+            + (relays.Length > 0 ? $", using the relay {relays}" : ", no relay")
+            + (model.Origin is { IsAttached: true } ? $", asking the origin {GetHost(model.Entry.Origin)}" : "");
+    }
+
+    private static string GetHost(string url) =>
+        Uri.TryCreate(url, UriKind.Absolute, out var uri) && uri.Host.Length > 0 ? uri.Host : "BitTorrent peers";
 
     private static FetchInfo MapJob(JobInfo job) => new()
     {
@@ -45,5 +74,6 @@ internal sealed class TransferStatusMapper(
         Bytes = job.BytesTotal,
         BytesDone = job.BytesDone,
         WaitsFor = job.Reason,
+        Path = job is { State: "running", Phase: "downloading" } ? $"from {GetHost(job.Hub)}" : "",
     };
 }

@@ -31,8 +31,7 @@ internal sealed class BandwidthLimiter
         TorrentEngineHost host, NodeStore store, LiveSettings settings, MonthlyTrafficCounter monthly, Clock clock)
     {
         (_store, _settings, _monthly, _clock) = (store, settings, monthly, clock);
-        _members =
-            [new RateLimitedConsumer(new TorrentBandwidthConsumer(host.Engine), new ConsumerByteCounter(monthly))];
+        _members = [new RateLimitedConsumer(new TorrentBandwidthConsumer(host.Engine), new(monthly, store))];
         settings.Changed += _changed.Set;
     }
 
@@ -54,6 +53,13 @@ internal sealed class BandwidthLimiter
     /// <summary>Returns the limits currently in force and when they next change.</summary>
     public EffectiveRateLimits GetCurrentDecision() =>
         Schedule.Evaluate(_clock.Time.GetUtcNow(), _clock.Time.LocalTimeZone);
+
+    /// <summary>Returns the rule that now sets the limit in one direction; null if none does.</summary>
+    public RateLimitRule? FindRule(bool isUpload) => Schedule.Rules.FirstOrDefault(rule =>
+        (isUpload ? rule.Up : rule.Down) is not null && rule.AppliesAt(_clock.Time.GetLocalNow().DateTime));
+
+    /// <summary>Returns the recent rates of everything that shares the limits, in bytes per second.</summary>
+    public (long Up, long Down) GetRates() => (GetMembers().Sum(m => m.UpRate), GetMembers().Sum(m => m.DownRate));
 
     /// <summary>Replaces the rules set through the CLI; the new ones are stored and in force on return.</summary>
     public Task SetAsync(RateLimitSchedule schedule, CancellationToken cancellation)
@@ -79,7 +85,7 @@ internal sealed class BandwidthLimiter
     public async Task<IDisposable> JoinAsync(IBandwidthConsumer consumer, CancellationToken cancellation)
     {
         var member =
-            new RateLimitedConsumer(consumer, _counted.GetValue(consumer, _ => new ConsumerByteCounter(_monthly)));
+            new RateLimitedConsumer(consumer, _counted.GetValue(consumer, _ => new(_monthly, _store)));
         lock (_lock) _members.Add(member);
         _changed.Set();
         try
@@ -161,21 +167,22 @@ internal sealed class BandwidthLimiter
     }
 
     /// <summary>
-    /// Tracks a consumer's cumulative byte count and adds each increase to the monthly total. Thread-safe.
+    /// Tracks a consumer's byte counts and adds each increase to the monthly and hourly totals. Thread-safe.
     /// </summary>
-    private sealed class ConsumerByteCounter(MonthlyTrafficCounter monthly)
+    private sealed class ConsumerByteCounter(MonthlyTrafficCounter monthly, NodeStore store)
     {
         private readonly Lock _lock = new();
-        private long _bytes;
+        private long _up, _down;
 
-        public void AdvanceTo(long bytes)
+        public void AdvanceTo(long up, long down)
         {
             lock (_lock)
             {
                 // Concurrent readings may arrive out of order.
-                if (bytes <= _bytes) return;
-                monthly.Add(bytes - _bytes);
-                _bytes = bytes;
+                var (sent, received) = (Math.Max(0, up - _up), Math.Max(0, down - _down));
+                (_up, _down) = (_up + sent, _down + received);
+                store.TrafficHistory.Add(sent, received);
+                if (sent + received > 0) monthly.Add(sent + received);
             }
         }
     }
@@ -198,7 +205,7 @@ internal sealed class BandwidthLimiter
             try
             {
                 var (up, down) = await consumer.GetByteCountsAsync(cancellation);
-                counted.AdvanceTo(up + down);
+                counted.AdvanceTo(up, down);
                 return (up, down);
             }
             catch (ObjectDisposedException)

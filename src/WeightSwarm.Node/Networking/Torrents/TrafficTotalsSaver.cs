@@ -1,10 +1,11 @@
 using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Networking.Torrents;
 
-/// <summary>Saves the node's total upload and monthly traffic periodically and at shutdown.</summary>
+/// <summary>Saves the node's total, monthly and hourly traffic periodically and at shutdown.</summary>
 internal sealed class TrafficTotalsSaver(
-    TrafficMeter traffic, BandwidthLimiter bandwidth, MonthlyTrafficCounter monthly, Clock clock)
+    TrafficMeter traffic, BandwidthLimiter bandwidth, MonthlyTrafficCounter monthly, NodeStore store, Clock clock)
     : PeriodicLoop(clock)
 {
     // Each save may wake a sleeping disk.
@@ -16,6 +17,14 @@ internal sealed class TrafficTotalsSaver(
     {
         await bandwidth.CountTrafficAsync(stopping);
         monthly.Save();
-        await traffic.SaveAsync(stopping);
+        try
+        {
+            await traffic.SaveAsync(stopping);
+            store.TrafficHistory.Save();
+        }
+        catch (NodeStoreException e) when (e is not DatabaseCorruptException)
+        {
+            // On a full disk, the counts stay in memory until the next run.
+        }
     }
 }

@@ -14,7 +14,10 @@ internal sealed class UploadPacingLoop(Clock clock) : PeriodicLoop(clock)
     private const long MaxLanRttUs = 3_000, LingerMs = 10_000;
 
     private Dictionary<long, UploadPacer> _pacers = [];
-    private long _activeUntilMs;
+    private long _activeUntilMs, _yieldingUntilMs;
+
+    /// <summary>Whether data has recently had to wait for a paced connection. Thread-safe.</summary>
+    public bool IsYielding => Clock.Now.MonotonicMs < Volatile.Read(ref _yieldingUntilMs);
 
     /// <summary>Whether a peer is on this machine or its LAN. A peer on a VPN is private too, but not near.</summary>
     internal static bool IsLocal(IPAddress peer, long minRttUs) =>
@@ -38,6 +41,7 @@ internal sealed class UploadPacingLoop(Clock clock) : PeriodicLoop(clock)
                 var rate = IsLocal(peer.Key, minRttUs) ? null
                     : pacer.Update(ToSample(socket.Info, minRttUs), active.Count, now);
                 if (rate != socket.PacingRate) socket.SetPacingRate(rate);
+                if (rate is not null && socket.Info.UnsentBytes > 0) _yieldingUntilMs = now + LingerMs;
             }
         }
         // The next upload often follows the last one, on a new connection.

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Google.Protobuf;
 using Microsoft.Extensions.Hosting;
 using WeightSwarm.Core.Swarm;
@@ -19,6 +20,8 @@ internal sealed partial class TunnelDialer(
 {
     private const int MaxRelaysTried = 3;
 
+    private readonly ConcurrentDictionary<TunnelConnection, (Hash256? Model, NodeId Via)> _relayed = new();
+
     /// <summary>
     /// Lists the nodes at which a tunnel to the target can be set up, best first: the target itself, this node (the
     /// target connects back) or relays. Unless the tunnel is for data, only relays are listed, since direct gossip
@@ -39,6 +42,10 @@ internal sealed partial class TunnelDialer(
 
     /// <inheritdoc cref="TunnelQuota.HasSpareSlot"/>
     public bool HasSpareSlot(NodeId target) => transport.Quota.HasSpareSlot(target);
+
+    /// <summary>Names the relays of the tunnels that are open for a model's download; empty for none.</summary>
+    public string DescribeRelays(Hash256 model) => string.Join(" and ", _relayed.Values
+        .Where(open => open.Model == model).Select(open => swarm.Current?.Describe(open.Via)).Distinct());
 
     /// <summary>Offers the torrent engine a tunnel to a holder; null if too many tunnels or files are open.</summary>
     public TorrentTunnel? TryListen(NodeId holder, Hash256 model, TunnelRouting routing) => TorrentTunnel.TryStart(
@@ -68,7 +75,13 @@ internal sealed partial class TunnelDialer(
                 await tunnel.Stream.WriteMessageAsync(
                     new TunnelRequest { Bittorrent = model is not null, Model = modelId }, timeout.Token);
                 LogOpened(model is null ? "gossip" : "BitTorrent", target.ShortId, via.ShortId);
-                return tunnel;
+                if (IsDirect(via)) return tunnel;
+                _relayed[tunnel] = (model, via);
+                return new TunnelConnection(tunnel.Stream, tunnel.Peer, () =>
+                {
+                    _relayed.TryRemove(tunnel, out _);
+                    tunnel.Dispose();
+                });
             }
             catch (Exception e) when (StreamSplice.IsDisconnect(e))
             {

@@ -34,6 +34,8 @@ internal sealed class NodeStore : IDisposable
         Values = new StoredValues(database);
         TestRestores = new TestRestoreHistoryStore(database);
         CopyHistory = new ReplicaCountHistoryStore(database);
+        History = new EventHistoryStore(database, time);
+        TrafficHistory = new TrafficHistoryStore(database, time);
         Scrubs = new ScrubStateStore(database, time);
         Deadlines = new JumpResistantClock(database, time);
         Trash = new SliceTrashStore(database, time, Deadlines);
@@ -109,6 +111,8 @@ internal sealed class NodeStore : IDisposable
     public StoredValues Values { get; }
     public TestRestoreHistoryStore TestRestores { get; }
     public ReplicaCountHistoryStore CopyHistory { get; }
+    public EventHistoryStore History { get; }
+    public TrafficHistoryStore TrafficHistory { get; }
     public ScrubStateStore Scrubs { get; }
     public SliceTrashStore Trash { get; }
     internal JumpResistantClock Deadlines { get; }
@@ -154,6 +158,7 @@ internal sealed class NodeStore : IDisposable
         {
             Deadlines.Flush();
             MarkClean(1);
+            History.Save();
         }
         catch (NodeStoreException)
         {

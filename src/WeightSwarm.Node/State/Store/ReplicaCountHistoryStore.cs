@@ -23,6 +23,9 @@ internal sealed class ReplicaCountHistoryStore(Database database)
     private readonly Lock _lock = new();
     private Dictionary<Hash256, ReplicaCountHistoryEntry>? _latest;
 
+    /// <summary>The id under which the sum for all models is stored, without copies above a model's target.</summary>
+    public static Hash256 AllModels => default;
+
     /// <summary>
     /// Records the counts (at most one per model) at a Unix time and deletes rows more than a year old. Other models
     /// are unaffected.

@@ -27,6 +27,8 @@ internal sealed class DeleteModelOperation(
         capacity.Report();
         await loader.UnloadAsync(model, stopping);
         store.Models.MarkForDeletion(model);
+        if (replica is { InPlace: false })
+            store.History.AddLocal(replica.Entry, replica.Held.Slices, "released", "from this node: deleted");
         // A move to another donated folder stops after its current write.
         if (replica is not null) await Task.Run(() => replica.WriteLock.EnterScope().Dispose(), stopping);
         foreach (var local in store.Models.ListFolders(model)) await eraser.EraseAsync(local, stopping);

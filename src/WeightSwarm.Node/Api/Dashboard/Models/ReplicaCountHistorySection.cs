@@ -6,8 +6,6 @@ namespace WeightSwarm.Node.Api.Dashboard.Models;
 /// <summary>Renders the history of a model's copy count, from recorded counts ordered oldest first.</summary>
 internal static class ReplicaCountHistorySection
 {
-    // In SVG units; the drawing is stretched to the page width.
-    private const double Width = 1000, Height = 100;
     private const int MaxRows = 50;
 
     /// <summary>
@@ -34,15 +32,15 @@ internal static class ReplicaCountHistorySection
             ? $"{current} now; the lowest count was {worst.Copies} ({FormatDay(worst.SinceMs, now)})."
             : past.Any(row => row.Copies > copies) ? $"{current} now, the lowest count so far."
             : $"Steady at {copies}.";
+        var chart = new StepChart(first, nowMs, max);
+        var steps = past.Zip(
+            past.Skip(1).Select(row => row.SinceMs).Append(nowMs),
+            (row, end) => new ChartStep(row.SinceMs, Math.Min(end, row.SinceMs + RowValidityMs), row.Copies));
         return Html.Of($"""
-            <p class="small">{summary}</p>
-            <div class="chart"><svg role="img" aria-label="{summary}" width="100%"
-                height="130" viewBox="0 -6 {Width} {Height + 12}" preserveAspectRatio="none">
-            <path class="wanted" d="M0 {Y(target)}H{Width}"/>
-            <path class="line" d="{BuildPath()}"/></svg>
-            <span class="most" aria-hidden="true">{max}</span><span class="least" aria-hidden="true">0</span></div>
-            <p class="ends small" aria-hidden="true"><span>{FormatDay(first, now)}</span>
-            <span>dotted: target {target}</span><span>now</span></p>
+            {StepChart.Render(
+                summary, $"{max}", FormatDay(first, now), $"dotted: target {target}",
+                chart.RenderLine("wanted", [new(first, nowMs, target)]),
+                chart.RenderLine("line", [.. steps, new(nowMs, nowMs, copies)]))}
             <details id="changes"><summary>All changes</summary>
             <table><thead><tr><th scope="col">Since</th><th scope="col">Copies</th></tr></thead><tbody>{Html.Each(
                 past.Reverse().Take(MaxRows),
@@ -50,26 +48,6 @@ internal static class ReplicaCountHistorySection
                     $"<tr><td>{FormatTime(row.SinceMs, now)}</td><td>{row.Copies}</td></tr>"))}</tbody></table>
             </details>
             """);
-
-        string BuildPath()
-        {
-            var line = new StringBuilder();
-            for (var row = 0; row < past.Count; row++)
-            {
-                var end = row + 1 < past.Count ? past[row + 1].SinceMs : nowMs;
-                // Break the line where nothing was recorded.
-                var isGap = row > 0 && past[row].SinceMs - past[row - 1].SinceMs > RowValidityMs;
-                line.Append(row == 0 || isGap ? 'M' : 'L').Append(
-                    CultureInfo.InvariantCulture, $"{X(past[row].SinceMs):0.#} {Y(past[row].Copies):0.#}");
-                line.Append(
-                    CultureInfo.InvariantCulture, $"H{X(Math.Min(end, past[row].SinceMs + RowValidityMs)):0.#}");
-            }
-            return line.Append(CultureInfo.InvariantCulture, $"V{Y(copies):0.#}").ToString();
-        }
-
-        double X(long atMs) => Width * (atMs - first) / (nowMs - first);
-
-        double Y(int count) => Height - Height * count / Math.Max(1, max);
     }
 
     private static string FormatDay(long unixMs, DateTimeOffset now)
@@ -79,7 +57,7 @@ internal static class ReplicaCountHistorySection
             : time.ToString(time.Year == now.Year ? "d MMMM" : "d MMMM yyyy", CultureInfo.InvariantCulture);
     }
 
-    private static string FormatTime(long unixMs, DateTimeOffset now) =>
+    public static string FormatTime(long unixMs, DateTimeOffset now) =>
         ToLocalTime(unixMs, now).ToString("d MMM yyyy, HH:mm", CultureInfo.InvariantCulture);
 
     private static DateTimeOffset ToLocalTime(long unixMs, DateTimeOffset now) =>

@@ -29,6 +29,14 @@ internal sealed partial class SliceTrashBin(
         var key = replica.GetFolder(release.Slice).Key;
         if (!store.Trash.Put(key, release.Slice, release.Reason, release.CopiesLeft, release.Unproven)) return;
         replica.SetState(release.Slice, SliceState.Trash);
+        store.History.AddLocal(replica.Entry, [release.Slice], "released", "from this node: " + release.Reason switch
+        {
+            _ when release.Unproven => "the deadline passed",
+            ReleaseReason.Trim => "surplus copy",
+            ReleaseReason.DiskFault => "failing disk",
+            ReleaseReason.Drain => "handed over",
+            _ => "space was needed",
+        });
         if (release.Unproven)
             LogUnproven(replica.Entry.Model, release.Slice, release.CopiesLeft);
         else

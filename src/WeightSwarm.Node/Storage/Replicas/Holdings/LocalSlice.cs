@@ -61,6 +61,9 @@ internal sealed class LocalSlice(int index, ReplicaFolder folder, SliceState sta
     /// </summary>
     public bool IsRepairing { get; set; }
 
+    /// <summary>Whether bad pieces have been found in it since it was last held.</summary>
+    public bool WasDamaged { get; set; }
+
     /// <summary>Whether it became suspect through a file that is hard-linked with another model.</summary>
     public bool IsSuspectViaSharedFile { get; set; }
 
@@ -112,6 +115,7 @@ internal sealed class LocalSlice(int index, ReplicaFolder folder, SliceState sta
         }
         Folder.LeftByOthers.Remove(index);
         if (to == SliceState.Scanning) IsUnscanned = false;
+        if (to == SliceState.Held) WasDamaged = false;
         if (to is SliceState.Held or SliceState.Missing) IsSuspectViaSharedFile = false;
         if (to is SliceState.Held or SliceState.Suspect) WasSuspect = to == SliceState.Suspect;
         if (to is not (SliceState.Fetching or SliceState.Flushing)) IsRepairing = false;

@@ -33,6 +33,11 @@ internal sealed partial class StoredSliceTracker(
                 store.Models.Flags.SetPartial(each.Key, each.Partial = each.Partial.Without(slice));
         }
         if (held.IsRepairing) LogRepaired(replica.Entry.Model, slice);
+        // Data that was only found on disk, or verified again, is no event.
+        if (held is { WasFetched: true, WasDamaged: true })
+            store.History.AddLocal(replica.Entry, [slice], "repaired", "of damaged parts on this node");
+        else if (held is { WasFetched: true, WasSuspect: false })
+            store.History.AddLocal(replica.Entry, [slice], "copied", "to this node");
         replica.SetState(slice, SliceState.Held);
         warnings.Clear(ReplicaWarnings.GetFileErrorKind(replica.InPlace), folder.SaveFolder);
         if (folder.Donation is { } donation)

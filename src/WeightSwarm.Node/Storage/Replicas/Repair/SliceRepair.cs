@@ -24,6 +24,7 @@ internal sealed partial class SliceRepair(
     public async Task RepairAsync(LocalReplica replica, SliceVerificationResult finding, CancellationToken stopping)
     {
         var slice = finding.Slice;
+        replica.Slices[slice].WasDamaged |= !finding.Bad.IsEmpty;
         replica.Pieces.ApplySliceCheck(slice, finding.Bad.Select(bad => bad.Piece));
         var pieces = await torrents.GetPiecesAsync(replica, stopping);
         replica.NeedsReload |= pieces is null || !replica.Pieces.Matches(pieces, slice);

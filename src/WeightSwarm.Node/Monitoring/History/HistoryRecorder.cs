@@ -1,0 +1,70 @@
+using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.Platform.Threading;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+
+namespace WeightSwarm.Node.Monitoring.History;
+
+/// <summary>Records the network's events, and the copy counts for the charts. Thread-safe.</summary>
+internal sealed partial class HistoryRecorder(
+    SwarmHandle swarm, Clock clock, NodeStore store, ILogger<HistoryRecorder> log) : PeriodicLoop(clock)
+{
+    private readonly AsyncLock _lock = new();
+    private readonly NetworkChangeDetector _detector = new(store.History);
+    private long _version, _dueMs;
+    private bool _isFailing;
+
+    /// <summary>The latest count of <see cref="ReplicaCountHistoryStore.AllModels"/>, and its target.</summary>
+    public (int Copies, int Target) Total { get; private set; }
+
+    protected override long IntervalMs => swarm.PollTimings.PlanMs;
+
+    /// <summary>Brings the history up to date. On a full disk, new events stay in memory.</summary>
+    public Task RefreshAsync(CancellationToken cancellation) => RecordAsync(isForced: true, cancellation);
+
+    protected override Task RunOnceAsync(CancellationToken stopping) => RecordAsync(isForced: false, stopping);
+
+    private async Task RecordAsync(bool isForced, CancellationToken cancellation)
+    {
+        using var locked = await _lock.EnterAsync(cancellation);
+        try
+        {
+            if (swarm.Charter is not null) await ObserveAsync(isForced, cancellation);
+            store.History.Save();
+            _isFailing = false;
+        }
+        catch (NodeStoreException e) when (e is not DatabaseCorruptException)
+        {
+            if (!_isFailing) LogRecordFailed(e.Message);
+            _isFailing = true;
+        }
+    }
+
+    private async Task ObserveAsync(bool isForced, CancellationToken cancellation)
+    {
+        var (snapshot, unheard) = await swarm.QueryAsync(
+            core => (core?.Snapshot, core?.View?.Nodes.Keys.ToDictionary(id => id, core.GetUnheardSinceMs)),
+            cancellation);
+        if (snapshot is not { View: { } view, Now: var now }) return;
+        if (!isForced && view.Version == _version && now.MonotonicMs < _dueMs) return;
+        (_version, _dueMs) = (view.Version, now.MonotonicMs + swarm.Timings.StartupQuietMs);
+
+        var health = ModelHealthReport.FromView(view, now);
+        var models = health.Models.RemoveAll(model => model.Entry.Slices == 0);
+        Total = (models.Sum(model => Math.Min(model.Counted, model.Target)), models.Sum(model => model.Target));
+        // A row dated by a clock that is ahead would expire all copy counts.
+        if (snapshot.ClockSuspectReason is not null) return;
+        _detector.Observe(new NetworkObservation(
+            $"network:{snapshot.Network}", snapshot.GetReachability(now)!, health, !snapshot.Peers.IsEmpty, unheard!,
+            snapshot.GetName));
+        if (_detector.IsSettled)
+            store.CopyHistory.Record(
+                models.Select(model => (model.Entry.ModelId, model.Counted))
+                    .Append((ReplicaCountHistoryStore.AllModels, Total.Copies)),
+                now.UnixMs);
+    }
+
+    [LoggerMessage(2120, LogLevel.Warning, "Could not save the history: {Problem}")]
+    private partial void LogRecordFailed(string problem);
+}

@@ -1,0 +1,68 @@
+using WeightSwarm.Cli.Output;
+using WeightSwarm.Node.Api.Control;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Cli.Commands;
+
+/// <summary><c>history</c>: lists what has happened to models and members.</summary>
+internal static class HistoryCommand
+{
+    private const uint MaxPerKind = 10;
+
+    public static Command Create(CommandLine commandLine)
+    {
+        var model = CommonOptions.Model();
+        model.Arity = ArgumentArity.ZeroOrOne;
+        var (since, until) = (CreateTimeOption("--since", "from"), CreateTimeOption("--until", "before"));
+        var kind = new Option<string>("--kind") { Description = "Only events of this kind", HelpName = "KIND" };
+        kind.CompletionSources.Add([.. HistoryFormatter.Kinds]);
+        var command = new Command("history", "List what has happened to models and members")
+        {
+            model, since, until, kind,
+        };
+        return commandLine.Bind(command, (parsed, session) =>
+        {
+            var request = new HistoryRequest
+            {
+                Model = parsed.GetValue(model) ?? "",
+                Kind = parsed.GetValue(kind) ?? "",
+                SinceMs = ParseTime(parsed.GetValue(since), session.Terminal.Clock),
+                UntilMs = ParseTime(parsed.GetValue(until), session.Terminal.Clock),
+            };
+            if (request.Kind.Length == 0 && session is { Json: false, IsWide: false, Terminal.OutIsTerminal: true })
+                request.MaxPerKind = MaxPerKind;
+            return session.PrintReplyAsync(daemon => daemon.Client.HistoryAsync(request, daemon.Unary()), WriteText);
+        });
+    }
+
+    private static Option<string> CreateTimeOption(string name, string relation) => new(name)
+    {
+        Description = $"Only events {relation} this time: an age such as 36h or 7d, or a date such as 2027-01-31",
+        HelpName = "TIME",
+    };
+
+    /// <summary>Returns Unix milliseconds, or 0 for no text. A time without a zone is local.</summary>
+    private static ulong ParseTime(string? text, TimeProvider clock)
+    {
+        if (text is null) return 0;
+        if (CommonOptions.ReadSeconds(text) is > 0 and var seconds)
+            return (ulong)Math.Max(1, clock.GetUtcNow().ToUnixTimeMilliseconds() - 1000 * (long)seconds);
+        return text is [_, _, _, _, '-', ..] && DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, out var at)
+            ? (ulong)Math.Max(1, at.ToUnixTimeMilliseconds())
+            : throw CliException.Usage(
+                $"'{text}' is not a time: write an age such as 36h or 7d, or a date such as '2027-01-31 18:00'");
+    }
+
+    private static void WriteText(TextOutput text, HistoryReply reply)
+    {
+        var table = new Table("WHEN", "EVENT", "SUBJECT", "DETAILS");
+        foreach (var item in reply.Events)
+            table.Add(
+                text.IsTerminal ? FriendlyTime.FormatDate(item.AtMs, text.Clock)
+                    : DisplayFormatter.FormatIsoTime(item.AtMs),
+                item.Kind, HistoryFormatter.FormatSubject(item), HistoryFormatter.FormatDetails(item));
+        if (reply.Events.Count == 0) text.Line("No events.");
+        else text.Table(table);
+        if (reply.Omitted > 0) text.Line($"(the latest of each kind; --wide shows {reply.Omitted} more)");
+    }
+}
