@@ -13,7 +13,7 @@ internal sealed class ModelDownloadHandler(
     DownloadJobManager jobs, HuggingFaceAdder huggingFace, TorrentAddPlanner torrents, AddReplyWriter replies,
     FollowSiteReader sites, TransferStatusMapper transfers) : IControlHandler
 {
-    public IEnumerable<Rpc> Rpcs => [new("Jobs", transfers.ListAsync), new("CancelJob", CancelAsync)];
+    public IEnumerable<Rpc> Rpcs => [new("Jobs", ListAsync), new("CancelJob", CancelAsync)];
 
     public async Task<PreviewReply> PreviewAsync(AddRequest request, CancellationToken cancellation)
     {
@@ -55,12 +55,15 @@ internal sealed class ModelDownloadHandler(
         await client.WriteAsync(new AddEvent { Result = result }, cancellation);
     }
 
+    /// <summary>Lists the jobs and the copies in progress.</summary>
+    public Task<JobsReply> ListAsync(CancellationToken cancellation) => transfers.ListAsync(cancellation);
+
     public JobsReply List() => new() { Jobs = { jobs.List().Select(DownloadJobMapper.Map) } };
 
     public async Task<JobsReply> CancelAsync(CancelJobRequest request)
     {
         await jobs.CancelAsync(request.Job);
-        return await transfers.ListAsync(CancellationToken.None);
+        return await ListAsync(CancellationToken.None);
     }
 
     public static AddOptions ToOptions(AddRequest request) => new()
