@@ -9,6 +9,17 @@ published=$root/out/weightswarm
 say() { printf '%s\n' "$*" >&2; }
 fail() { printf '%s: %s\n' "$(basename "$0")" "$*" >&2; exit 1; }
 
+# with_progress LABEL COMMAND...: runs a slow, quiet command, and reports the elapsed time every 15 seconds.
+with_progress() {
+  local label=$1 started=$SECONDS code=0 ticker; shift
+  say "$label"
+  # The ticker ends when its pipe closes, so it cannot outlive this script. Only a timeout gives a status over 128.
+  exec {ticker}> >(while read -r -t 15 || [ $? -gt 128 ]; do say "  still working, $((SECONDS - started)) s"; done >&2)
+  "$@" {ticker}>&- || code=$?
+  exec {ticker}>&-
+  return $code
+}
+
 # Runs a command as root: directly, or through sudo.
 as_root() {
   if [ "$(id -u)" -eq 0 ]; then "$@"

@@ -28,9 +28,9 @@ compile() {
   need_dotnet
   "$root/deploy/packages"
   [ -z "$sysroot" ] || prepare_cross_build
-  [ -d "$published" ] || say "Compiling WeightSwarm for $architecture, which takes a few minutes"
   rm -rf "$published"
-  dotnet publish "$root/src/WeightSwarm" --configuration Release --output "$published" --verbosity quiet --nologo \
+  with_progress "Compiling WeightSwarm to native code for $architecture; the first time takes a few minutes" \
+    dotnet publish "$root/src/WeightSwarm" --configuration Release --output "$published" --verbosity quiet --nologo \
     -p:Native=true "${options[@]}" >&2
   rm -f "$published"/*.{pdb,dbg}
   [ -x "$published/weightswarm" ] || fail "the build left no program at $published/weightswarm"

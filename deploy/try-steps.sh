@@ -57,7 +57,7 @@ prepare_model() {
   files=$(find -L "$folder" -type f -printf x | wc -c)
   echo "$folder: $files files, $(human_bytes "$bytes")"
   # Generous, for slow disks: waiting ends as soon as the condition holds.
-  patience=$((60 + bytes / 10000000))
+  timeout=$((60 + bytes / 10000000))
 }
 
 # Space is needed for two replicas, the repaired one and the restored files. The killed holder's data is not freed.
@@ -90,7 +90,7 @@ start_daemons() {
 answers() { cli "$1" status >/dev/null 2>&1; }
 
 create_network() {
-  title "Creating a private network, and joining it"
+  title "Creating a network, and joining it"
   cli 1 network create try --copies $copies --pace drill --domains node >/dev/null
   local invite node
   invite=$(cli 1 invite | field .invite)
@@ -127,10 +127,10 @@ counts() {
 
 # watch_health CONDITION START: prints health whenever it changes, with the time since START, until CONDITION holds.
 watch_health() {
-  local condition=$1 start=$2 deadline=$((SECONDS + patience)) now
+  local condition=$1 start=$2 deadline=$((SECONDS + timeout)) now
   until [ -n "$seen" ] && $condition "$seen"; do
     [ $SECONDS -lt $deadline ] || fail "health stays at '$seen' (counted, verified, online, fetching, risk) after" \
-      "$patience s"
+      "$timeout s"
     check_daemons
     now=$(counts) || fail "health does not answer"
     if [ "$now" != "$seen" ]; then
