@@ -12,10 +12,11 @@ from .terminal import Terminal
 # The user publishes what is offered, and presses Enter at every other question.
 ANSWERS = {
     r"\[sudo\] password for \w+:": "volunteer",
-    r"(Publish|Share) it\? \[y/N\]": "y",
+    r"(Publish it|Share it|Follow and publish)\? \[y/N\]": "y",
     r"Share which\? \[.*\]": "all",
     r"\[(Y/n|y/N)\]": "",
     r"to start a network:": "",
+    r"press Enter for none:": "",
     r"(new network|'none') \[[^\]]+\]:": "",
 }
 
@@ -27,11 +28,13 @@ EXPECTED = {
     "weightswarm status": [r"You keep 1 model alive", r"weightswarm acknowledge single-copy"],
     "weightswarm health": [r"ORG/MODEL +1 of 5 +1 +critical"],
     "weightswarm open": [r"(?m)^http://127\.0\.0\.1:6892/\S+$"],
-    "weightswarm restore ORG/MODEL ~/models": [r"all\s+verified"],
+    "weightswarm restore ORG/MODEL ~/models/ORG/MODEL": [r"all\s+verified"],
     "sudo weightswarm adopt": [r"Added example/cached@"],
     "sudo weightswarm add ~/my-model --name me/my-model": [r"Added me/my-model@"],
     "weightswarm invite": [r"(?m)^wsw1\w+$"],
     "weightswarm acknowledge single-copy": [r"no longer reported"],
+    "weightswarm follow ORG --budget 2TB": [r"1 preserved"],
+    "sudo weightswarm publish /var/www/html/archive --keep": [r"Published 3 models"],
 }
 
 # `health` reports the single copy with its exit code too.
@@ -39,16 +42,13 @@ EXIT_CODES = {"weightswarm health": 10}
 
 failures: list[str] = []
 
-
 def read_lines(readme: pathlib.Path) -> list[str]:
     """Returns the lines of the shell blocks, except the repository's scripts, which need the SDK."""
     blocks = re.findall(r"(?ms)^```sh\n(.*?)^```", readme.read_text())
     return [line for block in blocks for line in block.splitlines() if not line.startswith("./")]
 
-
 def strip_comment(line: str) -> str:
     return line.partition("#")[0].strip()
-
 
 def check(terminal: Terminal, line: str, *patterns: str, code: int = 0) -> str:
     """Types a line and returns its output. Records a failure unless the exit code and the patterns match."""
@@ -60,7 +60,6 @@ def check(terminal: Terminal, line: str, *patterns: str, code: int = 0) -> str:
             failures.append(f"the output of '{line}' does not match {pattern}")
     return output
 
-
 def follow_link(output: str) -> None:
     """Opens the dashboard with the printed link."""
     link = next(line for line in output.splitlines() if line.startswith("http://"))
@@ -70,10 +69,12 @@ def follow_link(output: str) -> None:
         if page.status != 200:
             failures.append(f"{link} returned {page.status}")
 
-
 def check_results(terminal: Terminal) -> None:
     check(terminal, "! id -nG | grep weightswarm  # the login is older than the membership")
-    check(terminal, "diff --recursive /srv/hub ~/models && touch ~/models/mine")
+    check(terminal, "diff --recursive /srv/hub ~/models/ORG/MODEL && touch ~/models/mine")
+    restore = next(command for command in EXPECTED if " restore " in command)
+    check(terminal, restore.replace("ORG/MODEL", "me/my-model"), *EXPECTED[restore])
+    check(terminal, "grep -q ORG/MODEL /var/www/html/archive/index.html")
     check(terminal, "! find ~/models ! -user volunteer -o ! -group volunteer | grep .")
     check(terminal, "sudo find /mnt/disk2/weightswarm -name '*.gguf' | grep .")
     check(terminal, "weightswarm status", r"(?m)^No problems", r"You keep 3 models alive")
@@ -89,7 +90,6 @@ def check_results(terminal: Terminal) -> None:
     check(terminal, "echo damage | dd of=my-model/tiny-f16.gguf bs=1 seek=99999 conv=notrunc")
     terminal.run("weightswarm verify")
     check(terminal, "weightswarm doctor", r"my-model", code=11)
-
 
 def main() -> None:
     readme, model, *login = sys.argv[1:]
@@ -111,6 +111,5 @@ def main() -> None:
     print()
     if failures:
         sys.exit("\n".join(f"FAILED: {failure}" for failure in failures))
-
 
 main()

@@ -11,7 +11,6 @@ import urllib.parse
 COMMIT = "89abcdef" * 5
 WEIGHTS = (".safetensors", ".gguf")
 
-
 def describe(path: str, data: bytes) -> dict[str, object]:
     """Returns a file's entry in the tree of a commit."""
     entry: dict[str, object] = {"type": "file", "path": path, "size": len(data)}
@@ -23,7 +22,6 @@ def describe(path: str, data: bytes) -> dict[str, object]:
     entry["oid"] = hashlib.sha1(b"blob %d\0" % len(blob) + blob).hexdigest()
     return entry
 
-
 def start(model: str, folder: pathlib.Path) -> str:
     """Serves the model until this process ends, and returns the hub's URL."""
     files = {str(path.relative_to(folder)): path.read_bytes() for path in folder.rglob("*") if path.is_file()}
@@ -33,6 +31,7 @@ def start(model: str, folder: pathlib.Path) -> str:
         f"/tree/{COMMIT}": [describe(path, data) for path, data in files.items()],
     }
     pages = {f"/api/models/{model}{path}": json.dumps(value).encode() for path, value in api.items()}
+    pages["/api/models"] = json.dumps([info]).encode()
     pages |= {f"/{model}/resolve/{COMMIT}/{path}": data for path, data in files.items()}
 
     class Handler(http.server.BaseHTTPRequestHandler):
