@@ -70,7 +70,10 @@ internal static class DashboardCommand
         string[] values, DaemonConnection daemon, CliSession session)
     {
         var settings = await daemon.Client.ShowSettingsAsync(new(), daemon.Unary());
-        var listen = settings.Settings.First(info => info.Name == SettingTable.DashboardListen.Name);
+        var listen = settings.Settings.FirstOrDefault(info => info.Name == SettingTable.DashboardListen.Name)
+            ?? throw new CliException(
+                ExitCode.Refused, "daemon-too-old",
+                "the running daemon has no remote dashboard: upgrade and restart it");
         return listen.Source is "flag" or "environment" ? throw new CliException(
                 ExitCode.Refused, "overridden",
                 $"nothing was changed: the daemon was started with {listen.Place}={listen.Value}. Restart it without " +

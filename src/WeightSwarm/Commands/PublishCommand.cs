@@ -83,13 +83,16 @@ internal static class PublishCommand
                 : $"{Plural.Format(site.FilesWritten, "file")} written, {site.FilesRemoved} removed."));
         if (site.ModelsWithoutMetadata > 0)
             text.Line($"The file lists and torrents of {Plural.Format(site.ModelsWithoutMetadata, "model")} are " +
-                "missing: their holders are offline, or this node is paused. A later update adds them.");
+                "missing: their holders are offline, or this node is paused or short of space. " +
+                "A later update adds them.");
         if (site.Link.Length > 0) text.Unwrapped($"Link to share: {site.Link}");
         else
             text.Line("Serve this folder with any web server. With --url URL, the feeds link to .torrent files " +
                 "instead of magnets, and the pages' commands are complete without JavaScript.");
         text.Line($"The site shows {(site.Invite ? "an invite, with members' addresses," : "no invite")} and " +
             (site.Seeders.Count > 0 ? $"these seeders: {string.Join(", ", site.Seeders)}."
+                : site.LoopbackSeeder.Length > 0
+                    ? $"no seeder. A daemon on loopback is not in the DHT, so add --seeder {site.LoopbackSeeder}"
                 : "no seeder's address; visitors find seeders through the DHT."));
         text.Line(site.KeptCurrent ? "The daemon keeps it current until you run `weightswarm publish --stop`."
             : "Add --keep to have the daemon keep it current.");

@@ -67,11 +67,20 @@ internal static class RestoreCommand
         catch (CliException e) when (e.ExitCode == ExitCode.DaemonUnreachable
             || e.Code is "no-state-folder" or "state-folder-path-too-long")
         {
-            // A magnet link needs no daemon.
+            // A magnet link needs no daemon, but one that cannot be asked may be in a private network.
+            if (e.Code == DaemonConnection.NotPermitted
+                || e.Code == "daemon-unreachable" && File.Exists(Path.Combine(session.DaemonFolder, "node.key")))
+            {
+                options = options with { IsPrivate = true };
+                session.PrintHint(
+                    "This machine's node cannot be asked whether its network is private, so the DHT is not used. " +
+                    "If the model is public, add --state /nonexistent to ignore the node.");
+            }
         }
-        catch (RpcException e) when (DaemonErrorMapper.From(e).Code is "no-such-model" or "no-network" or "no-charter")
+        catch (RpcException e) when (DaemonErrorMapper.From(e).Code is "no-such-model" or "no-network" or "no-charter"
+            || !options.IsPrivate && DaemonErrorMapper.From(e).Code is "incomplete" or "no-metainfo")
         {
-            // The daemon's network lacks the model.
+            // The daemon's network lacks the model, or has lost it.
         }
         return await RunHereAsync([], job => RestoreFromMagnetHandler.RunAsync(job, options));
 

@@ -133,7 +133,7 @@ internal static class SetupCommand
     private static Task SetNameAsync(string? option, string current, CliSession session, SetupPrompt prompt)
     {
         if (option is not null) return SetAsync(option);
-        prompt.Introduce("A name, such as anna-nas, helps people to recognise this node. Every member can see it.");
+        prompt.Introduce("A name, such as attic-nas, helps people to recognise this node. Every member can see it.");
         return prompt.RetryAsync(async () => await SetAsync(await prompt.AskAsync(
             current.Length == 0 ? "Name of this node, or press Enter for none" : "Name of this node", current)));
 

@@ -54,6 +54,8 @@ public sealed class MirrorTests
         site.Models.Clear();
         site.Publish(updatedMs: 1);
         Assert.Contains("older catalogue", await CheckAsync(node), StringComparison.Ordinal);
+        await node.AskAsync(ReadCommand(await CheckAsync(node)));
+        Assert.Equal("", await CheckAsync(node));
         using var other = NodeKey.Generate();
         site.Publish(other);
         await node.AskAsync("follow", site.Url);

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.IntegrationTests.Daemon.Support;
 using WeightSwarm.Node.Export.Restore;
 using WeightSwarm.Node.Networking.Sites;
@@ -53,6 +54,19 @@ public sealed class FetchWithoutJoiningTests(FetchFixture rig) : IClassFixture<F
         var impostor = rig.Load(Plain).Entry with { Model = Proved, Revision = rig.Load(Proved).Entry.Revision };
         (await rig.RunAsync("restore", Proved, Target, "--from", rig.Publish().Url, rig.Publish(impostor).Url))
             .Failed(2, "ambiguous");
+    }
+
+    [Fact]
+    public async Task RequestedCommit_IsNotAnsweredByAnAlias()
+    {
+        var commit = rig.Load(Proved).Entry.Revision;
+        var impostor = rig.Load(Plain).Entry with
+        {
+            Aliases = ModelAliases.Create([], [], false, [new CommitAlias(Proved, commit, false)]),
+        };
+
+        (await rig.RunAsync("restore", $"{Proved}@{commit}", Target, "--from", rig.Publish(impostor).Url))
+            .Failed(6, "verification-failed", impostor.Revision);
     }
 
     [Fact]
@@ -128,6 +142,8 @@ public sealed class FetchWithoutJoiningTests(FetchFixture rig) : IClassFixture<F
             "--dht-node", $"{dht.Client.LocalEndPoint}",
         ];
 
+        (await member.RunAsync(command)).Failed(7, "no-seeder", "private");
+        await member.KillAsync();
         (await member.RunAsync(command)).Failed(7, "no-seeder", "private");
         Assert.Equal(0, dht.Available);
 

@@ -16,7 +16,7 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>Handles <c>ls</c>, <c>find</c> and <c>restore</c> with <c>--from URL</c> in the caller's process.</summary>
 public sealed class PublishedSitesHandler : IDisposable
 {
-    private const int MaxConcurrentReads = 8;
+    private const int MaxConcurrentReads = 8, MinCommitDigits = 7;
 
     private readonly List<PublishedSite> _sites = [];
     private readonly Action<string> _warn;
@@ -95,6 +95,7 @@ public sealed class PublishedSitesHandler : IDisposable
     {
         var (globs, cancellation) = (restore.Globs, restore.Cancellation);
         var (matches, tag) = Choose(restore.Request.Model);
+        CheckRequestedCommit(restore.Request.Model, matches.Select(match => match.Entry));
         var (site, (content, _, proof)) = await ReadModelAsync(matches, cancellation);
         CheckRequestedHash(restore.Request.Model, site, content);
         if (tag.Length > 0 && globs.IsEmpty) globs = SelectQuantisation(content, tag);
@@ -152,6 +153,20 @@ public sealed class PublishedSitesHandler : IDisposable
             _warn(e.Message);
             return await ReadModelAsync(matches[1..], cancellation);
         }
+    }
+
+    // Aliases and refs are a site's claims, and only the revision can be proved.
+    private static void CheckRequestedCommit(string name, IEnumerable<CatalogueEntry> entries)
+    {
+        var (reference, _) = ModelReference.Parse(name).SplitTag();
+        var commit = reference.Revision;
+        if (commit.Length < MinCommitDigits || !commit.All(char.IsAsciiHexDigit)) return;
+        if (entries.FirstOrDefault(entry => !entry.Revision.StartsWith(commit, StringComparison.OrdinalIgnoreCase)
+            && !$"{entry.ModelId}".StartsWith(commit, StringComparison.OrdinalIgnoreCase)) is { } other)
+            throw new CommandException(
+                CommandExitCode.VerificationFailed, "verification-failed",
+                $"the site offers revision {other.Revision} for the commit {commit}, without proof that their files " +
+                $"are the same; to accept it, restore {ShellQuoting.Quote($"{other.Model}@{other.Revision}")}");
     }
 
     // A catalogue only claims that a v1 link belongs to a model.

@@ -26,7 +26,6 @@ internal sealed class SiteModelWriter(
         [SiteLayout.Torrent, SiteLayout.Version1Torrent, SiteLayout.Manifest, SiteLayout.Proof, SitePages.Index];
 
     /// <summary>Fetches the metadata that this node lacks, for as long as any arrives and it is not paused.</summary>
-    /// <exception cref="CommandException">The state folder's disk is nearly full.</exception>
     public async Task FetchMissingAsync(SwarmSnapshot snapshot, CancellationToken cancellation)
     {
         using var stalled = new CancellationTokenSource(_stallTimeout, clock.Time);
@@ -47,9 +46,10 @@ internal sealed class SiteModelWriter(
                 if (CountMissing(entry) == 0) stalled.CancelAfter(_stallTimeout);
             });
         }
-        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        catch (Exception e) when (e is OperationCanceledException or CommandException { Exit: CommandExitCode.NoSpace }
+            && !cancellation.IsCancellationRequested)
         {
-            // The remaining models are listed without their files until a later update.
+            // The remaining models are listed without their files until a later update. Withdrawals must not wait.
         }
     }
 
@@ -75,14 +75,14 @@ internal sealed class SiteModelWriter(
         {
             var origin = site.IsVanished ? null : OriginUrl.Parse(entry.Origin, out _);
             var hints = new TorrentSourceHints { WebSeed = origin?.GetWebSeedUrl(content.Metainfo.Name) };
-            model = WithLinks(
-                pages.AddSeeders(TorrentLinkBuilder.BuildMagnetLink(content, hints, version1: false)),
-                pages.AddSeeders(TorrentLinkBuilder.BuildMagnetLink(content, hints, version1: true)));
             Copy(SiteLayout.Torrent, entry.MetainfoHash);
             Copy(SiteLayout.Manifest, entry.ManifestHash);
             folder.Write(model.GetPath(SiteLayout.Version1Torrent), content.Metainfo.ToVersion1Bytes(hints));
             if (entry.ProofHash is { } hash && Copy(SiteLayout.Proof, hash))
                 proof = await VerifyAsync(content, cancellation);
+            model = WithLinks(
+                pages.AddSeeders(TorrentLinkBuilder.BuildMagnetLink(content, hints, version1: false)),
+                pages.AddSeeders(TorrentLinkBuilder.BuildMagnetLink(content, hints, version1: true)));
         }
 
         var html = SiteModelPage.Render(pages, model, content?.Manifest, proof);
@@ -90,8 +90,14 @@ internal sealed class SiteModelWriter(
         folder.Record[page] = ComputeStamp(model.Site);
         return model;
 
-        ListedModel WithLinks(string magnet, string version1) =>
-            model with { Site = site with { Magnet = magnet, Version1Magnet = version1 } };
+        ListedModel WithLinks(string magnet, string version1)
+        {
+            // Readers refuse a model whose entry names a proof that the site cannot supply.
+            var lacksProof = version1.Length > 0
+                && (GetVersion(SiteLayout.Proof).Length == 0 || proofs.FindRejection(entry) is not null);
+            var listed = lacksProof ? entry with { ProofHash = null } : entry;
+            return model with { Site = site with { Entry = listed, Magnet = magnet, Version1Magnet = version1 } };
+        }
 
         string ComputeStamp(SiteModel links) => Hash256.Compute(Encoding.UTF8.GetBytes(string.Join(
             '\n', [inputs, links.Magnet, links.Version1Magnet, .. Files.Select(GetVersion)]))).ToString();

@@ -20,7 +20,7 @@ internal sealed class SitePublisher(
 
     private readonly AsyncLock _lock = new();
     private readonly WakeSignal _wake = new();
-    private volatile KeptSite? _kept = store.Values.KeptSite.Get();
+    private volatile Lazy<KeptSite?> _kept = new(() => store.Values.KeptSite.Get());
     private volatile PublishReply? _last;
     private long _catalogueVersion, _dueMs = long.MinValue;
 
@@ -29,9 +29,11 @@ internal sealed class SitePublisher(
     protected override long IntervalMs => Math.Min(PollMs, swarm.PollTimings.PlanMs);
     protected override bool WaitsFirst => true;
 
+    private KeptSite? Kept => _kept.Value;
+
     public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot)
     {
-        if (_kept?.Request is not { } site || _last is not { Problem.Length: > 0 } last) yield break;
+        if (Kept?.Request is not { } site || _last is not { Problem.Length: > 0 } last) yield break;
         var options = (site.Url.Length > 0 ? $" --url {ShellQuoting.Quote(site.Url)}" : "")
             + (site.Invite ? " --invite" : "")
             + string.Concat(site.Seeders.Select(seeder => $" --seeder {ShellQuoting.Quote(seeder)}"));
@@ -45,11 +47,11 @@ internal sealed class SitePublisher(
     }
 
     protected override Task WaitAsync(CancellationToken stopping) =>
-        _kept is null ? _wake.WaitAsync(stopping) : base.WaitAsync(stopping);
+        Kept is null ? _wake.WaitAsync(stopping) : base.WaitAsync(stopping);
 
     protected override async Task RunOnceAsync(CancellationToken stopping)
     {
-        if (_kept is not { } kept) return;
+        if (Kept is not { } kept) return;
         if (_catalogueVersion == swarm.CatalogueVersion && Clock.Now.MonotonicMs < _dueMs) return;
         if (_last is null && await IsStartingAsync(stopping)) return;
         // Copy counts change fastest just after a model is added.
@@ -59,7 +61,7 @@ internal sealed class SitePublisher(
         {
             await models.FetchMissingAsync(await GetPublicSnapshotAsync(kept.Network, stopping), stopping);
             using var turn = await _lock.EnterAsync(stopping);
-            if (!ReferenceEquals(kept, _kept)) return;
+            if (!ReferenceEquals(kept, Kept)) return;
             var snapshot = await GetPublicSnapshotAsync(kept.Network, stopping);
             // Parents are never created here: the volume may have been unmounted.
             if (Directory.Exists(Path.GetDirectoryName(kept.Request.Folder))) SiteFolder.Create(kept.Request.Folder);
@@ -68,7 +70,7 @@ internal sealed class SitePublisher(
         catch (Exception e) when (e is DaemonSetupException || ControlService.ToExpectedError(e) is not null)
         {
             var willRetry = $"{swarm.Network}" == kept.Network && !swarm.IsPrivate;
-            if (ReferenceEquals(kept, _kept)) _last = new(GetState()) { Problem = e.Message, KeptCurrent = willRetry };
+            if (ReferenceEquals(kept, Kept)) _last = new(GetState()) { Problem = e.Message, KeptCurrent = willRetry };
         }
     }
 
@@ -87,7 +89,7 @@ internal sealed class SitePublisher(
         await models.FetchMissingAsync(snapshot, cancellation);
         using var turn = await _lock.EnterAsync(cancellation);
         var reply = await writer.WriteAsync(request, await GetPublicSnapshotAsync(network, cancellation), cancellation);
-        reply.KeptCurrent = request.Keep || _kept?.Request.Folder == request.Folder;
+        reply.KeptCurrent = request.Keep || Kept?.Request.Folder == request.Folder;
         request.Url = reply.Link.Split('#')[0];
         if (reply.KeptCurrent) reply.Stopped = Keep(new() { Request = request, Network = network }, reply.Clone());
         return reply;
@@ -99,9 +101,9 @@ internal sealed class SitePublisher(
     /// <summary>Replaces the site that is kept current. Returns the folder that no longer is, if any.</summary>
     private string Keep(KeptSite? site, PublishReply? state)
     {
-        var previous = _kept?.Request.Folder ?? "";
-        if (!Equals(site, _kept)) store.Values.KeptSite.Save(site);
-        (_kept, _last) = (site, state);
+        var previous = Kept?.Request.Folder ?? "";
+        if (!Equals(site, Kept)) store.Values.KeptSite.Save(site);
+        (_kept, _last) = (new(site), state);
         _wake.Set();
         return previous == site?.Request.Folder ? "" : previous;
     }

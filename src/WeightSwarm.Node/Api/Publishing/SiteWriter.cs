@@ -3,6 +3,7 @@ using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Api.Dashboard;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Lifecycle.Networks;
+using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Networking.Sites;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Swarm;
@@ -78,6 +79,8 @@ internal sealed class SiteWriter(
             Key = fingerprint,
             Invite = request.Invite,
             Seeders = { request.Seeders },
+            LoopbackSeeder = options.IsLoopbackOnly
+                && PeerAddressReader.GetTorrentAddresses(snapshot, snapshot.Self) is [var own, ..] ? $"{own}" : "",
             Models = (uint)listed.Count,
             ModelsWithoutMetadata = (uint)listed.Count(model => !model.HasMetadata),
             FilesWritten = folder.Written,

@@ -218,7 +218,8 @@ internal sealed class StandaloneDownloader
         return new CommandException(
             CommandExitCode.Incomplete, "no-seeder",
             $"{name}: no data arrived for {Timeout.TotalSeconds:0} s: {reason}. {tried}; " +
-            (_options.IsPrivate ? "the DHT was not searched, because this node's network is private"
+            (_options.IsPrivate
+                ? "the DHT was not searched, because the link may belong to this node's private network"
                 : IsLoopbackOnly ? "only this machine was searched, because the site, link or daemon is on loopback"
                 : "the DHT was searched too, which needs outgoing UDP") +
             ". Run the same command again later, wait longer with --timeout 1h, or name a seeder with --peer " +

@@ -54,7 +54,8 @@ internal sealed class FollowDownloads(
         if (!store.All.Contains(follower) || follower.Plan!.Suspension.Length > 0
             || !follower.Plan[FollowCodes.Ready].Any(one => one.Repository.Listed == repository.Listed)) return;
         // The budget is charged first, so that a crash cannot lose the charge.
-        if (!context.Lost.Contains(repository.Key))
+        if (!context.Lost.Contains(repository.Key)
+            && follower.State.Repositories.GetValueOrDefault(repository.Key)?.ChargedBytes != plan.Job.Bytes)
             store.Put(follower, state => state.Change(
                 one => one.Key == repository.Key ? one with { ChargedBytes = plan.Job.Bytes } : one));
         var job = await jobs.StartAsync(plan, lookup: null, cancellation);
@@ -119,7 +120,7 @@ internal sealed class FollowDownloads(
         change();
         Changed.Set();
         var unwanted = ListUnwanted(await planner.PlanAsync(store.All, CancellationToken.None));
-        await Task.WhenAll(unwanted.Select(job => StopAsync(job, deleteFiles: !gone.Contains(job.Stored.Model))));
+        await Task.WhenAll(unwanted.Select(job => StopAsync(job, deleteFiles: !gone.Contains(job.Stored.FollowKey))));
         return [.. unwanted.Select(job => job.Stored.Model)];
     }
 }

@@ -86,7 +86,8 @@ internal sealed class FollowPlan
         if (catalogued.Count == 0 && repository.WasCatalogued && !repository.WasWithdrawn)
             return repository.ChargedBytes;
         return catalogued.Sum(entry => entry.Bytes) + _context.Jobs[repository.Key]
-            .Where(job => !job.IsFinished && !catalogued.Exists(entry => entry.Revision == job.Stored.Revision))
+            .Where(job => !job.IsFinished || IsStalled(job))
+            .Where(job => !catalogued.Exists(entry => entry.Revision == job.Stored.Revision))
             .Sum(job => job.Stored.Bytes);
     }
 
@@ -125,8 +126,7 @@ internal sealed class FollowPlan
                 $"`weightswarm add {ShellQuoting.Quote(listed.Name)}" +
                 (_rule.Hub == $"{HuggingFaceServerUrl.Public}" ? "`" : $" --hub {ShellQuoting.Quote(_rule.Hub)}`")));
         if (listed.Site is not null) verdict ??= new(FollowCodes.Ready, isLost ? "this network has lost it" : "");
-        // A download whose seeder left already occupies part of the space that it needs.
-        var isStarted = _context.Jobs[listed.Key].Any(job => job.Stored.Code == CataloguedModelDownloader.StalledCode);
+        var isStarted = _context.Jobs[listed.Key].Any(IsStalled);
         return verdict?.Code switch
         {
             null => Queue(FollowCodes.Unchecked),
@@ -168,6 +168,7 @@ internal sealed class FollowPlan
             var bytes = queuedBytes + decision.Bytes;
             // A model keeps its share while its seeders sleep. A repair adds nothing to the catalogue.
             if (decision.Code is not (FollowCodes.Ready or FollowCodes.NoSeeder)
+                || decision.Repository.ChargedBytes > 0 && _context.Jobs[decision.Repository.Key].Any(IsStalled)
                 || _context.Lost.Contains(decision.Repository.Key)) yield return decision;
             else if (_rule.BudgetBytes > 0 && bytes > _rule.BudgetBytes - UsedBytes)
                 yield return new(
@@ -184,4 +185,7 @@ internal sealed class FollowPlan
             }
         }
     }
+
+    /// <summary>Whether a download's seeder left. Its files stay, so it still uses space and budget.</summary>
+    private static bool IsStalled(FollowJob job) => job.Stored.Code == CataloguedModelDownloader.StalledCode;
 }

@@ -123,8 +123,8 @@ internal sealed record SitePin(string? Key, long UpdatedMs)
         if (catalogue.UpdatedMs < UpdatedMs)
             throw new CommandException(
                 CommandExitCode.VerificationFailed, Code,
-                $"{url} serves an older catalogue than before: ask its publisher to update the site, or unfollow it " +
-                "and follow it again");
+                $"{url} serves an older catalogue than before: ask its publisher to update the site, or accept it " +
+                $"with `weightswarm follow {ShellQuoting.Quote($"{url}#key={Key}")}`");
         // A wrong clock at the site must not make every later catalogue look old.
         return new(catalogue.Key, Math.Min(catalogue.UpdatedMs, nowMs));
     }

@@ -87,9 +87,9 @@ internal sealed class FollowService(
             && (last.Rule.Key, last.Rule.Hub) == (rule.Key, rule.Hub) ? last.Change(Retry) : null;
         var state = saved?.Network == context.Network
             ? saved.WithInspections(previewed ?? saved) : previewed ?? new FollowState(rule, context.Network, []);
-        // Only a link with a key replaces the one that was saved or previewed.
+        // Only a link with a key replaces the key and date that were saved or previewed.
         var pin = (saved ?? state).Rule.Site;
-        rule = rule with { Site = initial.Site?.Key is { } key && key != pin?.Key ? initial.Site : pin };
+        rule = rule with { Site = initial.Site?.Key is not null ? initial.Site : pin };
         return new Follower(state with { Rule = rule with { Source = state.Rule.Source } }) { Access = access };
     }
 

@@ -15,7 +15,10 @@ internal static class MirroredNames
 
         var (named, aliases) = (ModelReferenceResolver.Find(entry.Model, own), entry.Aliases);
         var isSameRevision = IsTaken($"{entry.Model}@{entry.Revision.Split('+')[0]}");
-        if (named.Any(other => other.Repository != entry.Repository) || isSameRevision && entry.ProofHash is null)
+        // A proof shows that files belong to a commit, but not that none is missing.
+        var isSubset = named.Any(other => other.Revision == entry.Revision && other.Bytes > entry.Bytes);
+        if (named.Any(other => other.Repository != entry.Repository) || isSubset
+            || isSameRevision && entry.ProofHash is null)
             throw new CommandException(
                 CommandExitCode.Refused, CataloguedModelAdder.RejectedCode,
                 $"this network uses the name {ModelReferenceResolver.FormatShortName(entry)} for another entry");

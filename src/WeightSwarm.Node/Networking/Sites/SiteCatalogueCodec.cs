@@ -21,6 +21,10 @@ internal static class SiteCatalogueCodec
 
     private const string Schema = "weightswarm.catalogue/1";
     private const int SignatureDigits = 128, MaxTextLength = 200;
+
+    // Far beyond any archive, and low enough that sums of sizes times copies cannot overflow.
+    private const long MaxTotalBytes = 1L << 56;
+
     private static readonly EcdsaVerifier _verifier = new();
 
     private static ReadOnlySpan<byte> Prefix => "{\"signature\":\""u8;
@@ -124,10 +128,12 @@ internal static class SiteCatalogueCodec
 
     private static SiteCatalogue ReadCatalogue(JsonElement json)
     {
-        var models = json.GetProperty("models").EnumerateArray().Select(ReadModel).DistinctBy(m => m.Entry.ModelId);
+        var models = json.GetProperty("models").EnumerateArray().Select(ReadModel)
+            .DistinctBy(model => model.Entry.ModelId).ToList();
+        if (models.Sum(model => (double)model.Entry.Bytes) > MaxTotalBytes) throw new FormatException("too large");
         var seeders = json.GetProperty("seeders").EnumerateArray()
             .Select(seeder => HostAndPort.Parse(seeder.GetString() ?? "")?.ToString()).OfType<string>();
-        return new SiteCatalogue(ReadText(json, "name"), ReadMs(json, "updated"), [.. models])
+        return new SiteCatalogue(ReadText(json, "name"), ReadMs(json, "updated"), models)
         {
             Seeders = [.. seeders.Take(MaxSeeders)],
         };

@@ -311,7 +311,7 @@ public static class SettingTable
         Variable = "WEIGHTSWARM_NOTIFY_TO",
         IsList = true,
         IsLive = true,
-        Example = "anna@example.org",
+        Example = "alerts@example.org",
     };
 
     /// <summary>The webhooks that receive periodic heartbeats while the node is running.</summary>

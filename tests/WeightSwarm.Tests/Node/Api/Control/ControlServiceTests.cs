@@ -39,7 +39,7 @@ public sealed class ControlServiceTests
     // All other RPCs are open to whoever may use the socket.
     [Fact]
     public void RpcsThatPublishFilesOrRunPrograms_AreToldTheCaller() => Assert.Equal(
-        ["Add", "AddReceiver", "Adopt", "Preview"],
+        ["Add", "AddReceiver", "Adopt", "Preview", "Publish"],
         _rpcs.Where(rpc => rpc.Method.Method.GetParameters().Any(p => p.ParameterType == typeof(ServerCallContext)))
             .Select(rpc => rpc.Name).Order());
 

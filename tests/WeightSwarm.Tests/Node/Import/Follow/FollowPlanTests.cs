@@ -195,6 +195,25 @@ public sealed class FollowPlanTests
     public void OnlyALocalSite_MayUseLocalAddresses(string url, bool isLocal) =>
         Assert.Equal(isLocal, FollowSiteReader.IsLocal(new Uri(url)));
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void StalledDownload_IsChargedOnce_EvenIfItIsNoLongerListed(bool isGone)
+    {
+        var state = Inspect(Start(Listed("stalled"), Listed("next")))
+            .Change(one => one.Name == "lab/stalled" ? one with { ChargedBytes = 100, IsGone = isGone } : one);
+        var job = new StoredDownloadJob(1, "lab/stalled", _first, _rule.Hub, "MIT", 0, false, Guid.Empty, 100, Now)
+        {
+            EndedMs = Now,
+            Code = CataloguedModelDownloader.StalledCode,
+        };
+
+        var plan =
+            new FollowPlan(state with { Rule = _rule with { BudgetBytes = 150 } }, Context(jobs: [new(job, "")]));
+
+        Assert.Equal("lab/next", Assert.Single(plan[FollowCodes.Budget]).Repository.Name);
+    }
+
     [Fact]
     public void Site_CannotTakeOverOurNames()
     {
@@ -215,6 +234,7 @@ public sealed class FollowPlanTests
             [
                 listed with { Model = "LAB/a" }, listed with { Model = "lab/former" },
                 listed with { Revision = "main" }, listed with { Revision = own.Revision },
+                listed with { Revision = own.Revision, ProofHash = own.ModelId, Bytes = 1 },
             ],
             entry => Assert.Throws<CommandException>(() => MirroredNames.Restrict(entry, [own])));
     }

@@ -1,5 +1,6 @@
 using System.Text;
 using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Node.Networking.Sites;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Simulation.Fuzz;
@@ -40,6 +41,20 @@ public sealed class SiteCatalogueCodecTests
             Assert.True(SiteCatalogueCodec.Read(bytes, out _) is null, Encoding.UTF8.GetString(bytes));
             bytes[at] ^= 1;
         }
+    }
+
+    [Theory]
+    [InlineData(1, true)]
+    [InlineData(200, false)]
+    public void SizesThatCouldOverflow_AreRefused(int count, bool isAccepted)
+    {
+        using var key = NodeKey.Generate();
+        var models = Enumerable.Range(0, count).Select(number => new SiteModel(
+            Sample.Models[0].Entry with { ModelId = Hash256.Compute([(byte)number]), Bytes = 1L << 50 }));
+
+        var read = SiteCatalogueCodec.Read(SiteCatalogueCodec.Write(Sample with { Models = [.. models] }, key), out _);
+
+        Assert.Equal(isAccepted, read is not null);
     }
 
     [Fact]
