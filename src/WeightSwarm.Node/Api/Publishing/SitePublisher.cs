@@ -95,7 +95,7 @@ internal sealed class SitePublisher(
         return reply;
     }
 
-    private PublishReply GetState() => _kept?.Request is not { } site ? new()
+    private PublishReply GetState() => Kept?.Request is not { } site ? new()
         : _last ?? new() { Folder = site.Folder, KeptCurrent = true, Invite = site.Invite, Seeders = { site.Seeders } };
 
     /// <summary>Replaces the site that is kept current. Returns the folder that no longer is, if any.</summary>
