@@ -1,6 +1,7 @@
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Node.Api.Control;
+using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Settings;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.V1;
@@ -64,6 +65,16 @@ internal static class ConfigSetCommand
         return reply;
     }
 
+    /// <summary>Returns a daemon's reported file. An unprivileged one must not choose where root writes.</summary>
+    /// <exception cref="CliException">This is root, and the file is not the expected one.</exception>
+    public static string Trust(string file, DaemonConnection daemon, CliSession session) =>
+        !CliSession.IsRoot || FileOwner.GetUserId(daemon.SocketPath) == 0
+        || file == DaemonConfigSources.Resolve(null, session.DaemonFolder, session.Terminal.Environment).File
+            ? file : throw new CliException(
+                ExitCode.Refused, "unexpected-file",
+                "the daemon runs as another user and reports an unusual configuration file. Run the command as that " +
+                $"user, or confirm the file by setting {DaemonConfigSources.FileVariable}={ShellQuoting.Quote(file)}");
+
     private static Setting Find(string name) => SettingTable.All.FirstOrDefault(setting => setting.Name == name) switch
     {
         null when name is "name" or "node.name" =>
@@ -82,7 +93,7 @@ internal static class ConfigSetCommand
         using var daemon = await ConfigCommand.ConnectAsync(session, mayBeDenied: file is not null);
         var used = daemon is null ? null : (await daemon.Client.ShowSettingsAsync(new(), daemon.Unary())).File;
         var sources = DaemonConfigSources.Resolve(file, session.DaemonFolder, session.Terminal.Environment);
-        var path = file is null ? used ?? sources.File : sources.File;
+        var path = file is null && used is not null ? Trust(used, daemon!, session) : sources.File;
         using var edit = ConfigFileEdit.Prepare(path, setting, change);
         var running = await ApplyAsync(edit, path == used ? daemon : null, session);
         var reply = running ?? SettingMapper.Map(NodeSettings.Read(sources));

@@ -1,5 +1,6 @@
 using System.CommandLine.Parsing;
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -45,13 +46,32 @@ internal static class CuratorCommand
         {
             node, scope, budget, term,
         };
-        return commandLine.BindCall(command, (daemon, parsed) => daemon.Client.AddCuratorAsync(new()
+        return commandLine.Bind(command, async (parsed, session) =>
         {
-            Node = parsed.GetRequiredValue(node),
-            Scope = parsed.GetValue(scope) ?? "",
-            BudgetBytes = parsed.GetValue(budget),
-            TermS = parsed.GetValue(term),
-        }, daemon.Unary()), WriteText);
+            var request = new AddCuratorRequest
+            {
+                Node = await ConfirmNameAsync(parsed.GetRequiredValue(node), session),
+                Scope = parsed.GetValue(scope) ?? "",
+                BudgetBytes = parsed.GetValue(budget),
+                TermS = parsed.GetValue(term),
+            };
+            return await session.PrintReplyAsync(
+                daemon => daemon.Client.AddCuratorAsync(request, daemon.Unary()), WriteText);
+        });
+    }
+
+    /// <summary>On a terminal, has the founder confirm the id behind a name, which any stranger can choose.</summary>
+    private static async Task<string> ConfirmNameAsync(string node, CliSession session)
+    {
+        if (!session.CanAsk) return node;
+        var peers = (await session.CallAsync(daemon => daemon.Client.PeersAsync(new(), daemon.Unary()))).Peers;
+        var isId = node.Length >= NodeId.MinPrefixLength
+            && peers.Any(peer => peer.NodeId.StartsWith(node, StringComparison.OrdinalIgnoreCase));
+        if (isId || peers.Where(peer => NodeName.Matches(node.Trim(), peer.NodeName)).ToList() is not [var named])
+            return node;
+        session.PrintHint("Anyone can choose any name, so compare the id with the node's owner.");
+        return session.Confirm($"Make {NodeName.Format(named.NodeName, named.NodeId)} a curator?") ? named.NodeId
+            : throw new CliException(ExitCode.Failure, "not-confirmed", "nothing was changed");
     }
 
     private static Command CreateRemove(CommandLine commandLine)

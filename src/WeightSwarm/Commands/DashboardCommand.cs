@@ -72,13 +72,14 @@ internal static class DashboardCommand
         var settings = await daemon.Client.ShowSettingsAsync(new(), daemon.Unary());
         var listen = settings.Settings.FirstOrDefault(info => info.Name == SettingTable.DashboardListen.Name)
             ?? throw new CliException(
-                ExitCode.Refused, "daemon-too-old",
+                ExitCode.Refused, "old-daemon",
                 "the running daemon has no remote dashboard: upgrade and restart it");
         return listen.Source is "flag" or "environment" ? throw new CliException(
                 ExitCode.Refused, "overridden",
                 $"nothing was changed: the daemon was started with {listen.Place}={listen.Value}. Restart it without " +
                 "that, or lock everyone out now with `weightswarm dashboard password --remove`")
-            : ConfigFileEdit.Prepare(settings.File, SettingTable.DashboardListen, _ => values);
+            : ConfigFileEdit.Prepare(
+                ConfigSetCommand.Trust(settings.File, daemon, session), SettingTable.DashboardListen, _ => values);
     }
 
     private static async Task<ExitCode> SetPasswordAsync(bool remove, CliSession session)

@@ -36,7 +36,7 @@ internal static class KeysCommand
         IReadOnlyList<NodeId> ids;
         try
         {
-            ids = replace is null ? KeyBackup.Write(session.DaemonFolder, path)
+            ids = replace is null ? KeyBackup.Write(session.DaemonFolder, path, session.SudoUser?.Id)
                 : KeyBackup.Restore(session.DaemonFolder, path, replace.Value);
         }
         catch (DaemonSetupException e)

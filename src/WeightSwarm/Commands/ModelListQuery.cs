@@ -3,7 +3,7 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary>The order and filters of <c>ls</c>, whichever source it lists.</summary>
 /// <param name="Sort">One of <see cref="Orders"/>; null keeps the source's order.</param>
 /// <param name="Here">Only models that are stored on this node, or on the disks.</param>
-/// <param name="AtRisk">Only models for which <c>health</c> would fail.</param>
+/// <param name="AtRisk">Only models for which <c>health</c> would fail, and stored ones without a rating.</param>
 /// <param name="MinBytes">The smallest size to list.</param>
 internal sealed record ModelListQuery(string? Sort, bool Here, bool AtRisk, ulong MinBytes)
 {
@@ -19,7 +19,8 @@ internal sealed record ModelListQuery(string? Sort, bool Here, bool AtRisk, ulon
     {
         var rows = models.Select(model => (Model: model, Facts: describe(model)))
             .Where(row => row.Facts.Bytes >= MinBytes && (!Here || row.Facts.BytesHere > 0))
-            .Where(row => !AtRisk || GetRank(row.Facts.Risk) < GetRank("thin"));
+            .Where(row => !AtRisk || GetRank(row.Facts.Risk) < GetRank("thin")
+                || row.Facts is { Risk: null, BytesHere: > 0 });
         rows = Sort switch
         {
             "name" => rows.OrderBy(row => row.Facts.Name, StringComparer.OrdinalIgnoreCase),

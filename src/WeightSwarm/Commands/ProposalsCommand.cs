@@ -82,7 +82,8 @@ internal static class ProposalsCommand
     private static string FormatState(ProposalInfo proposal, bool inWords) =>
         (proposal.Refusal.Length > 0 ? $"refused: {proposal.Refusal}"
             : proposal.Queued ? "queued on this node" : "waits for a curator")
-        + (proposal.Hazards.Count == 0 ? "" : inWords ? $" ({WeightMetadataPrinter.DescribeHazards(proposal.Hazards)})"
+        + (proposal.Hazards.Count == 0 ? ""
+            : inWords ? $" (declared: {WeightMetadataPrinter.DescribeHazards(proposal.Hazards)})"
             : $" ({string.Join(", ", proposal.Hazards)})")
         + string.Concat(proposal.Effects.Where(_ => proposal.Refusal.Length == 0).Select(effect => $"; {effect}"));
 }

@@ -1,7 +1,6 @@
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Node.Api.Control;
-using WeightSwarm.Node.Export.Restore;
 using WeightSwarm.Node.Lifecycle.Recovery;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;

@@ -34,24 +34,44 @@ internal static class UnshareCommand
     private static async Task<ExitCode> RunAsync(Options options, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
-        var models = options is { Now: false, Models: [_] }
-            ? options.Models : await ResolveAsync(options, session, daemon);
+        var previews = options is { Now: false, Models: [_] } ? null : await ResolveAsync(options, session, daemon);
         session.BeginChange("weightswarm ls");
         var output = new UnshareOutput();
-        foreach (var model in models)
+        try
         {
-            // No timeout: deleting terabytes can take minutes.
-            var reply = await daemon.Client.UnshareAsync(
-                new UnshareRequest { Model = model, Now = options.Now }, daemon.Streaming());
-            if (session.Json && options.Models.Length > 1) output.Models.Add(reply);
-            else session.Print(reply, text => WriteText(text, reply));
+            foreach (var (index, model) in (previews?.Select(one => one.InfoHashV2) ?? options.Models).Index())
+            {
+                if (options.Now && index > 0) await RecheckAsync(previews![index], daemon);
+                // No timeout: deleting terabytes can take minutes.
+                var reply = await daemon.Client.UnshareAsync(
+                    new UnshareRequest { Model = model, Now = options.Now }, daemon.Streaming());
+                if (session.Json && options.Models.Length > 1) output.Models.Add(reply);
+                else session.Print(reply, text => WriteText(text, reply));
+            }
         }
-        return output.Models.Count == 0 ? ExitCode.Ok : session.Print(output, _ => { });
+        finally
+        {
+            // A script must learn what was removed before a failure too.
+            if (output.Models.Count > 0) session.Print(output, _ => { });
+        }
+        return ExitCode.Ok;
     }
 
-    /// <summary>Returns the models' ids. With <c>--now</c>, shows what would be lost, and asks on a terminal.</summary>
+    /// <summary>Refuses to delete a model whose other copies have gone since the user saw them.</summary>
+    private static async Task RecheckAsync(UnshareReply shown, DaemonConnection daemon)
+    {
+        var now = await daemon.Client.UnshareAsync(
+            new UnshareRequest { Model = shown.InfoHashV2, Now = true, Preview = true }, daemon.Unary());
+        if (now is { InDonation: true, OtherCopies: 0 } && shown.OtherCopies > 0)
+            throw new CliException(
+                ExitCode.Failure, "not-confirmed",
+                $"{shown.Name} may now be the last copy, so it and the later models were kept; run the command again");
+    }
+
+    /// <summary>Resolves the names. With <c>--now</c>, shows what would be lost, and asks on a terminal.</summary>
     /// <exception cref="CliException">The user did not confirm, or the daemon is too old.</exception>
-    private static async Task<string[]> ResolveAsync(Options options, CliSession session, DaemonConnection daemon)
+    private static async Task<List<UnshareReply>> ResolveAsync(
+        Options options, CliSession session, DaemonConnection daemon)
     {
         List<UnshareReply> previews = [];
         foreach (var name in options.Models)
@@ -72,7 +92,7 @@ internal static class UnshareCommand
         }
         var question = deleted.Count == 1 ? "Delete it?" : $"Delete these {deleted.Count} models?";
         return deleted.Count == 0 || options.Yes || !session.CanAsk || session.Confirm(question)
-            ? [.. previews.Select(preview => preview.InfoHashV2)]
+            ? previews
             : throw new CliException(ExitCode.Failure, "not-confirmed", "nothing was changed");
     }
 

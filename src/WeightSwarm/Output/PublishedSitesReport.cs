@@ -1,4 +1,3 @@
-using System.Globalization;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.V1;
 

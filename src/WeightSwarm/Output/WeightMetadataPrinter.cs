@@ -11,30 +11,34 @@ internal static class WeightMetadataPrinter
     public static void WriteWeightMetadata(this TextOutput text, ModelInfo model, ModelFactsInfo? facts)
     {
         if (facts is null) return;
+        var safety = DescribeHazards(facts.Hazards) + (model.State == "proposed" ? "; declared, not checked" : "");
         if (facts.ShardsExpected == 0 && DatasetName.IsDataset(model.Name, model.Source))
         {
-            text.Field("Safety", DescribeHazards(facts.Hazards));
+            text.Field("Safety", safety);
             return;
         }
         text.Field("Weights", $"{DisplayFormatter.OrDash(facts.Architecture)}, "
             + (facts.Parameters == 0 ? "parameter count unknown" : $"{FormatGrouped(facts.Parameters)} parameters"));
         if (facts.Dtypes.Count > 0) text.Field("Data types", string.Join(", ", facts.Dtypes.Select(FormatDtype)));
         text.Field("Shards", $"{facts.ShardsPresent} of {facts.ShardsExpected} present{FormatMissing(facts)}");
-        text.Field("Safety", DescribeHazards(facts.Hazards));
+        text.Field("Safety", safety);
         if (facts.BrokenFiles > 0)
             text.Field("Broken", $"{Plural.Format(facts.BrokenFiles, "weight file")} in an invalid format, stored " +
                 "unchanged");
         if (facts.MadeFrom.Count > 0) text.Field("Made from", string.Join(", ", facts.MadeFrom));
     }
 
-    /// <summary>Describes a model's <see cref="ModelSafetyLabels"/> in plain words.</summary>
+    /// <summary>
+    /// Describes a model's <see cref="ModelSafetyLabels"/> in plain words. Scripts search for the labels of hazards, so
+    /// those are kept.
+    /// </summary>
     public static string DescribeHazards(IEnumerable<string> labels) => string.Join("; ", labels.Select(label =>
         label switch
         {
-            ModelSafetyLabels.SafeFormatsOnly => "loading these files runs no code",
-            ModelSafetyLabels.ContainsPickle => "has pickle files, which can run code when loaded",
-            ModelSafetyLabels.DangerousPickle => "do not load it: a pickle file looks dangerous",
-            ModelSafetyLabels.ContainsCode => "includes scripts or programs",
+            ModelSafetyLabels.SafeFormatsOnly => "only data formats",
+            ModelSafetyLabels.ContainsPickle => $"has pickle files, which can run code when loaded ({label})",
+            ModelSafetyLabels.DangerousPickle => $"do not load it: a pickle file looks dangerous ({label})",
+            ModelSafetyLabels.ContainsCode => $"includes scripts or programs ({label})",
             ModelSafetyLabels.Unknown => "has files of an unknown format",
             _ => label,
         }).DefaultIfEmpty("not checked"));

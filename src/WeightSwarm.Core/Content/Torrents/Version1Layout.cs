@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using WeightSwarm.Core.Common.Names;
 using WeightSwarm.Core.Common.Values;
 
@@ -12,7 +11,7 @@ public sealed class Version1Layout
 {
     private const int MaxPieceLength = 256 << 20;
 
-    private readonly Dictionary<string, (int First, int Count)> _pieces = [];
+    private readonly SortedDictionary<string, (int First, int Count)> _pieces = new(StringComparer.Ordinal);
     private readonly ThirdPartyTorrent _torrent;
     private readonly byte[] _hashes;
     private long _paddedBytes;

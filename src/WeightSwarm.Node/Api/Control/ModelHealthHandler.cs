@@ -40,7 +40,7 @@ internal sealed class ModelHealthHandler(
 
     private async Task<Hash256> FindCataloguedAsync(string name, CancellationToken cancellation)
     {
-        var entry = await lookup.FindAsync(name, cancellation);
+        var entry = await lookup.FindForCheckAsync(name, cancellation);
         var state = (await lookup.DescribeAsync(entry, cancellation)).State;
         return state == ModelReplyMapper.Catalogued ? entry.ModelId : throw new CommandException(
             CommandExitCode.NotFound, "no-such-model",

@@ -45,6 +45,10 @@ internal sealed class ModelLookup(SwarmHandle swarm, NodeStore store, ReplicaTab
     public Task<List<V1.ModelInfo>> MapAsync(List<CatalogueEntry> entries, CancellationToken cancellation) =>
         swarm.QueryAsync(core => ModelReplyMapper.Map(core, entries), cancellation);
 
+    /// <summary>Finds the model for a check, whose success for main would say nothing about other revisions.</summary>
+    public async Task<CatalogueEntry> FindForCheckAsync(string name, CancellationToken cancellation) =>
+        FindEntry(await swarm.GetSnapshotAsync(cancellation), store, name, prefersMain: false);
+
     /// <summary>
     /// Finds the one catalogued model that matches a name; see <see cref="ModelReferenceResolver"/>. A command that can
     /// cause deletions clears <paramref name="prefersMain"/>, so that the user has to choose among revisions.
@@ -63,10 +67,11 @@ internal sealed class ModelLookup(SwarmHandle swarm, NodeStore store, ReplicaTab
     /// over local ones, and <see cref="SelectDefault"/> decides between them.
     /// </summary>
     public static CatalogueEntry FindEntry(
-        SwarmSnapshot? snapshot, NodeStore store, string name, bool prefersCatalogue = true)
+        SwarmSnapshot? snapshot, NodeStore store, string name, bool prefersCatalogue = true, bool prefersMain = true)
     {
         var found = FindAll(snapshot, store, name, prefersCatalogue);
-        if (prefersCatalogue) found = SelectDefault(snapshot, name, found);
+        if (prefersCatalogue)
+            found = prefersMain ? SelectDefault(snapshot, name, found) : CommitEntryRanking.SelectBest(found);
         if (found is [var only]) return only;
         var entries = ListAll(snapshot, store);
         // A missing network or charter explains more than "no such model".

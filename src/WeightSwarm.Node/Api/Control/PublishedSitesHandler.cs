@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Collections.Immutable;
 using WeightSwarm.Core.Content.Formats;
 using WeightSwarm.Core.Content.Metadata;
 using WeightSwarm.Core.Content.Models;

@@ -23,7 +23,7 @@ internal sealed class VerifyHandler(
         var started = clock.Now;
         var stream = new ThrottledProgressStream<VerifyEvent>(responseStream, clock.Time);
         var only = request.Model.Length == 0 ? (Hash256?)null
-            : (await lookup.FindAsync(request.Model, cancellation)).ModelId;
+            : (await lookup.FindForCheckAsync(request.Model, cancellation)).ModelId;
         await rescans.InspectAsync(only, cancellation);
         var models = await verifier.RunAsync(
             only, step => stream.Offer(new VerifyEvent { Progress = MapProgress(step) }), cancellation);

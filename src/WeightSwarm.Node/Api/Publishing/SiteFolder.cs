@@ -1,5 +1,4 @@
 using Microsoft.Win32.SafeHandles;
-using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
 

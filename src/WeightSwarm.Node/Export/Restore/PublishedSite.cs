@@ -1,12 +1,9 @@
-using System.Collections.Immutable;
-using System.Net;
 using System.Net.Sockets;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.Networking.Sites;
 using WeightSwarm.Node.Platform.Runtime;
-using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Export.Restore;
 

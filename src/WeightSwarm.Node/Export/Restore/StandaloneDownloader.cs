@@ -1,4 +1,3 @@
-using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
 using WeightSwarm.Core.Content.Torrents;
@@ -6,7 +5,6 @@ using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Diagnostics;
-using WeightSwarm.Node.State.Store;
 using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Node.Export.Restore;

@@ -1,4 +1,3 @@
-using System.Text;
 using WeightSwarm.Node.Export.Restore;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Linux;

@@ -26,6 +26,8 @@ internal sealed record NetworkObservation(
 /// </summary>
 internal sealed class NetworkChangeDetector(EventHistoryStore store)
 {
+    private const long WithdrawnKeptMs = 30 * 86_400_000L;
+
     private readonly List<HistoryEvent> _events = [];
 
     // Since when each change has been seen without a break, on the monotonic clock: in this and the previous run.
@@ -61,8 +63,10 @@ internal sealed class NetworkChangeDetector(EventHistoryStore store)
             else if (state is { Subject.Model.Length: > 0, Gone: false })
             {
                 Emit(state, "withdrawn", "removed from the catalogue");
-                _states = _states.SetItem(id, new HistoryState { Gone = true });
+                _states = _states.SetItem(id, new HistoryState { Gone = true, SinceMs = _reach.Now.UnixMs });
             }
+            else if (state is { Subject: null, Gone: true } && _reach.Now.UnixMs - state.SinceMs > WithdrawnKeptMs)
+                _states = _states.Remove(id);
 
         store.Add(_events, _states);
         _events.Clear();

@@ -1,5 +1,3 @@
-using WeightSwarm.Core.Content.Models;
-
 namespace WeightSwarm.Node.Networking.Sites;
 
 /// <summary>The paths of a published site that programs read; see docs/reference/site.md.</summary>

@@ -1,4 +1,3 @@
-using System.Net;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Node.Networking.Manifests;

@@ -45,6 +45,10 @@ public sealed class ConfigFileEdit : IDisposable
     {
         if (path.Length == 0)
             throw CommandException.Usage("configuration", "there is no configuration file: name one with --config");
+        if (FileOwner.CurrentUserId == 0 && SymlinkPathResolver.ListParents(path).Prepend(path)
+            .Any(at => FileMetadata.Read(at) is { Kind: FileKind.Link } && FileOwner.GetUserId(at) != 0))
+            throw CommandException.NotWritable(
+                $"{path} leads through another user's symbolic link: run the command as that user");
         var edit = new ConfigFileEdit(path, setting);
         try
         {

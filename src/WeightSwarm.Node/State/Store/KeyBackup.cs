@@ -13,10 +13,13 @@ public static class KeyBackup
     private const string Header = "WeightSwarm keys: ", NodeKeyName = "node.key";
     private const int MaxChars = 1 << 20;
 
-    /// <summary>Writes a new file with mode 0600. Returns the ids of the keys, the node's first.</summary>
+    /// <summary>
+    /// Writes a new file with mode 0600, for <paramref name="owner"/> if given. Returns the ids of the keys, the node's
+    /// first.
+    /// </summary>
     /// <exception cref="CommandException">The file exists, or this user may not read the keys.</exception>
     /// <exception cref="DaemonSetupException">A key is missing or invalid.</exception>
-    public static IReadOnlyList<NodeId> Write(string stateFolder, string file)
+    public static IReadOnlyList<NodeId> Write(string stateFolder, string file, uint? owner = null)
     {
         if (FileMetadata.Read(file) is not null)
             throw new CommandException(CommandExitCode.Refused, "exists", $"{file} exists: choose another name");
@@ -27,7 +30,7 @@ public static class KeyBackup
                 $"only the daemon's user can read its keys: `sudo weightswarm keys backup {ShellQuoting.Quote(file)}`");
         List<(NodeId Id, string Pem)> keys =
             [Read(own), .. Directory.GetFiles(stateFolder, "founder-*.key").Select(Read)];
-        Save(file, $"{Header}{keys.Count}\n{string.Join('\n', keys.Select(key => key.Pem))}");
+        Save(file, $"{Header}{keys.Count}\n{string.Join('\n', keys.Select(key => key.Pem))}", owner);
         return keys.ConvertAll(key => key.Id);
     }
 
@@ -44,7 +47,8 @@ public static class KeyBackup
             throw CommandException.Usage(
                 "bad-backup", $"{file} is damaged, or is not a file from `weightswarm keys backup`: use another copy");
         var own = Path.Combine(stateFolder, NodeKeyName);
-        return UnixUserImpersonation.Run(FileOwner.FindWriter(SymlinkPathResolver.FindNearestExisting(own)), () =>
+        var writer = FileOwner.FindWriter(SymlinkPathResolver.FindNearestExisting(stateFolder));
+        return UnixUserImpersonation.Run(writer, () =>
         {
             using var state = StateFolder.Acquire(stateFolder);
             if (!replace && File.Exists(own) && !IsInstalled(own, keys[0].Pem))
@@ -92,6 +96,11 @@ public static class KeyBackup
     private static bool IsInstalled(string path, string pem) =>
         BoundedFileReader.HasContent(path, Encoding.ASCII.GetBytes(pem + "\n"));
 
-    private static void Save(string path, string text) => AtomicFile.Write(
-        path, Encoding.ASCII.GetBytes(text + "\n"), UnixFileMode.UserRead | UnixFileMode.UserWrite, replace: false);
+    private static void Save(string path, string text, uint? owner = null) => AtomicFile.Write(
+        path, Encoding.ASCII.GetBytes(text + "\n"), UnixFileMode.UserRead | UnixFileMode.UserWrite, replace: false,
+        file =>
+        {
+            // This fails on FAT, whose owner is a mount option.
+            if (owner is { } user) _ = Libc.ChangeOwner(file, "", user, FileOwner.SameGroup, Libc.EmptyPath);
+        });
 }

@@ -9,9 +9,9 @@ public sealed class LsTests
     [InlineData("--sort size", "b c a")]
     [InlineData("--here --sort here", "c b")]
     [InlineData("--sort risk", "c a b")]
-    [InlineData("--at-risk", "c")]
+    [InlineData("--at-risk", "b c")]
     [InlineData("--min-size 2kB", "b c")]
-    [InlineData("--at-risk --min-size 3kB", "")]
+    [InlineData("--at-risk --min-size 4kB", "")]
     public async Task Ls_SortsAndFilters(string options, string expected)
     {
         await using var daemon = await FakeDaemon.StartAsync();

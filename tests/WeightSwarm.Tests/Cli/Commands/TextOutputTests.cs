@@ -99,7 +99,7 @@ public class TextOutputTests
             Weights:     LlamaForCausalLM, 8,030,261,248 parameters
             Data types:  BF16 8,030,261,248 (16.1 GB)
             Shards:      3 of 4 present; incomplete; missing: model-00002-of-00004.safetensors
-            Safety:      has pickle files, which can run code when loaded
+            Safety:      has pickle files, which can run code when loaded (contains-pickle)
             Broken:      1 weight file in an invalid format, stored unchanged
 
             """, (await FakeDaemon.Run(reply, "show", "m")).Out, StringComparison.Ordinal);

@@ -74,7 +74,7 @@ internal sealed class ProposalsPage(
             ("Size", $"{ByteSize.Format(model.Bytes)} in {Plural.Format(model.Files, "file")}"),
             ("Licence", model.Licence), ("Revision", model.Revision), ("ID", model.InfoHashV2),
             ("Source", model.Source), ("Origin", model.Origin), ("Extent", model.Extent),
-            ("Formats", string.Join(", ", proposal.Hazards).Replace('-', ' ')),
+            ("Declared formats", string.Join(", ", proposal.Hazards).Replace('-', ' ')),
             ("Broken", reply.Facts is { BrokenFiles: > 0 and var broken } ? Plural.Format(broken, "weight file") : ""),
             ("Copies", $"{model.TargetCopies} if accepted"), ("Refused", proposal.Refusal),
             .. proposal.Effects.Select(effect => ("Effect", effect)),
