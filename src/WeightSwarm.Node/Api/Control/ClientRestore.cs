@@ -1,4 +1,3 @@
-using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Export.Restore;
 using WeightSwarm.Node.Lifecycle.Recovery;
