@@ -48,7 +48,7 @@ internal sealed record HubRequest(HttpContext Context, string Area, string Path,
 /// </summary>
 internal sealed class HubUnderTest : IAsyncDisposable
 {
-    private const int PageFiles = 2, PageModels = 100;
+    private const int PageModels = 100;
 
     private readonly WebApplication _app;
     private readonly ConcurrentQueue<string> _log = new();
@@ -73,6 +73,9 @@ internal sealed class HubUnderTest : IAsyncDisposable
 
     /// <summary>Optionally handles a request itself, and returns true if it did.</summary>
     public Func<HubRequest, Task<bool>> Misbehave { get; set; } = _ => Task.FromResult(false);
+
+    /// <summary>The number of files on each page of a listing.</summary>
+    public int PageFiles { get; set; } = 2;
 
     /// <summary>Maps the old names of renamed models to their current names.</summary>
     public ConcurrentDictionary<string, string> Renamed { get; } = new(StringComparer.Ordinal);

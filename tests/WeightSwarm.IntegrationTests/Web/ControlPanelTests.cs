@@ -124,6 +124,7 @@ public sealed class ControlPanelTests(BrowserFixture fixture) : IClassFixture<Br
     public async Task ThousandsOfFiles_AreFilteredAndSubmitted_OnTheRemoteDashboard()
     {
         await using var hub = await HubUnderTest.StartAsync();
+        hub.PageFiles = 1000;
         await using var remote = await RemoteDashboard.StartAsync($"hub = '{hub.Url}'");
         await remote.Daemon.AskAsync("network", "create", "home");
         await remote.Daemon.AskAsync("donate", "500MB");
