@@ -61,7 +61,9 @@ internal static class RestoreCommand
         {
             // The owner may have confined BitTorrent to a VPN, and the link may be that of a private model.
             var status = await session.CallAsync(daemon => daemon.Client.StatusAsync(new(), daemon.Unary()));
-            options = options with { Listen = status.Listen, IsPrivate = status.Network is { Private: true } };
+            options = options with { IsPrivate = status.Network is { Private: true } };
+            if (string.IsNullOrEmpty(session.Terminal.Environment(SettingTable.Listen.Variable!)))
+                options = options with { Listen = status.Listen };
             if (options.Peers.Count == 0) return await RunAsync(request, session);
         }
         catch (CliException e) when (e.ExitCode == ExitCode.DaemonUnreachable

@@ -35,8 +35,10 @@ internal static class WhyCommand
             text.Line($"{parts}: {FormatCopies(first)}");
             foreach (var copy in first.Copies)
                 text.Hanging(
-                    $"  {text.FormatNode(copy.NodeName, copy.NodeId)}   ",
-                    FormatVerdict(copy) + (text.IsTerminal || copy.NodeName.Length == 0 ? "" : $"   {copy.NodeName}"));
+                    $"  {DisplayFormatter.Abbreviate(copy.NodeId)}   ",
+                    copy.NodeName.Length == 0 ? FormatVerdict(copy)
+                    : text.IsTerminal ? $"{copy.NodeName}: {FormatVerdict(copy)}"
+                    : $"{FormatVerdict(copy)}   {copy.NodeName}");
             text.Hanging("  next: ", FormatNextStep(first.Next));
         }
         if (reply.Slices.All(slice => slice.Durable > 0)) return;

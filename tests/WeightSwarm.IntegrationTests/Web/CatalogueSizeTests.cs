@@ -46,9 +46,12 @@ public sealed class CatalogueSizeTests(BrowserFixture fixture, ITestOutputHelper
         await using var tab = await SignInAsync(node);
 
         await CheckOverviewAsync(tab, 60);
+        // A node that has never had a peer gets one next step, instead of a warning on the list.
+        await Assertions.Expect(tab.Page.Locator(".troubles summary").GetByText("get a second copy"))
+            .ToHaveCountAsync(1);
         await tab.PressAsync("All 60 models");
         await tab.ExpectAsync("1–20 of 60");
-        await Assertions.Expect(tab.Page.GetByText("No node is making another copy")).ToHaveCountAsync(1);
+        await Assertions.Expect(tab.Page.GetByText("No node is making another copy")).ToHaveCountAsync(0);
         await CheckPageAsync(tab, "catalogue-60");
 
         await tab.PressAsync("Size");
