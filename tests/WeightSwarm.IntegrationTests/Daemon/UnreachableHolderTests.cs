@@ -34,13 +34,17 @@ public sealed class UnreachableHolderTests
         var folder = ModelFolder.Create(work.At("model"), seed: 1, shards: 1, ModelFolder.MiB);
         await holder.AskAsync("add", folder, "--name", Model, "--licence", "MIT");
 
-        await WaitForHealthAsync(other, "risk", "unreachable");
         await WaitForHealthAsync(server, "risk", "safe");
+        await WaitForHealthAsync(other, "risk", "unreachable");
+        // A holder that is taken for offline gives the same risk, but no advice on ports.
+        await Eventually.True(
+            async () => (await other.RunAsync("health")).Output.Contains("\"no-path\"", StringComparison.Ordinal),
+            _timeout, () => $"the holder is not reported as lacking a path\n{other.LogTail}");
         foreach (var command in new[] { new[] { "health" }, ["why", Model], ["status"], ["doctor"] })
         {
             var text = await ReadTextAsync(other, command);
             Assert.Contains(holder.Id[..12], text, StringComparison.Ordinal);
-            Assert.Contains(Ports, text, StringComparison.Ordinal);
+            Assert.True(text.Contains(Ports, StringComparison.Ordinal), text);
         }
 
         await other.AskAsync("donate", "50MB", work.At("donation"));

@@ -54,6 +54,10 @@ public sealed class PagesTests(DashboardFixture network) : IClassFixture<Dashboa
             .ToContainTextAsync("100.0 MB donated");
         await Assertions.Expect(tab.Page).ToHaveTitleAsync("Members · attic-nas · WeightSwarm");
         await tab.CheckLayoutAsync("members");
+
+        await tab.PressAsync("History");
+        await tab.ExpectAsync("Last 30 days");
+        await tab.CheckLayoutAsync("history");
     }
 
     [Fact]
