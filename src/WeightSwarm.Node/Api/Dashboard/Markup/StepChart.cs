@@ -13,8 +13,7 @@ internal sealed record StepChart(long From, long To, long Max)
     public Html RenderLine(string cssClass, IReadOnlyList<ChartStep> steps)
     {
         var path = Html.Each(steps.Index(), step => Html.Of($"""
-            {(step.Index > 0 && steps[step.Index - 1].To == step.Item.From ? "L" : "M")}{X(step.Item.From)} {
-                Height - Height * step.Item.Value / Math.Max(1, Max)}H{X(step.Item.To)}
+            {(step.Index > 0 && steps[step.Index - 1].To == step.Item.From ? "L" : "M")}{X(step.Item.From)} {Height - Height * step.Item.Value / Math.Max(1, Max)}H{X(step.Item.To)}
             """));
         return Html.Of($"""<path class="{cssClass}" d="{path}"/>""");
     }
