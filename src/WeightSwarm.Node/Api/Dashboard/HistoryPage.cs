@@ -83,7 +83,9 @@ internal sealed class HistoryPage(HistoryHandler history, HistoryRecorder record
         <input type="search" name="model" value="{request.Model}" aria-label="Model" placeholder="Model">
         {DashboardActionControls.Hidden("kind", request.Kind)}<button>Filter</button></form>
         <nav class="chips" aria-label="Kind">{Html.Each(HistoryFormatter.Kinds.Prepend(""), kind => Html.Of($"""
-            <a href="{$"/history?kind={kind}&model={Uri.EscapeDataString(request.Model)}#events"}"{(kind == request.Kind ? Html.Of($" aria-current=\"true\"") : Html.None)}>{(kind.Length > 0 ? kind : "all")}</a>
+            <a href="{$"/history?kind={kind}&model={Uri.EscapeDataString(request.Model)}#events"}"
+                {(kind == request.Kind ? Html.Of($"aria-current=\"true\"") : Html.None)}
+                >{(kind.Length > 0 ? kind : "all")}</a>
             """))}</nav>
         {(reply.Events.Count == 0 ? Html.Of($"<p>No events.</p>") : Html.Of($"""
             <table><thead><tr><th scope="col">When</th><th scope="col">Event</th><th scope="col">Details</th></tr>

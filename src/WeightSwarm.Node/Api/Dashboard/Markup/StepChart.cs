@@ -12,9 +12,11 @@ internal sealed record StepChart(long From, long To, long Max)
     /// <summary>Renders a line, which is broken where a step does not start at the end of the previous one.</summary>
     public Html RenderLine(string cssClass, IReadOnlyList<ChartStep> steps)
     {
-        var path = Html.Each(steps.Index(), step => Html.Of($"""
-            {(step.Index > 0 && steps[step.Index - 1].To == step.Item.From ? "L" : "M")}{X(step.Item.From)} {Height - Height * step.Item.Value / Math.Max(1, Max)}H{X(step.Item.To)}
-            """));
+        string Command(int index) => index > 0 && steps[index - 1].To == steps[index].From ? "L" : "M";
+        double Y(long value) => Height - Height * value / Math.Max(1, Max);
+
+        var path = Html.Each(steps.Index(), step =>
+            Html.Of($"{Command(step.Index)}{X(step.Item.From)} {Y(step.Item.Value)}H{X(step.Item.To)}"));
         return Html.Of($"""<path class="{cssClass}" d="{path}"/>""");
     }
 
