@@ -37,7 +37,9 @@ public sealed class IdleModelClientTests(ITestOutputHelper output) : IDisposable
         // One model with many files fills the memory for loaded torrents, and is announced sooner than many models.
         var models = await AddModelsAsync(cases.Length, otherModels: 1, filesPerOther: 8_000);
         await using var internet = await PrivateInternet.CreateAsync(FirstClient + cases.Length);
-        await using var dht = await StockDht.StartAsync(internet, DhtMachine);
+        // libtorrent ignores a node that sends 50 packets in ten seconds. In a tiny DHT, every node answers every
+        // announcement and can reach that limit.
+        await using var dht = await StockDht.StartAsync(internet, DhtMachine, nodes: 64);
         await using var holder = await StartHolderAsync(internet, dht);
         // Transmission searches the DHT once, and then not for 25 minutes.
         foreach (var form in new[] { "hybrid", "v2", "v1", "legacy" })

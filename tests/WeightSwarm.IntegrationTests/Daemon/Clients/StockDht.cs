@@ -16,10 +16,11 @@ internal sealed class StockDht(string[] addresses, ExternalProgram program) : IA
     /// <summary>A node to bootstrap from, as HOST:PORT.</summary>
     public string Bootstrap => $"{addresses[0]}:{Port}";
 
-    public static async Task<StockDht> StartAsync(PrivateInternet internet, int machine)
+    public static async Task<StockDht> StartAsync(PrivateInternet internet, int machine, int nodes = 12)
     {
         var wrapper = internet.GetWrapper(machine);
-        string[] addresses = [.. Enumerable.Range(10, 12).Select(host => $"{PrivateInternet.V4(machine)[..^1]}{host}")];
+        string[] addresses =
+            [.. Enumerable.Range(10, nodes).Select(host => $"{PrivateInternet.V4(machine)[..^1]}{host}")];
         foreach (var address in addresses)
             (await RunResult.RunAsync(
                 wrapper[0], [.. wrapper[1..], "ip", "addr", "add", $"{address}/24", "dev", "wan"])).Succeeded();
