@@ -7,6 +7,7 @@ using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas;
 using WeightSwarm.Node.Storage.Replicas.Dedup;
 using WeightSwarm.Node.Storage.Replicas.Donated;
+using WeightSwarm.Node.Storage.Replicas.Erasure;
 using WeightSwarm.Node.Storage.Replicas.Fetch;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Replicas.InPlace;
@@ -27,6 +28,7 @@ internal static class StorageServices
         .AddSingleton<Func<IScrubReader>>(() => new UncachedDiskReader())
         .AddSingleton<AuditMessageExchange>()
         .AddSingleton<PeerChallenger>()
+        .AddSingleton<ICopyChallenger>(provider => provider.GetRequiredService<PeerChallenger>())
         .AddSingleton<SliceProver>()
         .AddSingleton<MerkleLeafMapCache>()
         .AddSingleton<IVolumeInspector, LinuxVolumeInspector>()
@@ -66,6 +68,11 @@ internal static class StorageServices
         .AddSingleton<DonatedReplicaLoader>()
         .AddSingleton<DonatedReplicaOpener>()
         .AddSingleton<DonatedModelFolders>()
+        .AddSingleton<CopyProofs>()
+        .AddSingleton<OwnerDeadlines>()
+        .AddSingleton<DeletionOrders>()
+        .AddSingleton<ErasureEvidence>()
+        .AddSingleton<ErasureGate>()
         .AddSingleton<ModelFolderEraser>()
         .AddSingleton<DonationCleaner>()
         .AddSingleton<LostDiskReporter>()

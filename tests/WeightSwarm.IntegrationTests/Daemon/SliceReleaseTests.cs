@@ -122,6 +122,26 @@ public sealed class SliceReleaseTests
     }
 
     [Fact]
+    public async Task LastCopyInTheTrash_IsOfferedAgain_AndCopied()
+    {
+        await using var swarm = await Swarm.StartAsync(3, copies: 2, slice: "2MiB");
+        await swarm.DonateAsync(1, "30MiB");
+        await AddAndReplicateAsync(swarm, copies: 2);
+        await swarm[0].AskAsync("network", "set", "--copies", "1");
+        await swarm[1].AskAsync("unshare", Model);
+        await swarm.UntilAsync(async () => await Swarm.CountSlicesAsync(swarm[1]) == 0, "the handover", Model);
+
+        await swarm[0].AskAsync("unshare", Model);
+        await swarm.UntilAsync(
+            async () => await Swarm.CountSlicesAsync(swarm[1]) == Slices, "the trash to be restored", Model);
+
+        await swarm.DonateAsync(2, "64MiB");
+        await swarm.UntilAsync(async () => await Swarm.CountSlicesAsync(swarm[2]) == Slices, "a new copy", Model);
+        await swarm[2].AskAsync("restore", Model, swarm.At("restored"));
+        ModelFolder.AssertSame(swarm.At("model"), swarm.At("restored"));
+    }
+
+    [Fact]
     public async Task Trim_TwoSurplusHolders_OnlyOneReleases()
     {
         // With a target of 3 and a margin of 2, only one of six copies may be released, but two nodes could do it.

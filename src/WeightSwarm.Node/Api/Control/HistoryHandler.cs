@@ -13,7 +13,7 @@ public static class HistoryFormatter
     /// <summary>The kinds of event. Programs read these names, and they are stored.</summary>
     public static ImmutableArray<string> Kinds { get; } =
     [
-        "added", "withdrawn", "copied", "degraded", "lost", "repaired", "released", "origin-vanished",
+        "added", "withdrawn", "copied", "degraded", "lost", "repaired", "released", "erased", "origin-vanished",
         "origin-returned", "joined", "offline", "returned", "left",
     ];
 

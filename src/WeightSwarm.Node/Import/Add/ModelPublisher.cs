@@ -96,7 +96,8 @@ internal sealed class ModelPublisher(
         if (add.Options.Trigger != AddTrigger.Command) await catalogue.CheckUnattendedAsync(entry, cancellation);
         await catalogue.CheckBudgetAsync(entry.Model, entry.Bytes, cancellation);
         await seeder.SeedNewAsync(add, entry, model, () => key is null
-            ? submissions.ProposeAsync(entry, cancellation) : catalogue.WriteAsync(key, entry, cancellation));
+            ? submissions.ProposeAsync(entry, cancellation) : catalogue.WriteAsync(key, entry, cancellation),
+            cancellation);
         return entry;
     }
 

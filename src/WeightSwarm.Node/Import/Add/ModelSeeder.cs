@@ -4,13 +4,15 @@ using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas.Fetch;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 
 namespace WeightSwarm.Node.Import.Add;
 
 /// <summary>Stores a hashed model's metadata, and hands its files to the replica loop for seeding.</summary>
 internal sealed class ModelSeeder(
-    NodeStore store, ReplicaWorkQueue replicas, ModelContentProvider contents, DonationLedger ledger)
+    NodeStore store, ReplicaWorkQueue replicas, ModelContentProvider contents, DonationLedger ledger,
+    DownloadedModelImporter importer)
 {
     /// <summary>Seeds the files as a replica of the catalogue entry that they match.</summary>
     /// <exception cref="CommandException">No reachable node has the entry's .torrent.</exception>
@@ -23,27 +25,29 @@ internal sealed class ModelSeeder(
         StoreMetadata(model);
         var (content, problem) = await contents.GetAsync(entry, cancellation);
         if (content is null) throw new CommandException(CommandExitCode.Incomplete, "no-metainfo", problem);
-        await HoldAsync(add, content, model);
+        await HoldAsync(add, content, model, cancellation);
         store.ImportHashes.Delete(add.TorrentName);
     }
 
     /// <summary>Seeds a new model before announcing it, so that no node looks for data that is not there yet.</summary>
-    public async Task SeedNewAsync(PendingModelAdd add, CatalogueEntry entry, HashedModel model, Func<Task> announce)
+    public async Task SeedNewAsync(
+        PendingModelAdd add, CatalogueEntry entry, HashedModel model, Func<Task> announce,
+        CancellationToken cancellation)
     {
         StoreMetadata(model);
-        await HoldAsync(add, new ModelContent(entry, model.Manifest, model.Metainfo), model);
+        await HoldAsync(add, new ModelContent(entry, model.Manifest, model.Metainfo), model, cancellation);
         await announce();
         await replicas.ReconcileAsync();
         store.ImportHashes.Delete(add.TorrentName);
     }
 
-    private Task HoldAsync(PendingModelAdd add, ModelContent content, HashedModel model)
+    private Task HoldAsync(PendingModelAdd add, ModelContent content, HashedModel model, CancellationToken cancellation)
     {
         // A rule that finds files which are already stored here must not make them eligible for a handover.
         var (id, isFollowed) = (content.Entry.ModelId, add.Options.Trigger != AddTrigger.Command);
         if (!isFollowed || store.Models.ListFolders(id).Count == 0) ledger.Intake.SetFollowed(id, isFollowed);
         return add.Request.Donation is { } donation
-            ? replicas.IngestAsync(content, donation, add.Scan.Root)
+            ? importer.ImportAsync(content, donation, add.Scan.Root, cancellation)
             : replicas.AdoptAsync(content, add.Scan.Root, [.. model.Files.Select(file => file.Fingerprint)]);
     }
 

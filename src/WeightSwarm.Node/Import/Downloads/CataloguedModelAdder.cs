@@ -61,7 +61,7 @@ internal sealed class CataloguedModelAdder(
         await catalogue.CheckUnattendedAsync(entry, cancellation);
         await catalogue.CheckBudgetAsync(entry.Model, entry.Bytes, cancellation);
         await seeder.SeedNewAsync(
-            add, entry, model, () => catalogue.WriteMirroredAsync(entry, saved.Newer, cancellation));
+            add, entry, model, () => catalogue.WriteMirroredAsync(entry, saved.Newer, cancellation), cancellation);
         return new AddModelResult(entry, Existing: false, Notes: [], plan.Paths);
     }
 

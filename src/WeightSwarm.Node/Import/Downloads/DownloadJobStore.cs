@@ -3,6 +3,7 @@ using System.Text.Json.Serialization;
 using WeightSwarm.Node.Networking.HuggingFace;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Node.Import.Downloads;
 
@@ -42,7 +43,7 @@ internal sealed partial class DownloadJobStore(StateFolder state, ILogger<Downlo
         AtomicFile.Write(GetPath(job.Number), json, Mode0640, replace: true);
     }
 
-    public void Remove(int number) => File.Delete(GetPath(number));
+    public void Remove(int number) => ScratchFiles.Delete(GetPath(number));
 
     private string GetPath(int number) =>
         Path.Combine(_folder, number.ToString(CultureInfo.InvariantCulture) + ".json");

@@ -124,7 +124,7 @@ internal sealed class DownloadSpace(
         {
             var path = Path.GetRelativePath(folder.Files, entry.FullName);
             if (entry.LinkTarget is { } target && !overflows.Exists(other => target == Path.Combine(other, path)))
-                entry.Delete();
+                ScratchFiles.Delete(entry.FullName);
             else if (entry is DirectoryInfo { LinkTarget: null } parent)
                 Array.ForEach(parent.GetFileSystemInfos(), Visit);
         }

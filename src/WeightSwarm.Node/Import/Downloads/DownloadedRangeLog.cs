@@ -1,3 +1,5 @@
+using WeightSwarm.Node.Storage.Donations;
+
 namespace WeightSwarm.Node.Import.Downloads;
 
 /// <summary>
@@ -25,7 +27,7 @@ internal sealed class DownloadedRangeLog : IDisposable
                 ReplayLine(line);
         }
         _stream = new FileStream(path, FileMode.OpenOrCreate, FileAccess.Write, FileShare.Read, bufferSize: 0);
-        _stream.SetLength(validLength);
+        ScratchFiles.SetLength(_stream, validLength);
         _stream.Position = validLength;
     }
 

@@ -82,15 +82,15 @@ internal sealed class ModelDownload(
     private void StartFile(int file)
     {
         var (path, bytes) = (GetPath(file), model.Files[file].Bytes);
-        Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+        attempt.Folder.CreateParent(model.Files[file].Path);
         if (!File.Exists(path) || new FileInfo(path).Length != bytes)
         {
             log.Forget(file);
             foreach (var range in Job.PartialRanges.Keys.Where(key => key.File == file))
                 Job.PartialRanges.Remove(range, out _);
-            File.Delete(path);
-            using var made = File.Create(path);
-            made.SetLength(bytes);
+            ScratchFiles.Delete(path);
+            using var made = ScratchFiles.Create(path);
+            ScratchFiles.SetLength(made, bytes);
         }
         // A file shared with another model is verified like any other, but never written to.
         var missing = FileMetadata.Read(path) is { Links: > 1 } ? []
@@ -180,7 +180,7 @@ internal sealed class ModelDownload(
                 Job.VerifiedFiles++;
                 continue;
             }
-            File.Delete(GetPath(file));
+            ScratchFiles.Delete(GetPath(file));
             log.Forget(file);
             if (_hashFailures.AddOrUpdate(file, 1, (_, times) => times + 1) == MaxHashFailures)
                 throw new CommandException(

@@ -100,15 +100,22 @@ internal sealed record ModelDownloadFolder(string Path)
     {
         var (link, old) = (new FileInfo(System.IO.Path.Combine(Files, file)), Locate(file));
         var target = to == this ? link.FullName : System.IO.Path.Combine(to.Overflow, file);
+        CreateParent(file);
+        Directory.CreateDirectory(System.IO.Path.GetDirectoryName(target)!);
         if (old == target) return;
-        link.Directory!.Create();
-        link.Delete();
-        if (File.Exists(target)) File.Delete(target);
+        ScratchFiles.Delete(link.FullName);
+        if (File.Exists(target)) ScratchFiles.Delete(target);
         if (to != this) link.CreateAsSymbolicLink(target);
     }
 
-    public void Delete()
+    /// <summary>Creates the subfolder for one of the model's files.</summary>
+    /// <exception cref="IOException">The download's folder is missing, perhaps because another disk is mounted.
+    /// </exception>
+    public void CreateParent(string file)
     {
-        if (Directory.Exists(Path)) Directory.Delete(Path, recursive: true);
+        if (!Directory.Exists(Files)) throw new DirectoryNotFoundException($"'{Files}' has disappeared");
+        Directory.CreateDirectory(System.IO.Path.GetDirectoryName(System.IO.Path.Combine(Files, file))!);
     }
+
+    public void Delete() => ScratchFiles.DeleteFolder(Path);
 }

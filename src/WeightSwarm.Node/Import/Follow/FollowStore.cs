@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Node.Import.Follow;
 
@@ -70,7 +71,7 @@ internal sealed class FollowStore
         lock (_lock)
         {
             if (!_saved.ContainsKey(follower)) return;
-            File.Delete(GetPath(follower.Rule));
+            ScratchFiles.Delete(GetPath(follower.Rule));
             FileFlusher.FlushFolder(_folder);
             _saved.Remove(follower);
             All = [.. All.Except([follower])];

@@ -15,6 +15,12 @@ internal static class SparseFiles
     // SEEK_DATA, SEEK_HOLE and ENXIO of lseek(2).
     private const int SeekData = 3, SeekHole = 4, NoMoreData = 6;
 
+    /// <summary>Appends a hole, if necessary, so that a file has at least this many bytes.</summary>
+    public static void Extend(SafeFileHandle file, long bytes)
+    {
+        if (RandomAccess.GetLength(file) < bytes) RandomAccess.SetLength(file, bytes);
+    }
+
     /// <summary>
     /// Returns the first offset with data at or after the given one, or <see cref="long.MaxValue"/> if there is none.
     /// If the file system cannot report holes, everything counts as data.

@@ -20,7 +20,8 @@ internal sealed class DonationStore(Database database, LocalModelFolderStore mod
 
     /// <summary>
     /// Durably adds the donated folder, or replaces the one with the same id. If its path has changed, its models move
-    /// with it and go to the front of the scrub queue, because the new folder may be an incomplete copy.
+    /// with it and go to the front of the scrub queue, because the new folder may be an incomplete copy. A new
+    /// deadline covers the models that are in the folder now.
     /// </summary>
     public void Save(Donation donation) => database.Write(session =>
     {
@@ -45,6 +46,10 @@ internal sealed class DonationStore(Database database, LocalModelFolderStore mod
             session.Execute(
                 "INSERT INTO donation_drain (donation, since_ms, reason) VALUES ($id, $since, $reason)",
                 id, ("$since", drain.SinceMs), ("$reason", drain.Reason));
+        if (session.Scalar("SELECT deadline_ms FROM donation_deadline WHERE donation = $id", id) != donation.DeadlineMs)
+            ModelFolderStateStore.SetInDonation(
+                session, donation.Id, ModelFolderStateKey.DonationDeadline, isSet: donation.DeadlineMs is not null);
+        if (donation.DeadlineMs is null) session.SetMeta(GetOrderedBytesKey(donation.Id), null);
         session.Execute("DELETE FROM donation_deadline WHERE donation = $id", id);
         if (donation.DeadlineMs is { } deadline)
             session.Execute(
@@ -87,6 +92,11 @@ internal sealed class DonationStore(Database database, LocalModelFolderStore mod
             ("$id", SqliteColumnCodec.ToBlob(id)), ("$number", max));
     });
 
+    /// <summary>Returns the bytes that a smaller quota's deadline may still free; 0 or less if none.</summary>
+    public long GetOrderedBytes(Guid id) => database.GetMeta(GetOrderedBytesKey(id)) ?? 0;
+
+    public void SaveOrderedBytes(Guid id, long bytes) => database.SetMeta(GetOrderedBytesKey(id), bytes);
+
     public bool HasModels(Guid id) => database.Read(session => ListModels(session, id).Count > 0);
 
     /// <summary>Deletes a donated folder's rows and those of its models, including pending deletions.</summary>
@@ -94,6 +104,7 @@ internal sealed class DonationStore(Database database, LocalModelFolderStore mod
     {
         foreach (var key in ListModels(session, id)) models.Remove(session, key);
         session.SetMeta(GetMinGenerationKey(id), null);
+        session.SetMeta(GetOrderedBytesKey(id), null);
         session.SetMeta(ScrubStateStore.GetRereadKey(id), null);
         return session.Execute("DELETE FROM donation WHERE id = $id", ("$id", SqliteColumnCodec.ToBlob(id)));
     });
@@ -101,6 +112,8 @@ internal sealed class DonationStore(Database database, LocalModelFolderStore mod
     internal static List<LocalModelKey> ListModels(SqlSession session, Guid id) => session.Query(
         "SELECT model, folder FROM local_model WHERE donation = $id",
         row => new LocalModelKey(row.ReadHash(0), row.GetString(1)), ("$id", SqliteColumnCodec.ToBlob(id)));
+
+    private static string GetOrderedBytesKey(Guid id) => $"deadline_bytes:{id}";
 
     private static string GetMinGenerationKey(Guid id) => $"min-generation:{id}";
 }

@@ -21,7 +21,7 @@ internal sealed class EventHistoryStore(Database database, TimeProvider time)
     private const string EventPrefix = "history:", StatePrefix = "history-state:";
 
     private readonly Lock _lock = new();
-    private readonly OrderedDictionary<string, HistoryEvent> _unsaved = [];
+    private readonly OrderedDictionary<(string Prefix, string Reason), HistoryEvent> _unsaved = [];
     private ImmutableDictionary<string, HistoryState>? _states, _savedStates;
 
     /// <summary>The facts that the events so far describe, by id. Callers must not modify the values.</summary>
@@ -49,10 +49,14 @@ internal sealed class EventHistoryStore(Database database, TimeProvider time)
     }
 
     /// <summary>Adds a change to slices on this node's disks. Those at most six hours apart become one event.</summary>
-    public void AddLocal(CatalogueEntry entry, IEnumerable<int> slices, string kind, string text)
+    public void AddLocal(CatalogueEntry entry, IEnumerable<int> slices, string kind, string text) =>
+        AddLocal(entry, slices.Sum(entry.GetSliceBytes), kind, text);
+
+    /// <summary>Adds a change to this many bytes of a model on this node's disks; nothing for 0.</summary>
+    public void AddLocal(CatalogueEntry entry, long bytes, string kind, string text)
     {
         var item = CreateEvent(entry);
-        (item.Kind, item.Text, item.Bytes) = (kind, text, (ulong)slices.Sum(entry.GetSliceBytes));
+        (item.Kind, item.Text, item.Bytes) = (kind, text, (ulong)bytes);
         item.AtMs = (ulong)time.GetUtcNow().ToUnixTimeMilliseconds();
         if (item.Bytes == 0) return;
         lock (_lock) Enqueue(item);
@@ -76,7 +80,8 @@ internal sealed class EventHistoryStore(Database database, TimeProvider time)
             var (states, saved) = (States, _savedStates!);
             database.Write(session =>
             {
-                foreach (var (prefix, item) in _unsaved.OrderBy(pair => pair.Value.AtMs)) Insert(session, prefix, item);
+                foreach (var (key, item) in _unsaved.OrderBy(pair => pair.Value.AtMs))
+                    Insert(session, key.Prefix, item);
                 foreach (var group in _unsaved.Values.Select(GetGroup).Distinct()) Trim(session, group, MaxPerGroup);
                 foreach (var id in saved.Keys.Except(states.Keys)) session.SetMeta(StatePrefix + id, null);
                 foreach (var (id, state) in states.Where(pair => !saved.Contains(pair)))
@@ -93,8 +98,10 @@ internal sealed class EventHistoryStore(Database database, TimeProvider time)
     private void Enqueue(HistoryEvent item)
     {
         var prefix = $"{GetGroup(item)}{item.InfoHashV2}{item.NodeId}:";
-        if (_unsaved.TryGetValue(prefix, out var earlier)) item.Bytes += earlier.Bytes;
-        if (earlier is not null || _unsaved.Count < MaxUnsaved) _unsaved[prefix] = item;
+        // Local changes with different reasons stay apart.
+        var key = (prefix, item.Bytes > 0 ? item.Text : "");
+        if (_unsaved.TryGetValue(key, out var earlier)) item.Bytes += earlier.Bytes;
+        if (earlier is not null || _unsaved.Count < MaxUnsaved) _unsaved[key] = item;
     }
 
     private static void Insert(SqlSession session, string prefix, HistoryEvent item)

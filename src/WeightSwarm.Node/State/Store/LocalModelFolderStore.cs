@@ -43,6 +43,11 @@ internal sealed class LocalModelFolderStore(Database database, TimeProvider time
             .ConvertAll(row => ToLocalModel(row, slices[row.Id], files[row.Id]));
     });
 
+    /// <summary>Lists the model folders in donations that have a slice verified by this time (Unix ms).</summary>
+    internal IReadOnlyList<LocalModelKey> ListDonatedBefore(long unixMs) => Load(
+        "donation IS NOT NULL AND id IN (SELECT local_model FROM local_slice WHERE verified_ms <= $ms)",
+        ("$ms", unixMs)).ConvertAll(local => local.Key);
+
     /// <summary>Returns the record of a model in one folder; null if there is none.</summary>
     public LocalModelFolder? Find(LocalModelKey key) =>
         Load("model = $model AND folder = $folder", key.ToParameters()) is [var folder] ? folder : null;
@@ -103,14 +108,14 @@ internal sealed class LocalModelFolderStore(Database database, TimeProvider time
     /// <summary>
     /// Atomically marks a model's folders in donated space for deletion, and removes the records of their data.
     /// </summary>
-    internal void MarkForDeletion(Hash256 model) => database.Write(session =>
+    internal void MarkForDeletion(Hash256 model, DeletionOrder order) => database.Write(session =>
     {
         foreach (var row in session.Query(
             $"SELECT {ModelColumns} FROM local_model WHERE model = $model AND donation IS NOT NULL", ReadModelRow,
             ("$model", model.ToArray())))
         {
             ClearSlices(session, row.Id);
-            ModelFolderStateStore.Set(session, row.Key, ModelFolderStateKey.Delete, 1);
+            ModelFolderStateStore.Set(session, row.Key, ModelFolderStateKey.Delete, (int)order);
         }
     });
 

@@ -9,7 +9,7 @@ internal enum ModelFolderStateKey
 {
     /// <summary>The folder may have complete model slices that the database lacks, and must be scanned.</summary>
     Scan,
-    /// <summary>The owner requested the folder's deletion, which has not finished.</summary>
+    /// <summary>Stores the <see cref="DeletionOrder"/> of a deletion that has not finished.</summary>
     Delete,
     /// <summary>The owner took back the donated space, so this catalogued model must move to other nodes.</summary>
     Handover,
@@ -17,6 +17,21 @@ internal enum ModelFolderStateKey
     Partial,
     /// <summary>Stores the folder's original slice size, in pieces, once the model's slice size has changed.</summary>
     Cut,
+    /// <summary>The deadline of <c>donate</c> covers the folder.</summary>
+    DonationDeadline,
+    /// <summary>The deadline of <c>drain</c> covers the folder.</summary>
+    DrainDeadline,
+}
+
+/// <summary>How the owner ordered the deletion of a whole model. The numbers are persisted.</summary>
+internal enum DeletionOrder
+{
+    /// <summary><c>unshare --now</c>. Versions before 0.4 stored every order as this one.</summary>
+    Unshare = 1,
+    /// <summary><c>unshare</c> of a withdrawn model.</summary>
+    UnshareWithdrawn = 2,
+    /// <summary>The setting <c>catalogue.delete-withdrawn</c>.</summary>
+    DeleteWithdrawn = 3,
 }
 
 /// <summary>
@@ -51,6 +66,16 @@ internal sealed class ModelFolderStateStore(Database database)
 
     internal static int Clear(SqlSession session, LocalModelKey key, ModelFolderStateKey flag) =>
         session.SetMeta(GetKey(key, flag), null);
+
+    /// <summary>Sets or clears a flag on every model folder in one donated folder (null: in all of them).</summary>
+    internal static void SetInDonation(SqlSession session, Guid? donation, ModelFolderStateKey flag, bool isSet)
+    {
+        var folders = session.Query(
+            "SELECT model, folder FROM local_model WHERE donation = coalesce($id, donation)",
+            row => new LocalModelKey(row.ReadHash(0), row.GetString(1)),
+            ("$id", donation is { } id ? SqliteColumnCodec.ToBlob(id) : null));
+        foreach (var key in folders) session.SetMeta(GetKey(key, flag), isSet ? 1 : null);
+    }
 
     internal static void Move(SqlSession session, LocalModelKey from, LocalModelKey to) => session.ExecuteEach(
         "UPDATE OR REPLACE meta SET key = $to WHERE key = $from", Enum.GetValues<ModelFolderStateKey>(),

@@ -26,12 +26,11 @@ internal sealed class SliceTrashStore(Database database, TimeProvider time, Jump
     private const string IdSubquery = LocalModelFolderStore.IdSubquery;
 
     /// <summary>Lists all model slices in the trash, oldest first.</summary>
-    public IReadOnlyList<TrashedSlice> List() => database.Read(session => session.Query(
-        "SELECT model, folder, slice, trashed_ms, reason, copies_left, unproven, emptying FROM local_trash " +
-        "JOIN local_model ON local_model.id = local_trash.local_model ORDER BY trashed_ms, model, folder, slice",
-        row => new TrashedSlice(
-            new LocalModelKey(row.ReadHash(0), row.GetString(1)), row.GetInt32(2), row.GetInt64(3),
-            Enum.Parse<ReleaseReason>(row.GetString(4)), row.GetInt32(5), row.GetBoolean(6), row.GetBoolean(7))));
+    public IReadOnlyList<TrashedSlice> List() => Load("true");
+
+    /// <summary>Lists the slices in the trash of one model folder, oldest first.</summary>
+    public IReadOnlyList<TrashedSlice> List(LocalModelKey key) =>
+        Load("model = $model AND folder = $folder", key.ToParameters());
 
     /// <summary>Lists a folder's trashed slices, including those whose deletion has started.</summary>
     public IReadOnlyList<int> ListSlices(LocalModelKey key) => database.Read(session => session.Query(
@@ -91,4 +90,14 @@ internal sealed class SliceTrashStore(Database database, TimeProvider time, Jump
         session.ExecuteEach(
             $"DELETE FROM local_trash WHERE local_model = {IdSubquery} AND slice = $slice AND emptying = 1", slices,
             slice => [.. key.ToParameters(), ("$slice", slice)]));
+
+    private List<TrashedSlice> Load(string condition, params (string Name, object? Value)[] values) =>
+        database.Read(session => session.Query(
+            "SELECT model, folder, slice, trashed_ms, reason, copies_left, unproven, emptying FROM local_trash " +
+            $"JOIN local_model ON local_model.id = local_trash.local_model WHERE {condition} " +
+            "ORDER BY trashed_ms, model, folder, slice",
+            row => new TrashedSlice(
+                new LocalModelKey(row.ReadHash(0), row.GetString(1)), row.GetInt32(2), row.GetInt64(3),
+                Enum.Parse<ReleaseReason>(row.GetString(4)), row.GetInt32(5), row.GetBoolean(6), row.GetBoolean(7)),
+            values));
 }

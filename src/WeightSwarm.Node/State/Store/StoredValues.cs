@@ -63,15 +63,25 @@ internal sealed class StoredValues(Database database)
     /// <summary>When this node first ran a version that observes locations, in Unix milliseconds.</summary>
     public StoredValue<long?> LocatingSince => Number("locating_since_ms");
 
+    /// <summary>The owner's request to drain. Its deadline covers the models that are here when it is saved.</summary>
     public StoredValue<NodeDrainRequest?> Drain => new(
         database,
         session => session.QueryOne(
             "SELECT since_ms, deadline_ms FROM drain",
             row => new NodeDrainRequest(row.GetInt64(0), row.IsDBNull(1) ? null : row.GetInt64(1))),
-        (session, drain) => session.Execute(
-            drain is null ? "DELETE FROM drain WHERE true"
-                : "INSERT OR REPLACE INTO drain (id, since_ms, deadline_ms) VALUES (1, $since, $deadline)",
-            ("$since", drain?.SinceMs), ("$deadline", drain?.DeadlineMs)));
+        (session, drain) =>
+        {
+            session.Execute(
+                drain is null ? "DELETE FROM drain WHERE true"
+                    : "INSERT OR REPLACE INTO drain (id, since_ms, deadline_ms) VALUES (1, $since, $deadline)",
+                ("$since", drain?.SinceMs), ("$deadline", drain?.DeadlineMs));
+            ModelFolderStateStore.SetInDonation(
+                session, donation: null, ModelFolderStateKey.DrainDeadline, isSet: drain?.DeadlineMs is not null);
+        });
+
+    /// <summary>Removes the drain's deadline, unless the owner has replaced it. The drain continues.</summary>
+    public void EndDrainDeadline(long deadlineMs) =>
+        database.Write("UPDATE drain SET deadline_ms = NULL WHERE deadline_ms = $ms", ("$ms", deadlineMs));
 
     public StoredValue<FailureDomainLabels> Labels => new(
         database,

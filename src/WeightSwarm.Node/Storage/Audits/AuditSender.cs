@@ -5,6 +5,7 @@ using WeightSwarm.Core.Protocol.Proofs;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Replicas.Erasure;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Storage.Audits;
@@ -14,7 +15,7 @@ namespace WeightSwarm.Node.Storage.Audits;
 /// its own queue, so that unanswered challenges of one kind do not delay the others.
 /// </summary>
 internal sealed partial class AuditSender(
-    PeerChallenger challenger, SwarmHandle swarm, NodeStore store, Clock clock,
+    PeerChallenger challenger, SwarmHandle swarm, NodeStore store, CopyProofs proofs, Clock clock,
     ILogger<AuditSender> log) : BackgroundLoop
 {
     private const int MaxConcurrent = 16, LeavesPerProof = 3;
@@ -72,6 +73,8 @@ internal sealed partial class AuditSender(
         var (verdict, _) = await challenger.ChallengeAsync(
             request.Holder, challenge, TimeSpan.FromMilliseconds(request.TimeoutMs), stopping);
         if (verdict.Fault.Length > 0) LogNoProof(request.Holder.ShortId, request.Slice, verdict.Fault);
+        if (verdict is { Outcome: StorageChallengeOutcome.Proven, TicketMs: 0 })
+            proofs.Record(new ReplicaKey(request.Holder, request.Model, request.Slice));
         return new CoreInput.PossessionChallengeEnded(
             request.Holder, request.Model, request.Slice, request.Nonce, verdict.Outcome, verdict.TicketMs);
     }

@@ -18,7 +18,7 @@ internal static class DonationInUseCheck
     public static async Task<bool> IsAnsweredAsync(string donation, TimeProvider time, CancellationToken cancellation)
     {
         var path = Path.Combine(donation, FileName);
-        File.Delete(path);
+        ScratchFiles.Delete(path);
         File.OpenHandle(path, FileMode.CreateNew, FileAccess.Write).Dispose();
         try
         {
@@ -29,7 +29,7 @@ internal static class DonationInUseCheck
         }
         finally
         {
-            File.Delete(path);
+            ScratchFiles.Delete(path);
         }
     }
 
@@ -39,7 +39,7 @@ internal static class DonationInUseCheck
         var path = Path.Combine(donation, FileName);
         try
         {
-            if (File.Exists(path)) File.Delete(path);
+            if (File.Exists(path)) ScratchFiles.Delete(path);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -39,13 +39,13 @@ internal static class DonationSetup
     {
         var (models, quarantine) =
             (DonationStructure.GetModelsFolder(path), DonationStructure.GetQuarantineFolder(path));
-        if (Directory.Exists(quarantine)) Directory.Delete(quarantine, recursive: true);
+        ScratchFiles.DeleteFolder(quarantine);
         foreach (var folder in new[] { models, DonationStructure.GetTrashFolder(path) })
             if (Directory.Exists(folder) && !Directory.EnumerateFileSystemEntries(folder).Any())
                 Directory.Delete(folder);
         // Keep the marker so that this node can donate the remaining files again without a take-over.
         if (Directory.Exists(models)) return;
-        File.Delete(DonationStructure.GetReadmePath(path));
-        File.Delete(DonationMarkerFile.GetPath(path));
+        ScratchFiles.Delete(DonationStructure.GetReadmePath(path));
+        ScratchFiles.Delete(DonationMarkerFile.GetPath(path));
     }
 }

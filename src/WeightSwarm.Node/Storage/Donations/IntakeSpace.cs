@@ -55,8 +55,8 @@ internal sealed class IntakeSpace
     {
         if (IsFollowed(model) == isFollowed) return;
         var (name, folder) = (model.ToString(), Directory.CreateDirectory(_folder).FullName);
-        if (isFollowed) File.WriteAllBytes(Path.Combine(folder, name), []);
-        else File.Delete(Path.Combine(folder, name));
+        if (isFollowed) ScratchFiles.Create(Path.Combine(folder, name)).Dispose();
+        else ScratchFiles.Delete(Path.Combine(folder, name));
         FileFlusher.FlushFolder(folder);
         ImmutableInterlocked.Update(ref _followed, all => isFollowed ? all.Add(name) : all.Remove(name));
     }

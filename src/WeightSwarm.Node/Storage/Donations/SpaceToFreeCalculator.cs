@@ -1,6 +1,5 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Messages;
-using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Storage.Donations;
 
@@ -16,14 +15,14 @@ internal static class SpaceToFreeCalculator
     /// is requested only if space must be freed.
     /// </summary>
     public static FreeUpSpaceRequest? Compute(
-        DonationStatus status, long spareBytes, NodeDrainRequest? drain,
+        DonationStatus status, long spareBytes, bool isDraining,
         Func<Guid, ImmutableSortedDictionary<Hash256, SliceSet>> getHeldSlices)
     {
-        if (status.State == DonationState.Away || GetRequiredRelease(status, spareBytes, drain) is not { } wanted)
+        if (status.State == DonationState.Away || GetRequiredRelease(status, spareBytes, isDraining) is not { } wanted)
             return null;
         var held = getHeldSlices(status.Donation.Id);
         return held.IsEmpty ? null
-            : new FreeUpSpaceRequest(status.Donation.Path, wanted.Reason, wanted.Bytes, wanted.DeadlineMs, held);
+            : new FreeUpSpaceRequest(status.Donation.Path, wanted.Reason, wanted.Bytes, DeadlineUnixMs: null, held);
     }
 
     /// <summary>
@@ -35,19 +34,15 @@ internal static class SpaceToFreeCalculator
         status.Donation.Returning ? 0 : status.UsedBytes - status.Donation.QuotaBytes,
         status.Donation.ReserveBytes - status.VolumeFreeBytes - status.UnfreedBytes);
 
-    private static (ReleaseReason Reason, long Bytes, long? DeadlineMs)? GetRequiredRelease(
-        DonationStatus status, long spareBytes, NodeDrainRequest? drain)
+    private static (ReleaseReason Reason, long Bytes)? GetRequiredRelease(
+        DonationStatus status, long spareBytes, bool isDraining)
     {
         var donation = status.Donation;
-        if (donation.Returning || drain is not null)
-            return (ReleaseReason.Drain, long.MaxValue,
-                GetEarlier(donation.Returning ? donation.DeadlineMs : null, drain?.DeadlineMs));
-        if (status.State == DonationState.Draining) return (ReleaseReason.DiskFault, long.MaxValue, null);
+        if (donation.Returning || isDraining) return (ReleaseReason.Drain, long.MaxValue);
+        if (status.State == DonationState.Draining) return (ReleaseReason.DiskFault, long.MaxValue);
         var over = status.UsedBytes - spareBytes - donation.QuotaBytes;
-        if (over > 0) return (ReleaseReason.Shrink, over, donation.DeadlineMs);
+        if (over > 0) return (ReleaseReason.Shrink, over);
         var low = donation.ReserveBytes - status.VolumeFreeBytes - status.UnfreedBytes - spareBytes;
-        return low > 0 ? (ReleaseReason.LowSpace, low, null) : null;
+        return low > 0 ? (ReleaseReason.LowSpace, low) : null;
     }
-
-    private static long? GetEarlier(long? a, long? b) => a is null ? b : b is null ? a : Math.Min(a.Value, b.Value);
 }

@@ -18,7 +18,7 @@ internal sealed class DeleteModelOperation(
     /// Deletes a model from all donated folders. Any folder that cannot be deleted now stays flagged for deletion
     /// (<see cref="ModelFolderStateKey.Delete"/>).
     /// </summary>
-    public async Task DeleteAsync(Hash256 model, CancellationToken stopping)
+    public async Task DeleteAsync(Hash256 model, DeletionOrder order, CancellationToken stopping)
     {
         var linked = table.Models.TryGetValue(model, out var replica)
             ? DeduplicationCandidateFile.ListAll(replica).SelectMany(identical.FindHardLinks).ToList() : [];
@@ -26,12 +26,13 @@ internal sealed class DeleteModelOperation(
         // Before the slices go, or the planner would fetch them again.
         capacity.Report();
         await loader.UnloadAsync(model, stopping);
-        store.Models.MarkForDeletion(model);
+        store.Models.MarkForDeletion(model, order);
         if (replica is { InPlace: false })
             store.History.AddLocal(replica.Entry, replica.Held.Slices, "released", "from this node: deleted");
         // A move to another donated folder stops after its current write.
         if (replica is not null) await Task.Run(() => replica.WriteLock.EnterScope().Dispose(), stopping);
-        foreach (var local in store.Models.ListFolders(model)) await eraser.EraseAsync(local, stopping);
+        foreach (var local in store.Models.ListFolders(model))
+            await eraser.EraseAsync(local, isPostponed: false, stopping);
         store.Entries.Remove(model);
         IdenticalFileFinder.OnUnlinked(linked);
         await capacity.SettleReservationsAsync(stopping);

@@ -5,6 +5,7 @@ using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Dedup;
+using WeightSwarm.Node.Storage.Replicas.Erasure;
 using WeightSwarm.Node.Storage.Replicas.Fetch;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Replicas.Inventory;
@@ -19,7 +20,7 @@ namespace WeightSwarm.Node.Storage.Replicas;
 internal sealed class DonatedSpaceReclaimer(
     NodeStore store, DonationLedger ledger, SwarmHandle swarm, Clock clock, ReplicaTable table,
     CapacityReporter capacity, FileDeduplicator deduplicator, UncataloguedModelEvictor evictor, SliceMover mover,
-    SliceTrashBin trash)
+    SliceTrashBin trash, OwnerDeadlines deadlines)
 {
     private readonly LowSpacePolicy _lowSpace = new(store.Values, clock);
     private readonly SharedDataFilter _shared = new(table, ledger.Unfreed);
@@ -37,6 +38,7 @@ internal sealed class DonatedSpaceReclaimer(
         CancellationToken stopping)
     {
         (_timings, _isClockSuspect) = (timings, isClockSuspect);
+        deadlines.Update(donations);
         await mover.UpdateAsync(PublishDemands(donations, timings), stopping);
         await trash.UpdateAsync(
             donations.Where(d => IsMeasured(d) || d.VolumeFreeBytes < d.Donation.ReserveBytes), timings, stopping);
@@ -56,7 +58,7 @@ internal sealed class DonatedSpaceReclaimer(
     private IEnumerable<SliceMove> PublishDemands(ImmutableArray<DonationStatus> donations, TimingProfile timings)
     {
         // Without a network there are no peers to drain to.
-        var drain = store.Values.Drain.Get() is { } order && store.Membership.Get() is not null ? order : null;
+        var isDraining = store.Values.Drain.Get() is not null && store.Membership.Get() is not null;
         var planner = new SliceMovePlanner(table, donations, clock.Now.MonotonicMs, ledger.UsesSliceFiles);
         // A later request for the same slice takes precedence, and may have a deadline.
         List<FreeUpSpaceRequest?> all = [], catalogued = [.. _handover.Demands];
@@ -65,12 +67,13 @@ internal sealed class DonatedSpaceReclaimer(
         {
             ledger.Unfreed.Update(status);
             var (id, isMeasured, unshared) = (status.Donation.Id, IsMeasured(status), GetUnsharedDemand(status));
-            var forPeers = _lowSpace.Apply(id, GetDemand(status, drain), timings, status.UnfreedBytes) is { } demand
-                && (isMeasured || demand.Bytes == long.MaxValue)
-                ? planner.Plan(status, demand, useOtherDonations: drain is null) : null;
-            all.AddRange(unshared, forPeers);
+            var demand = _lowSpace.Apply(id, GetDemand(status, isDraining), timings, status.UnfreedBytes);
+            List<FreeUpSpaceRequest?> forPeers = demand is not null && (isMeasured || demand.Bytes == long.MaxValue)
+                ? [.. deadlines.Apply(status, planner.Plan(status, demand, useOtherDonations: !isDraining))] : [null];
+            all.AddRange([unshared, .. forPeers]);
             catalogued.Add(evictor.KeepCatalogued(unshared));
-            catalogued.Add(_shared.Apply(id, evictor.KeepCatalogued(forPeers), clock.Now.MonotonicMs, surveyMs));
+            foreach (var each in forPeers)
+                catalogued.Add(_shared.Apply(id, evictor.KeepCatalogued(each), clock.Now.MonotonicMs, surveyMs));
         }
         capacity.PlannedMoveBytes = planner.PlannedBytes;
         evictor.Update(all.OfType<FreeUpSpaceRequest>(), _isClockSuspect ? null : clock.Now.UnixMs);
@@ -93,11 +96,10 @@ internal sealed class DonatedSpaceReclaimer(
         return _measured.Contains(id);
     }
 
-    private FreeUpSpaceRequest? GetDemand(DonationStatus status, NodeDrainRequest? drain) =>
+    private FreeUpSpaceRequest? GetDemand(DonationStatus status, bool isDraining) =>
         SpaceToFreeCalculator.Compute(
-            status, table.GetReclaimableBytes(status.Donation.Id), drain,
-            id => table.GetHeldSlices(id, withDuplicates: true)) is { } demand
-            ? demand with { DeadlineUnixMs = store.Deadlines.ToUnixMs(demand.DeadlineUnixMs) } : null;
+            status, table.GetReclaimableBytes(status.Donation.Id), isDraining,
+            id => table.GetHeldSlices(id, withDuplicates: true));
 
     /// <summary>
     /// Returns a request to remove all unshared models from a donated folder; null if there are none.

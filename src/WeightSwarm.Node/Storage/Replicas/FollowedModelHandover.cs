@@ -7,6 +7,7 @@ using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas.Erasure;
 using WeightSwarm.Node.Storage.Replicas.Fetch;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 
@@ -37,7 +38,7 @@ internal sealed class FollowedModelHandover(
         HandoverObstacle? obstacle = null;
         if ((MayHandOver || !_intake.Requests.IsEmpty)
             && await swarm.GetSnapshotAsync(stopping) is { View: { } view } snapshot
-            && SliceTrashBin.KnowsPeers(snapshot, timings))
+            && ErasureEvidence.KnowsPeers(snapshot, timings))
             foreach (var status in ledger.GetStatus().Where(status => status.AcceptsSlices))
                 obstacle = await MakeRoomAsync(status, view, snapshot.Now, stopping) ?? obstacle;
         (_intake.IsHandingOver, _intake.Obstacle) = (Demands.Count > 0, obstacle);
@@ -51,6 +52,7 @@ internal sealed class FollowedModelHandover(
         var requested = _intake.GetRequestedBytes(id);
         var proved = store.Trash.List().Where(item => !item.Unproven && !pinned.Contains(item.Key.Model)
             && table.Find(item.Key)?.Folder.Donation == id);
+        // A new model can wait, so it leaves the trash from which a missing copy could be restored.
         var spare = proved.Where(item => IsReplaced(item, view)).ToList();
         var room = status.AvailableBytes + spare.Sum(item => GetBytes(view, item.Key.Model, [item.Slice]));
         await trash.FreeSpaceAsync(id, requested, stopping, spare);

@@ -52,7 +52,7 @@ internal sealed partial class CorruptPieceQuarantine(
         // The engine pads a truncated file with zeros when it opens it.
         if (bytes <= 0 || !blocks.Any(block => block.Span.ContainsAnyExcept((byte)0))) return;
         if (!FreeSpace(folder, bytes, status)) throw new IOException("not enough space in the donated folder");
-        using (var target = File.Create(kept))
+        using (var target = ScratchFiles.Create(kept))
             foreach (var block in blocks)
                 target.Write(block.Span);
         ledger.AddUsed(status.Donation.Id, bytes);
@@ -67,7 +67,7 @@ internal sealed partial class CorruptPieceQuarantine(
         while (used + bytes > max && kept.TryDequeue(out var oldest))
         {
             var freed = oldest.Length;
-            oldest.Delete();
+            ScratchFiles.Delete(oldest.FullName);
             ledger.AddUsed(status.Donation.Id, -freed);
             used -= freed;
         }

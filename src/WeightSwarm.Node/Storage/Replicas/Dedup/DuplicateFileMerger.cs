@@ -1,5 +1,5 @@
-using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas.Erasure;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Replicas.Seeding;
 using WeightSwarm.Node.Storage.Scrub;
@@ -11,7 +11,8 @@ namespace WeightSwarm.Node.Storage.Replicas.Dedup;
 /// a corrupt one. The replacement is a single rename, so a crash never leaves a model without the file.
 /// </summary>
 internal sealed partial class DuplicateFileMerger(
-    ModelTorrentManager torrents, DonationLedger ledger, Func<IScrubReader> readers, ILogger<DuplicateFileMerger> log)
+    ModelTorrentManager torrents, DonationLedger ledger, Func<IScrubReader> readers, ErasureGate gate,
+    ILogger<DuplicateFileMerger> log)
 {
     /// <summary>Reads a file and the best of its duplicates; null unless one can replace the other. Blocks.</summary>
     public DuplicateFilePair? Compare(
@@ -47,9 +48,7 @@ internal sealed partial class DuplicateFileMerger(
         // Merging closes the files in the engine, which would drop in-flight pieces.
         if (replica.IsBusy || replica.Stopped || !replica.IsLoaded || duplicates.Count == 0) return;
         await torrents.CloseAsync(replica, stopping);
-        var freed = await Task.Run(
-            () => duplicates.Where(IsUnchanged).Sum(pair => HungFolderGuard.RunOr(
-                0, pair.Redundant.Folder.Disk, () => Merge(pair), HungFolderGuard.SlowSeconds)), stopping);
+        var freed = await Task.Run(() => duplicates.Sum(Merge), stopping);
         await torrents.ReopenAsync(replica, stopping);
         foreach (var folder in replica.Folders) await ledger.RecountAsync(folder.Donation!.Value, stopping);
         if (freed > 0) LogMerged(replica.Entry.Model, freed);
@@ -70,27 +69,16 @@ internal sealed partial class DuplicateFileMerger(
         return true;
     }
 
-    private static bool IsUnchanged(DuplicateFilePair pair) =>
-        pair.Kept.Replica.IsLoaded && pair.Redundant.IsHeld && pair.Kept.IsHeld
-        && pair.Kept.Stat() is { } now
-        && (now.Inode, now.ModifiedNs) == (pair.KeptBefore.Inode, pair.KeptBefore.ModifiedNs);
-
     /// <summary>Replaces a duplicate with a hard link, and returns the bytes saved.</summary>
     private long Merge(DuplicateFilePair pair)
     {
-        var (spare, link) = (pair.Redundant.Path, SliceEraser.GetScratchPath(pair.Redundant.Folder.SaveFolder));
         try
         {
-            File.Delete(link);
-            if (!HardLink.TryCreate(pair.Kept.Path, link, pair.Kept.Layout.Bytes))
-                throw new IOException("their volume does not support hard links");
-            File.Move(link, spare, overwrite: true);
-            FileFlusher.FlushFolder(Path.GetDirectoryName(spare)!);
-            return pair.Redundant.Layout.Bytes;
+            return gate.ReplaceWithLink(pair) ? pair.Redundant.Layout.Bytes : 0;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            LogNotMerged(spare, pair.Kept.Path, e.Message);
+            LogNotMerged(pair.Redundant.Path, pair.Kept.Path, e.Message);
             return 0;
         }
     }

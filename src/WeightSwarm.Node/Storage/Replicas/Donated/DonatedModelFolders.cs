@@ -4,6 +4,7 @@ using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas.Erasure;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 
 namespace WeightSwarm.Node.Storage.Replicas.Donated;
@@ -11,7 +12,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Donated;
 /// <summary>Creates and opens the subfolders in which donated folders store models.</summary>
 internal sealed class DonatedModelFolders(
     NodeStore store, DonationLedger ledger, ReplicaWarnings warnings, StoredSliceTracker tracker,
-    IEnumerable<IModelFolderObserver> observers)
+    ErasureGate gate, IEnumerable<IModelFolderObserver> observers)
 {
     /// <summary>
     /// Creates and records a model's subfolder in a donated folder. Returns null on failure, with a warning for a disk
@@ -21,8 +22,7 @@ internal sealed class DonatedModelFolders(
         ModelContent content, Guid donation, CancellationToken stopping)
     {
         if (ledger.GetStatus(donation) is not { IsWritable: true } status) return null;
-        var model = content.Entry.ModelId;
-        var key = new LocalModelKey(model, DonationStructure.GetModelFolder(status.Donation.Path, model));
+        var key = GetKey(content, status.Donation);
         try
         {
             // Files that the database does not list may be complete slices.
@@ -57,6 +57,14 @@ internal sealed class DonatedModelFolders(
         var download = await HungFolderGuard.RunAsync(
             donation.Path, () => new SpanningDownload(content, source, donations), HungFolderGuard.SlowSeconds);
         var layout = ModelDiskLayout.Create(content, ledger.UsesSliceFiles(donation.Id));
+        // All at first, because placing the download may move its files.
+        foreach (var each in download.Donations)
+        {
+            var key = GetKey(content, each);
+            var suspect = store.Scrubs.ListSuspect(key);
+            await gate.ClearForDownloadAsync(content, each, source);
+            foreach (var slice in suspect) tracker.ClearSuspect(key, slice);
+        }
         if (download.IsOnlyIn(donation))
             await ImportAsync(
                 content, donation, SliceSet.All(content.Entry.Slices).Slices,
@@ -72,11 +80,8 @@ internal sealed class DonatedModelFolders(
         CancellationToken stopping)
     {
         var entry = content.Entry;
-        var folder = DonationStructure.GetModelFolder(donation.Path, entry.ModelId);
-        var key = new LocalModelKey(entry.ModelId, folder);
-        // Existing data is replaced with identical bytes, and is not trusted until they are in place.
-        foreach (var slice in store.Scrubs.ListSuspect(key)) tracker.ClearSuspect(key, slice);
-        store.Models.Remove(key);
+        var key = GetKey(content, donation);
+        var folder = key.Folder;
         tracker.SaveEntry(entry);
         await HungFolderGuard.RunAsync(donation.Path, () => place(folder), HungFolderGuard.NoLimit);
         await OnCreatedAsync(content, donation.Id, folder, stopping);
@@ -113,6 +118,9 @@ internal sealed class DonatedModelFolders(
     {
         foreach (var observer in observers) await observer.OnDeletingAsync(donation, stopping);
     }
+
+    private static LocalModelKey GetKey(ModelContent content, Donation donation) =>
+        new(content.Entry.ModelId, DonationStructure.GetModelFolder(donation.Path, content.Entry.ModelId));
 
     private async Task OnCreatedAsync(
         ModelContent content, Guid donation, string folder, CancellationToken stopping)

@@ -83,7 +83,7 @@ internal sealed partial class DonatedReplicaOpener(
 
     private ReplicaFolder? TryOpen(ModelContent content, LocalModelKey key, DonationStatus status) =>
         HungFolderGuard.RunOr(null, status.Donation.Path, () =>
-            // The engine creates a missing folder, which it cannot do on a read-only disk.
+            // A missing folder is created when the model is loaded, which is impossible on a read-only disk.
             status.IsWritable || Directory.Exists(key.Folder) ? folders.OpenFolder(content, key, status) : null);
 
     /// <summary>

@@ -1,47 +1,56 @@
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.Holdings;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Dedup;
+using WeightSwarm.Node.Storage.Replicas.Erasure;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Replicas.Seeding;
 
 namespace WeightSwarm.Node.Storage.Replicas.Donated;
 
 /// <summary>
-/// Deletes slices and empty model folders from donated folders; callers decide which. Data that the database does not
-/// list may be an intact replica, so it is kept unless a scan found it incomplete.
+/// Closes and reopens models around the deletion of slices and empty folders. Callers choose what to delete, and
+/// <see cref="ErasureGate"/> decides whether it may go.
 /// </summary>
 internal sealed class DonationCleaner(
     NodeStore store, DonationLedger ledger, ReplicaTable table, ModelTorrentManager torrents,
-    IdenticalFileFinder identical, ModelFolderEraser eraser)
+    IdenticalFileFinder identical, ModelFolderEraser eraser, DonatedReplicaLoader loader)
 {
     /// <inheritdoc cref="ModelFolderEraser.CanErase"/>
     public bool CanErase(ReplicaFolder folder) => eraser.CanErase(folder);
 
     /// <summary>
-    /// Permanently deletes trashed slices, partial data or duplicates from one folder. The order matters: mark them in
-    /// the database, notify the network, close the files in the torrent engine, and only then modify the files.
+    /// Permanently deletes trashed slices, partial data or duplicates from one folder. Returns the slices for which
+    /// the reason held; the others are unchanged.
     /// </summary>
-    public async Task EraseAsync(
-        LocalReplica replica, ReplicaFolder folder, SliceSet slices, CancellationToken stopping)
+    public async Task<SliceSet> EraseAsync(
+        LocalReplica replica, ReplicaFolder folder, SliceSet wanted, ErasureReason reason, CancellationToken stopping)
     {
-        var here = replica.GetSlicesIn(folder, slices);
-        store.Trash.MarkEmptying(folder.Key, slices.Slices);
-        foreach (var slice in here.Slices.Where(replica.Trash.Contains)) replica.SetState(slice, SliceState.Missing);
-        await torrents.CloseAsync(replica, stopping);
-        folder.Scan.Changes++;
-        var others = DeduplicationCandidateFile.List(replica, folder).Where(file => file.Slices.Any(slices.Contains))
-            .SelectMany(identical.FindHardLinks).ToList();
-        // Keep suspect slices, whose intact pieces a repair reuses, and slices that were fetched again after a failed
-        // deletion.
-        var kept = replica.GetSlicesIn(folder, replica.NotMissing).Union(folder.Partial);
-        replica.Pieces.Forget(here.Except(kept));
-        await eraser.EraseSlicesAsync(replica, folder, slices, kept, isLinked: others.Count > 0);
-        foreach (var slice in here.Slices) replica.Slices[slice].IsDropped = false;
+        var permitted = SliceSet.Empty;
+        List<DeduplicationCandidateFile> others = [];
+        await eraser.EraseSlicesAsync(replica, folder, wanted, reason, CloseAsync, stopping);
+        if (permitted.IsEmpty) return permitted;
+        foreach (var slice in replica.GetSlicesIn(folder, permitted).Slices) replica.Slices[slice].IsDropped = false;
         IdenticalFileFinder.OnUnlinked(others);
         if (await eraser.IsEmptyAsync(replica, folder)) await RemoveClosedAsync(replica, folder, stopping);
         else await torrents.ReopenAsync(replica, stopping);
         await ledger.RecountAsync(folder.Donation!.Value, stopping);
+        return permitted;
+
+        async Task<bool> CloseAsync(SliceSet slices)
+        {
+            permitted = slices;
+            var here = replica.GetSlicesIn(folder, slices);
+            foreach (var slice in here.Slices.Where(replica.Trash.Contains))
+                replica.SetState(slice, SliceState.Missing);
+            await torrents.CloseAsync(replica, stopping);
+            folder.Scan.Changes++;
+            replica.Pieces.Forget(here.Except(replica.NotMissing).Except(folder.Partial));
+            others.AddRange(DeduplicationCandidateFile.List(replica, folder)
+                .Where(file => file.Slices.Any(slices.Contains)).SelectMany(identical.FindHardLinks));
+            return others.Count > 0;
+        }
     }
 
     /// <summary>
@@ -65,17 +74,16 @@ internal sealed class DonationCleaner(
     /// <summary>Continues removing the models that the user has deleted or unshared.</summary>
     public async Task UpdateAsync(CancellationToken stopping)
     {
-        await eraser.EraseFlaggedAsync(stopping);
+        foreach (var kept in await eraser.EraseFlaggedAsync(stopping)) await loader.ReloadAsync(kept, stopping);
         foreach (var model in store.Unshared.List()) await RemoveEmptyFoldersAsync(model, stopping);
     }
 
     private async Task RemoveClosedAsync(LocalReplica replica, ReplicaFolder folder, CancellationToken stopping)
     {
         var isLast = replica.Folders.Length == 1;
-        if (isLast) table.Remove(replica);
-        else replica.RemoveFolder(folder);
-        var isRemoved = await eraser.TryRemoveAsync(replica, folder, stopping);
-        if (!isRemoved && !isLast) replica.AddFolder(folder);
+        Action unload = isLast ? () => table.Remove(replica) : () => replica.RemoveFolder(folder);
+        var isRemoved = await eraser.TryRemoveAsync(replica, folder, unload, stopping);
+        if (!isRemoved && !replica.Folders.Contains(folder)) replica.AddFolder(folder);
         if (!isRemoved || !isLast) await torrents.ReopenAsync(replica, stopping);
     }
 }

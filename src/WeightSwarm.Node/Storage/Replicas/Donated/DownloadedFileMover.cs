@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Node.Storage.Replicas.Donated;
 
@@ -13,21 +14,20 @@ internal static class DownloadedFileMover
     private const int BufferBytes = 1 << 20;
 
     /// <summary>
-    /// Moves the torrent's files to the model's save folder, replacing its contents, and deletes the source folder.
+    /// Moves the torrent's files to the model's save folder, which must be empty, and deletes the source folder.
     /// Durable on return. Data leaves the source only once it is at the destination.
     /// </summary>
     public static void Place(string from, string folder, Metainfo metainfo, ModelDiskLayout layout)
     {
         var destination = Path.Combine(folder, metainfo.Name);
         if (from == destination) return;
-        if (Directory.Exists(folder)) Directory.Delete(folder, recursive: true);
         Directory.CreateDirectory(folder);
         DeleteUnlistedFiles(from, metainfo);
-        if (layout.SlicePieces == 0) Directory.Move(from, destination);
+        if (layout.SlicePieces == 0) ScratchFiles.Move(from, destination);
         else
         {
             foreach (var file in metainfo.Files) SplitFile(file, from, destination, layout, metainfo.PieceLength);
-            Directory.Delete(from, recursive: true);
+            ScratchFiles.DeleteFolder(from);
         }
         FileFlusher.FlushFolder(folder);
         FileFlusher.FlushFolder(Path.GetDirectoryName(folder)!);
@@ -39,7 +39,7 @@ internal static class DownloadedFileMover
         var known = metainfo.Files.Select(file => Path.Combine(from, file.Path)).ToHashSet(StringComparer.Ordinal);
         foreach (var path in Directory.EnumerateFiles(from, "*", SearchOption.AllDirectories))
             if (!known.Contains(path))
-                File.Delete(path);
+                ScratchFiles.Delete(path);
     }
 
     private static void SplitFile(
@@ -57,16 +57,16 @@ internal static class DownloadedFileMover
             {
                 input.Position = (part.FirstPiece - file.FirstPiece) * pieceLength;
                 using var output = new FileStream(
-                    Path.Combine(destination, part.Path), FileMode.Create, FileAccess.Write, FileShare.None, 0);
+                    Path.Combine(destination, part.Path), FileMode.CreateNew, FileAccess.Write, FileShare.None, 0);
                 var start = input.Position;
                 input.CopyTo(output, BufferBytes);
                 output.Flush(flushToDisk: true);
-                input.SetLength(start);
+                ScratchFiles.SetLength(input, start);
             }
             FileFlusher.FlushFolder(target);
-            File.Delete(source);
+            ScratchFiles.Delete(source);
         }
-        else File.Move(source, target);
+        else ScratchFiles.Move(source, target);
         FileFlusher.FlushFolder(Path.GetDirectoryName(target)!);
     }
 }

@@ -1,22 +1,21 @@
 using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Node.Networking.Manifests;
-using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Core.Replication.Holdings;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas.Erasure;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
-using WeightSwarm.Node.Storage.Replicas.Inventory;
 
 namespace WeightSwarm.Node.Storage.Replicas.Donated;
 
 /// <summary>
-/// Deletes data from model folders that the torrent engine has closed. A failure raises a warning, and delays the next
-/// attempt by a minute.
+/// Has <see cref="ErasureGate"/> delete data from model folders, and updates the database. A failure raises a warning,
+/// and delays the next attempt by a minute.
 /// </summary>
 internal sealed partial class ModelFolderEraser(
     NodeStore store, DonationLedger ledger, ReplicaWarnings warnings, DonatedModelFolders folders, Clock clock,
-    ILogger<ModelFolderEraser> log)
+    ErasureGate gate, ErasureEvidence evidence, DeletionOrders orders, ILogger<ModelFolderEraser> log)
 {
     private const long RetryMs = 60_000;
 
@@ -28,11 +27,9 @@ internal sealed partial class ModelFolderEraser(
     /// <summary>Whether a folder contains nothing but unfinished fetches.</summary>
     public async Task<bool> IsEmptyAsync(LocalReplica replica, ReplicaFolder folder)
     {
-        if (!replica.GetSlicesIn(folder, replica.NotMissing).IsEmpty || !folder.Partial.IsEmpty
-            || !replica.Moving.IsEmpty || store.Trash.ListSlices(folder.Key).Count > 0) return false;
         try
         {
-            return (await new FolderScan(replica, folder, store).FindUnknownAsync()).IsEmpty;
+            return await evidence.HasOnlyLeftoversAsync(replica, folder);
         }
         catch (Exception e) when (e is IOException and not NodeStoreException or UnauthorizedAccessException)
         {
@@ -41,35 +38,15 @@ internal sealed partial class ModelFolderEraser(
         }
     }
 
-    /// <summary>
-    /// Deletes slices, sparing <paramref name="kept"/> and any unrecorded data. <paramref name="isLinked"/> means that
-    /// other models share their files.
-    /// </summary>
+    /// <inheritdoc cref="ErasureGate.EraseSlicesAsync"/>
     public async Task EraseSlicesAsync(
-        LocalReplica replica, ReplicaFolder folder, SliceSet slices, SliceSet kept, bool isLinked)
+        LocalReplica replica, ReplicaFolder folder, SliceSet wanted, ErasureReason reason,
+        Func<SliceSet, Task<bool>> close, CancellationToken stopping)
     {
         try
         {
-            ledger.Rollbacks.IncrementBeforeDeletion(folder.Donation!.Value);
-            var unknown = await new FolderScan(replica, folder, store).FindUnknownAsync();
-            var all = unknown.Union(replica.Moving).Except(slices).Union(kept);
-            var (before, model) = (ledger.GetStatus(folder.Donation.Value), replica.GetSnapshot(folder));
-            // Bytes that another model shares are not expected to become free.
-            var expected = before is not { IsLowOnSpace: true } || isLinked ? 0 : await HungFolderGuard.RunAsync(
-                folder.Disk,
-                () => slices.Slices.Except(all.Slices).Sum(s => ModelFolderInspector.CountDataBytes(model, s)),
-                HungFolderGuard.SlowSeconds);
-            var left = await HungFolderGuard.RunAsync(
-                folder.Disk, () => SliceEraser.Erase(replica.Content, folder.Files, folder.SaveFolder, slices, all),
-                HungFolderGuard.SlowSeconds);
-            if (expected > 0) ledger.Unfreed.OnDeleted(before!, expected);
-            // Measured at once, before the owner's programs can take the space.
-            if (expected > 0 && ledger.GetStatus(folder.Donation.Value) is { } after) ledger.Unfreed.Update(after);
-            if (left > 0) folder.Unfreed.UnionWith(slices.Slices.Except(kept.Slices));
-            folder.Duplicates = folder.Duplicates.Except(slices);
-            store.Trash.RemoveEmptied(folder.Key, slices.Slices);
-            warnings.Clear(DiagnosticKinds.FilesRefused, folder.SaveFolder);
-            LogErased(replica.Entry.Model, slices.Count, folder.SaveFolder, left);
+            if (await gate.EraseSlicesAsync(replica, folder, wanted, reason, close, stopping))
+                warnings.Clear(DiagnosticKinds.FilesRefused, folder.SaveFolder);
         }
         catch (Exception e) when (e is IOException and not NodeStoreException or UnauthorizedAccessException)
         {
@@ -78,16 +55,22 @@ internal sealed partial class ModelFolderEraser(
         }
     }
 
-    /// <summary>Deletes an empty model folder and its database rows. Returns false on failure.</summary>
-    public async Task<bool> TryRemoveAsync(LocalReplica replica, ReplicaFolder folder, CancellationToken stopping)
+    /// <summary>
+    /// Deletes an empty model folder and its database rows, after calling <paramref name="unload"/>. Returns false on
+    /// failure.
+    /// </summary>
+    public async Task<bool> TryRemoveAsync(
+        LocalReplica replica, ReplicaFolder folder, Action unload, CancellationToken stopping)
     {
+        Task DetachAsync()
+        {
+            unload();
+            return folders.OnDeletingAsync(folder.Donation!.Value, stopping);
+        }
+
         try
         {
-            await folders.OnDeletingAsync(folder.Donation!.Value, stopping);
-            if (!await HungFolderGuard.RunAsync(
-                    folder.Disk, () => SliceEraser.EraseAll(replica.Content, folder.Files, folder.SaveFolder),
-                    HungFolderGuard.SlowSeconds))
-                LogNotEmpty(folder.SaveFolder);
+            if (!await gate.RemoveEmptyFolderAsync(replica, folder, DetachAsync, stopping)) return false;
             store.ForgetFolder(folder.Key);
             warnings.ClearFolder(folder.SaveFolder);
             return true;
@@ -110,17 +93,32 @@ internal sealed partial class ModelFolderEraser(
                 store.Models.Add(new LocalModelKey(model, folder), donation.Id, []);
     }
 
-    /// <summary>Resumes the deletions that the user requested, after a crash, an error or a disk's absence.</summary>
-    public async Task EraseFlaggedAsync(CancellationToken stopping)
+    /// <summary>
+    /// Resumes the deletions that the user ordered, after a crash, an error or a disk's absence. Returns the models
+    /// whose order has been revoked since. A scan finds their data when they are loaded again.
+    /// </summary>
+    public async Task<List<Hash256>> EraseFlaggedAsync(CancellationToken stopping)
     {
-        if (clock.Now.MonotonicMs < _retryAtMs) return;
+        List<Hash256> kept = [];
         foreach (var key in store.Models.Flags.List(ModelFolderStateKey.Delete))
-            if (store.Models.Find(key) is { } local)
-                await EraseAsync(local, stopping);
+        {
+            var state = await orders.CheckAsync(key, isPostponed: true, stopping);
+            if (state == DeletionOrderState.Revoked)
+            {
+                store.Models.Flags.Set(key, ModelFolderStateKey.Scan);
+                store.Models.Flags.Clear(key, ModelFolderStateKey.Delete);
+                warnings.ClearFolder(key.Folder);
+                LogRevoked(key.Folder);
+                kept.Add(key.Model);
+            }
+            else if (clock.Now.MonotonicMs >= _retryAtMs && store.Models.Find(key) is { } local)
+                await EraseAsync(local, isPostponed: true, stopping);
+        }
+        return kept;
     }
 
     /// <summary>Deletes a folder that is flagged for deletion, if its disk is available.</summary>
-    public async Task EraseAsync(LocalModelFolder local, CancellationToken stopping)
+    public async Task EraseAsync(LocalModelFolder local, bool isPostponed, CancellationToken stopping)
     {
         if (local.Donation is not { } id || ledger.GetStatus(id) is not { State: not DonationState.Away } status)
             return;
@@ -128,8 +126,9 @@ internal sealed partial class ModelFolderEraser(
         try
         {
             await folders.OnDeletingAsync(id, stopping);
-            await HungFolderGuard.RunAsync(
-                status.Donation.Path, () => EraseFiles(local, status), HungFolderGuard.SlowSeconds);
+            var isErased = await gate.EraseModelAsync(
+                key, status.Donation, isPostponed, content => folders.OpenFolder(content, key, status).Files, stopping);
+            if (!isErased) return;
             // An older backup of the store must not claim these files. This comes last because it needs free space.
             ledger.Rollbacks.MarkChanged(id);
             ledger.Rollbacks.Update(ledger.GetStatus(id) ?? status);
@@ -145,35 +144,14 @@ internal sealed partial class ModelFolderEraser(
         await ledger.RecountAsync(id, stopping);
     }
 
-    private void EraseFiles(LocalModelFolder local, DonationStatus status)
-    {
-        var donation = status.Donation.Path;
-        var (model, folder) = local.Key;
-        var quarantine = DonationStructure.GetQuarantineFolder(donation);
-        if (Directory.Exists(quarantine))
-            foreach (var piece in Directory.GetFiles(quarantine, $"*-{model.ToString()[..16]}-*"))
-                File.Delete(piece);
-        if (!Directory.Exists(folder)) return;
-        if (store.Entries.Get(model) is { } entry
-            && ModelContentProvider.Read(store.Content, entry).Content is { } content)
-            SliceEraser.EraseAll(content, folders.OpenFolder(content, local.Key, status).Files, folder);
-        else
-            Directory.Delete(folder, recursive: true);
-        FileFlusher.FlushFolder(DonationStructure.GetModelsFolder(donation));
-    }
-
     private void OnFailed(LocalReplica replica, ReplicaFolder folder, string problem, Exception error)
     {
         folder.RetryAtMs = clock.Now.MonotonicMs + RetryMs;
         warnings.SetFileError(folder.SaveFolder, $"{replica.Entry.Model}: {problem}", error);
     }
 
-    [LoggerMessage(2063, LogLevel.Information,
-        "{Model}: deleted {Slices} slices from {Folder}; {Left} bytes in files still in use could not be freed")]
-    private partial void LogErased(string model, int slices, string folder, long left);
-
-    [LoggerMessage(2064, LogLevel.Warning, "{Folder} has files that do not belong to this program; they are kept")]
-    private partial void LogNotEmpty(string folder);
+    [LoggerMessage(2532, LogLevel.Information, "Keeping {Folder}: the reason for deleting it no longer holds")]
+    private partial void LogRevoked(string folder);
 
     [LoggerMessage(2035, LogLevel.Information, "Deleted the model in {Folder} at the user's request")]
     private partial void LogDeleted(string folder);

@@ -39,21 +39,20 @@ internal sealed class SpanningDownload
         Enumerable.Range(0, _homes.Length).Where(slice => _homes[slice] == donation);
 
     /// <summary>
-    /// Durably replaces the model's save folder in one donated folder. The download stays intact where hard links are
+    /// Durably creates the model's save folder in one donated folder. The download stays intact where hard links are
     /// supported, so this can be repeated after a crash.
     /// </summary>
     public void Place(Donation donation, string folder)
     {
-        if (Directory.Exists(folder)) Directory.Delete(folder, recursive: true);
         foreach (var (index, (file, path, home)) in _files.Index().OrderBy(each => each.Item.Donation != donation))
         {
             var slices = GetSlices(file).Where(slice => _homes[slice] == donation).ToList();
             if (slices.Count == 0 && file.Bytes > 0) continue;
             var target = Path.Combine(folder, _content.Metainfo.Name, file.Path);
             Directory.CreateDirectory(Path.GetDirectoryName(target)!);
-            if (file.Bytes == 0) File.WriteAllBytes(target, []);
+            if (file.Bytes == 0) File.Open(target, FileMode.CreateNew).Dispose();
             else if (home != donation) CopyEnd(file, path, target, slices[0]);
-            else if (!HardLink.TryCreate(path, target, file.Bytes)) File.Move(path, target);
+            else if (!HardLink.TryCreate(path, target, file.Bytes)) ScratchFiles.Move(path, target);
             if (home == donation) _files[index] = (file, target, home);
         }
         foreach (var each in Directory.GetDirectories(folder, "*", SearchOption.AllDirectories))
@@ -69,7 +68,7 @@ internal sealed class SpanningDownload
     private void CopyEnd(MetainfoFileEntry file, string from, string to, int slice)
     {
         var (first, _) = _content.Entry.GetPieceRange(slice);
-        using FileStream input = File.OpenRead(from), output = File.Create(to);
+        using FileStream input = File.OpenRead(from), output = File.Open(to, FileMode.CreateNew);
         input.Position = output.Position = Math.Max(0, first - file.FirstPiece) * _content.Metainfo.PieceLength;
         input.CopyTo(output);
         output.Flush(flushToDisk: true);

@@ -1,5 +1,7 @@
+using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Donated;
+using WeightSwarm.Node.Storage.Replicas.Erasure;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Replicas.Seeding;
 
@@ -11,29 +13,36 @@ namespace WeightSwarm.Node.Storage.Replicas.Fetch;
 /// </summary>
 internal sealed class DownloadedModelImporter(
     DonationLedger ledger, ReplicaTable table, ReplicaReporter reporter, ModelTorrentManager torrents,
-    DonatedModelFolders folders, DonatedReplicaLoader loader)
+    DonatedModelFolders folders, DonatedReplicaLoader loader, ReplicaWorkQueue queue, ErasureGate gate,
+    OwnerDeadlines deadlines)
 {
+    /// <summary>
+    /// Stores a complete and hashed download, or drops it if an intact copy is already stored. Not for the replica
+    /// loop.
+    /// </summary>
+    /// <exception cref="IOException">The donated folder is unavailable, or a disk operation failed.</exception>
+    public async Task ImportAsync(ModelContent content, Guid donation, string folder, CancellationToken cancellation)
+    {
+        var model = content.Entry.ModelId;
+        var stored = await queue.InvokeAsync(_ =>
+        {
+            reporter.ReportAdded(model);
+            deadlines.Exempt(model);
+            return Task.FromResult(table.Models.GetValueOrDefault(model));
+        });
+        if (stored is not null && ledger.GetStatus(donation) is { IsWritable: true } status
+            && await gate.DropDownloadAsync(stored, status.Donation, folder, cancellation)) return;
+        await queue.IngestAsync(content, donation, folder);
+    }
+
     /// <summary>Moves a download to the model's folder and serves it. It must be complete and already hashed.</summary>
     /// <exception cref="IOException">The donated folder is unavailable, or a disk operation failed.</exception>
     public async Task IngestAsync(ReplicaWorkQueue.ImportDownloadedFilesRequest request, CancellationToken stopping)
     {
         var (entry, content) = (request.Content.Entry, request.Content);
-        reporter.ReportAdded(entry.ModelId);
         if (ledger.GetStatus(request.Donation) is not { State: not DonationState.Away } status)
             throw new IOException($"the donated folder that contains '{request.Folder}' is unavailable");
-        if (table.Models.TryGetValue(entry.ModelId, out var known))
-        {
-            if (known.Held.Count == entry.Slices)
-            {
-                // This may be the save folder itself, if an earlier run stopped before reporting success.
-                if (!known.Folders.Any(each => DonationPaths.IsWithin(request.Folder, each.SaveFolder)))
-                    await HungFolderGuard.RunAsync(
-                        status.Donation.Path, () => Directory.Delete(request.Folder, recursive: true),
-                        HungFolderGuard.SlowSeconds);
-                return;
-            }
-            await torrents.UnloadAsync(entry.ModelId, stopping);
-        }
+        await torrents.UnloadAsync(entry.ModelId, stopping);
         await folders.ImportAsync(content, request.Folder, status.Donation, stopping);
         await loader.LoadAsync(content, stopping);
     }

@@ -1,12 +1,14 @@
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Replication.Holdings;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Donated;
+using WeightSwarm.Node.Storage.Replicas.Erasure;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 
 namespace WeightSwarm.Node.Storage.Replicas.Fetch;
@@ -14,13 +16,15 @@ namespace WeightSwarm.Node.Storage.Replicas.Fetch;
 /// <summary>
 /// Manages the trash: model slices that the node has given up but not yet deleted. They stay in place, are served on
 /// request, and can be restored without a fetch. They are deleted on expiry, or earlier if the user or the planner
-/// needs the space. Verified data bypasses the trash only at the user's request, or after it has been moved to another
-/// donated folder.
+/// needs the space. A slice that turns out to be the last copy becomes a replica again.
 /// </summary>
 internal sealed partial class SliceTrashBin(
     NodeStore store, DonationLedger ledger, SwarmHandle swarm, ReplicaTable table, DonationCleaner cleaner,
-    ILogger<SliceTrashBin> log)
+    ErasureEvidence evidence, CopyProofs proofs, ILogger<SliceTrashBin> log)
 {
+    private static readonly ImmutableArray<ErasureReason> _reasons =
+        [ErasureReason.OwnersOrder, ErasureReason.LowSpace, ErasureReason.CopiesElsewhere];
+
     /// <summary>Moves a slice to the trash. Peers have already been told that this node no longer keeps it.</summary>
     public void Put(CoreOutput.TrashSliceRequest release)
     {
@@ -56,7 +60,7 @@ internal sealed partial class SliceTrashBin(
             || !store.Trash.Put(folder.Key, slice, ReleaseReason.Trim, copiesLeft: 1, unproven: false)) return;
         replica.SetState(slice, SliceState.Trash);
         LogEvicted(replica.Entry.Model, slice);
-        await cleaner.EraseAsync(replica, folder, SliceSet.Create([slice]), stopping);
+        await cleaner.EraseAsync(replica, folder, SliceSet.Create([slice]), ErasureReason.CopiesElsewhere, stopping);
     }
 
     /// <summary>
@@ -82,59 +86,64 @@ internal sealed partial class SliceTrashBin(
     }
 
     /// <summary>
-    /// Deletes trash that has expired or whose folder is short of space, and finishes deletions that a crash
-    /// interrupted.
+    /// Deletes trash that has expired or whose folder is short of space, finishes deletions that were interrupted, and
+    /// restores last copies.
     /// </summary>
     public async Task UpdateAsync(
         IEnumerable<DonationStatus> donations, TimingProfile timings, CancellationToken stopping)
     {
-        var now = store.Deadlines.Read();
+        var expiredMs = store.Deadlines.Read() - timings.TrashMs;
         var shortage = donations.ToDictionary(s => s.Donation.Id, SpaceToFreeCalculator.GetExcessBytes);
         foreach (var (donation, _) in shortage.Where(s => s.Value > 0)) await EmptyDroppedAsync(donation, stopping);
         await EmptyLeftByOthersAsync(stopping);
         var trash = store.Trash.List();
-        var knowsPeers = trash.Any(item => now - item.TrashedMs >= timings.TrashMs)
-            && await swarm.GetSnapshotAsync(stopping) is { } snapshot && KnowsPeers(snapshot, timings);
-        foreach (var model in trash.GroupBy(t => t.Key))
+        if (trash.Count == 0) return;
+        var network = await ReadNetworkAsync(timings, stopping);
+        foreach (var model in trash.GroupBy(item => item.Key))
         {
-            if (table.Find(model.Key) is not var (replica, folder) || !cleaner.CanErase(folder)) continue;
-            if (folder.Donation is not { } donation || !shortage.TryGetValue(donation, out var wanted)) continue;
-            var isExpired = model.Any(item => now - item.TrashedMs >= timings.TrashMs);
-            var onlyHere = isExpired ? await FindLastCopiesAsync(replica, knowsPeers, stopping) : SliceSet.Empty;
-            List<int> due = [];
-            foreach (var item in model)
-            {
-                var isKept = now - item.TrashedMs < timings.TrashMs || !item.Unproven && onlyHere.Contains(item.Slice);
-                if (!item.Emptying && isKept && wanted <= 0) continue;
-                due.Add(item.Slice);
-                wanted -= replica.Entry.GetSliceBytes(item.Slice);
-            }
-            shortage[donation] = wanted;
-            // Let a fetch into the same folder finish first, unless the space is needed now.
-            if (due.Count > 0 && (wanted > 0 || !replica.IsBusy))
-                await cleaner.EraseAsync(replica, folder, SliceSet.Create(due), stopping);
+            if (table.Find(model.Key) is not var (replica, folder)
+                || !shortage.TryGetValue(folder.Donation!.Value, out var wanted)) continue;
+            // After a failed deletion, a slice may have been fetched again.
+            var refetched = model.Where(item => item.Emptying && replica[item.Slice] != SliceState.Missing
+                && replica.GetFolder(item.Slice) == folder).ToList();
+            if (refetched.Count > 0) store.Trash.RemoveEmptied(folder.Key, ToSet(refetched).Slices);
+            var items = model.Except(refetched).ToList();
+
+            var needed = TakeBytes(replica, items, wanted);
+            // Let a fetch of the same model finish first, unless the space is needed now.
+            var expired = items.Where(item => !replica.IsBusy && (item.Emptying || item.TrashedMs <= expiredMs));
+            var erased = await EraseAsync(replica, folder, needed.Union(ToSet(expired)), stopping);
+            shortage[folder.Donation.Value] -= erased.Slices.Sum(replica.Entry.GetSliceBytes);
+            items.RemoveAll(item => erased.Contains(item.Slice));
+            await RestoreLastCopiesAsync(replica, folder, items, needed, network, stopping);
         }
     }
-
-    /// <summary>False in the first minutes after a start or a sleep, when a dead holder seems to be online.</summary>
-    public static bool KnowsPeers(SwarmSnapshot snapshot, TimingProfile timings) =>
-        snapshot.GetReachability(snapshot.Now)?.AwakeMs >= 2 * timings.StartupQuietMs;
 
     /// <summary>
     /// Frees space in a donated folder: first the partial data of cancelled fetches, then the trash, oldest first.
     /// Returns whether <paramref name="bytes"/> is now available. <paramref name="only"/> limits the trash to delete.
+    /// New data takes only the space of slices that another node has.
     /// </summary>
     public async Task<bool> FreeSpaceAsync(
         Guid donation, long bytes, CancellationToken stopping, IEnumerable<TrashedSlice>? only = null)
     {
         if (ledger.GetStatus(donation)?.AvailableBytes < bytes) await EmptyDroppedAsync(donation, stopping);
-        foreach (var item in only ?? store.Trash.List())
+        foreach (var model in (only ?? store.Trash.List()).GroupBy(item => item.Key))
         {
-            if (ledger.GetStatus(donation) is not { AcceptsSlices: true } status) return false;
-            if (status.AvailableBytes >= bytes) return true;
-            if (table.Find(item.Key) is var (replica, folder) && folder.Donation == donation
+            var items = model.ToList();
+            while (items.Count > 0 && table.Find(model.Key) is var (replica, folder) && folder.Donation == donation
                 && cleaner.CanErase(folder))
-                await cleaner.EraseAsync(replica, folder, SliceSet.Create([item.Slice]), stopping);
+            {
+                if (ledger.GetStatus(donation) is not { AcceptsSlices: true } status) return false;
+                if (status.AvailableBytes >= bytes) return true;
+                var needed = TakeBytes(replica, items, bytes - status.AvailableBytes);
+                var erased = await cleaner.EraseAsync(replica, folder, needed, ErasureReason.CopiesElsewhere, stopping);
+                items.RemoveAll(item => erased.Contains(item.Slice));
+                if (!erased.IsEmpty) continue;
+                var network = await ReadNetworkAsync(swarm.Timings, stopping);
+                await RestoreLastCopiesAsync(replica, folder, items, ToSet(items), network, stopping);
+                break;
+            }
         }
         return ledger.GetStatus(donation) is { AcceptsSlices: true } last && last.AvailableBytes >= bytes;
     }
@@ -146,25 +155,77 @@ internal sealed partial class SliceTrashBin(
     {
         if (!store.Trash.Restore(replica.GetFolder(slice).Key, slice)) return false;
         replica.SetState(slice, SliceState.Held);
+        proofs.Forget(replica.Entry.ModelId, slice);
         LogRestored(replica.Entry.Model, slice);
         return true;
     }
 
+    private static SliceSet ToSet(IEnumerable<TrashedSlice> items) => SliceSet.Create(items.Select(item => item.Slice));
+
+    /// <summary>Returns the first slices that together have at least this many bytes; none for 0 or less.</summary>
+    private static SliceSet TakeBytes(LocalReplica replica, List<TrashedSlice> items, long bytes)
+    {
+        var count = 0;
+        for (; count < items.Count && bytes > 0; count++) bytes -= replica.Entry.GetSliceBytes(items[count].Slice);
+        return ToSet(items.Take(count));
+    }
+
+    /// <summary>Returns the state of the network; null while it is too early to tell what other nodes keep.</summary>
+    private async Task<SwarmSnapshot?> ReadNetworkAsync(TimingProfile timings, CancellationToken stopping) =>
+        await swarm.GetSnapshotAsync(stopping) is { } snapshot && ErasureEvidence.KnowsPeers(snapshot, timings)
+            ? snapshot : null;
+
+    /// <summary>Erases trashed slices for the first reason that holds, and returns those that had one.</summary>
+    private async Task<SliceSet> EraseAsync(
+        LocalReplica replica, ReplicaFolder folder, SliceSet slices, CancellationToken stopping)
+    {
+        var erased = SliceSet.Empty;
+        foreach (var reason in _reasons)
+        {
+            var left = slices.Except(erased);
+            if (left.IsEmpty || !replica.IsLoadedFrom(folder) || !cleaner.CanErase(folder)) break;
+            erased = erased.Union(await cleaner.EraseAsync(replica, folder, left, reason, stopping));
+        }
+        return erased;
+    }
+
     /// <summary>
-    /// Returns a catalogued model's slices of which no other node keeps a good replica. Such a slice stays in
-    /// the trash past its expiry: peers may have lost their replicas since this node gave up its own.
+    /// Offers the slices that no other node keeps to the network again, unless they may be erased regardless. Trash
+    /// counts as free space, so a slice whose space is <paramref name="needed"/> cannot wait for a holder to wake up.
     /// </summary>
-    private async Task<SliceSet> FindLastCopiesAsync(
-        LocalReplica replica, bool knowsPeers, CancellationToken stopping) =>
-        replica.Listing != ListingState.Catalogued ? SliceSet.Empty
-            : !knowsPeers ? SliceSet.All(replica.Entry.Slices)
-            : await swarm.GetSlicesNotHeldByPeersAsync(replica.Entry, stopping);
+    private async Task RestoreLastCopiesAsync(
+        LocalReplica replica, ReplicaFolder folder, List<TrashedSlice> items, SliceSet needed, SwarmSnapshot? network,
+        CancellationToken stopping)
+    {
+        if (!replica.IsLoadedFrom(folder)) return;
+        List<TrashedSlice> last = [];
+        if (replica.Listing != ListingState.Catalogued) last = items.FindAll(item => item.Unproven);
+        else if (network?.View is { } view && view.Find(folder.Key.Model) is { IsWatched: true } model)
+        {
+            var onlyHere = ErasureRule.FindLastCopies(view, model, network.Now);
+            last = items.FindAll(item => onlyHere.Contains(item.Slice)
+                || needed.Contains(item.Slice) && proofs.IsUnprovable(view, replica.Entry, item.Slice));
+        }
+        if (last.Count == 0) return;
+
+        var all = await evidence.CollectAsync(replica, folder, ToSet(last), asksPeers: false, stopping);
+        foreach (var (slice, facts) in all)
+        {
+            if (_reasons.Any(reason => ErasureRule.Permits(reason, facts))) continue;
+            LogLastCopy(replica.Entry.Model, slice);
+            if (replica[slice] == SliceState.Trash && RestoreInPlace(replica, slice)) continue;
+            // Its deletion had started, so only a scan can tell what is left.
+            store.Models.ForgetSlices(folder.Key, SliceSet.Create([slice]));
+            folder.Scan.IsFlagged = folder.Scan.IsRequested = true;
+        }
+    }
 
     private async Task EmptyDroppedAsync(Guid donation, CancellationToken stopping)
     {
         foreach (var (replica, folder) in table.ListFolders(donation))
             if (replica.GetDroppedBytes(folder) > 0 && cleaner.CanErase(folder) && replica.IsLoadedFrom(folder))
-                await cleaner.EraseAsync(replica, folder, replica.GetSlicesIn(folder, replica.Dropped), stopping);
+                await cleaner.EraseAsync(
+                    replica, folder, replica.GetSlicesIn(folder, replica.Dropped), ErasureReason.Unverified, stopping);
     }
 
     private async Task EmptyLeftByOthersAsync(CancellationToken stopping)
@@ -176,7 +237,8 @@ internal sealed partial class SliceTrashBin(
             var slices = SliceSet.Create(folder.LeftByOthers.Except(store.Scrubs.ListSuspect(folder.Key)));
             folder.LeftByOthers.Clear();
             // In a folder that has not been scanned yet, these ranges may be unrecorded slices.
-            if (!slices.IsEmpty && !folder.Scan.IsFlagged) await cleaner.EraseAsync(replica, folder, slices, stopping);
+            if (!slices.IsEmpty && !folder.Scan.IsFlagged)
+                await cleaner.EraseAsync(replica, folder, slices, ErasureReason.Unverified, stopping);
         }
     }
 
@@ -191,6 +253,9 @@ internal sealed partial class SliceTrashBin(
 
     [LoggerMessage(2190, LogLevel.Information, "{Model}: evicted cached slice {Slice}; a peer proved it has a copy")]
     private partial void LogEvicted(string model, int slice);
+
+    [LoggerMessage(2533, LogLevel.Warning, "{Model}: keeping trashed slice {Slice}, which may be the last copy")]
+    private partial void LogLastCopy(string model, int slice);
 
     [LoggerMessage(2062, LogLevel.Information, "{Model}: restored slice {Slice} from the trash")]
     private partial void LogRestored(string model, int slice);

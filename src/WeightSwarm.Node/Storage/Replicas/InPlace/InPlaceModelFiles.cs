@@ -31,16 +31,13 @@ internal static class InPlaceModelFiles
         if (new DirectoryInfo(link).LinkTarget is { } target)
         {
             if (target == ownerFolder) return;
-            File.Delete(link);
+            ScratchFiles.Delete(link);
         }
         Directory.CreateSymbolicLink(link, ownerFolder);
     }
 
     /// <summary>Deletes the links to the user's files, never their targets.</summary>
-    public static void Unlink(string saveFolder)
-    {
-        if (Directory.Exists(saveFolder)) Directory.Delete(saveFolder, recursive: true);
-    }
+    public static void Unlink(string saveFolder) => ScratchFiles.DeleteFolder(saveFolder);
 
     /// <summary>
     /// Creates a folder of links to the unchanged files. If the engine then creates a missing file or truncates an

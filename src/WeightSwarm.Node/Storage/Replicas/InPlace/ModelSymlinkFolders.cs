@@ -29,7 +29,7 @@ internal static class ModelSymlinkFolders
             Directory.CreateDirectory(Path.GetDirectoryName(link)!);
             if (new FileInfo(link) is not { Exists: false, LinkTarget: null }) continue;
             if (place.Length > 0) File.CreateSymbolicLink(link, place);
-            else File.Create(link).Dispose();
+            else ScratchFiles.Create(link).Dispose();
         }
         return folder;
     }
@@ -40,7 +40,7 @@ internal static class ModelSymlinkFolders
     /// </summary>
     public static void Remove(StateFolder state, string folder)
     {
-        if (IsLinkFolder(state, folder) && Directory.Exists(folder)) Directory.Delete(folder, recursive: true);
+        if (IsLinkFolder(state, folder)) ScratchFiles.DeleteFolder(folder);
     }
 
     /// <summary>

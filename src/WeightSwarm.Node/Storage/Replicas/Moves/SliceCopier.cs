@@ -79,7 +79,7 @@ internal sealed class SliceCopier(
         Directory.CreateDirectory(Path.GetDirectoryName(path)!);
         FileWriteProtection.TryClear(path);
         using var handle = File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.Write, FileShare.ReadWrite);
-        if (RandomAccess.GetLength(handle) < file.Bytes) RandomAccess.SetLength(handle, file.Bytes);
+        SparseFiles.Extend(handle, file.Bytes);
         RandomAccess.Write(handle, bytes, offset);
     }
 

@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.Holdings;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
@@ -82,7 +83,7 @@ internal sealed partial class SliceMover(
             tracker.MarkSuspect(replica, corrupt, "it was found corrupt while being moved to another folder");
         if (completed.Error is { } error) OnFailed(completed.Batch, error);
         if (source.IsWritable && replica.GetSlicesIn(target, verified) is { IsEmpty: false } done)
-            await cleaner.EraseAsync(replica, source, done, stopping);
+            await cleaner.EraseAsync(replica, source, done, ErasureReason.LocalDuplicate, stopping);
         // Continue with the next batch without waiting for the timer.
         if (!verified.IsEmpty) queue.Post(new ReplicaWorkQueue.PollReplicasRequest());
     }

@@ -3,6 +3,7 @@ using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Donated;
+using WeightSwarm.Node.Storage.Replicas.Erasure;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 
 namespace WeightSwarm.Node.Storage.Replicas.Repair;
@@ -14,7 +15,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Repair;
 /// </summary>
 internal sealed partial class DonatedVolumeMonitor(
     NodeStore store, DonationLedger ledger, ReplicaTable table, ReplicaWarnings warnings, DonatedReplicaLoader loader,
-    ReplicaReporter reporter, ILogger<DonatedVolumeMonitor> log)
+    ReplicaReporter reporter, OwnerDeadlines deadlines, ILogger<DonatedVolumeMonitor> log)
 {
     private readonly HashSet<Guid> _away = [];
 
@@ -61,12 +62,7 @@ internal sealed partial class DonatedVolumeMonitor(
         }
         else if (_away.Remove(donation.Id)) LogBack(donation.Path);
         else return;
-        // Nothing can be handed over while the disk is absent.
-        if (donation.DeadlineMs <= store.Deadlines.Read())
-        {
-            ledger.CancelDeadline(donation.Id);
-            LogDeadlineCancelled(donation.Path);
-        }
+        deadlines.OnUnavailable(donation);
     }
 
     /// <summary>
@@ -111,9 +107,4 @@ internal sealed partial class DonatedVolumeMonitor(
 
     [LoggerMessage(2093, LogLevel.Warning, "{Reason}; re-verifying the folder")]
     private partial void LogOutOfStep(string reason);
-
-    [LoggerMessage(2099, LogLevel.Warning,
-        "Cancelled the deadline for emptying {Folder}, which was unavailable when it passed; its data is " +
-        "kept until it has been copied elsewhere")]
-    private partial void LogDeadlineCancelled(string folder);
 }

@@ -14,7 +14,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Seeding;
 /// </summary>
 internal sealed partial class ModelTorrentManager(
     TorrentEngineHost host, NodeStore store, ReplicaTable table, ReplicaReporter reporter,
-    ListingLookup listings, ILogger<ModelTorrentManager> log)
+    ListingLookup listings, DonationLedger ledger, ILogger<ModelTorrentManager> log)
 {
     private static readonly TimeSpan _flushTimeout = TimeSpan.FromSeconds(5);
 
@@ -134,7 +134,9 @@ internal sealed partial class ModelTorrentManager(
         replica.Origin?.Dispose();
         // A model on a hung disk is added all the same. It is then unloaded, and reported as away instead of lost.
         var first = replica.Folders[0];
-        var hasSaveFolder = HungFolderGuard.RunOr(true, first.Disk, () => Directory.Exists(first.SaveFolder));
+        foreach (var folder in replica.Folders.Where(folder => folder.IsWritable)) CreateIfMissing(folder);
+        var hasSaveFolder = first is { Donation: not null, IsWritable: true }
+            || HungFolderGuard.RunOr(true, first.Disk, () => Directory.Exists(first.SaveFolder));
         replica.Content = replica.Content.Detach(store.Content);
         (replica.Addition, replica.NeedsReload) = (++_additions, false);
         try
@@ -158,6 +160,22 @@ internal sealed partial class ModelTorrentManager(
         replica.OnPrioritised();
         table.Add(replica);
         return true;
+    }
+
+    /// <summary>Recreates a deleted model folder, but not on a disk that has taken the donated one's place.</summary>
+    private void CreateIfMissing(ReplicaFolder folder)
+    {
+        if (folder.Donation is not { } donation
+            || HungFolderGuard.RunOr(true, folder.Disk, () => Directory.Exists(folder.SaveFolder))
+            || !folder.Matches(ledger.GetStatus(donation))) return;
+        try
+        {
+            HungFolderGuard.Run(folder.Disk, () => Directory.CreateDirectory(folder.SaveFolder));
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // The engine reports the missing folder when it first reads or writes there.
+        }
     }
 
     private async Task RemoveAsync(LocalReplica replica, CancellationToken stopping)

@@ -116,7 +116,7 @@ public sealed class LocalModelFolderStoreTests : IDisposable
         using var store = StoreFiles.Open(_folder);
         store.Donations.Save(_donation);
         store.Models.Add(_inDonation, _donation.Id, []);
-        store.Models.MarkForDeletion(_inDonation.Model);
+        store.Models.MarkForDeletion(_inDonation.Model, DeletionOrder.Unshare);
         Assert.True(store.Donations.HasModels(_donation.Id));
         store.Donations.Delete(_donation.Id);
         Assert.Empty(store.Models.ListIds());

@@ -21,19 +21,18 @@ public sealed class SpaceToFreeCalculatorTests
         new(donation ?? _donation, state, null, used, 0, free, 0);
 
     private static FreeUpSpaceRequest? ComputeDemand(
-        DonationStatus status, long trash = 0, NodeDrainRequest? drain = null) =>
-        SpaceToFreeCalculator.Compute(status, trash, drain, _ => _held);
+        DonationStatus status, long trash = 0, bool isDraining = false) =>
+        SpaceToFreeCalculator.Compute(status, trash, isDraining, _ => _held);
 
     [Fact]
     public void EnoughSpace_DemandsNothing_WithoutQueryingSlices() => Assert.Null(SpaceToFreeCalculator.Compute(
-        CreateStatus(), 0, null, _ => throw new InvalidOperationException("the held slices must not be queried")));
+        CreateStatus(), 0, false, _ => throw new InvalidOperationException("the held slices must not be queried")));
 
     [Fact]
     public void OverQuota_DemandsExcessMinusTrash()
     {
-        var donation = _donation with { DeadlineMs = 77 };
-        var demand = ComputeDemand(CreateStatus(used: 1300, donation: donation), trash: 100);
-        Assert.Equal((ReleaseReason.Shrink, 200L, 77L), (demand!.Reason, demand.Bytes, demand.DeadlineUnixMs));
+        var demand = ComputeDemand(CreateStatus(used: 1300), trash: 100);
+        Assert.Equal((ReleaseReason.Shrink, 200L, null), (demand!.Reason, demand.Bytes, demand.DeadlineUnixMs));
         Assert.Same(_held, demand.From);
         Assert.Null(ComputeDemand(CreateStatus(used: 1300), trash: 300));
     }
@@ -48,19 +47,17 @@ public sealed class SpaceToFreeCalculatorTests
     }
 
     [Fact]
-    public void ReturningDonation_DemandsEverythingByEarlierDeadline()
+    public void ReturningDonation_DemandsEverything()
     {
         var returning = CreateStatus(
-            donation: _donation with { Returning = true, DeadlineMs = 50 }, state: DonationState.Returning);
-        Assert.Equal((ReleaseReason.Drain, long.MaxValue, 50L), ToTuple(ComputeDemand(returning)));
-        Assert.Equal(40, ComputeDemand(returning, drain: new NodeDrainRequest(1, 40))!.DeadlineUnixMs);
-        Assert.Equal(50, ComputeDemand(returning, drain: new NodeDrainRequest(1, null))!.DeadlineUnixMs);
+            donation: _donation with { Returning = true }, state: DonationState.Returning);
+        Assert.Equal((ReleaseReason.Drain, long.MaxValue, null), ToTuple(ComputeDemand(returning)));
     }
 
     [Fact]
     public void DrainingNode_DemandsEverything() => Assert.Equal(
         (ReleaseReason.Drain, long.MaxValue, null),
-        ToTuple(ComputeDemand(CreateStatus(), drain: new NodeDrainRequest(1, null))));
+        ToTuple(ComputeDemand(CreateStatus(), isDraining: true)));
 
     [Fact]
     public void FailedDisk_DemandsEverythingWithoutDeadline()
@@ -73,11 +70,10 @@ public sealed class SpaceToFreeCalculatorTests
     [Fact]
     public void UnavailableOrEmptyDonation_DemandsNothing()
     {
-        var drain = new NodeDrainRequest(1, null);
-        Assert.Null(ComputeDemand(CreateStatus(state: DonationState.Away), drain: drain));
+        Assert.Null(ComputeDemand(CreateStatus(state: DonationState.Away), isDraining: true));
         Assert.Null(
             SpaceToFreeCalculator.Compute(
-                CreateStatus(), 0, drain, _ => ImmutableSortedDictionary<Hash256, SliceSet>.Empty));
+                CreateStatus(), 0, true, _ => ImmutableSortedDictionary<Hash256, SliceSet>.Empty));
     }
 
     [Fact]

@@ -55,7 +55,8 @@ public sealed class DeleteModelOperationTests : IAsyncLifetime, IAsyncDisposable
     public async Task Delete_InterruptedByACrash_IsFinished_AndNothingIsAdvertised()
     {
         await _rig.RecordAsync(0, 1);
-        _rig.Store.Models.MarkForDeletion(_rig.Key.Model);
+        _rig.Store.Unshared.AddWithLocalRule(_rig.Key.Model);
+        _rig.Store.Models.MarkForDeletion(_rig.Key.Model, DeletionOrder.Unshare);
         File.Delete(_rig.GetFilePath("a"));
         await _rig.ResumeAsync();
         await _rig.TickAsync();
@@ -63,17 +64,42 @@ public sealed class DeleteModelOperationTests : IAsyncLifetime, IAsyncDisposable
         Assert.Empty(await _rig.GetStepsAsync());
     }
 
-    [Fact]
-    public async Task Delete_WhileTheDiskIsUnavailable_HappensWhenItReturns()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Delete_WhileTheDiskIsUnavailable_HappensWhenItReturns(bool isWithdrawn)
     {
-        await _rig.HoldAsync(0, 1);
-        Directory.Move(_rig.Donation.Path, _rig.At("away"));
-        await _rig.TickAsync(60_000);
-        await _rig.Queue.UnshareAsync(_rig.Key.Model, deleteFiles: true);
-        Assert.Equal([_rig.Key], _rig.Store.Models.Flags.List(ModelFolderStateKey.Delete));
+        await PostponeDeletionAsync(isWithdrawn ? ListingState.WithdrawnByFounder : ListingState.Catalogued);
+
         Directory.Move(_rig.At("away"), _rig.Donation.Path);
         await _rig.TickAsync(60_000);
+
         AssertDeleted();
+        Assert.Equal(["from this node: the owner ordered it"], _rig.ListErasures());
+    }
+
+    [Fact]
+    public async Task PostponedDeletion_OfAModelThatIsListedAgain_IsDropped()
+    {
+        await PostponeDeletionAsync(ListingState.WithdrawnByFounder);
+        await _rig.SetListingAsync(ListingState.Catalogued);
+        await AssertComesBackAsync();
+    }
+
+    [Fact]
+    public async Task PostponedDeletion_OfAModelThatIsAcceptedAgain_IsDropped()
+    {
+        await PostponeDeletionAsync(ListingState.Catalogued);
+        _rig.Store.Unshared.Remove(_rig.Key.Model);
+        await AssertComesBackAsync();
+    }
+
+    [Fact]
+    public async Task PostponedDeletion_UnderASettingThatIsNowOff_IsDropped()
+    {
+        await PostponeDeletionAsync(ListingState.WithdrawnByFounder);
+        _rig.Store.Models.MarkForDeletion(_rig.Key.Model, DeletionOrder.DeleteWithdrawn);
+        await AssertComesBackAsync();
     }
 
     [Theory]
@@ -99,6 +125,24 @@ public sealed class DeleteModelOperationTests : IAsyncLifetime, IAsyncDisposable
         ((FakeVolumes)_rig.Get<IVolumeInspector>()).Change(99, volume => volume with { FreeBytes = 0 });
         await WithdrawAndWaitAsync();
         AssertBlocked(ReleaseReason.LowSpace);
+    }
+
+    private async Task PostponeDeletionAsync(ListingState listing)
+    {
+        await _rig.HoldAsync(0, 1);
+        await _rig.SetListingAsync(listing);
+        Directory.Move(_rig.Donation.Path, _rig.At("away"));
+        await _rig.TickAsync(60_000);
+        _rig.Store.Unshared.AddWithLocalRule(_rig.Key.Model);
+        await _rig.Queue.UnshareAsync(_rig.Key.Model, deleteFiles: true);
+        Assert.Equal([_rig.Key], _rig.Store.Models.Flags.List(ModelFolderStateKey.Delete));
+    }
+
+    private async Task AssertComesBackAsync()
+    {
+        Directory.Move(_rig.At("away"), _rig.Donation.Path);
+        await _rig.TickUntilAsync(() => _rig.Store.Models.Find(_rig.Key)?.Verified.Count == 2, "both slices found");
+        _rig.AssertIntact();
     }
 
     private async Task WithdrawAndWaitAsync()

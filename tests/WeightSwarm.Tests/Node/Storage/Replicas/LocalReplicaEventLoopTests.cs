@@ -280,6 +280,7 @@ public sealed class ReplicaSpaceTests : IAsyncLifetime, IAsyncDisposable
     public async Task EmptyingTrash_NotifiesCore_ThenRemovesTorrent_ThenDeletesFiles()
     {
         await _rig.HoldAsync(1);
+        _rig.AddPeer();
         var (file, fileExisted) = (_rig.GetFilePath("b"), new List<bool>());
         _rig.OnEngineCall = call =>
         {

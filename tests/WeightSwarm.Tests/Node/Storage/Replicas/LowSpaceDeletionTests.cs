@@ -19,6 +19,7 @@ public sealed class LowSpaceDeletionTests
         await using var rig = new ReplicaRig();
         await rig.HoldAsync(0, 1);
         ((FakeVolumes)rig.Get<IVolumeInspector>()).Change(99, volume => volume with { FreeBytes = 1 << 20 });
+        rig.AddPeer();
         rig.Release(0, ReleaseReason.LowSpace);
         await rig.TickUntilAsync(() => rig.Store.Donations.GetUnfreed(rig.Donation.Id).Bytes > 0, "the deletion");
         Assert.Equal(

@@ -3,6 +3,7 @@ using System.Net;
 using System.Reflection;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Messages;
@@ -16,8 +17,10 @@ using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas;
+using WeightSwarm.Node.Storage.Replicas.Erasure;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Replicas.InPlace;
+using WeightSwarm.Tests.Node.Networking.Manifests;
 using WeightSwarm.Tests.Node.Storage.Donations;
 using WeightSwarm.Tests.Node.Storage.Scrub;
 using WeightSwarm.Tests.Support;
@@ -58,6 +61,7 @@ internal sealed class ReplicaRig : IAsyncDisposable
             .AddCatalogue().AddImport().AddExport().AddHosting().AddBackgroundServices(options)
             .AddSingleton<TimeProvider>(new AutoAdvancingTimeProvider(1_800_000_000_000))
             .AddSingleton<IVolumeInspector>(new FakeVolumes())
+            .AddSingleton<ICopyChallenger>(new FakeChallenger(this))
             .AddSingleton(engines ?? new RecordingEngineFactory(this))
             .AddSingleton(
                 provider => new ListingLookup(
@@ -84,6 +88,9 @@ internal sealed class ReplicaRig : IAsyncDisposable
 
     /// <summary>The core that answers queries; initially none.</summary>
     public SwarmCore? Core { get; set; }
+
+    /// <summary>Whether the peers of <see cref="Core"/> answer challenges; false if they died unnoticed.</summary>
+    public bool PeersAnswer { get; set; } = true;
 
     public Donation Donation { get; }
 
@@ -196,6 +203,17 @@ internal sealed class ReplicaRig : IAsyncDisposable
         await _engine.ConnectPeerAsync(key, new IPEndPoint(IPAddress.Loopback, _seeder.ListenPort), _stop.Token);
     }
 
+    /// <summary>Joins a network in which one other node has the whole model.</summary>
+    public void AddPeer(PeerCopy copy = PeerCopy.Good) => Core = PeerHoldingsRig.CreateCore(Content.Entry, copy);
+
+    /// <summary>Releases a slice without proofs, as the planner does at a deadline.</summary>
+    public void ReleaseUnproven(int slice, ReleaseReason reason) => Queue.MoveToTrash(
+        new CoreOutput.TrashSliceRequest(Content.Entry.ModelId, slice, reason, CopiesLeft: 0, Unproven: true));
+
+    /// <summary>Returns the texts of the history's erasures.</summary>
+    public IEnumerable<string> ListErasures() =>
+        Store.History.List().Where(item => item.Kind == "erased").Select(item => item.Text);
+
     /// <summary>Releases a slice, as the planner does when enough other nodes hold it.</summary>
     public void Release(int slice, ReleaseReason reason = ReleaseReason.Trim) => Queue.MoveToTrash(
         new CoreOutput.TrashSliceRequest(Content.Entry.ModelId, slice, reason, CopiesLeft: 5, Unproven: false));
@@ -297,6 +315,13 @@ internal sealed class ReplicaRig : IAsyncDisposable
 
     private string FormatUnrecordedSuffix(int slice) =>
         Store.Models.Find(Key)?.Verified.Contains(slice) == true ? "" : " without a record of it";
+
+    private sealed class FakeChallenger(ReplicaRig rig) : ICopyChallenger
+    {
+        public Task<bool> ProvesAsync(
+            NodeId holder, Hash256 model, int slice, TimeSpan timeout, CancellationToken stopping) =>
+            Task.FromResult(rig.PeersAnswer);
+    }
 
     private sealed class RecordingEngineFactory(ReplicaRig rig) : ITorrentEngineFactory
     {

@@ -2,6 +2,7 @@ using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Donated;
+using WeightSwarm.Node.Storage.Replicas.Erasure;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Replicas.Seeding;
 using WeightSwarm.Torrent;
@@ -68,6 +69,7 @@ public sealed class ReplicaSynchroniserTests : IAsyncLifetime, IAsyncDisposable
     public async Task Eviction_ClosesTheFiles_OnlyAfterTheCoreHasHandledTheWithdrawal()
     {
         await _rig.HoldAsync(0, 1);
+        _rig.AddPeer();
         bool? wasWithdrawn = null;
         _rig.OnEngineCall = _ => wasWithdrawn ??= _rig.Steps.Contains("core: lost 1");
 

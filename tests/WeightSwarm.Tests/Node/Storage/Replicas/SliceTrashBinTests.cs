@@ -1,36 +1,141 @@
 using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas.Donated;
 using WeightSwarm.Node.Storage.Replicas.Fetch;
 using WeightSwarm.Tests.Node.Networking.Manifests;
+using WeightSwarm.Tests.Node.Storage.Donations;
 
 namespace WeightSwarm.Tests.Node.Storage.Replicas;
 
-public sealed class SliceTrashBinTests
+public sealed class SliceTrashBinTests : IAsyncLifetime, IAsyncDisposable
 {
-    [Theory]
-    [InlineData(PeerCopy.Good, false)]
-    [InlineData(PeerCopy.Good, true, true)]
-    [InlineData(PeerCopy.FailedAudit, true)]
-    [InlineData(PeerCopy.Unplugged, true)]
-    [InlineData(PeerCopy.Draining, true)]
-    [InlineData(PeerCopy.Releasing, true)]
-    [InlineData(PeerCopy.Trashed, true)]
-    public async Task ExpiredTrash_IsKept_UnlessAPeerKeepsAGoodCopy(
-        PeerCopy copy, bool isKept, bool hasJustStarted = false)
-    {
-        await using var rig = new ReplicaRig();
-        await rig.HoldAsync(0, 1);
-        rig.Release(1);
-        await rig.WaitUntilAsync(() => rig.GetSliceState(1).Trash, "slice 1 in the trash");
-        rig.Core = PeerHoldingsRig.CreateCore(rig.Content.Entry, copy);
-        var timings = TimingProfile.Drill with { TrashMs = 0, StartupQuietMs = hasJustStarted ? 1 : 0 };
+    private static readonly TimingProfile _settled = TimingProfile.Drill with { StartupQuietMs = 0 };
+    private readonly ReplicaRig _rig = new();
 
-        await rig.Queue.InvokeAsync(async stopping =>
+    public Task InitializeAsync() => _rig.HoldAsync(0, 1);
+
+    Task IAsyncLifetime.DisposeAsync() => DisposeAsync().AsTask();
+
+    public ValueTask DisposeAsync() => _rig.DisposeAsync();
+
+    [Fact]
+    public async Task ExpiredTrash_IsErased_WhenAPeerProvesItsCopy()
+    {
+        _rig.AddPeer();
+        _rig.Release(1);
+
+        await UpdateAsync(_settled with { TrashMs = 0 });
+
+        Assert.False(File.Exists(_rig.GetFilePath("b")));
+        Assert.Equal(["from this node: copies elsewhere were proved"], _rig.ListErasures());
+    }
+
+    [Theory]
+    [InlineData(PeerCopy.FailedAudit)]
+    [InlineData(PeerCopy.Unplugged)]
+    [InlineData(PeerCopy.Draining)]
+    [InlineData(PeerCopy.Releasing)]
+    [InlineData(PeerCopy.Trashed)]
+    public async Task ExpiredTrash_ThatNoPeerKeeps_IsOfferedAgain(PeerCopy copy)
+    {
+        _rig.AddPeer(copy);
+        _rig.Release(1);
+
+        await UpdateAsync(_settled with { TrashMs = 0 });
+
+        await _rig.WaitForStepAsync("core: verified 1");
+        _rig.AssertIntact();
+    }
+
+    [Fact]
+    public async Task HolderThatDiedUnnoticed_JustifiesNeitherExpiryNorAFetch()
+    {
+        _rig.AddPeer();
+        _rig.PeersAnswer = false;
+        _rig.Release(1);
+
+        await UpdateAsync(_settled with { TrashMs = 0 });
+        Assert.False(await _rig.Queue.InvokeAsync(
+            stopping => _rig.Get<SliceTrashBin>().FreeSpaceAsync(_rig.Donation.Id, 10_000_000, stopping)));
+
+        _rig.AssertIntact();
+    }
+
+    [Fact]
+    public async Task UnprovableTrash_OnAFullVolume_IsRestored_SoThatTheLowSpaceRuleSeesIt()
+    {
+        _rig.AddPeer();
+        _rig.PeersAnswer = false;
+        _rig.Release(1);
+        SetFreeBytes(0);
+
+        for (var round = 0; round < 3; round++)
         {
-            await rig.Get<SliceTrashBin>().UpdateAsync(rig.Get<DonationLedger>().GetStatus(), timings, stopping);
+            await _rig.TickAsync(afterMs: 10_000);
+            await UpdateAsync(_settled);
+        }
+
+        Assert.True(_rig.GetSliceState(1).Held);
+        _rig.AssertIntact();
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task LastCopy_AfterTheLowSpaceDeadline_GoesOnlyWhileSpaceIsShort(bool isShort)
+    {
+        _rig.AddPeer(PeerCopy.Trashed);
+        if (isShort) SetFreeBytes(0);
+        _rig.ReleaseUnproven(1, ReleaseReason.LowSpace);
+
+        await UpdateAsync(_settled with { TrashMs = 0 });
+
+        Assert.Equal((!isShort, false), _rig.GetSliceState(1));
+        Assert.Equal(isShort ? ["from this node: the disk stayed short of free space"] : [], _rig.ListErasures());
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task LastCopy_AfterTheOwnersDeadline_GoesUnlessTheOwnerDonatesAgain(bool donatesAgain)
+    {
+        var ledger = _rig.Get<DonationLedger>();
+        _rig.AddPeer(PeerCopy.Trashed);
+        ledger.Donate(0, _rig.Donation.Path, _rig.Store.Deadlines.StartTimer());
+        _rig.ReleaseUnproven(1, ReleaseReason.Drain);
+        if (donatesAgain) ledger.Donate(10_000_000, _rig.Donation.Path);
+
+        await UpdateAsync(_settled with { TrashMs = 0 });
+
+        Assert.Equal((donatesAgain, false), _rig.GetSliceState(1));
+        Assert.Equal(donatesAgain, File.Exists(_rig.GetFilePath("b")));
+    }
+
+    [Fact]
+    public async Task InterruptedErasure_OfWhatIsNowTheLastCopy_IsUndone()
+    {
+        _rig.Release(1);
+        await _rig.Queue.InvokeAsync(async stopping =>
+        {
+            _rig.Store.Trash.MarkEmptying(_rig.Key, [1]);
+            await _rig.Get<DonatedReplicaLoader>().ReloadAsync(_rig.Key.Model, stopping);
             return true;
         });
+        _rig.AddPeer(PeerCopy.Trashed);
 
-        Assert.Equal(isKept, rig.GetSliceState(1).Trash);
+        await UpdateAsync(_settled);
+
+        await _rig.TickUntilAsync(() => _rig.GetSliceState(1).Held, "slice 1 to be found");
+        _rig.AssertIntact();
     }
+
+    private void SetFreeBytes(long bytes) =>
+        ((FakeVolumes)_rig.Get<IVolumeInspector>()).Change(99, volume => volume with { FreeBytes = bytes });
+
+    private Task<bool> UpdateAsync(TimingProfile timings) => _rig.Queue.InvokeAsync(async stopping =>
+    {
+        await _rig.Get<SliceTrashBin>().UpdateAsync(_rig.Get<DonationLedger>().GetStatus(), timings, stopping);
+        return true;
+    });
 }

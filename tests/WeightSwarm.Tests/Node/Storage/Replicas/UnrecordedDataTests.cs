@@ -46,6 +46,7 @@ public sealed class UnrecordedDataTests : IAsyncLifetime, IAsyncDisposable
         await _rig.ResumeAsync();
         await _rig.TickUntilAsync(() => _rig.Loaded.Folders[0].Scan.Scanned is not null, "the first scan");
         File.Move(_rig.At("b"), _rig.GetFilePath("b"));
+        _rig.AddPeer();
         _rig.Release(0);
         Assert.True(await _rig.Queue.InvokeAsync(
             stopping => _rig.Get<SliceTrashBin>().FreeSpaceAsync(_rig.Donation.Id, 10_000_000 - SliceBytes, stopping)));

@@ -4,9 +4,9 @@ using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Storage.Donations;
 
-namespace WeightSwarm.Node.Storage.Replicas.Holdings;
+namespace WeightSwarm.Node.Storage.Replicas.Erasure;
 
-/// <summary>Deletes the data of model slices from disk.</summary>
+/// <summary>Deletes the data of model slices from disk. Only <see cref="ErasureGate"/> may use it.</summary>
 /// <remarks>A file may span several slices, so a trashed slice is not moved: it is only marked in the database, and can
 /// still be served or restored. Erasing it deletes each file with nothing left to keep, and punches a hole
 /// (fallocate(2)) in the others. Pieces are multiples of 16 KiB, so holes are block-aligned and spare neighbouring

@@ -2,11 +2,13 @@ using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Storage.Replicas.Erasure;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Tests.Core.Replication.Audits;
 using WeightSwarm.Tests.Node.State.Store;
+using WeightSwarm.Tests.Protocol;
 
-namespace WeightSwarm.Tests.Node.Storage.Replicas.Holdings;
+namespace WeightSwarm.Tests.Node.Storage.Replicas.Erasure;
 
 /// <summary>Deletion cannot be undone, so only the specified slices may change.</summary>
 public sealed class SliceEraserTests : IDisposable

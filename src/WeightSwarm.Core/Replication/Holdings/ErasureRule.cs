@@ -1,0 +1,67 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.Planning.Counting;
+
+namespace WeightSwarm.Core.Replication.Holdings;
+
+/// <summary>The justification that a caller gives for erasing data from a donated folder.</summary>
+public enum ErasureReason
+{
+    /// <summary>Another node keeps a copy.</summary>
+    CopiesElsewhere,
+    /// <summary>This node has the same data in another place, and has just read it there.</summary>
+    LocalDuplicate,
+    /// <summary>The owner ordered it with a command, a deadline or a setting.</summary>
+    OwnersOrder,
+    /// <summary>The volume has been short of free space for a week.</summary>
+    LowSpace,
+    /// <summary>The data is not a copy, such as the leftovers of a cancelled fetch.</summary>
+    Unverified,
+}
+
+/// <summary>The evidence about some data at the moment of erasing it. The defaults permit nothing.</summary>
+public readonly record struct ErasureFacts
+{
+    /// <summary>Whether the data is neither a stored slice nor the protected remainder of a damaged one.</summary>
+    public bool IsLeftover { get; init; }
+
+    /// <summary>Whether the release rule gave the slice up, after enough nodes had proved their copies.</summary>
+    public bool WasReleasedWithProofs { get; init; }
+
+    /// <summary>Whether the model is known not to be in the catalogue, so that no node can be asked about it.</summary>
+    public bool IsUncatalogued { get; init; }
+
+    /// <summary>Whether a node that intends to keep its copy has proved it within the validity of a proof.</summary>
+    public bool IsProvedElsewhere { get; init; }
+
+    /// <summary>Whether the duplicate that was read is still present and unchanged.</summary>
+    public bool HasLocalDuplicate { get; init; }
+
+    /// <summary>Whether an order covers this data, is due, and has been neither met nor revoked.</summary>
+    public bool IsOrdered { get; init; }
+
+    /// <summary>Whether the low-space deadline has just released the slice, and the volume is still short.</summary>
+    public bool IsShortageOverdue { get; init; }
+}
+
+/// <summary>The one rule that decides whether weights may be erased. See docs/internals/storage.md.</summary>
+public static class ErasureRule
+{
+    /// <summary>Whether the facts support the caller's reason. Facts that support another reason do not help.</summary>
+    public static bool Permits(ErasureReason reason, ErasureFacts facts) => reason switch
+    {
+        ErasureReason.CopiesElsewhere when facts.IsUncatalogued => facts.WasReleasedWithProofs,
+        ErasureReason.CopiesElsewhere => facts.IsProvedElsewhere,
+        ErasureReason.LocalDuplicate => facts.HasLocalDuplicate,
+        ErasureReason.OwnersOrder => facts.IsOrdered,
+        ErasureReason.LowSpace => facts.IsShortageOverdue && !facts.IsUncatalogued,
+        ErasureReason.Unverified => facts.IsLeftover,
+        _ => false,
+    };
+
+    /// <summary>Returns the slices that no other node keeps, even counting the nodes that are only asleep.</summary>
+    public static SliceSet FindLastCopies(SwarmView view, ModelView model, Instant now) =>
+        PeerReplicaFinder.AssumeSleepersOnline(view, now)
+            .GetSlicesWithFewerHolders(model, 1, ReplicaAvailability.Staying);
+}

@@ -1,0 +1,132 @@
+using System.Collections.Concurrent;
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Gossip.Admission;
+using WeightSwarm.Core.Protocol.Proofs;
+using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+
+namespace WeightSwarm.Node.Storage.Replicas.Erasure;
+
+/// <summary>Asks other nodes for proofs of possession.</summary>
+internal interface ICopyChallenger
+{
+    /// <summary>Whether a node proves in time that it holds a slice, and has not announced its release.</summary>
+    Task<bool> ProvesAsync(NodeId holder, Hash256 model, int slice, TimeSpan timeout, CancellationToken stopping);
+}
+
+/// <summary>
+/// Collects fresh proofs that other nodes keep a slice. Gossip is not enough to erase one, because a node that has died
+/// seems to be online for minutes. Any thread may call <see cref="Record"/>; the rest is for the replica loop.
+/// </summary>
+internal sealed class CopyProofs(ICopyChallenger challenger, SwarmHandle swarm, ReplicaWorkQueue queue, Clock clock)
+{
+    private const int HoldersPerRound = 3, MaxFailedRounds = 3, MaxBackoffPlans = 60;
+    // Half of what a peer answers, which leaves the rest to audits and releases.
+    private static readonly TokenBucketRate _roundRate = new(128, MilliPerSecond: 1_000);
+    private static readonly TimeSpan _maxWait = TimeSpan.FromSeconds(3);
+
+    private readonly ConcurrentDictionary<ReplicaKey, long> _provedAtMs = new();
+    private readonly Dictionary<(Hash256 Model, int Slice), Round> _rounds = [];
+    private TokenBucket _budget;
+    private long _noWaitUntilMs = long.MinValue;
+
+    /// <summary>One attempt to have a slice proved. <c>Number</c> counts from 1, and restarts after a proof.</summary>
+    private sealed record Round(Task<bool> Result, int Number, long RetryAtMs)
+    {
+        public bool HasFailed => Result is { IsCompletedSuccessfully: true, Result: false };
+    }
+
+    private long NowMs => clock.Now.MonotonicMs;
+
+    /// <summary>Records that a node has just proved a copy that it has not announced to release.</summary>
+    public void Record(ReplicaKey copy)
+    {
+        foreach (var old in _provedAtMs.Where(proof => !IsFresh(proof.Value))) _provedAtMs.TryRemove(old);
+        _provedAtMs[copy] = NowMs;
+    }
+
+    /// <summary>
+    /// Returns those of the slices that another node keeps and has proved. Waits up to 3 s for new proofs; slower ones
+    /// count in a later call.
+    /// </summary>
+    public async Task<SliceSet> ProveAsync(CatalogueEntry entry, SliceSet slices, CancellationToken stopping)
+    {
+        if (await swarm.GetViewAsync(stopping) is not { } view) return SliceSet.Empty;
+        var oldestMs = NowMs - MaxBackoffPlans * swarm.Timings.PlanMs;
+        foreach (var (key, _) in _rounds.Where(round => round.Value.RetryAtMs < oldestMs)) _rounds.Remove(key);
+
+        var proved = FindProved(view, entry, slices);
+        var started = slices.Except(proved).Slices.Select(slice => TryStartRound(view, entry, slice, stopping))
+            .OfType<Task<bool>>().ToList();
+        if (started.Count == 0 || NowMs < _noWaitUntilMs) return FindProved(view, entry, slices);
+
+        Task answered = Task.WhenAll(started);
+        await answered.WaitAsync(_maxWait, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        // A silent holder must not hold up the replica loop once for each of its models.
+        if (!started.TrueForAll(round => round is { IsCompletedSuccessfully: true, Result: true }))
+            _noWaitUntilMs = NowMs + swarm.Timings.ProofValidityMs;
+        return proved.Union(FindProved(view, entry, slices));
+    }
+
+    /// <summary>Whether no online node keeps a slice, or its holders have repeatedly failed to prove it.</summary>
+    public bool IsUnprovable(SwarmView view, CatalogueEntry entry, int slice) =>
+        ListKeepers(view, entry, slice).Count == 0
+        || _rounds.GetValueOrDefault((entry.ModelId, slice)) is { Number: > MaxFailedRounds }
+            or { Number: MaxFailedRounds, HasFailed: true };
+
+    /// <summary>Forgets the failed attempts for a slice that has left the trash.</summary>
+    public void Forget(Hash256 model, int slice) => _rounds.Remove((model, slice));
+
+    private static List<ReplicaKey> ListKeepers(SwarmView view, CatalogueEntry entry, int slice)
+    {
+        if (view.Find(entry.ModelId) is not { } model || !LocalCatalogueEntryStore.HaveSameSlices(model.Entry, entry))
+            return [];
+        return [.. view.GetOtherHolders(model, [slice], ReplicaAvailability.Staying)
+            .Select(holder => new ReplicaKey(holder.Node, entry.ModelId, slice))];
+    }
+
+    private bool IsFresh(long provedAtMs) => NowMs - provedAtMs <= swarm.Timings.ProofValidityMs;
+
+    private SliceSet FindProved(SwarmView view, CatalogueEntry entry, SliceSet slices) =>
+        SliceSet.Create(slices.Slices.Where(slice => ListKeepers(view, entry, slice)
+            .Exists(copy => _provedAtMs.TryGetValue(copy, out var atMs) && IsFresh(atMs))));
+
+    private Task<bool>? TryStartRound(SwarmView view, CatalogueEntry entry, int slice, CancellationToken stopping)
+    {
+        var last = _rounds.GetValueOrDefault((entry.ModelId, slice));
+        if (last is { Result.IsCompleted: false }) return null;
+        if (last is { HasFailed: true } && NowMs < last.RetryAtMs) return null;
+        var keepers = ListKeepers(view, entry, slice);
+        if (keepers.Count == 0 || !_budget.TryTake(_roundRate, 1, NowMs)) return null;
+
+        var failures = last is { HasFailed: true } ? last.Number : 0;
+        var asked = Enumerable.Range(failures * HoldersPerRound, HoldersPerRound)
+            .Select(index => keepers[index % keepers.Count]).Distinct();
+        var result = ChallengeAnyAsync(asked, stopping);
+        queue.Watch(result);
+        var planMs = swarm.Timings.PlanMs;
+        _rounds[(entry.ModelId, slice)] =
+            new Round(result, failures + 1, NowMs + Backoff.Compute(planMs, failures, MaxBackoffPlans * planMs));
+        return result;
+    }
+
+    private async Task<bool> ChallengeAnyAsync(IEnumerable<ReplicaKey> copies, CancellationToken stopping)
+    {
+        await foreach (var answer in Task.WhenEach(copies.Select(copy => ChallengeAsync(copy, stopping))))
+            if (await answer)
+                return true;
+        return false;
+    }
+
+    private async Task<bool> ChallengeAsync(ReplicaKey copy, CancellationToken stopping)
+    {
+        var timeout = TimeSpan.FromMilliseconds(swarm.Timings.ProofValidityMs);
+        if (!await challenger.ProvesAsync(copy.Holder, copy.Model, copy.Slice, timeout, stopping)) return false;
+        Record(copy);
+        return true;
+    }
+}

@@ -1,0 +1,114 @@
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Replication.Holdings;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Node.Storage.Replicas.Inventory;
+using WeightSwarm.Node.Storage.Scrub;
+
+namespace WeightSwarm.Node.Storage.Replicas.Erasure;
+
+/// <summary>Establishes the <see cref="ErasureFacts"/> from the disks, the database and the other nodes.</summary>
+internal sealed class ErasureEvidence(
+    NodeStore store, DonationLedger ledger, SwarmHandle swarm, ListingLookup listings, CopyProofs proofs,
+    OwnerDeadlines deadlines, Func<IScrubReader> readers)
+{
+    /// <summary>
+    /// Returns the facts about slices in one folder; none if its disk is unavailable. Other nodes are consulted only if
+    /// <paramref name="asksPeers"/>. Replica loop only.
+    /// </summary>
+    public async Task<Dictionary<int, ErasureFacts>> CollectAsync(
+        LocalReplica replica, ReplicaFolder folder, SliceSet slices, bool asksPeers, CancellationToken stopping)
+    {
+        var proved = asksPeers ? await proofs.ProveAsync(replica.Entry, slices, stopping) : SliceSet.Empty;
+        var isUncatalogued = await IsUncataloguedAsync(folder.Key.Model, stopping);
+        if (GetStatus(folder) is not { } status) return [];
+        var trash = store.Trash.List(folder.Key).ToDictionary(item => item.Slice);
+        var stored = replica.GetSlicesIn(folder, replica.NotMissing).Union(folder.Partial);
+        var otherFolders = replica.Folders.RemoveAll(other => other == folder || GetStatus(other) is null);
+        var isCovered = deadlines.Covers(folder.Key, status);
+        // A slice that outlasted one shortage must not go without a wait in the next.
+        var recentMs = store.Deadlines.Read() - LowSpacePolicy.GetGracePeriodMs(swarm.Timings);
+        return slices.Slices.ToDictionary(slice => slice, slice =>
+        {
+            var item = trash.GetValueOrDefault(slice);
+            return new ErasureFacts
+            {
+                IsLeftover = item is null && !stored.Contains(slice),
+                WasReleasedWithProofs = item is { Unproven: false },
+                IsUncatalogued = isUncatalogued,
+                IsProvedElsewhere = proved.Contains(slice),
+                HasLocalDuplicate = replica.Held.Contains(slice) && otherFolders.Contains(replica.GetFolder(slice)),
+                IsOrdered = isCovered && item is { Unproven: true },
+                IsShortageOverdue = status.IsLowOnSpace
+                    && item is { Unproven: true, Reason: ReleaseReason.LowSpace } && item.TrashedMs >= recentMs,
+            };
+        });
+    }
+
+    /// <summary>Whether a folder contains nothing but unfinished fetches. Replica loop only.</summary>
+    /// <exception cref="IOException">The folder cannot be read.</exception>
+    public async Task<bool> HasOnlyLeftoversAsync(LocalReplica replica, ReplicaFolder folder) =>
+        replica.GetSlicesIn(folder, replica.NotMissing).IsEmpty && folder.Partial.IsEmpty && replica.Moving.IsEmpty
+        && store.Trash.ListSlices(folder.Key).Count == 0 && GetStatus(folder) is not null
+        && (await new FolderScan(replica, folder, store).FindUnknownAsync()).IsEmpty;
+
+    /// <summary>Reads a whole replica from disk, and returns whether it is intact. Not for the replica loop.</summary>
+    public async Task<bool> IsIntactAsync(LocalReplica replica, CancellationToken cancellation)
+    {
+        using var thread = new DiskReaderThread("import", idle: false);
+        var reader = readers();
+        try
+        {
+            for (var slice = 0; slice < replica.Entry.Slices; slice++)
+            {
+                var model = replica.GetSnapshot(replica.GetFolder(slice));
+                var verifier = SliceVerifier.Resume(model, slice, cursor: null, reader, nowMs: 0);
+                while (!verifier.IsDone)
+                {
+                    cancellation.ThrowIfCancellationRequested();
+                    if (await thread.RunAsync(model.Disk, verifier.VerifyNextPiece) is { Bad: not null }) return false;
+                }
+            }
+            return true;
+        }
+        catch (IOException e) when (e is not NodeStoreException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Whether two files that were found identical are still held, and the kept one is unchanged.</summary>
+    public static bool IsUnchanged(DuplicateFilePair pair) =>
+        pair.Kept.Replica.IsLoaded && pair.Redundant.IsHeld && pair.Kept.IsHeld
+        && pair.Kept.Stat() is { } now
+        && (now.Inode, now.ModifiedNs) == (pair.KeptBefore.Inode, pair.KeptBefore.ModifiedNs);
+
+    /// <summary>Whether a download still has every file of a model at its full size. Blocks.</summary>
+    public static bool HasAllFiles(string download, Metainfo metainfo) => metainfo.Files.All(file =>
+        FileChangeStamp.Read(Path.Combine(download, file.Path)) is { Kind: FileKind.File } stamp
+        && stamp.Bytes == file.Bytes);
+
+    /// <summary>Returns the status of a folder's donation; null unless it is the disk that was opened.</summary>
+    private DonationStatus? GetStatus(ReplicaFolder folder) =>
+        folder.Donation is { } id && ledger.GetStatus(id) is { } status && folder.Matches(status) ? status : null;
+
+    private async Task<bool> IsUncataloguedAsync(Hash256 model, CancellationToken stopping)
+    {
+        // A node that has been off may not know yet that the model is listed again.
+        if (await swarm.GetSnapshotAsync(stopping) is { } snapshot && !KnowsPeers(snapshot, swarm.Timings))
+            return false;
+        return (await listings.FindAsync(model, stopping)).State != ListingState.Catalogued;
+    }
+
+    /// <summary>False in the first minutes after a start or a sleep, when the view may be incomplete.</summary>
+    public static bool KnowsPeers(SwarmSnapshot snapshot, TimingProfile timings) =>
+        snapshot.GetReachability(snapshot.Now)?.AwakeMs >= 2 * timings.StartupQuietMs;
+}

@@ -1,0 +1,228 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.Holdings;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Node.Storage.Replicas.Inventory;
+
+namespace WeightSwarm.Node.Storage.Replicas.Erasure;
+
+/// <summary>
+/// The only type that erases weights. Each method establishes the facts itself, asks <see cref="ErasureRule"/>, and
+/// records the reason in the history. BannedSymbols.txt keeps other storage and import code from deleting files.
+/// Methods run on the replica loop unless they say otherwise, and throw <see cref="IOException"/> or
+/// <see cref="UnauthorizedAccessException"/> if the disk fails.
+/// </summary>
+internal sealed partial class ErasureGate(
+    NodeStore store, DonationLedger ledger, ReplicaWorkQueue queue, ErasureEvidence evidence, OwnerDeadlines deadlines,
+    DeletionOrders orders, ILogger<ErasureGate> log)
+{
+    /// <summary>
+    /// Erases those of a folder's slices for which the reason holds, and spares all other data. If there are any,
+    /// <paramref name="close"/> is first called with them, to withdraw them and close their files. It returns whether
+    /// other models share those files.
+    /// </summary>
+    /// <returns>Whether anything was erased.</returns>
+    public async Task<bool> EraseSlicesAsync(
+        LocalReplica replica, ReplicaFolder folder, SliceSet wanted, ErasureReason reason,
+        Func<SliceSet, Task<bool>> close, CancellationToken stopping)
+    {
+        var facts = await evidence.CollectAsync(
+            replica, folder, wanted, asksPeers: reason == ErasureReason.CopiesElsewhere, stopping);
+        var slices = SliceSet.Create(facts.Keys.Where(slice => ErasureRule.Permits(reason, facts[slice])));
+        if (slices.IsEmpty) return false;
+
+        // Marked first, so that a crash cannot leave erased data advertised.
+        store.Trash.MarkEmptying(folder.Key, slices.Slices);
+        var trashed = store.Trash.ListSlices(folder.Key).Count(slices.Contains);
+        if (trashed > 0) LogErasingTrash(trashed, replica.Entry.Model, reason);
+        var isLinked = await close(slices);
+        await ChargeAsync(folder.Donation!.Value, () => DeallocateAsync(replica, folder, slices, isLinked), stopping);
+        store.Trash.RemoveEmptied(folder.Key, slices.Slices);
+        Record(replica.Entry, slices.Slices.Sum(replica.Entry.GetSliceBytes), reason);
+        return true;
+    }
+
+    /// <summary>
+    /// Removes a closed model folder, after <paramref name="detach"/> has ended all other use of it. Returns false
+    /// instead if it has more than unfinished fetches.
+    /// </summary>
+    public async Task<bool> RemoveEmptyFolderAsync(
+        LocalReplica replica, ReplicaFolder folder, Func<Task> detach, CancellationToken stopping)
+    {
+        var facts = new ErasureFacts { IsLeftover = await evidence.HasOnlyLeftoversAsync(replica, folder) };
+        if (!ErasureRule.Permits(ErasureReason.Unverified, facts)) return false;
+        await detach();
+        await ChargeAsync(folder.Donation!.Value, () => RunAsync(folder.Disk, () =>
+        {
+            if (!SliceEraser.EraseAll(replica.Content, folder.Files, folder.SaveFolder)) LogNotEmpty(folder.SaveFolder);
+        }), stopping);
+        return true;
+    }
+
+    /// <summary>
+    /// Erases a model folder that is flagged for deletion. Returns false instead if the order is not in force.
+    /// <paramref name="openLayout"/> may block on the disk.
+    /// </summary>
+    public async Task<bool> EraseModelAsync(
+        LocalModelKey key, Donation donation, bool isPostponed, Func<ModelContent, ModelDiskLayout> openLayout,
+        CancellationToken stopping)
+    {
+        var state = await orders.CheckAsync(key, isPostponed, stopping);
+        var facts = new ErasureFacts { IsOrdered = state == DeletionOrderState.InForce };
+        if (!ErasureRule.Permits(ErasureReason.OwnersOrder, facts)) return false;
+        var entry = store.Entries.Get(key.Model);
+        var content = entry is null ? null : ModelContentProvider.Read(store.Content, entry).Content;
+        await ChargeAsync(donation.Id, () => RunAsync(donation.Path, () =>
+        {
+            var quarantine = DonationStructure.GetQuarantineFolder(donation.Path);
+            if (Directory.Exists(quarantine))
+                foreach (var piece in Directory.GetFiles(quarantine, $"*-{key.Model.ToString()[..16]}-*"))
+                    File.Delete(piece);
+            if (!Directory.Exists(key.Folder)) return;
+            var bytes = CountBytes(key.Folder);
+            if (content is null) Directory.Delete(key.Folder, recursive: true);
+            else SliceEraser.EraseAll(content, openLayout(content), key.Folder);
+            FileFlusher.FlushFolder(DonationStructure.GetModelsFolder(donation.Path));
+            if (entry is not null) Record(entry, Math.Min(bytes, entry.Bytes), ErasureReason.OwnersOrder);
+        }), stopping);
+        return true;
+    }
+
+    /// <summary>
+    /// Replaces a closed file with a hard link to one that was just compared with it. Returns false instead if either
+    /// has changed. Blocks, so it runs on another thread while the replica loop waits.
+    /// </summary>
+    public bool ReplaceWithLink(DuplicateFilePair pair)
+    {
+        var facts = new ErasureFacts { HasLocalDuplicate = ErasureEvidence.IsUnchanged(pair) };
+        if (!ErasureRule.Permits(ErasureReason.LocalDuplicate, facts)) return false;
+        var (spare, link) = (pair.Redundant, SliceEraser.GetScratchPath(pair.Redundant.Folder.SaveFolder));
+        HungFolderGuard.Run(spare.Folder.Disk, () =>
+        {
+            File.Delete(link);
+            if (!HardLink.TryCreate(pair.Kept.Path, link, pair.Kept.Layout.Bytes))
+                throw new IOException("their volume does not support hard links");
+            File.Move(link, spare.Path, overwrite: true);
+            FileFlusher.FlushFolder(Path.GetDirectoryName(spare.Path)!);
+        }, HungFolderGuard.SlowSeconds);
+        Record(spare.Replica.Entry, spare.Layout.Bytes, ErasureReason.LocalDuplicate);
+        return true;
+    }
+
+    /// <summary>Erases an unloaded model's folder and its rows, to make way for a download just hashed.</summary>
+    public async Task ClearForDownloadAsync(ModelContent content, Donation donation, string download)
+    {
+        var entry = content.Entry;
+        var key = new LocalModelKey(entry.ModelId, DonationStructure.GetModelFolder(donation.Path, entry.ModelId));
+        // An earlier run may have moved the download there, and stopped before it reported success.
+        var isInPlace = DonationPaths.IsWithin(download, key.Folder);
+        var isComplete = isInPlace || await HungFolderGuard.RunAsync(
+            donation.Path, () => ErasureEvidence.HasAllFiles(download, content.Metainfo), HungFolderGuard.SlowSeconds);
+        if (!ErasureRule.Permits(ErasureReason.LocalDuplicate, new ErasureFacts { HasLocalDuplicate = isComplete }))
+            throw new IOException($"files of {entry.Model} have disappeared from '{download}': add the model again");
+        store.Models.Remove(key);
+        await RunAsync(donation.Path, () =>
+        {
+            if (isInPlace || !Directory.Exists(key.Folder)) return;
+            var bytes = CountBytes(key.Folder);
+            Directory.Delete(key.Folder, recursive: true);
+            Record(entry, Math.Min(bytes, entry.Bytes), ErasureReason.LocalDuplicate);
+        });
+    }
+
+    /// <summary>
+    /// Erases a finished download if the stored replica is complete and reads back intact; otherwise returns false.
+    /// That can take hours, so it must not be called on the replica loop.
+    /// </summary>
+    public async Task<bool> DropDownloadAsync(
+        LocalReplica stored, Donation donation, string download, CancellationToken cancellation)
+    {
+        bool IsComplete() => stored.IsLoaded && stored.Held.Count == stored.Entry.Slices;
+        var isSeparate = !stored.Folders.Any(folder => DonationPaths.IsWithin(download, folder.SaveFolder));
+        var wasIntact = isSeparate && IsComplete() && await evidence.IsIntactAsync(stored, cancellation);
+        return await queue.InvokeAsync(async _ =>
+        {
+            var facts = new ErasureFacts { HasLocalDuplicate = wasIntact && IsComplete() };
+            if (!ErasureRule.Permits(ErasureReason.LocalDuplicate, facts)) return false;
+            await RunAsync(donation.Path, () => ScratchFiles.DeleteFolder(download));
+            Record(stored.Entry, stored.Entry.Bytes, ErasureReason.LocalDuplicate);
+            return true;
+        });
+    }
+
+    private async Task DeallocateAsync(LocalReplica replica, ReplicaFolder folder, SliceSet slices, bool isLinked)
+    {
+        var donation = folder.Donation!.Value;
+        ledger.Rollbacks.IncrementBeforeDeletion(donation);
+        // Data that the database does not list may be an intact replica.
+        var unknown = await new FolderScan(replica, folder, store).FindUnknownAsync();
+        var stored = replica.GetSlicesIn(folder, replica.NotMissing).Union(folder.Partial);
+        var trashed = SliceSet.Create(store.Trash.ListSlices(folder.Key));
+        var spared = unknown.Union(replica.Moving).Union(trashed).Except(slices).Union(stored);
+
+        var (before, model) = (ledger.GetStatus(donation), replica.GetSnapshot(folder));
+        var (expected, left) = (0L, 0L);
+        await RunAsync(folder.Disk, () =>
+        {
+            // Bytes that another model shares are not expected to become free.
+            if (before is { IsLowOnSpace: true } && !isLinked)
+                expected = slices.Except(spared).Slices.Sum(slice => ModelFolderInspector.CountDataBytes(model, slice));
+            left = SliceEraser.Erase(replica.Content, folder.Files, folder.SaveFolder, slices, spared);
+        });
+        if (expected > 0) ledger.Unfreed.OnDeleted(before!, expected);
+        // Measured at once, before the owner's programs can take the space.
+        if (expected > 0 && ledger.GetStatus(donation) is { } after) ledger.Unfreed.Update(after);
+        if (left > 0) folder.Unfreed.UnionWith(slices.Except(stored).Slices);
+        folder.Duplicates = folder.Duplicates.Except(slices);
+        LogErased(replica.Entry.Model, slices.Count, folder.SaveFolder, left);
+    }
+
+    /// <summary>Runs an erasure, and counts what it frees towards the deadline of a smaller quota, if any.</summary>
+    private async Task ChargeAsync(Guid donation, Func<Task> erase, CancellationToken stopping)
+    {
+        var isShrinking = store.Donations.GetOrderedBytes(donation) > 0;
+        var before = isShrinking ? await ledger.RecountAsync(donation, stopping) : null;
+        await erase();
+        if (before is not null && await ledger.RecountAsync(donation, CancellationToken.None) is { } after)
+            deadlines.OnFreed(donation, before.Value - after);
+    }
+
+    private static Task RunAsync(string disk, Action operation) =>
+        HungFolderGuard.RunAsync(disk, operation, HungFolderGuard.SlowSeconds);
+
+    private static long CountBytes(string folder)
+    {
+        var options = new EnumerationOptions
+        {
+            RecurseSubdirectories = true,
+            AttributesToSkip = FileAttributes.ReparsePoint,
+        };
+        return Directory.EnumerateFiles(folder, "*", options).Sum(file => FileMetadata.Read(file)?.AllocatedBytes ?? 0);
+    }
+
+    private void Record(CatalogueEntry entry, long bytes, ErasureReason reason)
+    {
+        var text = reason switch
+        {
+            ErasureReason.CopiesElsewhere => "copies elsewhere were proved",
+            ErasureReason.LocalDuplicate => "a verified duplicate stays here",
+            ErasureReason.OwnersOrder => "the owner ordered it",
+            ErasureReason.LowSpace => "the disk stayed short of free space",
+            _ => null,
+        };
+        if (text is not null) store.History.AddLocal(entry, bytes, "erased", $"from this node: {text}");
+    }
+
+    [LoggerMessage(2531, LogLevel.Information, "Erasing {Slices} slices of {Model} from the trash ({Reason})")]
+    private partial void LogErasingTrash(int slices, string model, ErasureReason reason);
+
+    [LoggerMessage(2063, LogLevel.Information,
+        "{Model}: deleted {Slices} slices from {Folder}; {Left} bytes in files still in use could not be freed")]
+    private partial void LogErased(string model, int slices, string folder, long left);
+
+    [LoggerMessage(2064, LogLevel.Warning, "{Folder} has files that do not belong to this program; they are kept")]
+    private partial void LogNotEmpty(string folder);
+}
