@@ -1,6 +1,7 @@
 // Replaces functions that libtorrent calls, where no setting or plugin can correct it. See
 // docs/internals/libtorrent.md.
 #include "internal.hpp"
+#include "save_folders.hpp"
 
 #include <ctime>
 #include <random>
@@ -118,6 +119,7 @@ void ws::install_overrides()
     std::call_once(once, [] {
         // std::chrono::system_clock::now()
         redirect("_ZNSt6chrono3_V212system_clock3nowEv", reinterpret_cast<void*>(&read_boot_clock));
+        redirect("mkdir", reinterpret_cast<void*>(&make_unprotected_folder));
         // lt::file_storage::root(file_index_t) const
         if (LIBTORRENT_VERSION_NUM < 20014)
             redirect("_ZNK10libtorrent12file_storage4rootENS_3aux14strong_typedefIiNS1_14file_index_tagEvEE",

@@ -1,5 +1,6 @@
 // See spanning_disk.hpp.
 #include "spanning_disk.hpp"
+#include "save_folders.hpp"
 
 #include <algorithm>
 #include <future>
@@ -98,6 +99,7 @@ struct spanning_storage {
     std::shared_ptr<ws::span_layout const> layout;
     // One per folder of the layout.
     std::vector<folder_storage> folders;
+    std::vector<std::shared_ptr<void const>> protections;
 };
 
 // libtorrent creates a missing empty file when it checks a folder, unless the file is not wanted.
@@ -161,11 +163,12 @@ public:
 
     lt::storage_holder new_torrent(lt::storage_params const& p, std::shared_ptr<void> const& torrent) override
     {
-        spanning_storage span{layouts_->find(p.info_hash), {}};
+        spanning_storage span{layouts_->find(p.info_hash), {}, {}};
         if (!span.layout)
             span.layout = std::make_shared<ws::span_layout>(ws::span_layout{{{p.path, false, 0}}, {}});
         auto const read_only = without_empty_files(p.files);
         for (auto const& folder : span.layout->folders) {
+            span.protections.push_back(ws::protect_save_folder(folder.path));
             auto& on = open_volume(folder.volume);
             lt::storage_params const own(
                 p.files, p.mapped_files, folder.path, p.mode, folder.read_only ? read_only : p.priorities, p.info_hash);
@@ -220,7 +223,7 @@ public:
     void async_check_files(lt::storage_index_t storage, lt::add_torrent_params const* resume_data,
         lt::aux::vector<std::string, lt::file_index_t> links, check_handler handler) override
     {
-        auto const& [layout, folders] = spans_.at(storage);
+        auto const& [layout, folders, protections] = spans_.at(storage);
         if (folders.size() == 1) {
             auto const& [on, index] = folders.front();
             on->disk->async_check_files(index, resume_data, std::move(links), on->track(std::move(handler)));
@@ -332,7 +335,7 @@ private:
 
     folder_storage const& route(lt::storage_index_t storage, lt::piece_index_t piece) const
     {
-        auto const& [layout, folders] = spans_.at(storage);
+        auto const& [layout, folders, protections] = spans_.at(storage);
         auto const at = static_cast<std::size_t>(static_cast<int>(piece));
         return folders[layout->piece_folders.empty() ? 0 : layout->piece_folders.at(at)];
     }

@@ -192,6 +192,21 @@ public sealed class OnDiskMetainfoTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Fetch_WritesNothingToADiskThatWasSwappedIn()
+    {
+        var (node, torrent) = (await StartHolderAsync(OneTreeAtATime), CreateTwoFiles(seed: 1));
+        var source = await StartSourceAsync(torrent);
+        await node.AddAndCheckAsync(Describe(torrent, "disk/models/m") with { PiecePriorities = Want(torrent, ..) });
+        Directory.Move(_folder.Make("disk"), Path.Combine(_folder.Make("drawer"), "disk"));
+        var swappedIn = _folder.Make("disk");
+
+        await node.Engine.ConnectPeerAsync(torrent.Key, source.Address, default);
+        await node.WaitForAsync<TorrentFileError>("a file error");
+
+        Assert.Empty(Directory.GetFileSystemEntries(swappedIn));
+    }
+
+    [Fact]
     public async Task Fetch_StoppedByAWriteError_LetsOtherFetchesHaveTheTreeBudget()
     {
         var node = await StartHolderAsync(OneTreeAtATime);
