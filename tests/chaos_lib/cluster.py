@@ -2,15 +2,14 @@
 import itertools
 import random
 import time
-from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import AbstractContextManager
 from dataclasses import dataclass
 from pathlib import Path
 
 from . import firewall
 from .disks import Disk
-from .models import Model
-from .node import Node, Reply
+from .models import Model, make_model
+from .node import Node, Reply, frozen
 
 MB = 1_000_000
 MAX_MODELS = 5
@@ -62,7 +61,7 @@ class Cluster:
 
     def create_share(self, node: Node, rng: random.Random) -> Share:
         number = len(self.shares)
-        share = Share(Model(number, rng), node, node.home / "own" / f"m{number}")
+        share = Share(make_model(number, rng), node, node.home / "own" / f"m{number}")
         share.model.write(share.folder)
         self.shares.append(share)
         return share
@@ -71,16 +70,8 @@ class Cluster:
         self.minority = minority
         firewall.partition(self.nodes, minority)
 
-    @contextmanager
-    def frozen(self) -> Iterator[None]:
-        """Suspends every daemon, so that only the harness changes the disks during the block."""
-        for node in self.nodes:
-            node.freeze()
-        try:
-            yield
-        finally:
-            for node in self.nodes:
-                node.thaw()
+    def frozen(self) -> AbstractContextManager[None]:
+        return frozen(self.nodes)
 
     def add(self, share: Share) -> Reply:
         reply = share.node.run("add", share.folder, "--name", share.model.name, "--licence", "MIT", "--yes")

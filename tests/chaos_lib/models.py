@@ -26,15 +26,11 @@ class Slice:
 
 
 class Model:
-    """A configuration file and one or two weight files: three to five slices, 3.2 MB at most."""
+    """File names are unique across models, so that a file is recognised wherever the program puts it."""
 
-    def __init__(self, number: int, rng: random.Random) -> None:
-        self.name = f"chaos/m{number}"
-        # File names are unique across models, so that a file is recognised wherever the program puts it.
-        self.files = {f"m{number}-config.json": json.dumps({"id": rng.getrandbits(64)}).encode()}
-        sizes = rng.choice([[(1_200_000, 3_100_000)], [(1_100_000, 1_600_000)] * 2])
-        for letter, (least, most) in zip("ab", sizes):
-            self.files[f"m{number}-weights-{letter}.safetensors"] = make_safetensors(rng, rng.randint(least, most))
+    def __init__(self, name: str, files: dict[str, bytes]) -> None:
+        self.name = name
+        self.files = files
         self.slices = [Slice(name, offset, data[offset:offset + SLICE_BYTES])
                        for name, data in sorted(self.files.items()) for offset in range(0, len(data), SLICE_BYTES)]
 
@@ -48,6 +44,15 @@ class Model:
     def matches(self, folder: Path) -> bool:
         return all((folder / name).is_file() and (folder / name).read_bytes() == data
                    for name, data in self.files.items())
+
+
+def make_model(number: int, rng: random.Random) -> Model:
+    """A configuration file and one or two weight files: three to five slices, 3.2 MB at most."""
+    files = {f"m{number}-config.json": json.dumps({"id": rng.getrandbits(64)}).encode()}
+    sizes = rng.choice([[(1_200_000, 3_100_000)], [(1_100_000, 1_600_000)] * 2])
+    for letter, (least, most) in zip("ab", sizes):
+        files[f"m{number}-weights-{letter}.safetensors"] = make_safetensors(rng, rng.randint(least, most))
+    return Model(f"chaos/m{number}", files)
 
 
 def make_safetensors(rng: random.Random, size: int) -> bytes:

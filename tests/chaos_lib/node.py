@@ -4,15 +4,16 @@ import os
 import signal
 import subprocess
 import time
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any
+from typing import Any, BinaryIO
 
 from .sandbox import ROOT, find_faketime
 
 PROCESS_TIMEOUT = 60
+BAD_USAGE = 2
 
 
 class Violation(Exception):
@@ -27,6 +28,11 @@ class Reply:
 
     def __str__(self) -> str:
         return f"exit {self.code}: {' '.join((self.error or self.out).split())[:400]}"
+
+    def check_understood(self) -> None:
+        """A misspelt command must not pass for one that the daemon refused."""
+        if self.code == BAD_USAGE and "--help" in self.error:
+            raise RuntimeError(f"the program does not understand a command: {self}")
 
 
 class Node:
@@ -60,13 +66,8 @@ class Node:
         return self.running and not self.asleep
 
     def start(self) -> None:
-        faketime = {
-            "LD_PRELOAD": find_faketime() or "", "FAKETIME_TIMESTAMP_FILE": str(self.home / "clock"),
-            "FAKETIME_CACHE_DURATION": "1", "FAKETIME_DONT_FAKE_MONOTONIC": "1", "FAKETIME_FORCE_MONOTONIC_FIX": "0",
-            "FAKETIME_DISABLE_SHM": "1", "NO_FAKE_STAT": "1"}
-        command = self._command("daemon", "--listen", self.address, "--http-port", "0")
         with self.log.open("ab") as log:
-            self._process = subprocess.Popen(command, stdout=log, stderr=log, **self._as_user(faketime))
+            self._process = self._spawn(log)
         deadline = time.monotonic() + PROCESS_TIMEOUT
         while True:
             time.sleep(0.3)
@@ -127,18 +128,26 @@ class Node:
         draft.write_text(offset + "\n")
         draft.replace(self.home / "clock")
 
-    def run(self, *arguments: str | Path) -> Reply:
+    def run(self, *arguments: str | Path, timeout: int = PROCESS_TIMEOUT) -> Reply:
         try:
             result = subprocess.run(self._command(*arguments), capture_output=True, text=True,
-                                    timeout=PROCESS_TIMEOUT, **self._as_user({}))
+                                    timeout=timeout, **self._as_user({}))
         except subprocess.TimeoutExpired:
-            return Reply(-1, "", f"no reply within {PROCESS_TIMEOUT} s")
+            return Reply(-1, "", f"no reply within {timeout} s")
         return Reply(result.returncode, result.stdout, result.stderr)
 
     def query(self, *arguments: str) -> dict[str, Any] | None:
         """Returns the JSON output of a command, or None if it fails."""
         reply = self.run("--json", *arguments)
         return json.loads(reply.out) if reply.code == 0 else None
+
+    def _spawn(self, log: BinaryIO) -> subprocess.Popen[bytes]:
+        faketime = {
+            "LD_PRELOAD": find_faketime() or "", "FAKETIME_TIMESTAMP_FILE": str(self.home / "clock"),
+            "FAKETIME_CACHE_DURATION": "1", "FAKETIME_DONT_FAKE_MONOTONIC": "1", "FAKETIME_FORCE_MONOTONIC_FIX": "0",
+            "FAKETIME_DISABLE_SHM": "1", "NO_FAKE_STAT": "1"}
+        command = self._command("daemon", "--listen", self.address, "--http-port", "0")
+        return subprocess.Popen(command, stdout=log, stderr=log, **self._as_user(faketime))
 
     def _command(self, *arguments: str | Path) -> list[str | Path]:
         return [self._program, "--state", self.state, *arguments]
@@ -147,3 +156,15 @@ class Node:
         inherited = {name: os.environ[name] for name in ("PATH", "DOTNET_ROOT") if name in os.environ}
         return {"user": self.uid, "group": self.uid, "extra_groups": [], "cwd": ROOT, "stdin": subprocess.DEVNULL,
                 "env": {**inherited, "HOME": str(self.home), **variables}}
+
+
+@contextmanager
+def frozen(nodes: Collection[Node]) -> Iterator[None]:
+    """Suspends the daemons, so that only the harness changes the disks during the block."""
+    for node in nodes:
+        node.freeze()
+    try:
+        yield
+    finally:
+        for node in nodes:
+            node.thaw()

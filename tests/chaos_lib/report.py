@@ -19,15 +19,15 @@ def print_failure(cluster: Cluster, ledger: Ledger, seed: int, problems: list[st
         print(f"{disk.name} at {disk.folder}: {disk.measure_usage()} of {disk.quota} bytes")
     named = [node for node in cluster.nodes if any(re.search(rf"\b{node.name}\b", text) for text in problems)]
     for node in named or cluster.nodes:
-        print_node(node)
+        print_node(node, ("status", "donations", "doctor"))
     print(f"\n== Broken invariants of seed {seed}")
     print("\n".join(dict.fromkeys(problems)), flush=True)
 
 
-def print_node(node: Node) -> None:
+def print_node(node: Node, commands: tuple[str, ...]) -> None:
     print(f"\n== {node.name} ({node.id[:8]})")
-    for command in ("status", "donations", "doctor"):
-        reply = node.run(command)
+    for command in commands:
+        reply = node.run(*command.split())
         print(f"$ weightswarm {command}\n{textwrap.indent((reply.out + reply.error).rstrip(), '  ')}")
     lines = node.log.read_text(errors="replace").splitlines() if node.log.exists() else []
     print("Last warnings and errors in its log:")

@@ -26,11 +26,12 @@ def find_faketime() -> str | None:
 
 
 def list_missing_tools() -> list[str]:
-    missing = [tool for tool in ("setpriv", "unshare", "mount", "ip", "nft", "bindfs") if not shutil.which(tool)]
+    tools = ("setpriv", "unshare", "nsenter", "mount", "ip", "nft", "bindfs")
+    missing = [tool for tool in tools if not shutil.which(tool)]
     return missing if find_faketime() else [*missing, "libfaketime"]
 
 
-def find_missing_requirement() -> str | None:
+def find_missing_requirement(hangs_disks: bool) -> str | None:
     """Installs the missing tools, and returns what is still lacking."""
     if os.geteuid() != 0:
         return "needs root, to create namespaces and mount disks: run it with sudo"
@@ -38,7 +39,7 @@ def find_missing_requirement() -> str | None:
         subprocess.run([Path(__file__).resolve().parents[2] / "deploy/packages", "--tests"])
     if missing := list_missing_tools():
         return f"needs {', '.join(missing)}, which deploy/packages --tests could not install"
-    if not os.path.exists("/dev/fuse"):
+    if hangs_disks and not os.path.exists("/dev/fuse"):
         return "needs /dev/fuse, to make disks hang"
     try:
         shell(*LAUNCHER, "true")

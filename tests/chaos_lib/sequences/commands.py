@@ -1,0 +1,113 @@
+"""Runs an owner's command, and tells the oracle what it permits."""
+import math
+import shutil
+import time
+
+from ..disks import erase
+from ..models import SLICE_BYTES, Model
+from ..node import PROCESS_TIMEOUT, Reply, Violation
+from . import hub
+from .homes import Machine
+from .oracle import Oracle, Order, Subject
+from .world import World, get_own_folder
+
+# A download may wait for space or for the end of a cap. Its owner then leaves it to the daemon.
+DOWNLOAD_SECONDS = 6
+
+
+def get_option(words: list[str], name: str) -> str | None:
+    return words[words.index(name) + 1] if name in words else None
+
+
+class Commands:
+    def __init__(self, world: World, oracle: Oracle) -> None:
+        self._world = world
+        self._oracle = oracle
+        # The commands that would lift the blocks and the need for approval.
+        self.undoing: list[tuple[Machine, str]] = []
+
+    def run(self, machine: Machine, words: list[str]) -> Reply:
+        """Sizes are in KiB and deadlines in seconds. HUB, INVITE, machines, disks and ~/ are expanded."""
+        world, oracle = self._world, self._oracle
+        oracle.read()
+        subject, order = self._find_order(machine, words)
+        is_download = words[0] == "add" and "HUB" in words
+        reply = machine.run(*(self._expand(machine, word) for word in words),
+                            timeout=DOWNLOAD_SECONDS if is_download else PROCESS_TIMEOUT)
+        if reply.code < 0 and not is_download:
+            raise Violation(f"crash: {machine.name}: {' '.join(words)}: {reply}")
+        if reply.code != 0:
+            if words[0] == "add" and not is_download:
+                self.delete_own_folder(machine, world.models[words[1].removeprefix("~/")])
+            return reply
+
+        self._track_standing(machine, " ".join(words))
+        if words[0] == "withdraw":
+            oracle.withdraw(world.models[words[1]])
+        elif words[:2] == ["network", "create"]:
+            world.target = int(words[words.index("--copies") + 1])
+        if subject:
+            self._replace_order(machine, words, subject, order)
+        if words[0] == "donate":
+            world.disks[words[2]].quota = parse_size(words[1])
+        elif words[0] == "rm":
+            world.declined.add((machine, world.models[words[1]]))
+            self.delete_own_folder(machine, world.models[words[1]])
+        return reply
+
+    def delete_own_folder(self, machine: Machine, model: Model) -> None:
+        """Also used for a folder that is not shared, which would hide the erasure of the network's last copy."""
+        if (folder := get_own_folder(machine, model)).exists():
+            with self._oracle.injecting_fault():
+                erase(folder)
+                shutil.rmtree(folder)
+
+    def _track_standing(self, machine: Machine, command: str) -> None:
+        opposite = command.replace(" block ", " unblock ").replace("--approval on", "--approval off")
+        self.undoing = [each for each in self.undoing if each != (machine, opposite)]
+        if opposite != command:
+            self.undoing.append((machine, opposite))
+
+    def _replace_order(self, machine: Machine, words: list[str], subject: Subject, order: Order | None) -> None:
+        # While the command ran, both orders applied, and more slices may have arrived.
+        orders = self._oracle.orders
+        if order:
+            orders["new"] = order
+        self._oracle.read()
+        orders.pop("new", None)
+        orders.pop(subject, None)
+        if order and (later := self._find_order(machine, words)[1]):
+            orders[subject] = Order(order.copies | later.copies, order.due, max(order.allowance, later.allowance))
+
+    def _find_order(self, machine: Machine, words: list[str]) -> tuple[Subject | None, Order | None]:
+        """Returns whose earlier order a command replaces, and what the command permits if it is given now."""
+        here = {copy for copy in self._oracle.copies if copy.machine is machine and copy.disk}
+        deadline = get_option(words, "--deadline")
+        due = time.monotonic() + (int(deadline.removesuffix("s")) if deadline else 0)
+        if words[0] == "drain":
+            return machine, Order(here, due) if deadline else None
+        if words[0] == "donate":
+            disk = self._world.disks[words[2]]
+            excess = math.ceil((disk.measure_usage() - parse_size(words[1])) / SLICE_BYTES)
+            return disk, Order({copy for copy in here if copy.disk is disk}, due, excess) if deadline else None
+        if words[0] == "rm":
+            model = self._world.models[words[1]]
+            # Removing a withdrawn model needs no --now.
+            if "--now" in words or model not in self._oracle.listed[machine]:
+                return (machine, model), Order({copy for copy in here if copy.part.model is model}, due)
+        return None, None
+
+    def _expand(self, machine: Machine, word: str) -> str:
+        if word in self._world.machines:
+            return self._world.machines[word].id
+        if word in self._world.disks:
+            return str(self._world.disks[word].folder)
+        if word.startswith("~/"):
+            return str(machine.home / word.removeprefix("~/"))
+        if word == "INVITE":
+            return str((self._world.founder.query("invite") or {})["invite"])
+        return hub.URL if word == "HUB" else word
+
+
+def parse_size(text: str) -> int:
+    return 1024 * int(text.removesuffix("KiB"))
