@@ -11,7 +11,7 @@ from .homes import Machine
 from .oracle import Oracle, Order, Subject
 from .world import World, get_own_folder
 
-# A download may wait for space or for the end of a cap. Its owner then leaves it to the daemon.
+# Any download but the first may wait for space or for the end of a cap. Its owner then leaves it to the daemon.
 DOWNLOAD_SECONDS = 6
 
 
@@ -32,9 +32,10 @@ class Commands:
         oracle.read()
         subject, order = self._find_order(machine, words)
         is_download = words[0] == "add" and "HUB" in words
+        may_wait = is_download and bool(oracle.watched)
         reply = machine.run(*(self._expand(machine, word) for word in words),
-                            timeout=DOWNLOAD_SECONDS if is_download else PROCESS_TIMEOUT)
-        if reply.code < 0 and not is_download:
+                            timeout=DOWNLOAD_SECONDS if may_wait else PROCESS_TIMEOUT)
+        if reply.code < 0 and not may_wait:
             raise Violation(f"crash: {machine.name}: {' '.join(words)}: {reply}")
         if reply.code != 0:
             if words[0] == "add" and not is_download:

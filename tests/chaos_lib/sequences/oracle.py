@@ -64,9 +64,16 @@ class Oracle:
 
     def read(self) -> None:
         """Reads the disks. Raises a Violation if a last copy has gone without a reason since the previous reading."""
-        # A slice that moves during a reading could otherwise be missed in both places.
-        with frozen(self._world.machines.values()):
-            self._read_frozen()
+        met = [disk for disk in self._world.disks.values()
+               if disk in self.orders and disk.measure_usage() <= disk.quota]
+        copies = self._world.read_copies()
+        if self.copies - copies:
+            # A slice that moves during a reading can be missed in both places.
+            with frozen(self._world.machines.values()):
+                copies = self._world.read_copies()
+        self._judge(copies)
+        for disk in met:
+            del self.orders[disk]
 
     def read_catalogues(self) -> None:
         """Asks the machines that store a model which they have not listed yet."""
@@ -85,13 +92,12 @@ class Oracle:
     def injecting_fault(self) -> Iterator[None]:
         """Whatever vanishes during the block is the doing of the harness. The block cannot talk to a daemon."""
         with frozen(self._world.machines.values()):
-            self._read_frozen()
+            self._judge(self._world.read_copies())
             yield
             before, self.copies = self.copies, self._world.read_copies()
         self._destroyed_at |= dict.fromkeys(before - self.copies, time.monotonic())
 
-    def _read_frozen(self) -> None:
-        copies = self._world.read_copies()
+    def _judge(self, copies: set[Copy]) -> None:
         gone, self.copies = self.copies - copies, copies
         problems = [f"deletion: {copy.part} was changed in {describe([copy])}" for copy in gone if not copy.disk]
         for part in {copy.part for copy in gone} - {copy.part for copy in copies}:
@@ -104,10 +110,8 @@ class Oracle:
         if problems:
             raise Violation(*problems)
         self._destroyed_at |= dict.fromkeys(filter(self.find_order, gone), time.monotonic())
-        for subject, order in self.orders.items():
+        for order in self.orders.values():
             order.copies &= copies
-            if isinstance(subject, Disk) and subject.measure_usage() <= subject.quota:
-                order.copies.clear()
 
     def _is_excused(self, copy: Copy) -> bool:
         return copy.part.model not in self.listed[copy.machine] or any(
