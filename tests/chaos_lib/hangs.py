@@ -20,8 +20,11 @@ def wait_until(condition: Callable[[], object], breach: str) -> None:
         time.sleep(0.2)
 
 
-def check_reported(disk: Disk) -> None:
-    """Commands keep answering, and name the hung disk. Holds whatever other faults there are."""
+def check_reported(disk: Disk) -> bool:
+    """Commands keep answering, and name the hung disk. Holds whatever other faults there are.
+
+    Returns False if there was nothing to check, because the node has no donation on the disk.
+    """
     node = disk.node
 
     def is_named() -> bool:
@@ -32,8 +35,10 @@ def check_reported(disk: Disk) -> None:
     listed = (node.query("donations") or {}).get("donations")
     if listed is None:
         raise Violation(f"hang: {node.name} does not list its donations while {disk.name} hangs")
-    if any(donation["path"] == str(disk.folder) for donation in listed):
-        wait_until(is_named, f"{node.name} did not report that {disk.name} hangs")
+    if all(donation["path"] != str(disk.folder) for donation in listed):
+        return False
+    wait_until(is_named, f"{node.name} did not report that {disk.name} hangs")
+    return True
 
 
 def check_isolation(cluster: Cluster, rng: random.Random) -> None:
@@ -54,7 +59,8 @@ def check_isolation(cluster: Cluster, rng: random.Random) -> None:
         cluster.note(f"{disk.name} hangs during a download")
         hang()
         run(node, "limits", "set", "--down", "unlimited")
-        check_reported(disk)
+        if not check_reported(disk):
+            raise Violation(f"hang: {node.name} no longer lists {disk.name}")
 
         own = add_and_pin(cluster, cluster.create_share(node, rng), node)
         restored = reader.home / "restored"

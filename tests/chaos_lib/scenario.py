@@ -49,6 +49,7 @@ class Scenario:
                 steps.take_one()
                 time.sleep(self._rng.choice(PAUSES))
                 self._observe()
+            steps.check_coverage()
             self._recover()
         except Violation as violation:
             self._problems += violation.args

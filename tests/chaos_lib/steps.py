@@ -15,7 +15,7 @@ from . import hangs
 from .cluster import MAX_MODELS, MB, QUOTAS, Cluster, Share
 from .disks import Disk, erase, list_files
 from .ledger import Ledger
-from .node import Node, Reply
+from .node import Node, Reply, Violation
 
 T = TypeVar("T")
 
@@ -34,6 +34,7 @@ class Steps:
         self._ledger = ledger
         self._rng = rng
         self._number = 0
+        self._missed = 0
         faults: dict[Callable[[], None], int] = {
             self.kill: 3, self.stop: 1, self.restart: 2, self.jump_clock: 2, self.partition: 2,
             self.kill_disk: 3, self.detach_disk: 3, self.move_disk: 2, self.move_state: 2, self.make_read_only: 2,
@@ -59,6 +60,10 @@ class Steps:
                 return
             except NotApplicable:
                 continue
+
+    def check_coverage(self) -> None:
+        if 2 * self._missed > self._number:
+            raise Violation(f"coverage: {self._missed} of {self._number} steps were refused or had no effect")
 
     # Processes, clocks and the network
 
@@ -149,7 +154,8 @@ class Steps:
         with disk.as_share() as hang:
             time.sleep(delay)
             hang()
-            hangs.check_reported(disk)
+            if not hangs.check_reported(disk):
+                self._note_miss("no effect: the node has no donation there")
 
     def move_disk(self) -> None:
         disk = self._pick(self._external_disks())
@@ -184,6 +190,8 @@ class Steps:
         self._say(f"give {'the model files on' if files_only else 'all of'} {disk.name} to root")
         with self._cluster.frozen():
             disk.lock(files_only)
+            if files_only and not any(list_files(disk.contents / "models")):
+                self._note_miss("no effect: it has no model files")
 
     def fix_permissions(self) -> None:
         disk = self._pick(disk for disk in self._cluster.disks if disk.locked)
@@ -217,14 +225,18 @@ class Steps:
         disk = self._pick(disk for disk in self._cluster.disks if disk.quota)
         which, where = self._rng.random(), self._rng.random()
         self._say(f"flip a bit on {disk.name}")
-        self._cluster.rotted.append(disk.node)
         with self._ledger.harness_at_work():
+            # Many disks are empty. The bit is then flipped on the first one that is not.
+            places = {copy.place for copies in self._ledger.census.values() for copy in copies}
+            disk = next((each for each in [disk, *self._cluster.disks] if each.quota and each.name in places), disk)
+            self._cluster.rotted.append(disk.node)
             stored = [(model, index, copy.path) for (model, index), copies in self._ledger.census.items()
                       for copy in copies if copy.place == disk.name]
             if not stored:
+                self._note_miss("no effect: every donation is empty")
                 return
             model, index, path = stored[int(which * len(stored))]
-            self._cluster.note(f"      in {model.name} slice {index}")
+            self._cluster.note(f"      in {model.name} slice {index}, on {disk.name}")
             part, status = model.slices[index], path.stat()
             offset = int(where * len(part.data))
             with path.open("r+b") as file:
@@ -337,8 +349,13 @@ class Steps:
 
     def _note_refusal(self, reply: Reply) -> None:
         """A command may be refused while faults last. Those that matter are repeated during recovery."""
+        reply.check_understood()
         if reply.code != 0:
-            self._cluster.note(f"      {reply}")
+            self._note_miss(str(reply))
+
+    def _note_miss(self, reason: str) -> None:
+        self._missed += 1
+        self._cluster.note(f"      {reason}")
 
     def _say(self, text: str) -> None:
         self._cluster.note(f"step {self._number}: {text}")
