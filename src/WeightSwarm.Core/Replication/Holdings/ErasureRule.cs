@@ -32,6 +32,9 @@ public readonly record struct ErasureFacts
     /// <summary>Whether the model is known not to be in the catalogue, so that no node can be asked about it.</summary>
     public bool IsUncatalogued { get; init; }
 
+    /// <summary>Whether the model is withdrawn, which may be undone, and its trash has not expired yet.</summary>
+    public bool MayBeListedAgain { get; init; }
+
     /// <summary>Whether a node that intends to keep its copy has proved it within the validity of a proof.</summary>
     public bool IsProvedElsewhere { get; init; }
 
@@ -51,7 +54,8 @@ public static class ErasureRule
     /// <summary>Whether the facts support the caller's reason. Facts that support another reason do not help.</summary>
     public static bool Permits(ErasureReason reason, ErasureFacts facts) => reason switch
     {
-        ErasureReason.CopiesElsewhere when facts.IsUncatalogued => facts.WasReleasedWithProofs,
+        ErasureReason.CopiesElsewhere when facts.IsUncatalogued =>
+            facts.WasReleasedWithProofs && !facts.MayBeListedAgain,
         ErasureReason.CopiesElsewhere => facts.IsProvedElsewhere,
         ErasureReason.LocalDuplicate => facts.HasLocalDuplicate,
         ErasureReason.OwnersOrder => facts.IsOrdered,
@@ -60,8 +64,13 @@ public static class ErasureRule
         _ => false,
     };
 
-    /// <summary>Returns the slices that no other node keeps, even counting the nodes that are only asleep.</summary>
-    public static SliceSet FindLastCopies(SwarmView view, ModelView model, Instant now) =>
-        PeerReplicaFinder.AssumeSleepersOnline(view, now)
-            .GetSlicesWithFewerHolders(model, 1, ReplicaAvailability.Staying);
+    /// <summary>Returns the slices that no other node keeps, counting offline nodes during the grace period.</summary>
+    public static SliceSet FindLastCopies(SwarmView view, ModelView model, Instant now)
+    {
+        var nodes = view.Nodes;
+        foreach (var holder in model.Holders)
+            if (nodes.TryGetValue(holder.Node, out var node) && node.GetAbsentMs(now) <= view.Policy.Timings.GraceMs)
+                nodes = nodes.SetItem(node.Id, node with { AbsentSinceMs = null });
+        return (view with { Nodes = nodes }).GetSlicesWithFewerHolders(model, 1, ReplicaAvailability.Staying);
+    }
 }

@@ -5,6 +5,7 @@ using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas;
+using WeightSwarm.Node.Storage.Replicas.Erasure;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.V1;
 
@@ -13,7 +14,7 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>Handles <c>donate</c>.</summary>
 internal sealed class DonatedSpaceHandler(
     SwarmHandle swarm, DonationReporter reporter, DonationLedger ledger, NodeStore store,
-    ReplicaWorkQueue replicas, OrphanedDonationImporter importer, ReplicaStatePoller poller)
+    ReplicaWorkQueue replicas, OrphanedDonationImporter importer, ReplicaStatePoller poller, OwnerDeadlines deadlines)
     : IControlHandler
 {
     private const ulong MaxDeadlineS = 10L * 365 * 86_400;
@@ -67,6 +68,9 @@ internal sealed class DonatedSpaceHandler(
             // A failure belongs to the request, and must not stop the loop.
             var change = Task.Run(() => ledger.Donate(bytes, path, deadlineMs), CancellationToken.None);
             await Task.WhenAny(change);
+            if (deadlineMs is not null && change.IsCompletedSuccessfully
+                && await change is { Outcome: DonateOutcome.QuotaChanged, Donation.Id: var id })
+                deadlines.CoverFetches(id);
             await poller.ReconcileAsync(stopping);
             // The reply lists what has to be handed over.
             poller.PublishDemands();

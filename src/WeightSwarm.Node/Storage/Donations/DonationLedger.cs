@@ -427,8 +427,8 @@ internal sealed class DonationLedger
             return rejection;
         var donation = known.Renew(quota, volume.ReserveBytes, deadlineMs);
         Save(donation);
-        if (deadlineMs is not null && _space.ComputeStatus(donation) is var status)
-            _store.SaveOrderedBytes(donation.Id, status.UsedBytes + status.ReservedBytes - quota);
+        if (deadlineMs is not null)
+            _store.SaveOrderedBytes(donation.Id, _space.ComputeStatus(donation).UsedBytes - quota);
         _space[donation.Id].ResetBackoff();
         return CreateResult(
             DonateOutcome.QuotaChanged, donation,

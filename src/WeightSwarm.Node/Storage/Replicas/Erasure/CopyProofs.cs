@@ -24,7 +24,7 @@ internal interface ICopyChallenger
 /// </summary>
 internal sealed class CopyProofs(ICopyChallenger challenger, SwarmHandle swarm, ReplicaWorkQueue queue, Clock clock)
 {
-    private const int HoldersPerRound = 3, MaxFailedRounds = 3, MaxBackoffPlans = 60;
+    private const int HoldersPerRound = 3, MaxFailedRounds = 3, MaxBackoffPlans = 60, BatchSlices = 32;
     // Half of what a peer answers, which leaves the rest to audits and releases.
     private static readonly TokenBucketRate _roundRate = new(128, MilliPerSecond: 1_000);
     private static readonly TimeSpan _maxWait = TimeSpan.FromSeconds(3);
@@ -60,6 +60,8 @@ internal sealed class CopyProofs(ICopyChallenger challenger, SwarmHandle swarm, 
         foreach (var (key, _) in _rounds.Where(round => round.Value.RetryAtMs < oldestMs)) _rounds.Remove(key);
 
         var proved = FindProved(view, entry, slices);
+        // Every erasure reloads the torrent, so a long one proceeds in batches.
+        if (!_budget.Has(_roundRate, Math.Min(slices.Count - proved.Count, BatchSlices), NowMs)) return proved;
         var started = slices.Except(proved).Slices.Select(slice => TryStartRound(view, entry, slice, stopping))
             .OfType<Task<bool>>().ToList();
         if (started.Count == 0 || NowMs < _noWaitUntilMs) return FindProved(view, entry, slices);

@@ -28,7 +28,7 @@ internal sealed class ErasureEvidence(
         LocalReplica replica, ReplicaFolder folder, SliceSet slices, bool asksPeers, CancellationToken stopping)
     {
         var proved = asksPeers ? await proofs.ProveAsync(replica.Entry, slices, stopping) : SliceSet.Empty;
-        var isUncatalogued = await IsUncataloguedAsync(folder.Key.Model, stopping);
+        var listing = await FindListingAsync(folder.Key.Model, stopping);
         if (GetStatus(folder) is not { } status) return [];
         var trash = store.Trash.List(folder.Key).ToDictionary(item => item.Slice);
         var stored = replica.GetSlicesIn(folder, replica.NotMissing).Union(folder.Partial);
@@ -36,6 +36,7 @@ internal sealed class ErasureEvidence(
         var isCovered = deadlines.Covers(folder.Key, status);
         // A slice that outlasted one shortage must not go without a wait in the next.
         var recentMs = store.Deadlines.Read() - LowSpacePolicy.GetGracePeriodMs(swarm.Timings);
+        var expiredMs = store.Deadlines.Read() - swarm.Timings.TrashMs;
         return slices.Slices.ToDictionary(slice => slice, slice =>
         {
             var item = trash.GetValueOrDefault(slice);
@@ -43,7 +44,8 @@ internal sealed class ErasureEvidence(
             {
                 IsLeftover = item is null && !stored.Contains(slice),
                 WasReleasedWithProofs = item is { Unproven: false },
-                IsUncatalogued = isUncatalogued,
+                IsUncatalogued = listing is { State: not ListingState.Catalogued },
+                MayBeListedAgain = listing is { IsWithdrawn: true } && item?.TrashedMs > expiredMs,
                 IsProvedElsewhere = proved.Contains(slice),
                 HasLocalDuplicate = replica.Held.Contains(slice) && otherFolders.Contains(replica.GetFolder(slice)),
                 IsOrdered = isCovered && item is { Unproven: true },
@@ -100,12 +102,11 @@ internal sealed class ErasureEvidence(
     private DonationStatus? GetStatus(ReplicaFolder folder) =>
         folder.Donation is { } id && ledger.GetStatus(id) is { } status && folder.Matches(status) ? status : null;
 
-    private async Task<bool> IsUncataloguedAsync(Hash256 model, CancellationToken stopping)
+    /// <summary>Returns a model's listing; null while a node that has been off may not know it yet.</summary>
+    private async Task<ModelListing?> FindListingAsync(Hash256 model, CancellationToken stopping)
     {
-        // A node that has been off may not know yet that the model is listed again.
-        if (await swarm.GetSnapshotAsync(stopping) is { } snapshot && !KnowsPeers(snapshot, swarm.Timings))
-            return false;
-        return (await listings.FindAsync(model, stopping)).State != ListingState.Catalogued;
+        if (await swarm.GetSnapshotAsync(stopping) is { } snapshot && !KnowsPeers(snapshot, swarm.Timings)) return null;
+        return await listings.FindAsync(model, stopping);
     }
 
     /// <summary>False in the first minutes after a start or a sleep, when the view may be incomplete.</summary>

@@ -47,6 +47,14 @@ internal sealed partial class OwnerDeadlines(
         return [demand, .. covered.OfType<FreeUpSpaceRequest>().OrderByDescending(each => each.DeadlineUnixMs)];
     }
 
+    /// <summary>Extends a new deadline for a smaller quota to the slices that are being fetched.</summary>
+    public void CoverFetches(Guid donation)
+    {
+        var bytes = table.ListFolders(donation).Sum(each =>
+            each.Replica.GetSlicesIn(each.Folder, each.Replica.Reserved).Slices.Sum(each.Replica.Entry.GetSliceBytes));
+        store.Donations.SaveOrderedBytes(donation, store.Donations.GetOrderedBytes(donation) + bytes);
+    }
+
     /// <summary>Counts bytes that have left a donated folder towards the deadline of its smaller quota.</summary>
     public void OnFreed(Guid donation, long bytes) =>
         store.Donations.SaveOrderedBytes(donation, store.Donations.GetOrderedBytes(donation) - Math.Max(0, bytes));
@@ -65,11 +73,16 @@ internal sealed partial class OwnerDeadlines(
     public void OnUnavailable(Donation donation)
     {
         var nowMs = store.Deadlines.Read();
-        List<LocalModelKey> drained = DrainDeadlineMs <= nowMs ? ListCovered(donation, ByDrain) : [];
-        foreach (var key in drained) Flags.Clear(key, ByDrain);
-        var hasPassed = donation.DeadlineMs <= nowMs;
-        if (hasPassed) ledger.CancelDeadline(donation.Id);
-        if (hasPassed || drained.Count > 0) LogCancelled(donation.Path);
+        if (DrainDeadlineMs <= nowMs) Cancel(ByDrain);
+        if (donation.DeadlineMs <= nowMs) Cancel(ByDonation);
+
+        void Cancel(ModelFolderStateKey flag)
+        {
+            // Trash shows that the disk was present when the deadline passed.
+            var missed = ListCovered(donation, flag).FindAll(key => !HasUnprovenTrash(key));
+            foreach (var key in missed) Flags.Clear(key, flag);
+            if (missed.Count > 0) LogCancelled(donation.Path);
+        }
     }
 
     /// <summary>Ends the deadlines that have been met.</summary>
@@ -115,10 +128,12 @@ internal sealed partial class OwnerDeadlines(
     /// <summary>Ends a deadline for the folders that no longer need it. Returns whether that is all of them.</summary>
     private bool ClearFinished(IReadOnlyList<LocalModelKey> covered, ModelFolderStateKey flag)
     {
-        var finished = covered.Where(key => !IsHolding(key) && !store.Trash.List(key).Any(t => t.Unproven)).ToList();
+        var finished = covered.Where(key => !IsHolding(key) && !HasUnprovenTrash(key)).ToList();
         foreach (var key in finished) Flags.Clear(key, flag);
         return finished.Count == covered.Count;
     }
+
+    private bool HasUnprovenTrash(LocalModelKey key) => store.Trash.List(key).Any(item => item.Unproven);
 
     private bool IsHolding(LocalModelKey key)
     {

@@ -55,6 +55,8 @@ internal sealed class SliceFolderSelector(
         return needed;
     }
 
+    public bool HasTrash(Guid donation) => table.CountSlices(donation).Trash > 0;
+
     /// <summary>Returns a model's subfolder in a donated folder, creating it if necessary; null on failure.</summary>
     public async Task<ReplicaFolder?> OpenFolderAsync(LocalReplica replica, Guid donation, CancellationToken stopping)
     {

@@ -4,6 +4,7 @@ using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Replication.Holdings;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Donations;
@@ -20,10 +21,11 @@ namespace WeightSwarm.Node.Storage.Replicas.Fetch;
 /// </summary>
 internal sealed partial class SliceTrashBin(
     NodeStore store, DonationLedger ledger, SwarmHandle swarm, ReplicaTable table, DonationCleaner cleaner,
-    ErasureEvidence evidence, CopyProofs proofs, ILogger<SliceTrashBin> log)
+    ErasureEvidence evidence, CopyProofs proofs, Clock clock, ILogger<SliceTrashBin> log)
 {
     private static readonly ImmutableArray<ErasureReason> _reasons =
         [ErasureReason.OwnersOrder, ErasureReason.LowSpace, ErasureReason.CopiesElsewhere];
+    private long _reviewAtMs = long.MinValue;
 
     /// <summary>Moves a slice to the trash. Peers have already been told that this node no longer keeps it.</summary>
     public void Put(CoreOutput.TrashSliceRequest release)
@@ -97,7 +99,10 @@ internal sealed partial class SliceTrashBin(
         foreach (var (donation, _) in shortage.Where(s => s.Value > 0)) await EmptyDroppedAsync(donation, stopping);
         await EmptyLeftByOthersAsync(stopping);
         var trash = store.Trash.List();
-        if (trash.Count == 0) return;
+        var isUrgent = shortage.Values.Any(bytes => bytes > 0);
+        if (trash.Count == 0 || !isUrgent && clock.Now.MonotonicMs < _reviewAtMs) return;
+        // Soon enough to use the proofs that arrive too late for this review.
+        _reviewAtMs = clock.Now.MonotonicMs + timings.ProofValidityMs / 4;
         var network = await ReadNetworkAsync(timings, stopping);
         foreach (var model in trash.GroupBy(item => item.Key))
         {
@@ -128,6 +133,7 @@ internal sealed partial class SliceTrashBin(
         Guid donation, long bytes, CancellationToken stopping, IEnumerable<TrashedSlice>? only = null)
     {
         if (ledger.GetStatus(donation)?.AvailableBytes < bytes) await EmptyDroppedAsync(donation, stopping);
+        List<List<TrashedSlice>> refused = [];
         foreach (var model in (only ?? store.Trash.List()).GroupBy(item => item.Key))
         {
             var items = model.ToList();
@@ -140,12 +146,17 @@ internal sealed partial class SliceTrashBin(
                 var erased = await cleaner.EraseAsync(replica, folder, needed, ErasureReason.CopiesElsewhere, stopping);
                 items.RemoveAll(item => erased.Contains(item.Slice));
                 if (!erased.IsEmpty) continue;
-                var network = await ReadNetworkAsync(swarm.Timings, stopping);
-                await RestoreLastCopiesAsync(replica, folder, items, ToSet(items), network, stopping);
+                refused.Add(items);
                 break;
             }
         }
-        return ledger.GetStatus(donation) is { AcceptsSlices: true } last && last.AvailableBytes >= bytes;
+        if (ledger.GetStatus(donation) is { AcceptsSlices: true } last && last.AvailableBytes >= bytes) return true;
+
+        var network = await ReadNetworkAsync(swarm.Timings, stopping);
+        foreach (var items in refused)
+            if (table.Find(items[0].Key) is var (replica, folder))
+                await RestoreLastCopiesAsync(replica, folder, items, ToSet(items), network, stopping);
+        return false;
     }
 
     private bool IsPresent(ReplicaFolder folder) =>
@@ -199,7 +210,8 @@ internal sealed partial class SliceTrashBin(
     {
         if (!replica.IsLoadedFrom(folder)) return;
         List<TrashedSlice> last = [];
-        if (replica.Listing != ListingState.Catalogued) last = items.FindAll(item => item.Unproven);
+        if (replica.Listing != ListingState.Catalogued)
+            last = items.FindAll(item => item.Unproven || network is not null && needed.Contains(item.Slice));
         else if (network?.View is { } view && view.Find(folder.Key.Model) is { IsWatched: true } model)
         {
             var onlyHere = ErasureRule.FindLastCopies(view, model, network.Now);

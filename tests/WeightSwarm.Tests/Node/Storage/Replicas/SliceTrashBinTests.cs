@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Donated;
 using WeightSwarm.Node.Storage.Replicas.Fetch;
@@ -60,6 +61,21 @@ public sealed class SliceTrashBinTests : IAsyncLifetime, IAsyncDisposable
             stopping => _rig.Get<SliceTrashBin>().FreeSpaceAsync(_rig.Donation.Id, 10_000_000, stopping)));
 
         _rig.AssertIntact();
+    }
+
+    [Fact]
+    public async Task TrashOfAWithdrawnModel_MakesNoWayForAFetch_ButExpires()
+    {
+        _rig.Release(1);
+        await _rig.Queue.ReconcileAsync();
+        await _rig.SetListingAsync(ListingState.WithdrawnByCurator);
+
+        await _rig.Queue.InvokeAsync(
+            stopping => _rig.Get<SliceTrashBin>().FreeSpaceAsync(_rig.Donation.Id, 10_000_000, stopping));
+        _rig.AssertIntact();
+
+        await _rig.TickAsync(TimingProfile.Real.TrashMs);
+        Assert.False(File.Exists(_rig.GetFilePath("b")));
     }
 
     [Fact]

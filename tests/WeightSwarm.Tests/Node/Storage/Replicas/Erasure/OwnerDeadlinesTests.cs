@@ -83,6 +83,19 @@ public sealed class OwnerDeadlinesTests : IAsyncLifetime, IAsyncDisposable
         Assert.Null(Assert.Single(await GetDemandsAsync(isDraining: true)).DeadlineUnixMs);
     }
 
+    [Fact]
+    public async Task DeadlineThatHasReleasedSlices_SurvivesALateMount()
+    {
+        Ledger.Donate(0, _rig.Donation.Path, NowMs);
+        _rig.ReleaseUnproven(1, ReleaseReason.Drain);
+        await _rig.TickAsync();
+
+        Directory.Move(_rig.Donation.Path, _rig.At("drawer"));
+        await _rig.TickAsync();
+
+        Assert.NotNull(Status.Donation.DeadlineMs);
+    }
+
     [Theory]
     [InlineData(1, 2)]
     [InlineData(2, 1)]
