@@ -17,7 +17,7 @@ internal sealed class GossipMembershipProvider(
 
     public bool IsAdmitted(NodeId node) => members.Admission.IsAdmitted(node);
 
-    public bool IsOnProbation(NodeId node) => members.Admission.GetProbationEndMs(node) > clock.Now.MonotonicMs;
+    public bool IsOnProbation(NodeId node) => members.IsOnProbation(node, clock.Now);
 
     public bool HasMonitoringLink(NodeId peer) => detector.HasMonitoringLink(peer);
 }

@@ -66,7 +66,8 @@ internal sealed class NodeRecordPublisher(
     /// <summary>
     /// Returns the monotonic time at which to publish this node's description (its node record) again. Changes are
     /// normally delayed and published together. A limited number of changes to its address or donated space go out at
-    /// once, because peers need both before they can dial a new node or place replicas on it. So does a new name.
+    /// once, because peers need both before they can dial a new node or place replicas on it. So do a new name
+    /// and a drain.
     /// </summary>
     public long GetNextDueMs()
     {
@@ -76,7 +77,7 @@ internal sealed class NodeRecordPublisher(
         if (!_mustRefute && body.Equals(_published)) return long.MaxValue;
         var (gapMs, dueMs) = (clones.RefuteGapMs, _publishedMs + clones.RefuteGapMs);
         var isUrgent = body.DonatedBytes != _published.DonatedBytes || !body.Endpoints.Equals(_published.Endpoints)
-            || body.Name != _published.Name;
+            || body.Name != _published.Name || body.Draining != _published.Draining;
         // The gap is longer while another node uses this node's key, and then has no exceptions.
         return isUrgent && gapMs == records.Timings.HoldingGapMs
             ? Math.Min(dueMs, _pacedUntilMs - EarlyRecords * gapMs) : dueMs;

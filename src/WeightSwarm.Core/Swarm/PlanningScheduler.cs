@@ -20,6 +20,7 @@ internal sealed class PlanningScheduler(SwarmComponents parts)
     private OutageCircuitBreaker? _breaker;
     private int _seen;
     private long? _seenMs;
+    private (SwarmView View, MemberRoster Roster)? _seenIn;
 
     // The inputs of the latest plan.
     private bool _ownChanged = true, _wasQuiet, _wasDegraded, _couldFetch;
@@ -27,7 +28,8 @@ internal sealed class PlanningScheduler(SwarmComponents parts)
     private long _version = -1, _plannedLiveness = -1, _validUntilMs = long.MinValue;
     private long _livenessSeen = -1;
 
-    private bool _hasNewSource;
+    private bool _hasNewSource, _hasNewDemand;
+    private ImmutableArray<FreeUpSpaceRequest> _demands = [];
     private long _earliestPassMs = long.MinValue;
 
     public bool HasLivenessChanged => _livenessSeen != parts.Liveness.Version;
@@ -35,7 +37,19 @@ internal sealed class PlanningScheduler(SwarmComponents parts)
     private TimingProfile Timings => parts.Records.Timings;
 
     /// <summary>Flags the plan as possibly stale if the input can affect model slices, fetches or space.</summary>
-    public void OnInput(CoreInput input) => _ownChanged |= input is not (CoreInput.Tick
+    public void OnInput(CoreInput input)
+    {
+        _ownChanged |= MayAffectPlan(input);
+        if (input is not CoreInput.FreeUpSpaceRequestsChanged changed) return;
+        // Only a pass tells the other nodes which replicas are leaving, and the deadline may be near.
+        _hasNewDemand |= changed.Demands.ExceptBy(_demands.Select(GetKey), GetKey).Any();
+        _demands = changed.Demands;
+
+        static (string, ReleaseReason, bool) GetKey(FreeUpSpaceRequest demand) =>
+            (demand.Donation, demand.Reason, demand.DeadlineUnixMs.HasValue);
+    }
+
+    private static bool MayAffectPlan(CoreInput input) => input is not (CoreInput.Tick
         or CoreInput.FrameArrived or CoreInput.SessionOpened or CoreInput.SessionClosed or CoreInput.DialFailed
         or CoreInput.BootstrapRequested or CoreInput.SavedPeersLoaded or CoreInput.AddressesDiscovered
         or CoreInput.DialBackEnded
@@ -104,7 +118,7 @@ internal sealed class PlanningScheduler(SwarmComponents parts)
     {
         var mayStartFetch = _hasNewSource || parts.Replication.HasNewCapacity || !_couldFetch
             || _wasDegraded && !parts.Health.IsDegraded(now);
-        return mayStartFetch && parts.FetchGate.IsOpen(now)
+        return (mayStartFetch || _hasNewDemand) && parts.FetchGate.IsOpen(now)
             ? Math.Min(_earliestPassMs, parts.Replication.PlanDueMs) : parts.Replication.PlanDueMs;
     }
 
@@ -121,6 +135,7 @@ internal sealed class PlanningScheduler(SwarmComponents parts)
         (_ownChanged, _wasQuiet, _wasDegraded) = (false, parts.Health.IsRecovering(now), parts.Health.IsDegraded(now));
         (_version, _plannedLiveness) = (view.Version, _livenessSeen);
         (_plannedView, _hasNewSource, _couldFetch) = (view, false, parts.FetchGate.IsOpen(now));
+        _hasNewDemand = false;
         ReviewCache(view, now);
         parts.Replication.RunPlanner(view, quiet: !_couldFetch, now);
         _earliestPassMs = now.MonotonicMs + PlannerCpuThrottle.GetMinGapMs(view, parts.Replication.Plan);
@@ -143,6 +158,10 @@ internal sealed class PlanningScheduler(SwarmComponents parts)
         // The previous reading applied for as long as passes were skipped.
         if (_seenMs is { } at && now.MonotonicMs - at > Timings.PlanMs)
             _breaker.Observe(_seen, 0, 0, now.Plus(-Timings.PlanMs));
+        var roster = parts.Views.Members.Roster;
+        if (_seenIn is { } last && !ReferenceEquals(last.Roster, roster))
+            _breaker.OnRosterChanged(last.View, view, now);
+        _seenIn = (view, roster);
         var (reached, watched) = parts.Detector.CountResponding(now, Timings);
         (_seen, _seenMs) = (OutageCircuitBreaker.CountRecentlySeen(view, now), now.MonotonicMs);
         parts.Replication.IsMassOutage = _breaker.Observe(_seen, reached, watched, now);

@@ -41,7 +41,7 @@ internal static class WhyCommand
                     : $"{FormatVerdict(copy)}   {copy.NodeName}");
             text.Hanging("  next: ", FormatNextStep(first.Next));
         }
-        if (reply.Slices.All(slice => slice.Durable > 0)) return;
+        if (reply.Slices.All(slice => slice.Durable > 0 || slice.Restorable)) return;
         text.Line();
         text.Line($"{LostModelRemedy.Format(model.InfoHashV2)}.");
     }

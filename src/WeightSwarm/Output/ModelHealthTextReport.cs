@@ -183,7 +183,8 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
         else if (model.Online < model.Counted)
             yield return $"{model.Online} of its {Plural.Format(model.Counted, "copy", "copies")} online"
                 + (model.Fetching > 0 && model.NextCopy is null ? ", and another copy is in progress" : "");
-        if (model.Counted < model.TargetCopies || model.Risk == "safe" && LossProbabilityFormatter.IsHigh(model))
+        if (model.Counted < model.TargetCopies + model.Leaving
+            || model.Risk == "safe" && LossProbabilityFormatter.IsHigh(model))
             yield return DescribeShortfall(model);
         if (model.HasWhole && model.Whole < model.Counted) yield return WholeCopyFormatter.Describe(model);
         // In a long list, one remark with a placeholder stands for all such models.
@@ -205,14 +206,17 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
     {
         const string Invite = "invite one with `weightswarm invite`";
         var copies = $"{model.Counted} of {model.TargetCopies} copies";
-        if (model.Counted == 0)
+        if (model.Leaving > 0) copies += $", {model.Leaving} about to be deleted";
+        if (model.Risk == "lost")
             return $"at least one part is lost. {LostModelRemedy.Format(model.InfoHashV2)}";
+        if (model.Counted == 0 && model.NextCopy is null)
+            return $"a copy exists, but does not count; `weightswarm why {ShellQuoting.Quote(model.Name)}` shows why";
         if (model.NextCopy is { } next) return $"{copies}, {DescribeNextCopy(next, hasStarted: model.Fetching > 0)}";
         if (model.WantedByNobody.Length > 0)
             return $"{copies}, and no other node can take one: {model.WantedByNobody}"
                 + (model.StalledBy.Length > 0 ? "" : $". To add a node, {Invite}");
         if (!model.HasSpareNode) return $"{copies}, no spare node: {Invite}";
-        return model.Counted < model.TargetCopies
+        return model.Counted < model.TargetCopies + model.Leaving
             ? $"{copies}; `weightswarm why {ShellQuoting.Quote(model.Name)}` shows what happens next"
             : $"{copies}, but the chance of loss within a year is still high; request more copies with `weightswarm " +
                 "add --copies`";

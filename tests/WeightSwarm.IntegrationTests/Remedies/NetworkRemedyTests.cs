@@ -149,6 +149,26 @@ public sealed class NetworkRemedyTests
         await rig.AssertResolvedAsync(problem, holder: member);
     }
 
+    [RemedyFact("shared-subnet")]
+    public async Task FriendsOnAVpn_KeepCopying_AndCountEachNode()
+    {
+        await using var friends = new FriendsNetwork();
+        var (internet, swarm) = (friends.Internet, friends.Swarm);
+        await internet.AddLinkedMachineAsync(NatInternet.Backbone, "first", "100.101.7");
+        await internet.AddLinkedMachineAsync(NatInternet.Backbone, "second", "100.88.203");
+        await friends.StartAsync(internet.GetDefaultDaemon("first"), internet.GetDefaultDaemon("second"));
+        await swarm.DonateAsync(1, "50MB");
+        await friends.AddModelAsync(0, mebibytes: 1);
+        await friends.WaitUntilHeldAsync(1);
+
+        var health = await friends[0].RunAsync("health");
+        var problem = Assert.Single(ReportedProblem.ReadAll(health.Json), found => found.Name == "shared-subnet");
+        Assert.Equal("critical", health.Json.GetProperty("models")[0].GetProperty("risk").GetString());
+        await friends[0].AskAsync([.. problem.Command.Split(' ').SkipWhile(word => word != "network")]);
+
+        foreach (var node in swarm.Nodes) await swarm.WaitForCopiesAsync(node, FriendsNetwork.Model, 2);
+    }
+
     [RemedyFact("paused")]
     [Trait("takes", "long")]
     public async Task MonthlyCap_Raise()

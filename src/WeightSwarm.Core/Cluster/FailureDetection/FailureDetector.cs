@@ -146,7 +146,7 @@ internal sealed class FailureDetector(
             // If most of the network is really gone, all survivors would wait for one another to say so.
             var isDown = monitored.State.IsSuspect
                 || _hasPeers && now.MonotonicMs - monitored.HeardMs > GetDoubtMs(timings);
-            if (isDown || members.Admission.GetProbationEndMs(monitored.State.Node) > now.MonotonicMs) continue;
+            if (isDown || members.IsOnProbation(monitored.State.Node, now)) continue;
             all++;
             if (now.MonotonicMs < _idleUntilMs || !IsSilent(monitored, timings, now)) reached++;
         }

@@ -130,7 +130,8 @@ internal sealed class MemberLocator(
 
         var canBeProbed = declared.Exists(end => end.Port > 0) && absentSinceMs(node) is null;
         return isBelieved || !isHiding && !canBeProbed
-            ? Combine(LocationEvidence.Declared, [], declared) : new MemberLocation(LocationEvidence.None, []);
+            ? Combine(LocationEvidence.Declared, [], declared) with { IsMissed = isHiding }
+            : new MemberLocation(LocationEvidence.None, []);
     }
 
     /// <summary>
@@ -161,8 +162,10 @@ internal sealed class MemberLocator(
             addresses = addresses.Where(address => !address.IsIPv4MappedToIPv6)
                 .ExceptBy(seen.Select(s => s.Prefix.AddressFamily), address => address.AddressFamily);
         var prefixes = seen.Where(s => s.IsPublic).DistinctBy(s => s.Subnet).ToList();
+        var declaresPublic = declared.Count > 0 && declared.TrueForAll(end => IpAddressPrefix.IsPublic(end.Address));
         return new MemberLocation(evidence, MemberLocation.FormatSubnets(seen.Select(s => s.Prefix).Concat(addresses)))
         {
+            IsUnlocated = seen.Count > 0 ? prefixes.Count == 0 : !declaresPublic,
             // One of several witnesses must not be able to push a member into a full subnet.
             Observed = prefixes.CountBy(s => s.IsV6).Any(family => family.Value > 1)
                 ? [] : [.. prefixes.Select(s => s.Prefix)],

@@ -94,8 +94,15 @@ internal sealed class MemberAdmissionTracker(NodeId self, Func<NodeId, IEnumerab
     public bool IsAdmitted(NodeId node) => !_limiter.IsOverLimit(node);
 
     /// <summary>
+    /// Whether the range in which this node was observed was full when it joined, so that others have not admitted it.
+    /// </summary>
+    public bool HasJoinedFullRange() => JoinedMs is { } joined && observed?.Invoke(self) is { } addresses
+        && _limiter.IsFilledBy(
+            node => GetFirstSeenMs(node) <= joined + _policy!.Timings.ProbeMs, addresses, isObserved: true);
+
+    /// <summary>
     /// Returns the monotonic time at which a new node has been known long enough to be trusted. Returns null for this
-    /// node and for nodes that are trusted without waiting.
+    /// node and for nodes that are trusted without waiting. <c>MemberTable.GetStanding</c> has the final say.
     /// </summary>
     public long? GetProbationEndMs(NodeId node)
     {

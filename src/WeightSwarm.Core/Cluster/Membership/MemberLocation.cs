@@ -24,10 +24,17 @@ public sealed record MemberLocation(LocationEvidence Evidence, ImmutableArray<st
     /// <summary>The public prefixes in which the member was seen; empty if its witnesses disagree.</summary>
     internal ImmutableArray<IPAddress> Observed { get; init; } = [];
 
+    /// <inheritdoc cref="Views.NodeView.IsUnlocated"/>
+    internal bool IsUnlocated { get; init; }
+
+    /// <summary>Whether the member is believed here, although a member that should have seen it has not.</summary>
+    internal bool IsMissed { get; init; }
+
     /// <summary>Whether the member may be chosen to monitor others.</summary>
     internal bool CanMonitor { get; init; }
 
     internal bool IsSameAs(MemberLocation? other) => Evidence == other?.Evidence && CanMonitor == other.CanMonitor
+        && IsUnlocated == other.IsUnlocated && IsMissed == other.IsMissed
         && Subnets.SequenceEqual(other.Subnets) && Observed.SequenceEqual(other.Observed);
 
     /// <summary>

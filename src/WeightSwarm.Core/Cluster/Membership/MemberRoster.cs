@@ -21,6 +21,9 @@ public enum MemberStanding
 
     /// <summary>The founder has blocked it.</summary>
     Blocked,
+
+    /// <summary>Its address range already has as many members as are admitted.</summary>
+    OverLimit,
 }
 
 /// <summary>The decisions of the founder, the curators and this node's owner about members. Immutable.</summary>
@@ -47,6 +50,7 @@ public sealed record MemberRoster(Charter? Charter, MemberList Listed, Immutable
         MemberStanding.Unapproved => "not approved by the founder or a curator",
         MemberStanding.BlockedHere => "blocked by this node's owner",
         MemberStanding.Blocked => "blocked by the founder",
+        MemberStanding.OverLimit => "over the limit of members in its subnet",
         _ => "counted",
     };
 }

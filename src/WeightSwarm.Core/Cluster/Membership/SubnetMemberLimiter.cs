@@ -27,6 +27,11 @@ internal sealed class SubnetMemberLimiter
 
     public int OverLimitCount => _waiting.Count;
 
+    /// <summary>Whether the members that <paramref name="counts"/> selects fill a range of these addresses.</summary>
+    public bool IsFilledBy(Func<NodeId, bool> counts, IEnumerable<IPAddress> addresses, bool isObserved) =>
+        GetGroups(addresses, isObserved).Exists(group => !HasCapacity([group])
+            && _members.Where(member => member.Value.Contains(group)).All(member => counts(member.Key)));
+
     /// <summary>Adds a member or updates its addresses.</summary>
     public void Join(NodeId node, IEnumerable<IPAddress> addresses, bool isObserved)
     {

@@ -62,6 +62,36 @@ internal sealed class MemberTable(NodeId self, ulong salt)
     /// <summary>Number of members in sharded mode, which follow only some buckets of the catalogue.</summary>
     internal int ShardedCount { get; private set; }
 
+    /// <summary>The members that the latest <see cref="GetViews"/> left out.</summary>
+    internal ImmutableSortedDictionary<NodeId, NodeView> OverLimit { get; private set; } =
+        ImmutableSortedDictionary<NodeId, NodeView>.Empty;
+
+    /// <summary>
+    /// Decides whether a member's replicas count, and from which monotonic time it is trusted; null if it need not
+    /// wait. A block overrides an approval, and an approval overrides probation and the limit per subnet.
+    /// </summary>
+    public (MemberStanding Standing, long? ProbationEndMs) GetStanding(NodeId node)
+    {
+        var listed = Roster.GetStanding(node);
+        if (Roster.IsBlocked(node)) return (listed, long.MaxValue);
+        var probationEndMs = Roster.IsApproved(node) ? null : Admission.GetProbationEndMs(node);
+        if (!Admission.IsAdmitted(node)) return (MemberStanding.OverLimit, probationEndMs);
+        var isUnconfirmed = listed == MemberStanding.Counted && CountsSubnets && node != self
+            && Locations.GetValueOrDefault(node) is not { Evidence: > LocationEvidence.None };
+        return (isUnconfirmed ? MemberStanding.Unconfirmed : listed, probationEndMs);
+    }
+
+    public bool IsOnProbation(NodeId node, Instant now) => GetStanding(node).ProbationEndMs > now.MonotonicMs;
+
+    /// <summary>Applies to this node the two checks from which it exempts itself, as the other members do.</summary>
+    internal MemberStanding EstimateStandingElsewhere()
+    {
+        if (Roster.IsApproved(self)) return MemberStanding.Counted;
+        if (Admission.HasJoinedFullRange()) return MemberStanding.OverLimit;
+        return Locations.GetValueOrDefault(self) is { IsMissed: true }
+            ? MemberStanding.Unconfirmed : Roster.GetStanding(self);
+    }
+
     public bool Contains(NodeId node) => _known.TryGetValue(node, out _);
 
     internal V1.Node? FindBody(NodeId node) => _known.Find(node).Body;
@@ -140,6 +170,7 @@ internal sealed class MemberTable(NodeId self, ulong salt)
         _nodes.Remove(node);
         _known.Remove(node);
         _views = _views.Remove(node);
+        OverLimit = OverLimit.Remove(node);
         _absent.Remove(node);
         _reachable.Remove(node);
         var replacements = Admission.OnLeft(node);
@@ -168,16 +199,20 @@ internal sealed class MemberTable(NodeId self, ulong salt)
         var views = _views.ToBuilder();
         foreach (var id in _changed)
         {
-            if (!_known.TryGetValue(id, out var node) || !Admission.IsAdmitted(id)) continue;
+            if (!_known.TryGetValue(id, out var node)) continue;
+            var view = WithStanding(node.View);
+            if (view.Standing == MemberStanding.OverLimit)
+            {
+                OverLimit = OverLimit.SetItem(id, view);
+                continue;
+            }
+            OverLimit = OverLimit.Remove(id);
             var since = absentSinceMs(id);
             if (since is null) _absent.Remove(id);
             else _absent.Add(id);
-            // Probation keeps a member from auditing others and from tripping the circuit breaker.
-            var probationEndMs = Roster.IsBlocked(id) ? long.MaxValue : Admission.GetProbationEndMs(id);
             var unreliable = reliability.IsUnreliable(id);
-            var view = WithStanding(node.View);
-            views[id] = since is null && probationEndMs is null && !unreliable ? view
-                : view with { AbsentSinceMs = since, ProbationEndMs = probationEndMs, BreaksClaims = unreliable };
+            views[id] = since is null && !unreliable ? view
+                : view with { AbsentSinceMs = since, BreaksClaims = unreliable };
         }
         _changed.Clear();
         return _views = views.ToImmutable();
@@ -185,13 +220,12 @@ internal sealed class MemberTable(NodeId self, ulong salt)
 
     private NodeView WithStanding(NodeView view)
     {
-        var (standing, location) = (Roster.GetStanding(view.Id), Locations.GetValueOrDefault(view.Id));
+        var (standing, probationEndMs) = GetStanding(view.Id);
+        var location = Locations.GetValueOrDefault(view.Id);
         if (CountsSubnets && (view.Id != self || location is not null))
-        {
             view = view with { Subnets = location?.Subnets ?? [] };
-            if (standing == MemberStanding.Counted && location is not { Evidence: > LocationEvidence.None })
-                standing = MemberStanding.Unconfirmed;
-        }
+        if (CountsSubnets && location is not { IsUnlocated: false }) view = view with { IsUnlocated = true };
+        if (probationEndMs is not null) view = view with { ProbationEndMs = probationEndMs };
         return standing == MemberStanding.Counted ? view : view with { Standing = standing, AcceptsNothingNew = true };
     }
 

@@ -18,7 +18,7 @@ public sealed record SwarmView
     public required long Version { get; init; }
     /// <summary>The node that this view belongs to.</summary>
     public required NodeId Self { get; init; }
-    /// <inheritdoc cref="Membership.MemberAdmissionTracker.JoinedMs"/>
+    /// <summary>The monotonic time at which this node joined; null if probation does not apply to it.</summary>
     internal long? JoinedMs { get; init; }
     /// <summary>The network-wide settings from the signed network rules.</summary>
     public required ReplicationPolicy Policy { get; init; }
@@ -33,6 +33,13 @@ public sealed record SwarmView
     public ulong Epoch { get; init; }
     /// <summary>Every admitted member whose node record has not expired, including this node.</summary>
     public required ImmutableSortedDictionary<NodeId, NodeView> Nodes { get; init; }
+    /// <summary>
+    /// The members that are left out of <see cref="Nodes"/> because their address range has too many. Only for reports.
+    /// </summary>
+    public ImmutableSortedDictionary<NodeId, NodeView> OverLimit { get; init; } =
+        ImmutableSortedDictionary<NodeId, NodeView>.Empty;
+    /// <summary>The standing that the other members probably give this node. Only for reports.</summary>
+    public MemberStanding StandingElsewhere { get; init; }
     /// <summary>
     /// Whether the network has at most 16 members. No repair is then put off for hours to save traffic, because a
     /// holder and a node with space may not be online together again for days.
@@ -61,8 +68,11 @@ public sealed record SwarmView
     public ModelView? Find(Hash256 model) =>
         Models.AsSpan().BinarySearch(new ModelIdSearchKey(model)) is >= 0 and var index ? Models[index] : null;
 
+    /// <summary>Returns a member, even one that is <see cref="OverLimit"/>; null if it is unknown.</summary>
+    public NodeView? FindMember(NodeId node) => Nodes.GetValueOrDefault(node) ?? OverLimit.GetValueOrDefault(node);
+
     /// <summary>Returns a member's display name; empty if it has none or is unknown.</summary>
-    public string GetName(NodeId node) => Nodes.GetValueOrDefault(node)?.Name ?? "";
+    public string GetName(NodeId node) => FindMember(node)?.Name ?? "";
 
     private readonly struct ModelIdSearchKey(Hash256 model) : IComparable<ModelView>
     {
@@ -98,6 +108,10 @@ public sealed record NodeView
     public bool IsRelay { get; init; }
     /// <summary>The subnets in which it is ("v4:203.0.113.0/24", "v6:2001:db8:1::/48"); may be empty.</summary>
     public ImmutableArray<string> Subnets { get; init; } = [];
+    /// <summary>
+    /// Whether no public address shows where the node is. It may then be in the same place as any other member.
+    /// </summary>
+    public bool IsUnlocated { get; init; }
     /// <summary>Whether the node is handing its replicas over in order to leave.</summary>
     public bool Draining { get; init; }
     /// <summary>Whether the member's replicas count, and if not, why.</summary>

@@ -123,10 +123,12 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         {
             Version = Version,
             Self = self,
-            JoinedMs = Members.Admission.JoinedMs,
+            JoinedMs = Members.Roster.IsApproved(self) ? null : Members.Admission.JoinedMs,
             Policy = _charter.Policy,
             EpochSalt = Hash256.Compute("weightswarm epoch 0"u8),
             Nodes = nodes,
+            OverLimit = Members.OverLimit,
+            StandingElsewhere = Members.EstimateStandingElsewhere(),
             Models = [.. _models.Values.Select(GetView).OfType<ModelView>()],
             FailedAudits = _failedAudits,
             WatchesAll = _watched is null,

@@ -54,9 +54,9 @@ internal sealed class PeerReplicaFinder(SwarmView view, NodeId self, Instant now
     /// </summary>
     public bool IsSurplus(Hash256 model, int slice)
     {
-        // Being blocked must not make a node delete anything.
-        if (view.Nodes.GetValueOrDefault(self) is { IsCounted: false } || Read(model, slice) is not { } input)
-            return false;
+        // Being blocked or unlocated must not make a node delete anything.
+        if (view.Nodes.GetValueOrDefault(self) is { IsCounted: false } or { IsUnlocated: true }
+            || Read(model, slice) is not { } input) return false;
         var required = input.GetRequiredReplicas(ReleaseReason.Trim);
         if (input.Holders.Length < required) return false;
         var order = GetOrder(view.Find(model)!);

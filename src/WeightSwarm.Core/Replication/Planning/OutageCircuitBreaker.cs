@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Cluster.Membership;
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
@@ -37,9 +38,20 @@ internal sealed class OutageCircuitBreaker(TimingProfile timings)
     /// Counts the recently seen nodes. Offline ones are included, so that nights and weekends are not losses. New
     /// ones are excluded, or an attacker could halt all repairs by starting and stopping many nodes.
     /// </summary>
-    public static int CountRecentlySeen(SwarmView view, Instant now) => view.Nodes.Values.Count(n =>
-        n.Id == view.Self
-        || !n.IsOnProbation(now) && n.GetAbsentMs(now) <= Math.Max(view.Policy.Timings.RecentMs, n.UsualAbsenceMs));
+    public static int CountRecentlySeen(SwarmView view, Instant now) =>
+        view.Nodes.Values.Count(node => IsRecentlySeen(view, node, now));
+
+    /// <summary>
+    /// Takes the members that a block or the loss of an approval has excluded between two views out of the average.
+    /// They are not missing, and an outage among the others keeps its share.
+    /// </summary>
+    public void OnRosterChanged(SwarmView before, SwarmView after, Instant now)
+    {
+        var seen = before.Nodes.Values.Where(node => IsRecentlySeen(before, node, now)).ToList();
+        var excluded = seen.Count(
+            node => node.Id != after.Self && after.FindMember(node.Id) is { } member && !IsTrusted(member, now));
+        if (excluded > 0) _average = _average * (seen.Count - excluded) / seen.Count;
+    }
 
     /// <summary>
     /// Updates the breaker and returns whether it is open. Call it about once per planner pass. <paramref name="seen"/>
@@ -54,6 +66,13 @@ internal sealed class OutageCircuitBreaker(TimingProfile timings)
         var few = ((Int128)seen << FractionBits) * 100 < _average * SeenPercent;
         return isCutOff || few && missing >= (Int128)MinMissingNodes << FractionBits;
     }
+
+    private static bool IsRecentlySeen(SwarmView view, NodeView node, Instant now) => node.Id == view.Self
+        || IsTrusted(node, now) && node.GetAbsentMs(now) <= Math.Max(view.Policy.Timings.RecentMs, node.UsualAbsenceMs);
+
+    // A member may be unconfirmed only because its witnesses are in the outage.
+    private static bool IsTrusted(NodeView node, Instant now) =>
+        !node.IsOnProbation(now) && node.Standing is MemberStanding.Counted or MemberStanding.Unconfirmed;
 
     private void UpdateAverage(int seen, long nowMs)
     {

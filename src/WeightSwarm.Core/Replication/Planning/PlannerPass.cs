@@ -42,7 +42,10 @@ internal sealed class PlannerPass
         _view = view;
         _own = own;
         _completer = completer;
-        _nodes = new PlannerNodeTable(view, now);
+        _nodes = new PlannerNodeTable(view, now)
+        {
+            PlacesOnUnlocated = view.Nodes.GetValueOrDefault(view.Self) is { IsUnlocated: true },
+        };
         _ranker = new ReplicaPlacementRanker(_nodes, own);
         _limiter = new ConcurrentFetchLimiter(view.Policy, own);
         _priorityFetches = new PriorityFetchScheduler(own, _limiter, view.Policy.Timings);

@@ -22,17 +22,19 @@ internal static class FailureDomainWarnings
         if (others.Count == 0) return [$"This node is alone in its network. {Invite}"];
         if (view.Policy.Domains != FailureDomainRule.Subnet || !view.Nodes.TryGetValue(view.Self, out var self))
             return [];
+        if (self.IsUnlocated && others.Exists(node => !node.IsUnlocated))
+            return ["This node's copies do not count as another location until a member sees it at a public address"];
         var own = FailureDomains.FromNode(self);
         var sameDomain = others.Count(node => FailureDomains.FromNode(node).Any(own.Contains));
-        const string Shared = "share a home, an internet provider or an owner: their copies of a model count as one, " +
-            "because they can all fail together";
+        const string Shared = "share a home, a private network, an internet provider or an owner: their copies of a " +
+            "model count as one, because they can all fail together";
         if (sameDomain == 0) return [];
         if (sameDomain < others.Count)
             return [$"This node and {sameDomain} of the {others.Count} others {Shared}"];
         return
         [
             $"All nodes of this network {Shared}. {Invite}",
-            "For testing, the founder can have each node's copy counted separately: " +
+            "If the machines are in different places, the founder can have each node's copy counted separately: " +
             "`weightswarm network set --domains node`",
         ];
     }

@@ -83,13 +83,13 @@ internal sealed class MemberHandler(
     /// <summary>Returns a node's standing as programs read it. A member is a node with a node record.</summary>
     public static string FormatStanding(SwarmView? view, MemberRoster roster, NodeId id, bool isMember)
     {
-        var node = view?.Nodes.GetValueOrDefault(id);
+        var node = view?.FindMember(id);
         return (node?.Standing ?? roster.GetStanding(id)) switch
         {
             MemberStanding.Blocked => "blocked",
             MemberStanding.BlockedHere => "blocked-here",
             _ when !isMember => "absent",
-            _ when view is not null && node is null => "over-limit",
+            MemberStanding.OverLimit => "over-limit",
             MemberStanding.Unapproved => "unapproved",
             MemberStanding.Counted when view is not null => "counted",
             _ => "unconfirmed",

@@ -118,6 +118,7 @@ internal sealed class ModelHealthHandler(
         Slices = (uint)health.Entry.Slices,
         TargetCopies = (uint)health.Target,
         Counted = (uint)health.Counted,
+        Leaving = (uint)health.Leaving,
         Whole = (uint)health.Whole,
         Fetching = (uint)health.Fetching,
         Online = (uint)health.Online,

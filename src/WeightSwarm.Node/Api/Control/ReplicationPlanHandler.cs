@@ -105,6 +105,7 @@ internal sealed class ReplicationPlanHandler(
                 Online = (uint)count.Online,
                 Claims = (uint)count.Claims,
                 Need = (uint)count.Need,
+                Restorable = !count.IsLost,
                 Next = DescribeNextStep(steps[slice].FirstOrDefault(), isHeld, count),
                 Copies =
                 {

@@ -70,12 +70,17 @@ internal sealed class ModelDiagnostics(
         var (view, alerts, (first, _, why)) = (reach.View, new AlertEvaluator(reach), models[0]);
         var (name, isLost) = (first.Entry.Model, first.Risk == ModelLossRisk.Lost);
         var names = SentenceFormatter.JoinFirst([.. models.Select(m => m.Health.Entry.Model)]);
-        var isNextStep = isNew && !isLost && models.TrueForAll(m => m.Health.Online == 1);
+        var isNextStep = isNew && !isLost && models.TrueForAll(m => m.Health is { Online: 1, Leaving: 0 });
         var text = isNextStep ? $"The only copy of {names} is on this machine so far"
+            : !isLost && models.TrueForAll(m => m.Health.Leaving > 0)
+                ? $"Holders of {names} are about to delete their copies, which leaves " +
+                    $"{(models.TrueForAll(m => m.Health.Leaving == m.Health.Counted) ? "none" : "too few")}, and no " +
+                    "node is making another"
             : models.Count > 1
                 ? $"{models.Count} models have at most one copy{(models.Exists(IsPartlyOffline) ? " online" : "")}, " +
                     $"and no node is making another: {names}"
             : isLost ? $"Part of {name} is lost: no node has a copy that can be relied on"
+            : first.Counted == 0 ? $"{name} has only copies that do not count, and no node is making another"
             : IsPartlyOffline(models[0])
                 ? $"{name} has {first.Online} of its {Plural.Format(first.Counted, "copy", "copies")} online, and no " +
                     "node is making another"
@@ -87,7 +92,7 @@ internal sealed class ModelDiagnostics(
         var remedy = isLost ? $"{LostModelRemedy.Format($"{first.Entry.ModelId}")}. {findOutWhy}"
             : alerts.CheckIsolation() != AlertState.None ? NetworkDiagnostics.CreateIsolated(reach, portAdvice).Remedy
             : why is { LacksPath: true } ? UnreachableHolderDiagnostics.GetRemedy(reach, portAdvice)
-            : why is null || IsPartlyOffline(models[0]) ? findOutWhy
+            : why is null || first.Counted == 0 || IsPartlyOffline(models[0]) ? findOutWhy
             : why.SharesDomain && SharedSubnetCheck.Check(view, reach.Now, isFounder) is { } subnet ? subnet.Remedy
             : NetworkDiagnostics.HasSpareNode(view, reach.Now) ? findOutWhy : NetworkDiagnostics.GetInviteRemedy(reach);
         var kind = isNextStep

@@ -66,23 +66,31 @@ internal sealed class NetworkDiagnostics(
 
     private static Diagnostic? CheckStandings(PeerReachability reach)
     {
-        // Only a command that works on this node goes in backticks.
-        if (reach.View.Nodes.GetValueOrDefault(reach.View.Self) is { IsCounted: false } self)
-            return new Diagnostic(
-                DiagnosticKinds.NotCounted, "",
-                $"This node is {MemberRoster.Describe(self.Standing)}, so its copies do not count and it makes no more",
-                "Ask the network's founder to run \"weightswarm network " +
-                $"{(self.Standing == MemberStanding.Blocked ? "unblock" : "approve")} {self.Id}\"");
-        var waiting = reach.Others.Where(
-            node => node is { DonatedBytes: > 0, Standing: MemberStanding.Unapproved or MemberStanding.Unconfirmed })
-            .Select(node => node.Id).ToList();
+        var view = reach.View;
+        if (view.Nodes.GetValueOrDefault(view.Self) is { IsCounted: false } self)
+            return CreateNotCounted(view.Self, self.Standing, "its copies do not count and it makes no more");
+        // The sightings of a node that has just connected take a while to arrive.
+        var isSettled = reach.Connectivity.HasPeers && reach.AwakeMs > view.Policy.Timings.OnlineMs;
+        if (view.StandingElsewhere == MemberStanding.OverLimit
+            || view.StandingElsewhere == MemberStanding.Unconfirmed && isSettled)
+            return CreateNotCounted(view.Self, view.StandingElsewhere, "other members may not count its copies");
+        var waiting = reach.Others.Concat(view.OverLimit.Values)
+            .Where(node => node.Standing
+                is MemberStanding.Unapproved or MemberStanding.Unconfirmed or MemberStanding.OverLimit)
+            .Where(node => node.DonatedBytes > 0).Select(node => node.Id).ToList();
         return waiting.Count == 0 ? null : new Diagnostic(
             DiagnosticKinds.MembersWait, "",
-            $"Copies on {Plural.Format(waiting.Count, "member")} do not count, for lack of an approval or a " +
-            "confirmed location. The founder or a curator can approve members that they know" +
+            $"Copies on {Plural.Format(waiting.Count, "member")} do not count, for lack of an approval, a confirmed " +
+            "location or a place in a full subnet. The founder or a curator can approve members that they know" +
             FormatMembers("Waiting", reach.View, waiting),
             "List the members: `weightswarm network members`");
     }
+
+    // Only a command that works on this node goes in backticks.
+    private static Diagnostic CreateNotCounted(NodeId self, MemberStanding standing, string effect) => new(
+        DiagnosticKinds.NotCounted, "", $"This node is {MemberRoster.Describe(standing)}, so {effect}",
+        "Ask the network's founder to run \"weightswarm network " +
+        $"{(standing == MemberStanding.Blocked ? "unblock" : "approve")} {self}\"");
 
     /// <summary>Updates this node's donated space in a view, because its published record lags by minutes.</summary>
     public static SwarmView WithCurrentDonations(SwarmView view, DonationLedger ledger)

@@ -148,7 +148,9 @@ internal sealed class NetworkChangeDetector(EventHistoryStore store)
 
     private void CompareCopies(HistoryState state, ModelHealth health)
     {
-        var (copies, before) = (Math.Min(health.Counted, health.Target), Math.Min(state.Copies, health.Target));
+        // A last copy that does not count is still a copy.
+        var copies = health.Risk == ModelLossRisk.Lost ? 0 : Math.Clamp(health.Counted, 1, health.Target);
+        var before = Math.Min(state.Copies, health.Target);
         var most = Math.Min(state.MostCopies, health.Target);
         if (!state.HasCopies && !IsConfirmed($"counted {state.Subject.InfoHashV2}")) return;
         if (state.HasCopies && copies != before)

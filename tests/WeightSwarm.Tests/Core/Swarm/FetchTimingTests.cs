@@ -47,6 +47,17 @@ public sealed class FetchTimingTests
     }
 
     [Fact]
+    public void Drain_IsAnnouncedAtOnce()
+    {
+        StartWithModel(slices: 1);
+
+        _bench.Handle(new CoreInput.NodeDescriptionChanged(new AdvertisedNodeInfo([], "", "", true, "1", 1)));
+        Advance(2 * Second);
+
+        Assert.True(_bench.Core.Nodes[_bench.Core.Self].Draining);
+    }
+
+    [Fact]
     public void Startup_WithoutReconciliation_WaitsForTheQuietPeriod()
     {
         _answersReconciliation = false;

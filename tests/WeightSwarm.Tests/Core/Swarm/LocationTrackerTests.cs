@@ -154,14 +154,34 @@ public sealed class LocationTrackerTests
     [InlineData("172.17.0.1")]
     [InlineData("127.0.0.1")]
     [InlineData(Server)]
-    public void HomesSeenThroughAProxy_CountSeparately_ButInventedHostsDoNot(string proxy)
+    public void HomesSeenThroughAProxy_CountSeparately_OnlyWithACredibleAddress(string proxy)
     {
         _net.Join(2);
         _net.Join(3, Home);
         _net.Join(4, "45.77.1.2:6890");
-        foreach (var member in new[] { 2, 3, 4 }) _net.Connect(member, proxy, dialled: Server);
+        _net.Join(5, OtherHome);
+        foreach (var member in new[] { 2, 3, 4, 5 }) _net.Connect(member, proxy, dialled: Server);
 
         Assert.Equal(2, _net.Health.Counted);
+    }
+
+    [Theory]
+    [InlineData("192.168.1.3", "192.168.2.3")]
+    [InlineData("172.17.0.2", "172.18.0.2")]
+    [InlineData("100.101.7.12", "100.88.203.5")]
+    [InlineData("fd7a:115c:a1e0::1", "169.254.3.4")]
+    public void PrivateAddresses_AddNoLocation(string seenHere, string seenByFounder)
+    {
+        _net.JoinServer(MemberRig.FounderNode, Home);
+        _net.JoinServer(2, OtherHome);
+        _net.Join(3, seenHere);
+        _net.Connect(3, seenHere);
+        _net.Join(4, seenByFounder, "2a01:db8::4");
+        _net.Report(MemberRig.FounderNode, (4, seenByFounder));
+        Assert.Equal((2, 2), (_net.Health.Counted, _net.Reliable));
+
+        _net.Connect(3, Server);
+        Assert.Equal((3, 3), (_net.Health.Counted, _net.Reliable));
     }
 
     [Fact]

@@ -81,6 +81,42 @@ public sealed class MemberRosterTests
     }
 
     [Fact]
+    public void Approval_EndsProbation_UntilItIsWithdrawn()
+    {
+        _net.Rig.Wait(TestRecords.Day + TestRecords.Hour);
+        _net.JoinServer(5, "45.5.1.2");
+
+        _net.List(_curator, [5], []);
+        Assert.False(_net.Find(5)!.IsOnProbation(_net.Rig.Now));
+
+        _net.List(_curator, [], []);
+        Assert.True(_net.Find(5)!.IsOnProbation(_net.Rig.Now));
+    }
+
+    [Theory]
+    [InlineData("block")]
+    [InlineData("local block")]
+    [InlineData("unapprove")]
+    [InlineData("approval on")]
+    public void ExcludingMembers_IsNoMassOutage(string change)
+    {
+        int[] members = [.. Enumerable.Range(10, 20)];
+        _net.Rig.Wait(TestRecords.Day + TestRecords.Hour);
+        foreach (var member in members) _net.JoinServer(member, $"45.{member}.1.2");
+        _net.List(TestRecords.Founder, members[..8], []);
+        _net.TickAfter(1000);
+
+        if (change == "block") _net.List(TestRecords.Founder, members[..8], members[..5]);
+        else if (change == "unapprove") _net.List(TestRecords.Founder, [], []);
+        else if (change == "approval on") _net.SetRules(approval: true);
+        else _net.Rig.Handle(new CoreInput.BlocksChanged([.. members[..5].Select(m => MemberRig.Key(m).Id)]));
+        _net.TickAfter(61_000);
+
+        Assert.Equal(_net.Core.View!.Version, _net.Core.Plan.ViewVersion);
+        Assert.False(_net.Core.CircuitBreakerOpen);
+    }
+
+    [Fact]
     public void Block_FreesAPlaceInAFullSubnet()
     {
         for (var member = 10; member <= 18; member++)

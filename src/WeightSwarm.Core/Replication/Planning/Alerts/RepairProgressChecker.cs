@@ -25,10 +25,10 @@ internal sealed class RepairProgressChecker(PeerReachability reach, bool accepts
         foreach (var (slice, _) in ColocatedSliceRange.Split(model, reach.View))
         {
             var tally = counter.Count(slice, withOwnClaim: true);
-            if (tally.Counts.Durable == 0) return (RepairProgress.Lost, null);
+            if (tally.IsLost) return (RepairProgress.Lost, null);
             var copies = reach.CountCopies(counter, slice);
-            if (result.Progress == RepairProgress.Blocked
-                || copies.Expected >= (acceptsSingleCopy ? Math.Min(needed, tally.Counts.Durable) : needed)) continue;
+            var enough = acceptsSingleCopy ? Math.Clamp(tally.Counts.Durable, 1, needed) : needed;
+            if (result.Progress == RepairProgress.Blocked || copies.Expected >= enough) continue;
             var (obstacle, isFetching) = (_placement.Find(model, slice), tally.Counts.Claims > 0);
             if (copies.Online + tally.Sources == 0 || obstacle is { LacksPath: true }
                 || !isFetching && !_placement.HasCandidate(model, slice))

@@ -1,3 +1,5 @@
+using System.Net;
+using WeightSwarm.Core.Cluster.Membership;
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Policies;
 
@@ -6,6 +8,9 @@ namespace WeightSwarm.Core.Replication.Planning.Counting;
 /// <summary>Derives the failure domains of a node: attributes shared by nodes that may fail together.</summary>
 public static class FailureDomains
 {
+    /// <summary>The domain of every node that <see cref="NodeView.IsUnlocated"/>.</summary>
+    internal const string Unlocated = "private network";
+
     /// <summary>
     /// Returns a node's failure domain labels, such as "operator acme", "site attic" and "subnet 203.0.113.0/24". They
     /// are ignored in a network that treats every node as its own failure domain.
@@ -15,7 +20,10 @@ public static class FailureDomains
         var domains = ImmutableArray.CreateBuilder<string>(2 + node.Subnets.Length);
         if (node.Operator.Length > 0) domains.Add($"operator {node.Operator}");
         if (node.Site.Length > 0) domains.Add($"site {node.Site}");
-        foreach (var subnet in node.Subnets) domains.Add($"subnet {WithoutFamily(subnet)}");
+        foreach (var subnet in node.Subnets.Select(WithoutFamily))
+            if (!node.IsUnlocated || !MayBeVpn(subnet))
+                domains.Add($"subnet {subnet}");
+        if (node.IsUnlocated) domains.Add(Unlocated);
         return domains.DrainToImmutable();
     }
 
@@ -23,12 +31,16 @@ public static class FailureDomains
     internal static ImmutableArray<string> FromNode(NodeView node, ReplicationPolicy policy) =>
         policy.Domains == FailureDomainRule.Subnet ? FromNode(node) : [];
 
-    /// <summary>Adds a node's domains to those that have a replica. Returns false instead if one already has.</summary>
+    /// <summary>
+    /// Adds a node's domains to those that have a replica, and returns whether that proves one more location. The
+    /// unlocated nodes may all be next to a located one, so together with the first of those they count once.
+    /// </summary>
     internal static bool TryOccupy(SortedSet<string> taken, ImmutableArray<string> domains)
     {
+        if (domains.Contains(Unlocated)) return taken.Count == 0 && taken.Add(Unlocated);
         if (domains.Any(taken.Contains)) return false;
         foreach (var domain in domains) taken.Add(domain);
-        return true;
+        return !taken.Remove(Unlocated);
     }
 
     /// <summary>Picks at most one counted node from each failure domain, preferring those that come first.</summary>
@@ -45,4 +57,7 @@ public static class FailureDomains
     public static string WithoutFamily(string subnet) =>
         subnet.StartsWith("v4:", StringComparison.Ordinal) || subnet.StartsWith("v6:", StringComparison.Ordinal)
             ? subnet[3..] : subnet;
+
+    private static bool MayBeVpn(string subnet) => IPNetwork.TryParse(subnet, out var network)
+        && !IpAddressPrefix.IsPublic(network.BaseAddress) && !IPAddress.IsLoopback(network.BaseAddress);
 }

@@ -18,9 +18,9 @@ public enum ModelLossRisk
     /// only one.
     /// </summary>
     Unreachable,
-    /// <summary>Some slice has at most one counted replica that is online or away as usual.</summary>
+    /// <summary>Some slice has at most one counted replica that is staying, and online or away as usual.</summary>
     Critical,
-    /// <summary>At least one model slice has no replica.</summary>
+    /// <summary>At least one model slice has no copy to restore from, counted or not.</summary>
     Lost,
 }
 
@@ -43,7 +43,13 @@ public sealed record ModelHealth(
     /// </summary>
     public int Whole { get; init; }
 
-    /// <summary>The fewest counted replicas that are online or whose node is away as usual, over all slices.</summary>
+    /// <summary>
+    /// How far <see cref="Counted"/> falls when the replicas that are being handed over are deleted. Like the planner,
+    /// the risk level does not rely on them.
+    /// </summary>
+    public int Leaving { get; init; }
+
+    /// <summary>The fewest staying replicas that are online or whose node is away as usual, over all slices.</summary>
     public int Expected { get; init; }
 
     /// <summary>The number of <see cref="Expected"/> replicas below which the model cannot be safe.</summary>
@@ -88,15 +94,17 @@ public sealed record ModelHealthReport(ImmutableArray<ModelHealth> Models)
     }
 
     /// <summary>
-    /// Returns the risk level for a replica count. Safe is tested before critical, so one replica with a target of one
-    /// is safe.
+    /// Returns the risk level of a slice. Safe is tested before critical, so one replica with a target of one is safe.
     /// </summary>
-    public static ModelLossRisk GetRisk(int copies, int target) =>
-        copies == 0 ? ModelLossRisk.Lost
-        : copies >= target ? ModelLossRisk.Safe
-        : copies == 1 ? ModelLossRisk.Critical
-        : 2 * copies <= target ? ModelLossRisk.Endangered
-        : ModelLossRisk.Thin;
+    internal static ModelLossRisk GetRisk(SliceReplicaTally tally)
+    {
+        var (copies, target) = (tally.Counts.StayingDurable, tally.Counts.Target);
+        return tally.IsLost ? ModelLossRisk.Lost
+            : copies >= target ? ModelLossRisk.Safe
+            : copies <= 1 ? ModelLossRisk.Critical
+            : 2 * copies <= target ? ModelLossRisk.Endangered
+            : ModelLossRisk.Thin;
+    }
 
     private static ModelHealth ComputeModelHealth(
         PeerReachability reach, PlannerNodeTable nodes, ModelView model)
@@ -105,27 +113,30 @@ public sealed record ModelHealthReport(ImmutableArray<ModelHealth> Models)
         var most = model.Entry.Slices == 0 ? 0 : int.MaxValue;
         int counted = most, fetching = most, online = most, expected = most, usable = most, worst = 0, below = 0;
         var (target, counter) = (model.GetTarget(reach.View.Policy), new ModelReplicaCounter(nodes, model));
-        var isLost = model.Entry.Slices == 0;
+        var (staying, risk) = (most, model.Entry.Slices == 0 ? ModelLossRisk.Lost : ModelLossRisk.Safe);
         foreach (var (slice, slices) in ColocatedSliceRange.Split(model, reach.View))
         {
-            var counts = counter.Count(slice, withOwnClaim: true).Counts;
+            var tally = counter.Count(slice, withOwnClaim: true);
+            var counts = tally.Counts;
             if (counts.Durable < counted) (counted, worst) = (counts.Durable, slice);
-            isLost |= counts.Durable == 0 && !counter.Statuses.Contains(ReplicaCountingDecision.Standing);
-            if (counts.Durable < target) below += slices;
+            if (GetRisk(tally) > risk) risk = GetRisk(tally);
+            staying = Math.Min(staying, counts.StayingDurable);
+            if (counts.StayingDurable < target) below += slices;
             fetching = Math.Min(fetching, counts.Claims);
             var copies = reach.CountCopies(counter, slice);
             online = Math.Min(online, copies.Online);
             expected = Math.Min(expected, copies.Expected);
             usable = Math.Min(usable, copies.Expected - copies.NoPath);
         }
-        var (risk, needed, unreachable) = (GetRisk(counted, target), Math.Min(2, target), reach.Check(model));
+        var (needed, unreachable) = (Math.Min(2, target), reach.Check(model));
         var lacksPath = usable < needed && expected >= needed;
         // The worse levels already call for action, and say how few copies are left.
         if (risk <= ModelLossRisk.Thin && (unreachable.Slices > 0 || lacksPath)) risk = ModelLossRisk.Unreachable;
-        else if (!isLost && expected < needed) risk = ModelLossRisk.Critical;
+        else if (risk != ModelLossRisk.Lost && expected < needed) risk = ModelLossRisk.Critical;
         return new ModelHealth(model.Entry, target, counted, fetching, online, worst, below, risk)
         {
             Whole = Math.Min(counted, CountWhole(nodes, model)),
+            Leaving = counted - staying,
             Expected = expected,
             LacksPath = lacksPath,
             Unreachable = unreachable,

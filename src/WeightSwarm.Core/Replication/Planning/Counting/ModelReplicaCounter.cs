@@ -9,7 +9,7 @@ namespace WeightSwarm.Core.Replication.Planning.Counting;
 /// <summary>Whether a node's replica counts towards the target, and if not, why.</summary>
 internal enum ReplicaCountingDecision : byte
 {
-    NotHolding, Counted, NoRecord, Lost, OverGrace, Duplicate, Probation, FailedAudit, Standing,
+    NotHolding, Counted, NoRecord, Lost, OverGrace, Duplicate, Probation, FailedAudit, Standing, Unlocated,
 }
 
 /// <summary>Whether a fetch claim counts as a replica in progress, and if not, why.</summary>
@@ -31,8 +31,20 @@ internal readonly record struct SliceReplicaTally(
     ReplicaCounts Counts, int Need, int NeedBeforeClaims, RepairUrgency Urgency, RepairUrgency UrgencyBeforeClaims,
     int Holders, int Sources, long ShortestAbsenceMs)
 {
-    /// <summary>Number of replicas that exist or are being fetched.</summary>
-    public int Copies => Counts.Durable + Counts.Claims;
+    /// <summary>
+    /// The counts from which the need follows. They differ from <see cref="Counts"/> only under
+    /// <see cref="PlannerNodeTable.PlacesOnUnlocated"/>.
+    /// </summary>
+    public ReplicaCounts Placed { get; init; } = Counts;
+
+    /// <summary>Number of replicas that would count if the unlocated nodes were known to be apart.</summary>
+    public int Unlocated { get; init; }
+
+    /// <summary>Whether no copy is left to restore from, not even one that does not count.</summary>
+    public bool IsLost { get; init; }
+
+    /// <summary>Number of replicas that exist or are being fetched, by which slices compete for space.</summary>
+    public int Copies => Counts.Durable + Unlocated + Counts.Claims;
 }
 
 /// <summary>
@@ -51,7 +63,7 @@ internal sealed class ModelReplicaCounter
     private readonly int[] _order;
     private readonly List<(FetchClaim Claim, int Node)> _valid = [];
     private readonly Predicate<(FetchClaim Claim, int Node)> _doesNotFit, _isOnProbation;
-    private int _physical, _holders, _sources;
+    private int _physical, _holders, _sources, _located, _unlocated;
     private long _shortestAbsence;
 
     public ModelReplicaCounter(PlannerNodeTable nodes, ModelView model)
@@ -84,6 +96,9 @@ internal sealed class ModelReplicaCounter
     /// <summary>The slice's <see cref="UntrustedNodeReplicaLimit"/>, which includes replicas in progress.</summary>
     public int ProbationMax => _limit.GetMax();
 
+    /// <summary>Whether only an unlocated replica counts, so that the next located one adds nothing.</summary>
+    public bool ReliesOnUnlocated => _located == 0 && _unlocated > 0;
+
     /// <summary>For each of the model's holders, whether its replica counts towards the target.</summary>
     public ReadOnlySpan<ReplicaCountingDecision> Statuses => _statuses;
 
@@ -101,7 +116,8 @@ internal sealed class ModelReplicaCounter
     {
         _nodes.ClearMarks(_target);
         _limit.StartSlice(slice);
-        var counts = CountHolders(slice);
+        var (counted, withUnlocated) = CountHolders(slice);
+        var counts = _nodes.PlacesOnUnlocated ? withUnlocated : counted;
         CountClaims(slice, ReplicaDeficitCalculator.GetClass(counts), withOwnClaim);
         var claimed = counts with { Claims = _valid.Count };
         var need = ReplicaDeficitCalculator.ComputeNeed(claimed);
@@ -109,8 +125,15 @@ internal sealed class ModelReplicaCounter
         // U3 needs a candidate that stays on for a day, which a small network may not have.
         var physical = _nodes.View.IsSmall ? 0 : _physical;
         return new SliceReplicaTally(
-            claimed, need, before, ReplicaDeficitCalculator.GetUrgency(claimed, need, physical),
-            ReplicaDeficitCalculator.GetUrgency(counts, before, physical), _holders, _sources, _shortestAbsence);
+            counted with { Claims = _valid.Count }, need, before,
+            ReplicaDeficitCalculator.GetUrgency(claimed, need, physical),
+            ReplicaDeficitCalculator.GetUrgency(counts, before, physical), _holders, _sources, _shortestAbsence)
+        {
+            Placed = claimed,
+            Unlocated = withUnlocated.Durable - counted.Durable,
+            IsLost = counted.Durable == 0 && _sources == 0 && !Statuses.Contains(ReplicaCountingDecision.Standing)
+                && !Statuses.Contains(ReplicaCountingDecision.Probation),
+        };
     }
 
     /// <summary>Whether a node's fetch claim is among the <see cref="ValidClaims"/>.</summary>
@@ -145,17 +168,17 @@ internal sealed class ModelReplicaCounter
             ? FetchClaimStatus.Overdue
         : FetchClaimStatus.Counted;
 
-    private (bool, bool, NodeOnlineStatus, int) GetSortKey(int holder)
+    private (bool, bool, NodeOnlineStatus, bool, int) GetSortKey(int holder)
     {
         var node = _nodeIndexes[holder];
-        return node < 0
-            ? (true, false, default, holder) : (false, _nodes.OnProbation[node], _nodes.Presences[node], holder);
+        return node < 0 ? (true, false, default, false, holder)
+            : (false, _nodes.OnProbation[node], _nodes.Presences[node], _nodes.Nodes[node].IsUnlocated, holder);
     }
 
-    private ReplicaCounts CountHolders(int slice)
+    private (ReplicaCounts Counted, ReplicaCounts WithUnlocated) CountHolders(int slice)
     {
-        int durable = 0, recent = 0, online = 0, correlated = 0, sleeping = 0, stayingDurable = 0, stayingRecent = 0;
-        _physical = _holders = _sources = 0;
+        ReplicaCounts counted = new() { Target = _target }, withUnlocated = counted;
+        _physical = _holders = _sources = _located = _unlocated = 0;
         _shortestAbsence = long.MaxValue;
         // Among equally present replicas in one failure domain, prefer one that is staying and available.
         for (int start = 0, end; start < _order.Length; start = end)
@@ -167,24 +190,29 @@ internal sealed class ModelReplicaCounter
                 if (IsLeaving(holder, slice)) Tally(holder, slice, stays: 0);
                 else if (IsAway(holder, slice)) Tally(holder, slice, stays: 1);
         }
-        return new ReplicaCounts(_target, durable, recent, online, 0, stayingDurable, stayingRecent)
-        { Correlated = correlated, Sleeping = sleeping };
+        return (counted, withUnlocated);
 
         void Tally(int holder, int slice, int stays)
         {
-            if (EvaluateCopy(holder, slice) != ReplicaCountingDecision.Counted) return;
-            var presence = GetPresence(holder, slice);
-            durable++;
-            stayingDurable += stays;
-            if (presence <= NodeOnlineStatus.Recent) recent++;
-            if (presence <= NodeOnlineStatus.Recent) stayingRecent += stays;
-            var (node, expected) = (_nodeIndexes[holder], online + sleeping);
-            if (presence <= NodeOnlineStatus.Online) online++;
-            else if (presence == NodeOnlineStatus.Recent && _nodes.InCorrelatedFailure[node]) correlated++;
-            else if (presence == NodeOnlineStatus.Recent && _nodes.Nodes[node].IsAwayAsUsual(_nodes.Now)
-                && !IsAway(holder, slice)) sleeping++;
-            if (stays > 0 && !_nodes.OnProbation[node]) _limit.AddEstablished(online + sleeping > expected);
+            var status = EvaluateCopy(holder, slice);
+            if (status is not (ReplicaCountingDecision.Counted or ReplicaCountingDecision.Unlocated)) return;
+            var one = CountOne(holder, slice, stays);
+            withUnlocated = withUnlocated.Add(one);
+            if (status == ReplicaCountingDecision.Unlocated) return;
+            counted = counted.Add(one);
+            if (stays > 0 && !IsOnProbation(holder)) _limit.AddEstablished(one.Expected > 0);
         }
+    }
+
+    private ReplicaCounts CountOne(int holder, int slice, int stays)
+    {
+        var (node, presence) = (_nodeIndexes[holder], GetPresence(holder, slice));
+        var one = new ReplicaCounts { Durable = 1, StayingDurable = stays };
+        if (presence > NodeOnlineStatus.Recent) return one;
+        one = one with { Recent = 1, StayingRecent = stays };
+        if (presence <= NodeOnlineStatus.Online) return one with { Online = 1 };
+        if (_nodes.InCorrelatedFailure[node]) return one with { Correlated = 1 };
+        return _nodes.Nodes[node].IsAwayAsUsual(_nodes.Now) && !IsAway(holder, slice) ? one with { Sleeping = 1 } : one;
     }
 
     private bool IsOnProbation(int holder) => _nodeIndexes[holder] >= 0 && _nodes.OnProbation[_nodeIndexes[holder]];
@@ -226,7 +254,7 @@ internal sealed class ModelReplicaCounter
     }
 
     /// <summary>Whether a replica is to be deleted. It counts as durable until then, but needs replacing.</summary>
-    private bool IsLeaving(int holder, int slice) =>
+    public bool IsLeaving(int holder, int slice) =>
         _nodeIndexes[holder] >= 0 && _nodes.Nodes[_nodeIndexes[holder]].Draining ||
         Model.Holders[holder].Releasing.Contains(slice);
 
@@ -240,7 +268,9 @@ internal sealed class ModelReplicaCounter
             return _statuses[holder] = ReplicaCountingDecision.NotHolding;
         }
         _holders++;
-        if (node < 0) return _statuses[holder] = ReplicaCountingDecision.NoRecord;
+        if (node < 0)
+            return _statuses[holder] = _nodes.View.OverLimit.ContainsKey(holding.Node) && !IsAway(holder, slice)
+                ? ReplicaCountingDecision.Standing : ReplicaCountingDecision.NoRecord;
         _nodes.MarkHolding(node);
         // A replica that failed an audit is not a source either.
         if (GetFailedAuditMs(holder, slice) > 0) return _statuses[holder] = ReplicaCountingDecision.FailedAudit;
@@ -275,11 +305,25 @@ internal sealed class ModelReplicaCounter
         if (_nodes.OnProbation[node] && _limit.Remaining <= 0) return ReplicaCountingDecision.Probation;
         if (!isLeaving) _physical++;
         if (_nodes.FindCountedConflict(node, out _) >= 0) return ReplicaCountingDecision.Duplicate;
-        if (_nodes.OnProbation[node]) _limit.Add();
         _nodes.MarkCounted(node);
         // A departing replica leaves its failure domain open for the replacement.
         if (!isLeaving) _nodes.MarkOccupied(node);
+        if (!TryAddLocation(node)) return ReplicaCountingDecision.Unlocated;
+        if (_nodes.OnProbation[node]) _limit.Add();
         return ReplicaCountingDecision.Counted;
+    }
+
+    /// <summary>Applies the rule of <see cref="FailureDomains.TryOccupy"/> for unlocated nodes.</summary>
+    private bool TryAddLocation(int node)
+    {
+        var isFirst = _located + _unlocated == 0;
+        if (_nodes.Nodes[node].IsUnlocated)
+        {
+            _unlocated++;
+            return isFirst;
+        }
+        _located++;
+        return isFirst || _located > 1;
     }
 
     private void CountClaims(int slice, RepairUrgency urgency, bool withOwnClaim)

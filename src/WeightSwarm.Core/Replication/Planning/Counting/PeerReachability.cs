@@ -111,19 +111,20 @@ public sealed class PeerReachability(SwarmView view, NodeConnectivity connectivi
 
     /// <summary>
     /// Classifies the counted replicas of the slice that <paramref name="counter"/> counted last. <c>Expected</c> ones
-    /// are online or on a node that is away as usual; <c>NoPath</c> ones are online, but cannot be read from here.
+    /// are staying, and online or away as usual; <c>NoPath</c> ones are expected, but cannot be read from here.
     /// </summary>
     internal (int Online, int Expected, int NoPath) CountCopies(ModelReplicaCounter counter, int slice)
     {
-        int online = 0, away = 0, noPath = 0;
+        int online = 0, expected = 0, noPath = 0;
         for (var at = 0; at < counter.Statuses.Length; at++)
         {
             if (counter.Statuses[at] != ReplicaCountingDecision.Counted || counter.IsAway(at, slice)) continue;
             var node = counter.Model.Holders[at].Node;
             if (IsOnline(node)) online++;
-            else if (view.Nodes[node].IsAwayAsUsual(now)) away++;
+            if (counter.IsLeaving(at, slice)) continue;
+            if (IsOnline(node) || view.Nodes[node].IsAwayAsUsual(now)) expected++;
             if (Check(node) == UnreachableReason.NoPath) noPath++;
         }
-        return (online, online + away, noPath);
+        return (online, expected, noPath);
     }
 }

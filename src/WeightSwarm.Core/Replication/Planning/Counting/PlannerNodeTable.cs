@@ -42,7 +42,10 @@ internal enum NodeExclusionKind { Holding, Idle, Occupied }
 /// </summary>
 internal sealed class PlannerNodeTable
 {
-    private readonly List<string> _domainNames = [];
+    // Every replica occupies this domain, and only unlocated nodes conflict with it.
+    private const int Anywhere = 0;
+
+    private readonly List<string> _domainNames = [FailureDomains.Unlocated];
     private readonly int[] _holding, _idle, _counted, _occupied, _reserved;
     private readonly int[] _countedBy, _occupiedBy;
     private readonly List<(int Node, NodeExclusionKind Kind)> _marks = [];
@@ -111,6 +114,12 @@ internal sealed class PlannerNodeTable
     /// </summary>
     public bool[] InCorrelatedFailure { get; }
 
+    /// <summary>
+    /// Whether unlocated nodes take replicas as if they were in separate places, which friends on a VPN are. Their own
+    /// planners assume that. It never changes which replicas count.
+    /// </summary>
+    public bool PlacesOnUnlocated { get; init; }
+
     public bool IsSharded { get; private set; }
 
     /// <summary>Returns a model's bucket, or <see cref="CatalogueBucket.None"/> without sharding.</summary>
@@ -175,6 +184,7 @@ internal sealed class PlannerNodeTable
     public void MarkOccupied(int node)
     {
         Mark(node, _occupied, _occupiedBy);
+        (_occupied[Anywhere], _occupiedBy[Anywhere]) = (_mark, node);
         _marks.Add((node, NodeExclusionKind.Occupied));
         Locations?.Add(node);
     }
@@ -186,7 +196,13 @@ internal sealed class PlannerNodeTable
     /// Finds a failure domain that the node shares with another node that stores or fetches the current model slice; -1
     /// if there is none. <paramref name="by"/> is that other node.
     /// </summary>
-    public int FindOccupiedConflict(int node, out int by) => FindConflict(node, _occupied, _occupiedBy, out by);
+    public int FindOccupiedConflict(int node, out int by)
+    {
+        var domain = FindConflict(node, _occupied, _occupiedBy, out by);
+        if (domain >= 0 || PlacesOnUnlocated || !Nodes[node].IsUnlocated || _occupied[Anywhere] != _mark) return domain;
+        by = _occupiedBy[Anywhere];
+        return Anywhere;
+    }
 
     /// <summary>
     /// Claims the node's failure domains for a possible replica of the current slice. Returns false if one of them
@@ -194,7 +210,7 @@ internal sealed class PlannerNodeTable
     /// </summary>
     public bool TryReserve(int node)
     {
-        if (FindOccupiedConflict(node, out _) >= 0) return false;
+        if (Nodes[node].IsUnlocated || FindOccupiedConflict(node, out _) >= 0) return false;
         foreach (var domain in Domains[node])
             if (_reserved[domain] == _mark)
                 return false;
@@ -202,8 +218,12 @@ internal sealed class PlannerNodeTable
         return true;
     }
 
-    /// <summary>Returns the node that stores or fetches the current model slice in a failure domain, or -1.</summary>
-    public int GetOccupant(int domain) => _occupied[domain] == _mark ? _occupiedBy[domain] : -1;
+    /// <summary>Returns the node that keeps this node from storing the current slice in a domain, or -1.</summary>
+    public int GetOccupant(int domain) =>
+        _occupied[domain] == _mark && Excludes(_occupiedBy[domain], Self) ? _occupiedBy[domain] : -1;
+
+    // A located replica proves a location that an unlocated one in the same domain does not.
+    private bool Excludes(int occupant, int node) => !Nodes[occupant].IsUnlocated || Nodes[node].IsUnlocated;
 
     private void Mark(int node, int[] marks, int[] by)
     {
@@ -218,7 +238,7 @@ internal sealed class PlannerNodeTable
     {
         foreach (var domain in Domains[node])
         {
-            if (marks[domain] != _mark) continue;
+            if (marks[domain] != _mark || !Excludes(markedBy[domain], node)) continue;
             by = markedBy[domain];
             return domain;
         }
@@ -239,8 +259,8 @@ internal sealed class PlannerNodeTable
             Presences[at] = GetPresence(AbsentMs[at], view.Policy.Timings);
             if (Presences[at] == NodeOnlineStatus.Grace && node.IsAwayAsUsual(now))
                 Presences[at] = NodeOnlineStatus.Recent;
-            Domains[at] =
-                [.. FailureDomains.FromNode(node, view.Policy).Select(name => GetOrAddDomainNumber(name, numbers))];
+            var domains = FailureDomains.FromNode(node, view.Policy).Remove(FailureDomains.Unlocated);
+            Domains[at] = [.. domains.Select(name => GetOrAddDomainNumber(name, numbers))];
             Digests[at] = RendezvousHashing.ComputeNodeDigest(id);
             Weights[at] = RendezvousHashing.GetWeight(node.FreeBytes);
             var takes = AbsentMs[at] == 0 && !node.Draining && !node.AcceptsNothingNew;

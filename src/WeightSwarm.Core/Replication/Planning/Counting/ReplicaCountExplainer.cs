@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Cluster.Membership;
 using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
 
@@ -36,7 +37,8 @@ internal sealed class ReplicaCountExplainer(
             ReplicaCountingDecision.Lost =>
                 $"not counted: {DescribeAbsence(at, node)}, considered lost after {LostAfter}",
             ReplicaCountingDecision.OverGrace => $"not counted: {DescribeAbsence(at, node)}, over the {Grace} limit",
-            ReplicaCountingDecision.Standing => "not counted: " + DescribeStanding(node),
+            ReplicaCountingDecision.Standing => "not counted: " + DescribeStanding(holder.Node),
+            ReplicaCountingDecision.Unlocated => "not counted: " + DescribeUnlocated(node),
             ReplicaCountingDecision.Probation => "not counted: " + DescribeProbation(node),
             ReplicaCountingDecision.FailedAudit => "not counted: failed an audit " +
                 DurationFormatter.FormatCompact(Math.Max(1, nodes.Now.UnixMs - counter.GetFailedAuditMs(at, slice))) +
@@ -66,7 +68,12 @@ internal sealed class ReplicaCountExplainer(
             : seen;
     }
 
-    private string DescribeStanding(int node) => $"the node is {MemberRoster.Describe(nodes.Nodes[node].Standing)}";
+    private string DescribeStanding(NodeId node) =>
+        $"the node is {MemberRoster.Describe(nodes.View.FindMember(node)!.Standing)}";
+
+    private string DescribeUnlocated(int node) => nodes.Nodes[node].IsUnlocated
+        ? "the node has not been seen at a public address, so it may be in the same place as another copy"
+        : "a counted copy has not been seen at a public address, so it may be in the same place as this one";
 
     private string DescribeProbation(int node)
     {
@@ -100,7 +107,7 @@ internal sealed class ReplicaCountExplainer(
         return "download not counted: " + counter.EvaluateClaim(claim, node, urgency) switch
         {
             FetchClaimStatus.NoRecord => "the node has not been seen recently",
-            FetchClaimStatus.Standing => DescribeStanding(node),
+            FetchClaimStatus.Standing => DescribeStanding(claim.Node),
             FetchClaimStatus.Absent => $"offline for {DescribeAbsence(node)}",
             FetchClaimStatus.Stalled => $"{fetched}, {(claim.IsSuspect ? "no proven progress" : "no progress")} " +
                 $"for more than {DurationFormatter.FormatCompact(delays.ClaimTtlMs)}",
@@ -110,6 +117,7 @@ internal sealed class ReplicaCountExplainer(
             FetchClaimStatus.Broken => "the node announced earlier downloads and did not finish them",
             // A credible claim is left out only for its failure domain or for the limit on untrusted nodes.
             FetchClaimStatus.Counted when nodes.FindOccupiedConflict(node, out _) < 0 => DescribeProbation(node),
+            _ when nodes.Nodes[node].IsUnlocated => DescribeUnlocated(node),
             _ => DescribeConflict(nodes.FindOccupiedConflict(node, out var by), by),
         };
     }

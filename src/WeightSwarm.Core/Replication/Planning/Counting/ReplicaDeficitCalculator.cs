@@ -29,6 +29,19 @@ internal readonly record struct ReplicaCounts(
 
     /// <summary>The number of replicas that determines the urgency class.</summary>
     public int Reliable => Math.Min(Recent - Correlated, IsExposed ? 2 : int.MaxValue);
+
+    /// <summary>Returns the sums of the counts, with the same target.</summary>
+    public ReplicaCounts Add(in ReplicaCounts other) => this with
+    {
+        Durable = Durable + other.Durable,
+        Recent = Recent + other.Recent,
+        Online = Online + other.Online,
+        Claims = Claims + other.Claims,
+        StayingDurable = StayingDurable + other.StayingDurable,
+        StayingRecent = StayingRecent + other.StayingRecent,
+        Correlated = Correlated + other.Correlated,
+        Sleeping = Sleeping + other.Sleeping,
+    };
 }
 
 /// <summary>

@@ -22,7 +22,14 @@ public sealed record ReplicaCountingExplanation(NodeId Node, bool Counted, bool 
 /// <param name="Copies">An explanation for every holder and fetcher, ordered by node id.</param>
 public sealed record SliceReplicaCount(
     int Target, int Durable, int Recent, int Online, int Claims, int Need, RepairUrgency Urgency,
-    ImmutableArray<ReplicaCountingExplanation> Copies);
+    ImmutableArray<ReplicaCountingExplanation> Copies)
+{
+    /// <summary>The durable replicas that their nodes are not about to delete.</summary>
+    public int Staying { get; init; }
+
+    /// <inheritdoc cref="SliceReplicaTally.IsLost"/>
+    public bool IsLost { get; init; }
+}
 
 /// <summary>
 /// Counts the replicas of a model slice and explains which of them count. <para> Not every advertised replica is
@@ -65,5 +72,6 @@ public sealed class SliceReplicaCounter(SwarmView view, Instant now)
     private static SliceReplicaCount ToCount(
         SliceReplicaTally tally, ImmutableArray<ReplicaCountingExplanation> verdicts) => new(
         tally.Counts.Target, tally.Counts.Durable, tally.Counts.Recent, tally.Counts.Online, tally.Counts.Claims,
-        tally.Need, tally.Urgency, verdicts);
+        tally.Need, tally.Urgency, verdicts)
+        { Staying = tally.Counts.StayingDurable, IsLost = tally.IsLost };
 }

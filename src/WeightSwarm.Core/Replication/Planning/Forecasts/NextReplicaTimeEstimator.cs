@@ -34,9 +34,10 @@ public sealed class NextReplicaTimeEstimator(SwarmView view, Instant now)
     {
         var counts = ColocatedSliceRange.Split(model, view)
             .SelectMany(run => Enumerable.Repeat(_counter.Count(model, run.First), run.Count)).ToList();
-        var minCopies = counts.Select(count => count.Durable).DefaultIfEmpty(0).Min();
-        if (minCopies == 0 || minCopies >= model.GetTarget(view.Policy)) return null;
-        var worst = Enumerable.Range(0, counts.Count).Where(slice => counts[slice].Durable == minCopies).ToList();
+        var minCopies = counts.Select(count => count.Staying).DefaultIfEmpty(0).Min();
+        if (counts.Count == 0 || counts.Exists(count => count.IsLost) || minCopies >= model.GetTarget(view.Policy))
+            return null;
+        var worst = Enumerable.Range(0, counts.Count).Where(slice => counts[slice].Staying == minCopies).ToList();
         var bytes = worst.Sum(model.Entry.GetSliceBytes);
         var claims = model.Claims
             .Where(claim => !claim.IsDisproved && view.Nodes.GetValueOrDefault(claim.Node) is not { IsCounted: false })

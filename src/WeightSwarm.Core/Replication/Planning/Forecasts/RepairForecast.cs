@@ -52,6 +52,7 @@ internal sealed class RepairForecast(PlannerNodeTable nodes)
         public ModelView Model => model;
         public int[] Before { get; } = new int[model.Entry.Slices];
         public int[] After { get; } = new int[model.Entry.Slices];
+        public ModelLossRisk Risk { get; set; } = model.Entry.Slices == 0 ? ModelLossRisk.Lost : ModelLossRisk.Safe;
         public long Copied { get; set; }
         public long Unplaced { get; set; }
     }
@@ -84,8 +85,9 @@ internal sealed class RepairForecast(PlannerNodeTable nodes)
         {
             var tally = counter.Count(slice, withOwnClaim: true);
             totals.Before[slice] = tally.Counts.Durable;
+            if (ModelHealthReport.GetRisk(tally) > totals.Risk) totals.Risk = ModelHealthReport.GetRisk(tally);
             // A fetch cannot finish once every copy of its slice is gone.
-            totals.After[slice] = tally.Counts.Durable == 0 && tally.Sources == 0 ? 0 : tally.Copies;
+            totals.After[slice] = tally.IsLost ? 0 : tally.Counts.Durable + tally.Counts.Claims;
             if (tally.Need > 0 && tally.Sources > 0)
                 needs.Add((new SliceAwaitingReplicas(counter, slice, tally, nodes.IsAddition(model)), totals));
             else totals.Unplaced += tally.Need * model.Entry.GetSliceBytes(slice);
@@ -111,10 +113,11 @@ internal sealed class RepairForecast(PlannerNodeTable nodes)
             return;
         }
         need.Placed.Add(found);
-        need.Remaining--;
         nodes.FreeBytes[found] -= need.Bytes;
-        totals.After[need.Slice]++;
         totals.Copied += need.Bytes;
+        if (need.Placed.Count == 1 && need.Tally.ReliesOnUnlocated && !nodes.Nodes[found].IsUnlocated) return;
+        need.Remaining--;
+        totals.After[need.Slice]++;
     }
 
     private ModelRepairForecast ToForecast(ModelTotals totals)
@@ -122,8 +125,7 @@ internal sealed class RepairForecast(PlannerNodeTable nodes)
         var (entry, target) = (totals.Model.Entry, totals.Model.GetTarget(nodes.View.Policy));
         var before = totals.Before.DefaultIfEmpty().Min();
         return new ModelRepairForecast(
-            entry, target, before, totals.After.DefaultIfEmpty().Min(), ModelHealthReport.GetRisk(before, target),
-            totals.Copied, totals.Unplaced);
+            entry, target, before, totals.After.DefaultIfEmpty().Min(), totals.Risk, totals.Copied, totals.Unplaced);
     }
 
     /// <summary>

@@ -70,8 +70,8 @@ internal sealed class ReplicaRetentionRanking
                     digest, RendezvousHashing.ComputeNodeDigest(node.Id),
                     RendezvousHashing.GetWeight(node.DonatedBytes))));
         // An owner's own files are never trimmed, so no other holder should wait for that.
-        return holders.OrderByDescending(h => h.Slices).ThenByDescending(h => h.Holding.InPlace).ThenBy(h => h.Score)
-            .ThenBy(h => h.Node.Id);
+        return holders.OrderBy(h => h.Node.IsUnlocated).ThenByDescending(h => h.Slices)
+            .ThenByDescending(h => h.Holding.InPlace).ThenBy(h => h.Score).ThenBy(h => h.Node.Id);
     }
 
     private static bool MayKeepAll(RankedNode holder, SwarmView view, ModelView model)

@@ -12,6 +12,8 @@ internal sealed record SliceAwaitingSpace(Hash256 Model, int Slice, long Bytes, 
     public static SliceAwaitingSpace? FromDeficit(ReplicaDeficit deficit, LocalPlannerInput own) =>
         // A new donor is not a candidate during its probation, but shows up as a worker once it is copying.
         deficit is { Obstacle: null, Candidates.Others: 0, Workers.Count: 0, Tally.Sources: > 0 }
+        // Nothing is deleted for a slice that lacks only evidence of where its replicas are.
+        && (deficit.Tally.Unlocated == 0 || deficit.Copies < deficit.Tally.Counts.Target)
         && own.FreeBytes < deficit.Bytes && !own.FreeBytesByModel.ContainsKey(deficit.Model.ModelId)
             ? new SliceAwaitingSpace(deficit.Model.ModelId, deficit.Slice, deficit.Bytes, deficit.Copies) : null;
 }

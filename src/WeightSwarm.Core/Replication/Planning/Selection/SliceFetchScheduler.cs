@@ -109,7 +109,7 @@ internal sealed class SliceFetchScheduler(
 
     // Every new model starts with one replica, so its first copying is left to other nodes if there are any.
     private bool MayUseIntakeSpace(ReplicaDeficit deficit) =>
-        deficit.Tally.Counts.IsExposed && (deficit.Candidates.Others == 0 || !IsFirstCopying(deficit));
+        deficit.Tally.Placed.IsExposed && (deficit.Candidates.Others == 0 || !IsFirstCopying(deficit));
 
     private long GetFreeBytes(ReplicaDeficit deficit) =>
         own.FreeBytesByModel.GetValueOrDefault(deficit.Model.ModelId, own.FreeBytes);
@@ -171,7 +171,7 @@ internal sealed class SliceFetchScheduler(
         if (delays.ConfirmMs > 0 && IsFirstCopying(deficit)) delays = delays with { ConfirmMs = 0 };
         // When a member that others connect through returns, the holders behind it need time to redial. In a
         // small network that may be all of them, which looks like a correlated failure and so makes the repair U0.
-        if (deficit.Tally.Counts is { IsExposed: true } c && c.Durable >= c.Target
+        if (deficit.Tally.Placed is { IsExposed: true } c && c.Durable >= c.Target
             && (deficit.Urgency == RepairUrgency.U1 || nodes.View.IsSmall))
             delays = delays with { ConfirmMs = _timings.StartupQuietMs };
         // A home's uplink needs longer for one slice than U0 allows, and more workers do not make it faster.

@@ -52,7 +52,8 @@ public sealed class UnplaceableSliceFinder(SwarmView view, Instant now, NodeConn
                 obstacles.TryRecordNoPath(claim.Node);
         if (tally.Need == 0 && !obstacles.LacksPath) return null;
         if (HasCandidate(model.Entry, slice, obstacles)) return null;
-        return new PlacementFailure(obstacles.Describe(), obstacles.LacksPath, obstacles.SharesDomain);
+        var sharesDomain = obstacles.SharesDomain || tally.Unlocated > 0;
+        return new PlacementFailure(obstacles.Describe(), obstacles.LacksPath, sharesDomain);
     }
 
     /// <summary>Whether another node could store one more replica of a model slice if it were needed.</summary>
@@ -96,11 +97,11 @@ public sealed class UnplaceableSliceFinder(SwarmView view, Instant now, NodeConn
     private sealed class IneligibleNodeCounts(NodeConnectivity connectivity, ConnectivityFlags sources)
     {
         private readonly SortedDictionary<string, int> _declined = new(StringComparer.Ordinal);
-        private int _total, _uncounted, _offline, _closed, _sameDomain, _noDonation, _full, _noPath;
+        private int _total, _uncounted, _offline, _closed, _sameDomain, _unlocated, _noDonation, _full, _noPath;
 
         public bool LacksPath => _noPath > 0;
 
-        public bool SharesDomain => _sameDomain > 0;
+        public bool SharesDomain => _sameDomain + _unlocated > 0;
 
         /// <summary>Counts a node that cannot connect to any node with the slice. Returns false if it can.</summary>
         public bool TryRecordNoPath(NodeId node)
@@ -118,6 +119,7 @@ public sealed class UnplaceableSliceFinder(SwarmView view, Instant now, NodeConn
             else if (nodes.AbsentMs[node] > 0) _offline++;
             else if (nodes.FreeBytes[node] < 0) _closed++;
             else if (nodes.Declines.FindRule(node, model) is { } rule) AddDecline(rule.DescribeWithReason());
+            else if (nodes.Nodes[node].IsUnlocated && nodes.FindOccupiedConflict(node, out _) >= 0) _unlocated++;
             else if (nodes.FindOccupiedConflict(node, out _) >= 0) _sameDomain++;
             else if (nodes.Nodes[node].DonatedBytes == 0) _noDonation++;
             else if (nodes.FreeBytes[node] < bytes) _full++;
@@ -136,6 +138,7 @@ public sealed class UnplaceableSliceFinder(SwarmView view, Instant now, NodeConn
             Add(parts, _noDonation, "donates no space", "donate no space");
             Add(parts, _sameDomain, "shares an operator, site or subnet with a holder",
                 "share an operator, site or subnet with a holder");
+            Add(parts, _unlocated, "is not known to be in another place", "are not known to be in another place");
             Add(parts, _closed, "accepts no new parts", "accept no new parts");
             Add(parts, _uncounted, "is blocked, unapproved or unconfirmed", "are blocked, unapproved or unconfirmed");
             Add(parts, _offline, "is offline", "are offline");

@@ -54,5 +54,5 @@ internal sealed class MembersPage(MemberHandler members, SwarmStatusHandler peer
 
     private static string DescribeStanding(string standing) =>
         Enum.TryParse<MemberStanding>(standing.Replace("-", ""), ignoreCase: true, out var known)
-            ? $"it is {MemberRoster.Describe(known)}" : "too many members share its location";
+            ? $"it is {MemberRoster.Describe(known)}" : standing;
 }

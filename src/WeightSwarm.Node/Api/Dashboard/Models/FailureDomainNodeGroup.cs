@@ -37,7 +37,7 @@ internal sealed record FailureDomainNodeGroup(string Name, ImmutableArray<NodeId
         var labels = known.SelectMany(node => new[] { node.Operator, node.Site, node.Country })
             .Where(label => label.Length > 0).Distinct(StringComparer.Ordinal).ToList();
         return labels.Count > 0 ? string.Join(", ", labels)
-            : known.Count == 0 ? "Unknown location"
+            : known.TrueForAll(node => node.IsUnlocated) ? "Unknown location"
             : isByMachine ? "Another machine" : "Another location";
     }
 }

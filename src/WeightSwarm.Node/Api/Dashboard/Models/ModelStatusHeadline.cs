@@ -43,6 +43,7 @@ internal static class ModelStatusHeadline
         var state = health.Risk switch
         {
             "lost" => "Some parts of this model have no usable copy left.",
+            "critical" when counted == 0 => "A copy exists, but does not count.",
             "critical" when counted == 1 => "Only one copy is left.",
             "safe" => wanted == 1 ? "One copy is required, and it exists." : $"All {wanted} required copies exist.",
             _ => $"{counted} of {wanted} required copies exist.",
@@ -51,10 +52,12 @@ internal static class ModelStatusHeadline
             state += health.Online == counted ? counted == 1 ? " It is online." : " All are online."
                 : health.Online == 0 ? " None is online."
                 : $" Only {health.Online} {(health.Online == 1 ? "is" : "are")} online.";
+        if (health.Leaving > 0)
+            state += $" {health.Leaving} {(health.Leaving == 1 ? "is" : "are")} about to be deleted.";
         var fetching = health.StalledBy == UnreachableNodeFormatter.NoPath ? 0 : health.Fetching;
         var next = fetching == 1 ? " Another copy is being made." : fetching > 1 ? " More copies are being made."
             : health.MakingRoom ? " Nodes are making room for it by deleting copies of models that are still hosted."
-            : counted >= wanted || health.WantedByNobody.Length == 0 ? ""
+            : counted >= wanted + health.Leaving || health.WantedByNobody.Length == 0 ? ""
             : $" No node is making another copy: {health.WantedByNobody}.";
         return (health.Origin is { ExtraCopies: > 0 } origin ? $"It {origin.Words}. " : "") + state + next
             + (UnreachableNodeFormatter.ExplainUnrestorable(health) is { } why ? $" It {why}." : "");

@@ -82,7 +82,8 @@ internal static class ModelList
         row.Health is { } model ? Html.Of($"""
             {ModelReplicaCountDiagram.Render(model, row.Read)}
             <p class="copies">{model.Counted} of {model.TargetCopies} copies<span>{(
-                model.Counted == 0 ? "no complete copy is left" : model.Counted == 1 ? "the last copy"
+                model.Risk == "lost" ? "no complete copy is left" : model.Counted == 0 ? "no copy counts"
+                : model.Leaving > 0 ? $"{model.Leaving} about to be deleted" : model.Counted == 1 ? "the last copy"
                 : model.Fetching > 0 ? $"{model.Whole} whole, {model.Fetching} downloading"
                 : $"{model.Whole} whole")}{(model.Counted == 0 ? "" : $", {model.Online} online")}</span></p>
             """)

@@ -93,6 +93,13 @@ internal sealed class SwarmFixture
         return this;
     }
 
+    /// <summary>Marks an existing node as not seen at any public address.</summary>
+    public SwarmFixture Unlocated(int number)
+    {
+        _nodes[Id(number)] = _nodes[Id(number)] with { IsUnlocated = true };
+        return this;
+    }
+
     /// <summary>Sets how long existing nodes are usually away.</summary>
     public SwarmFixture UsuallyAway(long forMs, params int[] numbers)
     {

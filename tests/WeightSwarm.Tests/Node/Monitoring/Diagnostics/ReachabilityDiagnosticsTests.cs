@@ -32,7 +32,11 @@ public sealed class ReachabilityDiagnosticsTests
     private static SwarmFixture CreateSubnets(params string[] subnets)
     {
         var swarm = new SwarmFixture().WithCopies(3, FailureDomainRule.Subnet).With(Model(0, slices: 1)).Holds(1, 0);
-        foreach (var (index, subnet) in subnets.Index()) swarm.Node(index + 1, subnet: subnet);
+        foreach (var (index, subnet) in subnets.Index())
+        {
+            swarm.Node(index + 1, subnet: subnet);
+            if (!subnet.StartsWith("v4:45.", StringComparison.Ordinal)) swarm.Unlocated(index + 1);
+        }
         return swarm;
     }
 
@@ -121,7 +125,7 @@ public sealed class ReachabilityDiagnosticsTests
         const string Command = "weightswarm network set --domains node";
         var view = CreateSubnets(Overlay, Overlay, Overlay).SeenBy(1);
         var (founder, member) = (SharedSubnetCheck.Check(view, Now, true)!, SharedSubnetCheck.Check(view, Now, false)!);
-        Assert.Contains("100.64.0.0/24", founder.Text, StringComparison.Ordinal);
+        Assert.Contains("3 of the 3 nodes", founder.Text, StringComparison.Ordinal);
         Assert.Equal((Command, ""), (founder.Command, member.Command));
         Assert.Contains(Command, member.Remedy, StringComparison.Ordinal);
         var atRisk = ModelDiagnostics.CheckModels(PeerReachability.FromView(view, Now), isFounder: true);
@@ -133,7 +137,8 @@ public sealed class ReachabilityDiagnosticsTests
     [InlineData(true, "v6:fd7a:115c:a1e0::/48", "v6:fd7a:115c:a1e0::/48", "v4:45.1.1.0/24")]
     [InlineData(true, "v4:45.1.1.0/24", "v4:45.1.1.0/24")]
     [InlineData(false, "v4:45.1.1.0/24", "v4:45.1.1.0/24", "v4:45.2.1.0/24")]
-    [InlineData(false, Overlay, Overlay, "v4:45.1.1.0/24", "v4:45.2.1.0/24")]
+    [InlineData(true, Overlay, "v4:45.1.1.0/24", "v4:45.2.1.0/24")]
+    [InlineData(false, Overlay, "v4:45.1.1.0/24", "v4:45.2.1.0/24", "v4:45.3.1.0/24")]
     [InlineData(false, Overlay)]
     public void SharedSubnet_IsReported_IfItPreventsCopies(bool isReported, params string[] subnets) =>
         Assert.Equal(isReported, SharedSubnetCheck.Check(CreateSubnets(subnets).SeenBy(1), Now, true) is not null);

@@ -18,8 +18,13 @@ public sealed class ModelHealthReportTests
     [InlineData(5, 5, ModelLossRisk.Safe)]
     [InlineData(9, 5, ModelLossRisk.Safe)]
     [InlineData(0, 5, ModelLossRisk.Lost)]
-    public void GetRisk_MatchesTheExamples(int copies, int target, ModelLossRisk risk) =>
-        Assert.Equal(risk, ModelHealthReport.GetRisk(copies, target));
+    public void GetRisk_MatchesTheExamples(int copies, int target, ModelLossRisk risk)
+    {
+        var swarm = new SwarmFixture().WithCopies(target).With(SwarmFixture.Model(0, slices: 1)).Nodes(1, 9);
+        for (var node = 1; node <= copies; node++) swarm.Holds(node, 0);
+
+        Assert.Equal(risk, ModelHealthReport.FromView(swarm.SeenBy(1), SwarmFixture.Now).Models[0].Risk);
+    }
 
     [Theory]
     [InlineData("org/*", ModelLossRisk.Unreachable)]
