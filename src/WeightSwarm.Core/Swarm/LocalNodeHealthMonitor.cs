@@ -19,7 +19,7 @@ internal sealed class LocalNodeHealthMonitor(
 
     /// <summary>
     /// Whether startup has finished checking the replicas stored before the restart, so that each is either found or
-    /// treated as lost.
+    /// treated as lost. From then on, a holding of an earlier run is replaced as soon as it is seen.
     /// </summary>
     public bool HasRecovered { get; set; }
 
@@ -44,7 +44,7 @@ internal sealed class LocalNodeHealthMonitor(
 
     /// <summary>
     /// Whether this node is still looking for its replicas on disk, or is still in the waiting period that follows
-    /// startup. Meanwhile it keeps advertising the model slices that it stored before the restart.
+    /// startup. Meanwhile it releases no replica.
     /// </summary>
     public bool IsRecovering(Instant now) => !HasRecovered || IsQuiet(now);
 

@@ -47,7 +47,7 @@ internal sealed class RecordLeaseRenewer(
         // Renew only records published by this run, or earlier ones that it has not replaced yet.
         if (node.GetCurrentRecord() is { } own) current.Add(own);
         current.AddRange(replication.GetCurrentHoldings(
-            LeaseRenewalCodec.MaxPages * LeaseRenewalCodec.MaxListed - current.Count, health.IsRecovering(now)));
+            LeaseRenewalCodec.MaxPages * LeaseRenewalCodec.MaxListed - current.Count, !health.HasRecovered));
         Publish(current);
     }
 

@@ -156,7 +156,7 @@ public sealed class SwarmCore
         _parts.Buckets.Update(now);
         _parts.Node.Update(now);
         _parts.Locations.Update(now);
-        _parts.Replication.Update(_parts.Records.Timings, _parts.Health.IsRecovering(now), now);
+        _parts.Replication.Update(_parts.Records.Timings, !_parts.Health.HasRecovered, now);
         _parts.Leases.Update(now);
         _parts.FetchGate.Update(now);
         var planned = _plan.Update(now);

@@ -105,7 +105,7 @@ internal sealed class TickScheduler(SwarmComponents parts, PlanningScheduler pla
         due = Math.Min(due, parts.Locations.NextDueMs);
         due = Math.Min(due, parts.Leases.GetNextDueMs());
         due = Math.Min(due, parts.Buckets.NextDueMs);
-        due = Math.Min(due, parts.Replication.GetNextDueMs(timings, parts.Health.IsRecovering(now), now));
+        due = Math.Min(due, parts.Replication.GetNextDueMs(timings, !parts.Health.HasRecovered, now));
         if (parts.Releases.IsBusy || parts.FetchGate.IsWaitingForPeers(now)) return now.MonotonicMs;
         due = Math.Min(due, parts.Audits.GetReportDueMs(timings));
         due = Math.Min(due, parts.Progress.NextDueMs);

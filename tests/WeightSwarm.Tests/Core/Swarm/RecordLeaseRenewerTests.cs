@@ -105,8 +105,7 @@ public sealed class RecordLeaseRenewerTests
         Assert.Contains(next.Core.Records, r => r.Id == restored.Id);
         next.Handle(new CoreInput.HeldSlicesReported(Model(1), SliceSet.Create([0]), InPlace: false));
         next.Handle(new CoreInput.StartupLoadCompleted());
-        var quietMs = (int)TimingProfile.Drill.StartupQuietMs;
-        var outputs = next.Ticks(quietMs + 1 * Second);
+        var outputs = next.Ticks(100);
         var retraction = Assert.Single(
             GetPublished(outputs, RecordKind.Holding), r => RecordBodyCodec.GetModel(r) == Model(2));
         Assert.True(RecordBodyCodec.ReadHolding(retraction).Verified.IsEmpty);
@@ -117,6 +116,24 @@ public sealed class RecordLeaseRenewerTests
         AssertLists(renewal, next.Core.Records.Where(r => LeaseRenewalCodec.MayRenew(r.Kind)));
         Assert.Equal(3, LeaseRenewalCodec.GetListedIds(renewal).Length);
         Assert.False(LeaseRenewalCodec.Lists(renewal, restored));
+    }
+
+    /// <summary>After restoring keys or an old database, only peers have the previous run's holdings.</summary>
+    [Fact]
+    public void HoldingThatOnlyAPeerRemembers_IsRetractedOnTheNextTick()
+    {
+        _bench.Ticks(5 * Second);
+        var next = new CoreRig(clockOffsetMs: 10 * Second);
+        next.Handle(_described);
+        next.Handle(new CoreInput.StartupLoadCompleted());
+        next.Ticks(100);
+
+        next.Frame(next.OpenLink(20), CoreRig.Push(Current(RecordKind.Holding, Model(2))));
+
+        var retraction = Assert.Single(GetPublished(next.Ticks(100), RecordKind.Holding));
+        Assert.Equal(Model(2), RecordBodyCodec.GetModel(retraction));
+        Assert.True(RecordBodyCodec.ReadHolding(retraction).Verified.IsEmpty);
+        Assert.Null(next.Core.CloneReason);
     }
 
     /// <summary>Loading many models from slow disks can outlast the startup quiet period.</summary>
