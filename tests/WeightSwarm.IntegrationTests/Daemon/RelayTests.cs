@@ -122,6 +122,7 @@ public sealed class RelayTests
         await using var friends = await StartAsync(symmetric: true, mebibytes);
         var file = (await friends[Holder].AskAsync("show", FriendsNetwork.Model)).GetProperty("files").EnumerateArray()
             .MaxBy(one => one.GetProperty("bytes").GetInt64());
+        await friends[Server].AskAsync("unshare", FriendsNetwork.Model, "--yes");
         await friends[Server].AskAsync("decline", "--file-hash", $"{file.GetProperty("sha256")}");
 
         var result = await friends[Reader].RunAsync("restore", FriendsNetwork.Model, friends.Swarm.At("declined"));
@@ -129,7 +130,10 @@ public sealed class RelayTests
         Assert.NotEqual(0, result.ExitCode);
         Assert.InRange(await friends.GetSentBytesAsync(Server), 0, mebibytes * ModelFolder.MiB / 4);
 
-        await friends[Server].AskAsync("accept", "1");
+        await friends[Server].AskAsync("accept", "2");
+        // Only the rule of `unshare` is left, which does not stop the relay.
+        await friends.RestoreAsync(Reader);
+
         var folder = ModelFolder.Create(friends.Swarm.At("proposed"), seed: 77, shards: 1, ModelFolder.MiB);
         var added = await friends.Swarm.AddAsync(Reader, folder, "org/proposed");
         var id = $"{added.GetProperty("model").GetProperty("info_hash_v2")}";

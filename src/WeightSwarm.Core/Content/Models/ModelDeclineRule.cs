@@ -36,6 +36,9 @@ public sealed record ModelDeclineRule
     /// <summary>The owner's explanation, for display; may be empty.</summary>
     public string Reason { get; init; } = "";
 
+    /// <summary>Whether the rule only keeps models off the node's disks, so that the node still relays them.</summary>
+    public bool AllowsRelay { get; init; }
+
     /// <summary>Whether no condition is set.</summary>
     public bool IsEmpty =>
         Licence.Length == 0 && LargerThan == 0 && Name.Length == 0 && Hazard.Length == 0 && ModelPrefix == 0;

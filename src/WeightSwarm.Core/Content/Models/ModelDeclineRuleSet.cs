@@ -31,6 +31,14 @@ public sealed class ModelDeclineRuleSet(ImmutableArray<ModelDeclineRule> rules)
     public ModelDeclineRule? FindMatchingRule(CatalogueEntry model) =>
         IsEmpty ? null : FindMatchingRule(new ModelFilterAttributes(model));
 
+    /// <summary>Whether any rule stops the node from relaying a model.</summary>
+    public bool ForbidsRelay(CatalogueEntry model)
+    {
+        if (IsEmpty) return false;
+        var attributes = new ModelFilterAttributes(model);
+        return Enumerable.Range(0, Rules.Length).Any(at => !Rules[at].AllowsRelay && Applies(at, attributes));
+    }
+
     private bool Applies(int at, ModelFilterAttributes model)
     {
         var rule = Rules[at];

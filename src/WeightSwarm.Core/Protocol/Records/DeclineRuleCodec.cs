@@ -16,6 +16,7 @@ public static class DeclineRuleCodec
             Hazard = d.Hazard,
             Reason = d.Reason,
             ModelPrefix = d.ModelPrefix,
+            AllowsRelay = d.AllowsRelay,
         })]);
 
     /// <summary>Encodes a rule.</summary>
@@ -27,6 +28,7 @@ public static class DeclineRuleCodec
         Hazard = rule.Hazard,
         Reason = rule.Reason,
         ModelPrefix = rule.ModelPrefix,
+        AllowsRelay = rule.AllowsRelay,
     };
 
     /// <summary>Encodes as many of the first rules as fit in a node record.</summary>

@@ -71,7 +71,7 @@ internal sealed class ModelDeclineRuleHandler(
         {
             Number = (uint)rule.Number,
             Words = $"model {rule.Model[..12]}",
-            Reason = StopSharingHandler.Reason,
+            Reason = ModelDeclineRuleStore.UnshareReason,
         }));
         return reply;
     }

@@ -11,9 +11,6 @@ internal sealed class StopSharingHandler(
     ModelLookup lookup, StopSharingPreviewer previewer, ModelDeclineRuleService rules, NodeStore store,
     ReplicaWorkQueue replicas, PinHandler pins) : IControlHandler
 {
-    /// <summary>The reason stored in the decline rule that <c>unshare</c> adds. Rules are found by this text.</summary>
-    public const string Reason = "not shared any more";
-
     public IEnumerable<Rpc> Rpcs => [new("Unshare", UnshareAsync)];
 
     public async Task<UnshareReply> UnshareAsync(UnshareRequest request, CancellationToken cancellation)
@@ -39,7 +36,8 @@ internal sealed class StopSharingHandler(
     public int? FindRule(CatalogueEntry entry) => store.Unshared.GetRule(entry.ModelId)
         ?? rules.Rules.FirstOrDefault(stored => stored.Rule == CreateRule(entry))?.Number;
 
-    private static ModelDeclineRule CreateRule(CatalogueEntry entry) => new() { Name = entry.Model, Reason = Reason };
+    private static ModelDeclineRule CreateRule(CatalogueEntry entry) =>
+        ModelDeclineRuleStore.CreateUnshareRule(entry.Model);
 
     /// <summary>
     /// Adds a decline rule, so that this node does not fetch the model again. The rule stays local if the model is not

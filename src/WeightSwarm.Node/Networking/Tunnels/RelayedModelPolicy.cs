@@ -19,10 +19,10 @@ internal sealed class RelayedModelPolicy(SwarmHandle swarm, DeclinedHashMatcher 
         // Fetching the manifests of proposals too would let any member fill the state folder.
         if (entry is not null) await hashes.FetchManifestsAsync([entry], cancellation);
         else entry = (await swarm.GetSourceSnapshotAsync(id, cancellation))?.View?.Find(id)?.Entry;
-        // No rule can be checked against an unknown model, so any rule declines it.
-        var isDeclined = entry is null ? store.Declines.Load().Count > 0
-            : snapshot?.Declines.FindMatchingRule(entry) is not null || hashes.MayMatch(entry);
-        if (isDeclined || store.Unshared.GetRule(id) is not null) return null;
+        // No rule can be checked against an unknown model, so any rule against relaying declines it.
+        var isDeclined = entry is null ? store.Declines.Load().Any(stored => !stored.Rule.AllowsRelay)
+            : snapshot?.Declines.ForbidsRelay(entry) == true || hashes.MayMatch(entry);
+        if (isDeclined) return null;
         return ModelSourceFinder.GetScarceSlices(snapshot, id).IsEmpty ? RelayPriority.Normal : RelayPriority.LastCopy;
     }
 }

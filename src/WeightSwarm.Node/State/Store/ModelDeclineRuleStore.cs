@@ -24,20 +24,27 @@ internal sealed class ModelDeclineRuleStore(Database database)
     /// <summary>The prefix of the <c>meta</c> keys that map a rule's number to its hash.</summary>
     internal const string HashPrefix = "declined-hash:";
 
+    /// <summary>The reason in a rule that <c>unshare</c> added. Stored rules are recognised by this text.</summary>
+    internal const string UnshareReason = "not shared any more";
+
+    /// <summary>Returns the rule that <c>unshare</c> adds for a model's name.</summary>
+    public static ModelDeclineRule CreateUnshareRule(string name) =>
+        new() { Name = name, Reason = UnshareReason, AllowsRelay = true };
+
     /// <summary>Loads the rules, ordered by number.</summary>
     public IReadOnlyList<StoredModelDeclineRule> Load() => database.Read(session => session.Query(
         "SELECT number, licence, larger_than, name, hazard, reason, since_ms, coalesce(value, '') FROM decline_rule "
             + $"LEFT JOIN meta ON key = '{HashPrefix}' || number ORDER BY number",
         row => new StoredModelDeclineRule(
             row.GetInt32(0),
-            new ModelDeclineRule
+            RecogniseUnshare(new ModelDeclineRule
             {
                 Licence = row.GetString(1),
                 LargerThan = row.GetInt64(2),
                 Name = row.GetString(3),
                 Hazard = row.GetString(4),
                 Reason = row.GetString(5),
-            },
+            }),
             row.GetInt64(6))
         {
             Hash = row.GetString(7).Split(',') is [var info, var file, var manifest] ? new(info, file, manifest) : null,
@@ -68,4 +75,10 @@ internal sealed class ModelDeclineRuleStore(Database database)
             ("$number", number));
         return models + session.Execute("DELETE FROM decline_rule WHERE number = $number", ("$number", number)) > 0;
     });
+
+    private static ModelDeclineRule RecogniseUnshare(ModelDeclineRule stored)
+    {
+        var unshare = CreateUnshareRule(stored.Name);
+        return !stored.IsEmpty && stored == unshare with { AllowsRelay = false } ? unshare : stored;
+    }
 }

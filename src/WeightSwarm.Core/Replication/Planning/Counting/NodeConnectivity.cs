@@ -58,7 +58,7 @@ public sealed class NodeConnectivity(
 
     /// <summary>Returns the connectivity for a model's data, which a relay that declines it does not carry.</summary>
     internal NodeConnectivity ForModel(CatalogueEntry model) =>
-        !HasRelay || Relays.Exists(relay => relay.Declines.FindMatchingRule(model) is null) ? this
+        !HasRelay || Relays.Exists(relay => !relay.Declines.ForbidsRelay(model)) ? this
         : new(view, [], _peers.Except(RelayedPeers)) { IPv6Nodes = IPv6Nodes, Relays = [] };
 
     /// <summary>Returns the ways to connect to a node; none if it is unknown.</summary>
