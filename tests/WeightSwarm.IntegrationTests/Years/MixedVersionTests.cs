@@ -3,11 +3,11 @@ using WeightSwarm.IntegrationTests.Hubs;
 
 namespace WeightSwarm.IntegrationTests.Years;
 
-/// <summary>Runs daemons built from d34b1fd (0.1) and 7ae0314e (0.2) in the same network as current ones.</summary>
+/// <summary>Runs daemons built from the released versions in the same network as current ones.</summary>
 [Trait("takes", "long")]
 public sealed class MixedVersionTests
 {
-    private const string Version01 = "d34b1fd", Version02 = "7ae0314e", Model = "org/model";
+    private const string Version01 = "d34b1fd", Version02 = "7ae0314e", Version03 = "1a2fcbaf", Model = "org/model";
 
     [Fact]
     public async Task CurrentFounder_KeepsAnOldDaemonWorking_PastTheLease()
@@ -43,6 +43,9 @@ public sealed class MixedVersionTests
 
     [NamespaceFact]
     public Task Version02_KeepsWorking_InANetworkThatRelays() => AssertWorksWithRelaysAsync(Version02);
+
+    [NamespaceFact]
+    public Task Version03_KeepsWorking_InANetworkThatRelays() => AssertWorksWithRelaysAsync(Version03);
 
     private static async Task AssertWorksWithRelaysAsync(string release)
     {
@@ -108,6 +111,8 @@ public sealed class MixedVersionTests
     [InlineData(Version01, 1)]
     [InlineData(Version02, 0)]
     [InlineData(Version02, 1)]
+    [InlineData(Version03, 0)]
+    [InlineData(Version03, 1)]
     public async Task PrivateNetwork_AdmitsBothVersions_WhicheverCreatedIt(string release, int oldNode)
     {
         await using var swarm = new Swarm();
@@ -127,6 +132,7 @@ public sealed class MixedVersionTests
     [Theory]
     [InlineData(Version01)]
     [InlineData(Version02)]
+    [InlineData(Version03)]
     public async Task FullNetwork_WithAnOldDaemon_FreesSpaceForANewModel(string release)
     {
         const string Added = "org/added";
@@ -152,6 +158,7 @@ public sealed class MixedVersionTests
     [Theory]
     [InlineData(Version01)]
     [InlineData(Version02)]
+    [InlineData(Version03)]
     public async Task OldDaemon_CopiesAModelWithAliases_AndForwardsThem(string release)
     {
         const string FormerName = "was/model";
@@ -198,6 +205,31 @@ public sealed class MixedVersionTests
         await old.AssertRestoresAsync(Added, second);
         (await ReleasedProgram.RunAsync(Version02, current, "restore", Model, swarm.At("by-old-cli"))).Succeeded();
         ModelFolder.AssertSame(first, swarm.At("by-old-cli"));
+    }
+
+    [Fact]
+    public async Task Version03_TakesOverAnUnsharedCopy_AndHandsItBackWhenDrained()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2);
+        await swarm.AddNodesAsync(1, new() { Program = ReleasedProgram.Find(Version03) });
+        var (current, old) = (swarm[1], swarm[2]);
+        await swarm.JoinAsync([old]);
+        var original = ModelFolder.Create(swarm.At("model"), seed: 1, shards: 1, ModelFolder.MiB);
+        await swarm.DonateAsync(1, "50MB");
+        await swarm.AddAsync(0, original, Model);
+        await swarm.WaitUntilHeldAsync(current, Model);
+        await swarm.DonateAsync(2, "50MB");
+
+        (await ReleasedProgram.RunAsync(Version03, current, "unshare", Model, "--yes")).Succeeded();
+        await swarm.UntilAsync(async () => await Swarm.CountSlicesAsync(current) == 0, "the hand-over", Model);
+        await swarm.WaitUntilHeldAsync(old, Model);
+
+        await current.AskAsync("accept", "1");
+        await old.AskAsync("drain");
+        await swarm.UntilAsync(async () => await Swarm.CountSlicesAsync(old) == 0, "the drain", Model);
+        await swarm[0].KillAsync();
+        await old.KillAsync();
+        await current.AssertRestoresAsync(Model, original);
     }
 
     private static async Task<string> ReplicateAsync(Swarm swarm)
