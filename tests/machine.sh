@@ -100,6 +100,10 @@ guest() {
   timeout 300 nsenter --target "$leader" --mount --uts --ipc --net --pid --cgroup -- /bin/su --login root --command "$1"
 }
 
+# strict SCRIPT: prints the script so that it fails if any line does. On its own, "set -e" ignores a failure of "! a",
+# and of "a" in "a && b". No command may span lines.
+strict() { printf 'set -e\n%s\n' "${1//$'\n'/$'\n(exit $?)\n'}"; }
+
 # The process id that the guest's systemd has on this machine.
 guest_process() {
   local container leader

@@ -33,11 +33,9 @@ public sealed class StateFolderCheckTests : IDisposable
         Assert.Empty(Names);
     }
 
-    [Fact]
+    [RootFact]
     public void GroupWritableFolder_OwnedByRoot_IsCheckedAgainstTheKeysOwner()
     {
-        // Only root can change a file's owner.
-        if (!Environment.IsPrivilegedProcess) return;
         File.SetUnixFileMode(_state.Root, (UnixFileMode)0b111_111_101);
         Directory.CreateDirectory(_state.At("lost+found"));
         FileOwner.Change(_state.At("node.key"), 0, 4321);
@@ -47,11 +45,9 @@ public sealed class StateFolderCheckTests : IDisposable
         Assert.Empty(Names);
     }
 
-    [Fact]
+    [RootFact]
     public void Database_OwnedByAnotherUser_IsReportedWithChownCommand()
     {
-        // Only root can change a file's owner.
-        if (!Environment.IsPrivilegedProcess) return;
         var own = FileOwner.GetUserId(_state.Root);
         FileOwner.Change(_state.At("weightswarm.db"), own, 4321);
         var diagnostic = Assert.Single(StateFolderCheck.FindProblems(_state.Root));
@@ -60,5 +56,13 @@ public sealed class StateFolderCheckTests : IDisposable
         Assert.Equal($"sudo chown -R --reference={_state.Root} {_state.Root}", diagnostic.Command);
         FileOwner.Change(_state.At("weightswarm.db"), 4321, own);
         Assert.Empty(Names);
+    }
+
+    private sealed class RootFactAttribute : FactAttribute
+    {
+        public RootFactAttribute()
+        {
+            if (!Environment.IsPrivilegedProcess) Skip = "changing a file's owner requires root: run the tests as root";
+        }
     }
 }

@@ -72,7 +72,9 @@ public sealed class CorruptDatabaseRecoveryTests : IDisposable
         Assert.True(store.Sequence.Next(0) > last, "a sequence number was reused");
         // Unless the entire file is lost, the small tables at its start are still readable.
         if (bytes != int.MaxValue) AssertOwnerStateKept(store);
-        if (store.LastRecovery is null) return;
+        // Damage within the last page may touch no data, and an empty file is opened as a new database.
+        var mayGoUnnoticed = bytes < Page || isTruncated && bytes == int.MaxValue;
+        if (mayGoUnnoticed && store.LastRecovery is null) return;
         Assert.True(store.WasRebuilt);
         Assert.Empty(store.Models.List());
     }
