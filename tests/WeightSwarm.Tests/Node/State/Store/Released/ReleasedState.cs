@@ -32,6 +32,19 @@ internal static class ReleasedState
     /// </summary>
     internal const string Version02 = "7ae0314e";
 
+    /// <summary>
+    /// Written by 1a2fcbaf (0.3.0): org/own in place; org/theirs (pinned), org/gone (withdrawn) and lab/followed in the
+    /// donation; a follow rule and a decline rule. Beside the state are the original files, <c>backup.key</c>,
+    /// <c>site</c> and <c>shelf</c>.
+    /// </summary>
+    internal const string Version03 = "1a2fcbaf";
+
+    /// <summary>A lone node that met <c>donate 20MB --deadline 3s</c>, and later downloaded org/theirs.</summary>
+    internal const string Version03Shrunk = "1a2fcbaf-shrunk";
+
+    /// <summary>A lone node with an empty donation, after the deadline of <c>drain --deadline 3s</c>.</summary>
+    internal const string Version03Drained = "1a2fcbaf-drained";
+
     /// <summary>The fixture's original location, which appears in the database's absolute paths.</summary>
     private const string OriginalFolder = "/tmp/weightswarm-released";
 
