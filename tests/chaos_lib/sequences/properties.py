@@ -62,9 +62,13 @@ class Properties:
 
     def check_counts(self) -> Iterator[str]:
         """On a disk, trash looks like any other copy. So with room everywhere, the copies must also be counted."""
-        for name, row in (read_health(self._world.founder) or {}).items():
+        founder = self._world.founder
+        for name, row in (read_health(founder) or {}).items():
             model = self._world.models[name]
-            possible = min(row["target_copies"], len({machine.location for machine in self._list_takers(model)}))
+            # A machine on the founder's LAN may be known only by its private address, which proves no location.
+            homes = {machine.location for machine in self._list_takers(model)
+                     if machine is founder or machine.location != founder.location}
+            possible = min(row["target_copies"], len(homes))
             if self._can_be_copied(model) and row["copies"]["counted"] < possible:
                 yield f"copies: n0 counts {row['copies']['counted']} copies of {name}, although {possible} can be made"
 
