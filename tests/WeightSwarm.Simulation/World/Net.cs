@@ -75,6 +75,7 @@ internal sealed class Net(SimWorld world, SplitMix64 random)
     /// <summary>Assigns an address to a node. Call before the node starts.</summary>
     public void SetAddress(int node, IPAddress address)
     {
+        if (_addressByNode.TryGetValue(node, out var previous)) _nodeByAddress.Remove(previous);
         _addressByNode[node] = address;
         _nodeByAddress[address] = node;
     }

@@ -1,3 +1,4 @@
+using System.Net;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.Planning.Alerts;
@@ -155,7 +156,7 @@ public sealed class SmallNetworkTests : IDisposable
         foreach (var node in new[] { 2, 3 })
         {
             _world.Stop(node, hostToo: true);
-            _world.Net.SetAddress(node, new System.Net.IPAddress([80, 1, 0, (byte)node]));
+            _world.Net.SetAddress(node, new IPAddress([81, 1, 0, (byte)node]));
             _world.Start(node, 0);
         }
 
@@ -338,6 +339,7 @@ public sealed class SmallNetworkTests : IDisposable
         {
             node.Disk.QuotaBytes = donors.Contains(node.Number) ? 99 * GiB : 0;
             node.UsualAbsenceMs = usualAbsenceMs;
+            _world.Net.SetAddress(node.Number, new IPAddress([80, (byte)(node.Number + 1), 0, 1]));
             _world.Net.Topology.BehindNat[node.Number] = behindNat?.Contains(node.Number) == true;
             if (node.Number < nodes - lateNodes) _world.Start(node.Number, node.Number == 0 ? [] : [0]);
             if (node.Number == 0) _world.PublishCharter(0);
