@@ -14,8 +14,8 @@ public sealed class CrashTests(ITestOutputHelper output)
     private const int KillsPerRound = 25;
 
     [Fact]
-    public Task Victim_KilledAFewTimes_AdvertisesOnlyIntactSlices() =>
-        RunAsync(kills: 8, ReadVariable("WEIGHTSWARM_SEED") ?? 1);
+    public Task Victim_KilledOnceInEachOperation_AdvertisesOnlyIntactSlices() =>
+        RunAsync(Enum.GetValues<CrashOperation>().Length, ReadVariable("WEIGHTSWARM_SEED") ?? 1);
 
     /// <summary>Takes about 5 s per kill.</summary>
     [Fact]

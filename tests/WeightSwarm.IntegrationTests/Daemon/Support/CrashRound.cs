@@ -9,12 +9,14 @@ namespace WeightSwarm.IntegrationTests.Daemon.Support;
 /// </summary>
 internal sealed class CrashRound : IAsyncDisposable
 {
-    private const int MaxModels = 3;
+    /// <summary>The size of each model's weights.</summary>
+    public const int ModelBytes = 12 * ModelFolder.MiB - 12_345;
 
     private static readonly TimeSpan _recoveryTimeout = TimeSpan.FromSeconds(30);
 
     private readonly Random _random;
     private readonly ITestOutputHelper _output;
+    private readonly Queue<CrashOperation> _operations = [];
     private readonly SortedDictionary<string, CrashModel> _models = new(StringComparer.Ordinal);
 
     /// <summary>Slices that either donor has held. At least one of the two must always have each of them.</summary>
@@ -50,6 +52,7 @@ internal sealed class CrashRound : IAsyncDisposable
         {
             await round.Swarm.DonateAsync(2, "400MB");
             await round.AddModelAsync();
+            await round.FillVictimAsync();
             return round;
         }
         catch
@@ -62,10 +65,9 @@ internal sealed class CrashRound : IAsyncDisposable
     /// <summary>Kills the victim at a random point in a random operation, then checks the invariants.</summary>
     public async Task KillAsync(int number)
     {
-        var held = await GetHeldAsync(Victim);
         var steps = new CrashSteps(this, _random);
-        var operation = Choose(held);
-        var moment = await RunAsync(steps, operation, held);
+        var operation = Choose();
+        var moment = await steps.ReachAsync(operation);
         await Victim.KillAsync();
         Kills[operation] = Kills.GetValueOrDefault(operation) + 1;
         var down = NodeOnDisk.Read(Victim.State, Swarm.GetDonation(1), _models);
@@ -80,7 +82,7 @@ internal sealed class CrashRound : IAsyncDisposable
         _output.WriteLine(
             $"kill {number}: {operation}, {moment}; verified {down.Verified.Count}, trash {down.Trash.Count}, " +
             $"suspect {down.Suspect.Count}; {unrecorded} bytes in incomplete slices, {excess} excess bytes");
-        // One time in three, the corruption is still there at the next kill.
+        // One time in three, the corruption is left for the next step.
         if (_corrupted.Count > 0 && _random.Next(3) != 0) await RepairAsync();
     }
 
@@ -108,7 +110,7 @@ internal sealed class CrashRound : IAsyncDisposable
         var name = $"org/model{_models.Count}";
         var folder = GetSourceFolder(name);
         ModelFolder.Write(folder, "a.bin", 5 * ModelFolder.MiB, _random.Next());
-        ModelFolder.Write(folder, "b.bin", 7 * ModelFolder.MiB - 12_345, _random.Next());
+        ModelFolder.Write(folder, "b.bin", ModelBytes - 5 * ModelFolder.MiB, _random.Next());
         ModelFolder.Write(folder, "config.json", 700, _random.Next());
         _models[name] = await CrashModel.AddAsync(Seeder, folder, name);
     }
@@ -130,33 +132,33 @@ internal sealed class CrashRound : IAsyncDisposable
         await Swarm.DonateAsync(1, "400MB");
     }
 
-    /// <summary>Returns the total size of the slices that the victim does not hold.</summary>
-    public long GetMissingBytes(IReadOnlySet<SliceName> held) => _models.Values.SelectMany(model => model.All)
-        .Where(slice => !held.Contains(slice)).Sum(GetSliceBytes);
-
-    public bool MayAddModel => _models.Count < MaxModels;
+    /// <summary>
+    /// Drains the other donor and waits until the victim holds every slice intact. Every operation can start from here.
+    /// </summary>
+    public async Task FillVictimAsync()
+    {
+        await ResumeDonationAsync();
+        await Donor.AskAsync("drain");
+        await Swarm.UntilAsync(
+            async () =>
+            {
+                if (_corrupted.Count > 0) await RepairAsync();
+                var held = await GetHeldAsync(Victim);
+                return _corrupted.Count == 0 && held.SetEquals(_models.Values.SelectMany(model => model.All));
+            },
+            "the victim to hold every slice", _models.Keys.Last());
+    }
 
     /// <summary>Returns the slices that a node reports for itself.</summary>
     public Task<SortedSet<SliceName>> GetHeldAsync(DaemonProcess node) => GetHeldAsync(node, node);
 
-    private static Task<string> RunAsync(CrashSteps steps, CrashOperation operation, SortedSet<SliceName> held) =>
-        operation switch
-        {
-            CrashOperation.Download => steps.DownloadAsync(held, toTheEnd: false),
-            CrashOperation.Publish => steps.DownloadAsync(held, toTheEnd: true),
-            CrashOperation.Verify => steps.VerifyAsync(),
-            CrashOperation.Release => steps.ReleaseAsync(),
-            _ => steps.HealAsync(),
-        };
-
-    private CrashOperation Choose(SortedSet<SliceName> held)
+    /// <summary>Returns the operations in random order, and each of them once before any is repeated.</summary>
+    private CrashOperation Choose()
     {
-        var missing = MayAddModel || GetMissingBytes(held) > 0;
-        CrashOperation[] possible = held.Count == 0
-            ? [CrashOperation.Download, CrashOperation.Publish]
-            : [.. Enum.GetValues<CrashOperation>().Where(operation =>
-                missing || operation is not (CrashOperation.Download or CrashOperation.Publish))];
-        return possible[_random.Next(possible.Length)];
+        if (_operations.Count == 0)
+            foreach (var operation in Enum.GetValues<CrashOperation>().OrderBy(_ => _random.Next()))
+                _operations.Enqueue(operation);
+        return _operations.Dequeue();
     }
 
     /// <summary>Checks the stopped victim's database against its files and against what it advertised.</summary>

@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using System.Globalization;
+using System.Text.RegularExpressions;
 using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Daemon.Support;
@@ -13,17 +13,25 @@ internal enum CrashOperation
     Verify,
     /// <summary>Flushing, recording and advertising after the last piece has arrived.</summary>
     Publish,
-    /// <summary>Handing over slices or emptying the trash.</summary>
+    /// <summary>Any point of handing over slices, starting from whatever the previous kill left.</summary>
     Release,
-    /// <summary>Withdrawing, quarantining and fetching a corrupt piece again.</summary>
-    Heal,
+    /// <summary>Moving released slices to the trash.</summary>
+    Trash,
+    /// <summary>Erasing slices from the trash.</summary>
+    Erase,
+    /// <summary>Withdrawing a corrupt slice.</summary>
+    Withdraw,
+    /// <summary>Fetching a corrupt piece again.</summary>
+    Refetch,
+    /// <summary>Advertising a repaired slice.</summary>
+    Repaired,
 }
 
-/// <summary>
-/// Drives the victim to a random point in an operation. Each step returns a description of that point.
-/// </summary>
+/// <summary>Drives the victim to a random point in an operation, and fails if it does not get there.</summary>
 internal sealed class CrashSteps(CrashRound round, Random random)
 {
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(90);
+
     private readonly List<Task<RunResult>> _commands = [];
 
     /// <summary>Waits for the commands that were started on the victim.</summary>
@@ -32,78 +40,87 @@ internal sealed class CrashSteps(CrashRound round, Random random)
         foreach (var command in _commands) await command;
     }
 
-    public async Task<string> DownloadAsync(IReadOnlySet<SliceName> held, bool toTheEnd)
+    /// <summary>Returns a description of the point that was reached.</summary>
+    public async Task<string> ReachAsync(CrashOperation operation)
     {
-        await round.ResumeDonationAsync();
-        // While the other donor is draining, every slice goes to the victim.
-        if (toTheEnd || random.Next(2) == 0) await round.Donor.AskAsync("drain");
-        if (round.MayAddModel && (random.Next(3) == 0 || round.GetMissingBytes(held) == 0)) await round.AddModelAsync();
+        if (operation != CrashOperation.Release) await round.FillVictimAsync();
+        var (point, maxDelayMs) = operation switch
+        {
+            CrashOperation.Download => (await DownloadAsync(random.Next(1, CrashRound.ModelBytes)), 30),
+            CrashOperation.Publish => (await DownloadAsync(CrashRound.ModelBytes), 120),
+            CrashOperation.Verify => (Start("verify"), 300),
+            CrashOperation.Release => (await ReleaseAsync(), 8000),
+            CrashOperation.Trash => (await ReachLogAsync("moved slice .* to the trash", ReleaseAsync), 60),
+            // Only a donation that is over its size erases its trash at once.
+            CrashOperation.Erase => (await ReachLogAsync("Erasing .*from the trash", ShrinkAsync), 2),
+            CrashOperation.Withdraw => (await ReachLogAsync("is withdrawn", CorruptAsync), 40),
+            CrashOperation.Refetch => (await ReachLogAsync("bad pieces .*fetched again", CorruptAsync), 40),
+            CrashOperation.Repaired => (await ReachLogAsync("has been repaired", CorruptAsync), 40),
+            _ => throw new ArgumentOutOfRangeException(nameof(operation)),
+        };
+        return $"{point}, {await DelayRandomlyAsync(maxDelayMs)} ms later";
+    }
+
+    private async Task<string> DownloadAsync(int bytes)
+    {
         var start = await round.Victim.GetReceivedBytesAsync();
-        var missing = round.GetMissingBytes(held);
-        var wanted = toTheEnd ? missing : random.NextInt64(1, missing);
-        await WaitAtMostAsync(async () => await round.Victim.GetReceivedBytesAsync() - start >= wanted, seconds: 12);
-        var after = await DelayRandomlyAsync(toTheEnd ? 120 : 30);
-        var got = await round.Victim.GetReceivedBytesAsync() - start;
-        return $"{got} of {missing} bytes received, {after} ms later";
+        await round.AddModelAsync();
+        long received = 0;
+        await Eventually.True(
+            async () => (received = await round.Victim.GetReceivedBytesAsync() - start) >= bytes, _timeout,
+            () => $"the victim has received {received} of {bytes} bytes");
+        return $"{received} of {CrashRound.ModelBytes} bytes received";
     }
 
-    public async Task<string> VerifyAsync()
+    private Task<string> ReleaseAsync() => random.Next(3) switch
     {
-        _commands.Add(round.Victim.RunAsync("verify"));
-        return $"{await DelayRandomlyAsync(700)} ms after the request";
-    }
+        0 => HandOverAsync("drain"),
+        1 => HandOverAsync("donate", "0", round.Swarm.GetDonation(1)),
+        _ => ShrinkAsync(),
+    };
 
-    public async Task<string> ReleaseAsync()
-    {
-        await round.Donor.AskAsync("drain", "cancel");
-        var how = random.Next(4);
-        var request = how switch
-        {
-            0 => "drain",
-            1 => "donate 0",
-            _ => $"donate {random.Next(1, 20).ToString(CultureInfo.InvariantCulture)}MiB",
-        };
-        // The result is ignored, because the command fails if the donation was already withdrawn.
-        await round.Victim.RunAsync(
-            [.. request.Split(' '), .. how == 0 ? Array.Empty<string>() : [round.Swarm.GetDonation(1)]]);
-        var logText = random.Next(4) switch
-        {
-            0 => "",
-            1 => "slices from the trash",
-            _ => "moved slice",
-        };
-        var from = round.Victim.Log.Length;
-        var times = random.Next(1, 5);
-        if (logText.Length > 0)
-            await WaitAtMostAsync(() => Task.FromResult(CountInLog(logText, from) >= times), seconds: 15);
-        var after = await DelayRandomlyAsync(logText.Length > 0 ? 60 : 8000);
-        return $"{request}: {CountInLog(logText, from)} times '{logText}', {after} ms later";
-    }
+    /// <summary>Makes the victim's donation smaller than one model.</summary>
+    private Task<string> ShrinkAsync() =>
+        HandOverAsync("donate", $"{random.Next(1, 10)}MiB", round.Swarm.GetDonation(1));
 
-    public async Task<string> HealAsync()
+    private async Task<string> HandOverAsync(params string[] command)
     {
         await round.ResumeDonationAsync();
-        // Slices that were being released may have gone since the round last checked.
+        await round.Donor.AskAsync("drain", "cancel");
+        await round.Victim.AskAsync(command);
+        return string.Join(' ', command.Take(2));
+    }
+
+    private async Task<string> CorruptAsync()
+    {
         var held = await round.GetHeldAsync(round.Victim);
-        if (held.Count == 0) return $"nothing left to corrupt, {await DelayRandomlyAsync(40)} ms later";
         var slice = held.ElementAt(random.Next(held.Count));
         round.Corrupt(slice);
-        var from = round.Victim.Log.Length;
-        _commands.Add(round.Victim.RunAsync("verify"));
-        string[] all = ["", "is withdrawn", "fetched again", "been repaired"];
-        var logText = all[random.Next(all.Length)];
-        if (logText.Length > 0)
-            await WaitAtMostAsync(() => Task.FromResult(CountInLog(logText, from) > 0), seconds: 12);
-        return $"{slice} corrupted: '{logText}', {await DelayRandomlyAsync(logText.Length > 0 ? 40 : 900)} ms later";
+        Start("verify");
+        return $"{slice} corrupted";
     }
 
-    /// <summary>Waits for a condition, and returns normally if it times out.</summary>
-    private static Task WaitAtMostAsync(Func<Task<bool>> condition, int seconds)
+    private string Start(string command)
     {
-        var start = Stopwatch.GetTimestamp();
-        return Eventually.True(
-            async () => Stopwatch.GetElapsedTime(start).TotalSeconds > seconds || await condition(),
-            TimeSpan.FromMinutes(1), () => "nothing");
+        _commands.Add(round.Victim.RunAsync(command));
+        return $"{command} requested";
+    }
+
+    /// <summary>Runs a step and waits for the log line that it causes. Polling would miss a short operation.</summary>
+    private async Task<string> ReachLogAsync(string pattern, Func<Task<string>> cause)
+    {
+        var logged = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        void OnLine(string line)
+        {
+            if (Regex.IsMatch(line, pattern)) logged.TrySetResult();
+        }
+
+        round.Victim.LineLogged += OnLine;
+        var step = await cause();
+        await logged.Task.WaitAsync(_timeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        round.Victim.LineLogged -= OnLine;
+        Assert.True(logged.Task.IsCompleted, $"{step}, but the victim did not log '{pattern}'");
+        return $"{step}: '{pattern}'";
     }
 
     private async Task<int> DelayRandomlyAsync(int maxMs)
@@ -114,7 +131,4 @@ internal sealed class CrashSteps(CrashRound round, Random random)
             () => Stopwatch.GetElapsedTime(start).TotalMilliseconds >= ms, TimeSpan.FromMinutes(1), () => "time");
         return ms;
     }
-
-    private int CountInLog(string logText, int from) =>
-        logText.Length == 0 ? 0 : round.Victim.Log[from..].Split(logText).Length - 1;
 }

@@ -74,6 +74,9 @@ internal sealed partial class DaemonProcess : IAsyncDisposable
     /// <summary>Port of the local HTTP server.</summary>
     public int HttpPort { get; private set; }
 
+    /// <summary>Raised for each line of output as it arrives, on the thread that reads it.</summary>
+    public event Action<string>? LineLogged;
+
     public int Pid => _process.Id;
     public bool IsRunning => !_process.HasExited;
     public int ExitCode => _process.ExitCode;
@@ -201,6 +204,7 @@ internal sealed partial class DaemonProcess : IAsyncDisposable
     {
         if (line is null) return;
         _log.Enqueue(line);
+        LineLogged?.Invoke(line);
         if (NodeLine().Match(line) is { Success: true } node) Id = node.Groups[1].Value;
         if (PortsLine().Match(line) is not { Success: true } ports) return;
         int Port(int group) => int.Parse(ports.Groups[group].ValueSpan, CultureInfo.InvariantCulture);
