@@ -29,9 +29,6 @@ internal static class Libc
     [DllImport("libc", EntryPoint = "flock", SetLastError = true)]
     internal static extern int Flock(SafeHandle file, int operation);
 
-    [DllImport("libc", EntryPoint = "fallocate", SetLastError = true)]
-    internal static extern int Fallocate(SafeHandle file, int mode, long offset, long bytes);
-
     [DllImport("libc", EntryPoint = "posix_fadvise")]
     internal static extern int Fadvise(SafeHandle file, long offset, long bytes, int advice);
 

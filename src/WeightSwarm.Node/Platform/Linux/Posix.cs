@@ -64,7 +64,7 @@ internal static class Posix
     internal static bool PunchHole(string path, long offset, long bytes)
     {
         using var file = File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
-        if (Libc.Fallocate(file, PunchKeepSize, offset, bytes) == 0) return true;
+        if (Fallocate(file, PunchKeepSize, offset, bytes) == 0) return true;
         return Marshal.GetLastPInvokeError() == LinuxFileSyscalls.NotSupported
             ? false : throw CreateException("fallocate", path);
     }
@@ -78,4 +78,8 @@ internal static class Posix
         var error = Marshal.GetLastPInvokeError();
         return new IOException($"{call} {path}: {LinuxFileSyscalls.Describe(error)}", error);
     }
+
+    // Private, so that the ban on PunchHole cannot be bypassed.
+    [DllImport("libc", EntryPoint = "fallocate", SetLastError = true)]
+    private static extern int Fallocate(SafeHandle file, int mode, long offset, long bytes);
 }
