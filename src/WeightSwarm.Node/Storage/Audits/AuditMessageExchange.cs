@@ -9,9 +9,14 @@ namespace WeightSwarm.Node.Storage.Audits;
 /// <summary>Sends audit and fetch-progress challenges, and matches answers to callers by nonce. Thread-safe.</summary>
 internal sealed class AuditMessageExchange(IPeerConnector connector, GossipStreamTable streams, Clock clock)
 {
+    private static readonly TimeSpan _lateAnswerPeriod = TimeSpan.FromMinutes(10);
+
     private readonly ConcurrentDictionary<Nonce, TaskCompletionSource<Answer>> _waiting = new();
 
-    /// <summary>Delivers a response to its waiting caller. Returns false and drops it if there is none.</summary>
+    /// <summary>
+    /// Delivers a response to its caller. Returns false if it was not requested. One that is up to ten minutes late is
+    /// ignored but not unrequested, or a slow link would get an honest peer banned.
+    /// </summary>
     public bool TryDeliver(Answer answer) =>
         Nonce.TryRead(answer.Nonce.Span, out var nonce) && _waiting.TryRemove(nonce, out var waiter) &&
         waiter.TrySetResult(answer);
@@ -52,7 +57,14 @@ internal sealed class AuditMessageExchange(IPeerConnector connector, GossipStrea
         }
         finally
         {
-            _waiting.TryRemove(nonce, out _);
+            _ = ForgetLaterAsync(nonce, waiter);
         }
+    }
+
+    private async Task ForgetLaterAsync(Nonce nonce, TaskCompletionSource<Answer> waiter)
+    {
+        Task answered = waiter.Task;
+        await answered.WaitAsync(_lateAnswerPeriod, clock.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _waiting.TryRemove(KeyValuePair.Create(nonce, waiter));
     }
 }
