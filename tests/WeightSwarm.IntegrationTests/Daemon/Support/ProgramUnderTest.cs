@@ -31,6 +31,9 @@ internal static class ProgramUnderTest
         start.Environment[DaemonOptions.LongDrillTimeoutsVariable] = "1";
         // Ignore the configuration of the user running the tests.
         start.Environment["WEIGHTSWARM_CONFIG"] = "/dev/null";
+        // No test reaches a public server, and parsing the system's certificates takes a third of a daemon's startup.
+        if (program == Path || start.ArgumentList.Contains(Path))
+            start.Environment["SSL_CERT_FILE"] = start.Environment["SSL_CERT_DIR"] = "/dev/null";
         return start;
     }
 }
