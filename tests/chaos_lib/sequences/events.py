@@ -68,10 +68,10 @@ class Events:
 
     def clutter(self, disk: str, mebibytes: str) -> None:
         """The owner saves a file among the models, where it counts towards the quota."""
-        folder, uid = self._world.disks[disk].contents / "models", self._world.disks[disk].node.uid
-        for each in (folder.parent, folder):
-            each.mkdir(exist_ok=True)
-            os.chown(each, uid, uid)
+        folder = self._world.disks[disk].contents / "models"
+        # A disk that is not donated has no such folder, and 'donate' rejects one that the owner has created.
+        if not folder.exists():
+            folder = self._world.disks[disk].volume
         (folder / "clutter").write_bytes(b"x" * int(mebibytes) * SLICE_BYTES)
 
     def fill(self, name: str) -> None:
