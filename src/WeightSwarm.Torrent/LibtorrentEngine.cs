@@ -45,6 +45,12 @@ public sealed class LibtorrentEngine : ITorrentEngine
     /// <summary>The version of the loaded libtorrent, such as 2.0.11.0.</summary>
     public static string Version => Marshal.PtrToStringUTF8(NativeMethods.ws_libtorrent_version())!;
 
+    /// <summary>
+    /// The functions of the loaded libtorrent that could not be replaced, each with the consequence. A system's library
+    /// may have been linked in a way that prevents it.
+    /// </summary>
+    public static IReadOnlyList<string> MissingOverrides => NativeTorrentSession.GetMissingOverrides();
+
     /// <inheritdoc />
     public int ListenPort { get; private set; }
 

@@ -19,6 +19,7 @@ public static partial class DaemonHost
     /// options must be derived from the settings.
     /// </summary>
     /// <exception cref="DaemonSetupException">The configuration prevents the daemon from starting.</exception>
+    /// <exception cref="DllNotFoundException">A native library cannot be loaded.</exception>
     /// <exception cref="NodeStoreException">The database is unusable.</exception>
     public static Task<int> RunAsync(
         DaemonOptions options, NodeSettings settings, CancellationToken cancellation) =>
@@ -32,6 +33,7 @@ public static partial class DaemonHost
         try
         {
             NativeLibraryCheck.Run();
+            NativeLibraryCheck.Load(NativeLibraryCheck.SqliteLibrary);
             // Raises the limit before any service opens a file.
             var descriptors = FileDescriptorBudget.Current;
             using var host = Build(options, settings, replace);

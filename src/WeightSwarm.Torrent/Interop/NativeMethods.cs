@@ -5,7 +5,7 @@ namespace WeightSwarm.Torrent.Interop;
 /// <summary>Declarations of the functions in native/weightswarm_torrent.h.</summary>
 internal static unsafe partial class NativeMethods
 {
-    public const int AbiVersion = 7;
+    public const int AbiVersion = 8;
 
     private const string Library = "weightswarm_torrent";
 
@@ -14,6 +14,9 @@ internal static unsafe partial class NativeMethods
 
     [LibraryImport(Library)]
     public static partial nint ws_libtorrent_version();
+
+    [LibraryImport(Library)]
+    public static partial int ws_missing_overrides(out NativeBuffer lines, out NativeError error);
 
     [LibraryImport(Library)]
     public static partial void ws_buffer_free(NativeBuffer* buffer);

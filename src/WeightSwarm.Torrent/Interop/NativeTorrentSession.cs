@@ -117,6 +117,13 @@ internal sealed unsafe class NativeTorrentSession : IDisposable
         return Encoding.UTF8.GetString(CopyAndFree(names)).Split('\n', StringSplitOptions.RemoveEmptyEntries);
     }
 
+    public static string[] GetMissingOverrides()
+    {
+        NativeLibraryCheck.Run();
+        Check(ws_missing_overrides(out var lines, out var error), error, "override libtorrent's functions");
+        return Encoding.UTF8.GetString(CopyAndFree(lines)).Split('\n', StringSplitOptions.RemoveEmptyEntries);
+    }
+
     public void PostCounters() =>
         Check(ws_post_counters(_handle, out var error), error, "read the torrent engine's counters");
 

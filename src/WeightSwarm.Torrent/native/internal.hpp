@@ -121,6 +121,8 @@ void install_overrides();
 using encrypted_fallback = std::function<lt::torrent const*(lt::sha1_hash)>;
 void set_encrypted_fallback(lt::session_handle const& session, encrypted_fallback fallback);
 
+void add_reconnect_plugin(lt::session_handle session);
+
 lt::settings_pack parse_settings(std::string_view lines);
 
 // Adds a torrent under a tag. May be called on the network thread.

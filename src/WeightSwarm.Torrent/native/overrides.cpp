@@ -67,8 +67,9 @@ void write_slot(Dl_info const& library, Elf64_Addr offset, void* function)
 }
 
 // Redirects libtorrent's calls to a symbol, and nobody else's. Exporting the symbol from this library would have no
-// effect in a process that has already loaded libstdc++.
-void redirect(std::string_view symbol, void* function)
+// effect in a process that has already loaded libstdc++. Returns false if libtorrent does not call the symbol through
+// the dynamic linker.
+bool redirect(std::string_view symbol, void* function)
 {
     Dl_info library{};
     void* map = nullptr;
@@ -79,14 +80,24 @@ void redirect(std::string_view symbol, void* function)
         dynamic[entry->d_tag] = entry->d_un.d_ptr;
     auto const* symbols = reinterpret_cast<Elf64_Sym const*>(dynamic[DT_SYMTAB]);
     auto const* names = reinterpret_cast<char const*>(dynamic[DT_STRTAB]);
+    bool is_found = false;
     for (auto const& [table, bytes] : {std::pair{DT_JMPREL, DT_PLTRELSZ}, {DT_RELA, DT_RELASZ}}) {
         auto const* relocations = reinterpret_cast<Elf64_Rela const*>(dynamic[table]);
         for (std::size_t i = 0; i < dynamic[bytes] / sizeof(Elf64_Rela); ++i) {
-            if (symbol == names + symbols[ELF64_R_SYM(relocations[i].r_info)].st_name)
-                write_slot(library, relocations[i].r_offset, function);
+            if (symbol != names + symbols[ELF64_R_SYM(relocations[i].r_info)].st_name)
+                continue;
+            write_slot(library, relocations[i].r_offset, function);
+            is_found = true;
         }
     }
+    return is_found;
 }
+
+// The vtable's layout is known only for the version whose headers were compiled.
+bool has_known_vtable() { return std::string_view(lt::version()) == LIBTORRENT_VERSION; }
+
+// Written once, by install_overrides. One line for each.
+std::string missing_overrides;
 
 } // namespace
 
@@ -95,8 +106,7 @@ void ws::set_encrypted_fallback(lt::session_handle const& session, encrypted_fal
     thread_fallback = std::move(fallback);
     static std::once_flag once;
     std::call_once(once, [&] {
-        // The vtable's layout is known only for the version whose headers were compiled.
-        if (std::string_view(lt::version()) != LIBTORRENT_VERSION)
+        if (!has_known_vtable())
             return;
         // A pointer to a virtual function starts with its byte offset in the vtable, plus one on x86.
         auto const member = &lt::aux::session_interface::find_encrypted_torrent;
@@ -118,11 +128,24 @@ void ws::install_overrides()
     static std::once_flag once;
     std::call_once(once, [] {
         // std::chrono::system_clock::now()
-        redirect("_ZNSt6chrono3_V212system_clock3nowEv", reinterpret_cast<void*>(&read_boot_clock));
-        redirect("mkdir", reinterpret_cast<void*>(&make_unprotected_folder));
+        if (!redirect("_ZNSt6chrono3_V212system_clock3nowEv", reinterpret_cast<void*>(&read_boot_clock)))
+            missing_overrides += "system_clock::now, so setting the clock back stops transfers\n";
+        if (!redirect("mkdir", reinterpret_cast<void*>(&make_unprotected_folder)))
+            missing_overrides += "mkdir, so a fetch may write into an empty mount point\n";
         // lt::file_storage::root(file_index_t) const
-        if (LIBTORRENT_VERSION_NUM < 20014)
-            redirect("_ZNK10libtorrent12file_storage4rootENS_3aux14strong_typedefIiNS1_14file_index_tagEvEE",
-                reinterpret_cast<void*>(&get_file_root));
+        auto const* root = "_ZNK10libtorrent12file_storage4rootENS_3aux14strong_typedefIiNS1_14file_index_tagEvEE";
+        if (LIBTORRENT_VERSION_NUM < 20014 && !redirect(root, reinterpret_cast<void*>(&get_file_root)))
+            missing_overrides += "file_storage::root, so any peer can crash the daemon\n";
+        if (!has_known_vtable())
+            missing_overrides += "find_encrypted_torrent, so idle models refuse encrypted connections\n";
+    });
+}
+
+extern "C" int32_t ws_missing_overrides(ws_buffer* out, ws_error* error) noexcept
+{
+    return ws::guarded(error, [&] {
+        ws::install_overrides();
+        *out = ws::to_buffer(missing_overrides.data(), missing_overrides.size());
+        return 0;
     });
 }

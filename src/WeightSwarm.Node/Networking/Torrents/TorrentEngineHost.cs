@@ -59,7 +59,11 @@ internal sealed partial class TorrentEngineHost : IAsyncDisposable
     /// <summary>Call once the daemon has started, because a failed start must print nothing but its error.</summary>
     public void LogEngineVersion()
     {
-        if (Engine is LibtorrentEngine) LogVersion(LibtorrentEngine.Version);
+        if (Engine is LibtorrentEngine)
+        {
+            LogVersion(LibtorrentEngine.Version);
+            foreach (var missing in LibtorrentEngine.MissingOverrides) LogMissingOverride(missing);
+        }
     }
 
     /// <summary>
@@ -102,6 +106,11 @@ internal sealed partial class TorrentEngineHost : IAsyncDisposable
     [LoggerMessage(3090, LogLevel.Warning,
         "A disk is not responding; stopping without waiting for pending BitTorrent disk operations")]
     private partial void LogNotClosed();
+
+    [LoggerMessage(3092, LogLevel.Warning,
+        "Cannot override libtorrent's {Problem}. Install WeightSwarm's package or archive, which has its own " +
+        "libtorrent, or add that to this build with `./deploy/build engine out/weightswarm`")]
+    private partial void LogMissingOverride(string problem);
 
     [LoggerMessage(3091, LogLevel.Information, "Using libtorrent {Version}")]
     private partial void LogVersion(string version);
