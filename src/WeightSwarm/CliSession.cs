@@ -3,6 +3,7 @@ using Grpc.Core;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Cli.Output.Json;
+using WeightSwarm.Cli.Service;
 
 namespace WeightSwarm.Cli;
 
@@ -14,6 +15,8 @@ internal sealed class CliSession(
 
     /// <summary>The last word of the command's path, such as "join" for <c>network join</c>.</summary>
     public string CommandName { get; init; } = "";
+
+    public HostMachine Machine { get; init; } = HostMachine.Current;
 
     public bool Json => json;
 
@@ -49,7 +52,7 @@ internal sealed class CliSession(
         StateFolderResolver.ResolveForClient(stateOption, terminal.Environment, IsRoot, StateFolderResolver.IsUsed);
 
     public CliSession WithTerminal(Terminal other) =>
-        new(other, json, isWide, stateOption, cancellation) { CommandName = CommandName };
+        new(other, json, isWide, stateOption, cancellation) { CommandName = CommandName, Machine = Machine };
 
     /// <summary>A hint to print after Ctrl-C; empty for none.</summary>
     public string AfterInterrupt { get; set; } = "";
@@ -60,8 +63,8 @@ internal sealed class CliSession(
         AfterInterrupt = $"the daemon may still apply the change; check with '{check}'";
 
     /// <exception cref="CliException">The daemon is unreachable.</exception>
-    public Task<DaemonConnection> ConnectAsync() =>
-        DaemonConnection.OpenAsync(DaemonFolder, terminal.Clock, cancellation);
+    public Task<DaemonConnection> ConnectAsync() => DaemonConnection.OpenAsync(
+        DaemonFolder, () => ServiceAdvice.Start(Machine), terminal.Clock, cancellation);
 
     /// <summary>Connects to the daemon for a single call.</summary>
     /// <exception cref="CliException">The daemon is unreachable.</exception>

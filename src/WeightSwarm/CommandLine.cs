@@ -90,6 +90,7 @@ internal sealed class CommandLine(Terminal terminal, HostMachine machine, Daemon
             var session = new CliSession(output, json, parsed.GetValue(_wide), parsed.GetValue(_state), cancellation)
             {
                 CommandName = command.Name,
+                Machine = Machine,
             };
             try
             {
@@ -108,6 +109,10 @@ internal sealed class CommandLine(Terminal terminal, HostMachine machine, Daemon
             catch (CommandException e)
             {
                 return (int)Report(new CliException((ExitCode)e.Exit, e.Code, e.Message), json, output);
+            }
+            catch (DllNotFoundException e)
+            {
+                return (int)Report(new CliException(ExitCode.Failure, "setup", e.Message), json, output);
             }
             catch (RpcException e)
             {

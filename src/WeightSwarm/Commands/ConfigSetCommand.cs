@@ -1,5 +1,6 @@
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Cli.Service;
 using WeightSwarm.Node.Api.Control;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Settings;
@@ -110,7 +111,7 @@ internal static class ConfigSetCommand
                 _ when running is null => "The setting takes effect when a daemon starts with this file.",
                 { Restart: null } => "The daemon has loaded the file.",
                 _ when session.DaemonFolder == StateFolder.SystemPath =>
-                    "The setting takes effect after a restart: `sudo systemctl restart weightswarm`",
+                    $"The setting takes effect after a restart: {ServiceAdvice.Restart(session.Machine)}",
                 _ => "The setting takes effect after you restart the daemon.",
             });
         });

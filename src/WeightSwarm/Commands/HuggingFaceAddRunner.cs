@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Grpc.Core;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Cli.Service;
 using WeightSwarm.Node.Import.Follow;
 using WeightSwarm.Node.Networking.HuggingFace;
 using WeightSwarm.Node.Platform.Linux;
@@ -64,8 +65,8 @@ internal static class HuggingFaceAddRunner
             var preview = await PreviewAsync(daemon, session, requests);
             if (options.Request.Exclude.Count > 0 && !preview.HubExclude)
                 throw CliException.Usage(
-                    "the running daemon is too old for --exclude, and would publish every file: restart it with " +
-                    "`sudo systemctl restart weightswarm`");
+                    "the running daemon is too old for --exclude, and would publish every file. Restart it: " +
+                    ServiceAdvice.Restart(session.Machine));
             var needed = await AddCommand.FindNeededAsync(daemon, session, options, preview);
             if (options.WithNeeded) preview.Models.AddRange(needed);
             if (options.DryRun) return AddModelPreviewReport.Print(session, preview);

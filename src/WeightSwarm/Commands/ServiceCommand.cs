@@ -33,6 +33,7 @@ internal static class ServiceCommand
         var isNew = !installer.IsInstalled;
         await installer.InstallAsync(options.Folders, options.Reads, start: !options.NoStart);
         var code = await PrintStatusAsync(session, installer);
+        if (!machine.HasSystemd) session.PrintMessage($"Start the daemon with {ServiceAdvice.Start(machine)}");
         if (isNew) session.PrintHint("To join a network and donate disk space, run `sudo weightswarm setup`");
         return code;
     }

@@ -27,9 +27,13 @@ internal sealed class DaemonConnection(
     public V1.Control.ControlClient Client { get; } = new(channel);
 
     /// <summary>Connects to the daemon. Probes the socket first, to tell a stopped daemon from a failing one.</summary>
+    /// <param name="stateFolder">The absolute path of the daemon's state folder.</param>
+    /// <param name="startService">Says how to start the system service, in words that follow "start it with".</param>
+    /// <param name="clock">The clock for the deadlines of calls.</param>
+    /// <param name="cancellation">Cancels connecting, and the calls.</param>
     /// <exception cref="CliException">The daemon is unreachable.</exception>
     public static async Task<DaemonConnection> OpenAsync(
-        string stateFolder, TimeProvider clock, CancellationToken cancellation)
+        string stateFolder, Func<string> startService, TimeProvider clock, CancellationToken cancellation)
     {
         var path = GetSocketPath(stateFolder);
         try
@@ -40,17 +44,17 @@ internal sealed class DaemonConnection(
         catch (SocketException e) when (e.SocketErrorCode == SocketError.AccessDenied
             && stateFolder == StateFolder.SystemPath && SupplementaryGroupConnector.IsAvailable)
         {
-            return await OpenAsNewMemberAsync(path, clock, cancellation);
+            return await OpenAsNewMemberAsync(path, startService, clock, cancellation);
         }
         catch (SocketException e)
         {
-            throw CreateUnreachableError(stateFolder, path, e.SocketErrorCode);
+            throw CreateUnreachableError(stateFolder, path, e.SocketErrorCode, startService);
         }
         return new DaemonConnection(ControlChannel.Open(path), path, clock, cancellation);
     }
 
     private static async Task<DaemonConnection> OpenAsNewMemberAsync(
-        string path, TimeProvider clock, CancellationToken cancellation)
+        string path, Func<string> startService, TimeProvider clock, CancellationToken cancellation)
     {
         try
         {
@@ -58,7 +62,7 @@ internal sealed class DaemonConnection(
         }
         catch (SocketException e)
         {
-            throw CreateUnreachableError(StateFolder.SystemPath, path, e.SocketErrorCode);
+            throw CreateUnreachableError(StateFolder.SystemPath, path, e.SocketErrorCode, startService);
         }
         return new DaemonConnection(
             ControlChannel.Open(SupplementaryGroupConnector.ConnectAsync),
@@ -93,7 +97,8 @@ internal sealed class DaemonConnection(
         }
     }
 
-    private static CliException CreateUnreachableError(string stateFolder, string path, SocketError error)
+    private static CliException CreateUnreachableError(
+        string stateFolder, string path, SocketError error, Func<string> startService)
     {
         if (ContainerEnvironment.IsCurrent)
             return new CliException(
@@ -110,7 +115,7 @@ internal sealed class DaemonConnection(
                         $"`sudo usermod -aG {StateFolder.SystemUser} {Environment.UserName}` and log in again"
                     : $"run as the user who owns '{path}'"));
         var start = isSystem
-            ? "'sudo systemctl start weightswarm'"
+            ? startService()
             : $"'weightswarm --state {ShellQuoting.Quote(stateFolder)} daemon', or use the system service with " +
                 $"--state {StateFolder.SystemPath}";
         return new CliException(ExitCode.DaemonUnreachable, "daemon-unreachable",

@@ -28,10 +28,11 @@ internal sealed class InstalledProgramFiles(HostMachine machine, Action<string> 
     public void Copy()
     {
         if (machine.ProgramFolder is CopiedFolder or PackagedFolder) return;
+        var files = ProgramFileList.Read(machine.ProgramFolder);
         var target = machine.ResolvePath(CopiedFolder);
         var (staging, old) = (target + ".new", target + ".old");
         Remove(staging);
-        WorldReadableFileWriter.CopyFolder(machine.ProgramFolder, staging);
+        WorldReadableFileWriter.CopyFiles(files.Select(file => Path.Combine(machine.ProgramFolder, file)), staging);
         var bundlesDotnet = machine.DotnetFolder is { } dotnet && !_knownDotnetFolders.Contains(dotnet);
         if (bundlesDotnet)
             foreach (var part in new[] { "host", "shared" })

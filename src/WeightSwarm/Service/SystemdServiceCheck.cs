@@ -11,13 +11,14 @@ internal sealed class SystemdServiceCheck(HostMachine machine, string folder, Ca
 {
     private readonly ServiceInstaller _installer = new(machine, _ => { }, cancellation);
 
-    /// <summary>Whether the daemon is the system service.</summary>
-    private bool IsService => folder == StateFolder.SystemPath && _installer.IsInstalled;
+    /// <summary>Whether the daemon is the system service, under systemd.</summary>
+    private bool IsService => folder == StateFolder.SystemPath && machine.HasSystemd && _installer.IsInstalled;
 
     /// <summary>The remedy for a daemon that must be restarted, whether or not it is the system service.</summary>
     public string RestartRemedy => IsService
         ? "Restart it: `sudo systemctl restart weightswarm`; its log is in `sudo journalctl -u weightswarm`"
         : ContainerEnvironment.IsCurrent ? ContainerEnvironment.RestartAdvice
+        : folder == StateFolder.SystemPath && _installer.IsInstalled ? $"Restart it: {ServiceAdvice.Restart(machine)}"
         : $"End the daemon's process, then start it as you did before, for example with `{ForegroundCommand}`";
 
     private string ForegroundCommand => $"weightswarm --state {ShellQuoting.Quote(folder)} daemon";
@@ -43,12 +44,12 @@ internal sealed class SystemdServiceCheck(HostMachine machine, string folder, Ca
                     : "The daemon belongs to another user. To check it as root: `sudo weightswarm --state " +
                         $"{ShellQuoting.Quote(folder)} doctor`");
         if (IsService) return await DiagnoseServiceAsync();
-        var start = folder == StateFolder.SystemPath ? "sudo weightswarm service install" : ForegroundCommand;
+        var start = folder == StateFolder.SystemPath ? ServiceAdvice.Start(machine) : $"`{ForegroundCommand}`";
         return new Diagnostic(
             DiagnosticKinds.DaemonDown, folder, Directory.Exists(folder)
                 ? $"No daemon is running for {folder}, so nothing is being shared or monitored"
                 : $"There is no node on this machine: the state folder {folder} does not exist",
-            $"Start one with `{start}`");
+            $"Start one with {start}");
     }
 
     /// <summary>Returns the state folder's problems, or null if this user cannot read it.</summary>
@@ -81,10 +82,8 @@ internal sealed class SystemdServiceCheck(HostMachine machine, string folder, Ca
                 DiagnosticKinds.DaemonUnresponsive, folder,
                 $"The service is {state} but is not responding on its socket",
                 "If this lasts more than a few minutes: `sudo systemctl restart weightswarm`");
-        var journal = machine.HasSystemd
-            ? await machine.Run(
-                "journalctl", ["-u", SystemdServiceUnit.Name, "-n", "1", "-o", "cat", "-q"], cancellation)
-            : new ExternalProgramResult(0, "");
+        var journal = await machine.Run(
+            "journalctl", ["-u", SystemdServiceUnit.Name, "-n", "1", "-o", "cat", "-q"], cancellation);
         return new Diagnostic(
             DiagnosticKinds.DaemonDown, folder, state == "failed"
                 ? $"The service has failed{(journal.Output.Length > 0 ? $"; last log line: {journal.Output}" : "")}"

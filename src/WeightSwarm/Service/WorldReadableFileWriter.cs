@@ -36,15 +36,21 @@ internal static class WorldReadableFileWriter
     /// </summary>
     public static void CopyFolder(string from, string to)
     {
+        CopyFiles(Directory.EnumerateFiles(from), to);
+        foreach (var folder in Directory.EnumerateDirectories(from))
+            CopyFolder(folder, Path.Combine(to, Path.GetFileName(folder)));
+    }
+
+    /// <summary>Copies files into a new folder, following links. All paths are absolute.</summary>
+    public static void CopyFiles(IEnumerable<string> files, string to)
+    {
         CreateFolder(to);
-        foreach (var file in Directory.EnumerateFiles(from))
+        foreach (var file in files)
         {
             var copy = Path.Combine(to, Path.GetFileName(file));
             File.Copy(file, copy);
             File.SetUnixFileMode(
                 copy, (File.GetUnixFileMode(file) & ExecuteBits) == 0 ? Mode0644 : Mode0644 | ExecuteBits);
         }
-        foreach (var folder in Directory.EnumerateDirectories(from))
-            CopyFolder(folder, Path.Combine(to, Path.GetFileName(folder)));
     }
 }

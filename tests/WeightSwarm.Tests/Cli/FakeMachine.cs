@@ -46,7 +46,8 @@ internal sealed class FakeMachine : IDisposable
     {
         var folder = Directory.CreateDirectory(Root + "/built");
         File.WriteAllText(folder.FullName + "/weightswarm", "program");
-        File.WriteAllText(folder.CreateSubdirectory("runtimes").FullName + "/native.so", "native");
+        File.WriteAllText(folder.FullName + "/libweightswarm_torrent.so", "native");
+        File.WriteAllText(folder.FullName + "/libe_sqlite3.so", "native");
         return folder.FullName;
     }
 

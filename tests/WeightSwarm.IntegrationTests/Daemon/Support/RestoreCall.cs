@@ -27,7 +27,7 @@ internal sealed class RestoreCall : IDisposable
 
     public static async Task<RestoreCall> StartAsync(
         DaemonProcess node, string model, string folder, params string[] files) => new(
-        await DaemonConnection.OpenAsync(node.State, TimeProvider.System, default),
+        await DaemonConnection.OpenAsync(node.State, () => "", TimeProvider.System, default),
         new RestoreRequest { Model = model, Folder = folder, Files = { files } });
 
     /// <summary>Cancels the restore, like Ctrl-C.</summary>

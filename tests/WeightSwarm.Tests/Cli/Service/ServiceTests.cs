@@ -1,3 +1,4 @@
+using WeightSwarm.Cli;
 using WeightSwarm.Cli.Service;
 
 namespace WeightSwarm.Tests.Cli.Service;
@@ -30,7 +31,7 @@ public class ServiceTests
             "systemctl is-active weightswarm.service",
             "systemctl is-enabled weightswarm.service",
         ], machine.Runs);
-        Assert.Equal("native", File.ReadAllText(machine.Root + "/usr/local/lib/weightswarm/runtimes/native.so"));
+        Assert.Equal("native", File.ReadAllText(machine.Root + "/usr/local/lib/weightswarm/libe_sqlite3.so"));
         Assert.Equal("program", File.ReadAllText(machine.Root + "/usr/local/bin/weightswarm"));
         var unit = File.ReadAllLines(machine.Root + UnitPath);
         Assert.Contains(
@@ -72,6 +73,53 @@ public class ServiceTests
         Assert.DoesNotContain(machine.Runs, line => line.StartsWith("systemctl", StringComparison.Ordinal));
         Assert.Contains("skipped 'systemctl enable weightswarm.service'", result.Error, StringComparison.Ordinal);
         Assert.True(File.Exists(machine.Root + UnitPath));
+    }
+
+    [Fact]
+    public async Task WithoutSystemd_EveryAdviceRunsTheDaemonAsTheServiceUser()
+    {
+        const string start =
+            "sudo runuser -u weightswarm -- /usr/local/bin/weightswarm --state /var/lib/weightswarm daemon";
+        using var machine = new FakeMachine(hasSystemd: false);
+        var check = new SystemdServiceCheck(machine.Machine, SystemdServiceUnit.StateFolder, CancellationToken.None);
+        var error = new CliException(ExitCode.DaemonUnreachable, "daemon-unreachable", "");
+        Assert.Equal(
+            $"sudo weightswarm service install && {start}", (await check.DiagnoseUnreachableAsync(error)).Command);
+
+        Assert.Contains(start, (await Run(machine, "install")).Error, StringComparison.Ordinal);
+
+        Assert.Equal(start, (await check.DiagnoseUnreachableAsync(error)).Command);
+        Assert.Contains(start, check.RestartRemedy, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Install_CopiesOnlyTheProgramsOwnFiles()
+    {
+        using var machine = new FakeMachine();
+        Directory.CreateDirectory(machine.Root + "/built/state");
+        string[] own = ["weightswarm.dll", "Tomlyn.dll", "libstdc++.so.6"];
+        string[] others = ["weightswarm-backup.key", "weightswarm.toml", "state/node.key", "other.dll", "libother.so"];
+        foreach (var name in own.Concat(others)) File.WriteAllText($"{machine.Root}/built/{name}", name);
+        File.Copy(AppContext.BaseDirectory + "weightswarm.deps.json", machine.Root + "/built/weightswarm.deps.json");
+
+        Assert.Equal(0, (await Run(machine, "install")).Code);
+
+        var installed = machine.Root + InstalledProgramFiles.CopiedFolder;
+        Assert.Equal(own, own.Concat(others).Where(name => File.Exists($"{installed}/{name}")));
+    }
+
+    [Fact]
+    public async Task Install_ProgramWithoutItsLibraries_KeepsTheInstalledOne()
+    {
+        using var machine = new FakeMachine();
+        Assert.Equal(0, (await Run(machine, "install")).Code);
+        File.Delete(machine.Root + "/built/libe_sqlite3.so");
+
+        var result = await Run(machine, "install");
+
+        Assert.Equal(1, result.Code);
+        Assert.Contains("libe_sqlite3.so is missing", result.Error, StringComparison.Ordinal);
+        Assert.True(File.Exists(machine.Root + "/usr/local/lib/weightswarm/libe_sqlite3.so"));
     }
 
     [Fact]
@@ -171,15 +219,13 @@ public class ServiceTests
         using var machine = new FakeMachine();
         const UnixFileMode own = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
         File.SetUnixFileMode(machine.Root + "/built/weightswarm", own);
-        File.SetUnixFileMode(machine.Root + "/built/runtimes", own);
-        File.SetUnixFileMode(machine.Root + "/built/runtimes/native.so", UnixFileMode.UserRead);
+        File.SetUnixFileMode(machine.Root + "/built/libe_sqlite3.so", UnixFileMode.UserRead);
         Assert.Equal(0, (await Run(machine, "install")).Code);
         var installed = machine.Root + "/usr/local/lib/weightswarm";
         var (folder, file) = ((UnixFileMode)Convert.ToInt32("755", 8), (UnixFileMode)Convert.ToInt32("644", 8));
         Assert.Equal(folder, File.GetUnixFileMode(installed));
         Assert.Equal(folder, File.GetUnixFileMode(installed + "/weightswarm"));
-        Assert.Equal(folder, File.GetUnixFileMode(installed + "/runtimes"));
-        Assert.Equal(file, File.GetUnixFileMode(installed + "/runtimes/native.so"));
+        Assert.Equal(file, File.GetUnixFileMode(installed + "/libe_sqlite3.so"));
         Assert.Equal(file, File.GetUnixFileMode(machine.Root + UnitPath));
     }
 
