@@ -1,13 +1,22 @@
-# Shell helpers that deploy/ and tests/ share. Source it; it only defines functions and two variables.
+# Shell helpers that deploy/ and tests/ share. Source it; it only defines functions and variables.
 # shellcheck shell=bash
 
 # The repository's folder, and where deploy/build publishes to.
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 published=$root/out/weightswarm
 
+# Downloads and builds that do not depend on this checkout.
+build_cache=${XDG_CACHE_HOME:-$HOME/.cache}/weightswarm-build
+
+# The analysers take most of a build's time. Its own folder keeps a build without them apart from the checked ones.
+quick_build=$root/out/try
+quick_options=(--artifacts-path "$quick_build" -p:RunAnalyzers=false)
+
 # Messages go to stderr: stdout is for data.
 say() { printf '%s\n' "$*" >&2; }
 fail() { printf '%s: %s\n' "$(basename "$0")" "$*" >&2; exit 1; }
+
+is_ci() { [[ ${CI:-false} != @(false|0) ]]; }
 
 # with_progress LABEL COMMAND...: runs a slow, quiet command, and reports the elapsed time every 15 seconds.
 with_progress() {
@@ -46,4 +55,14 @@ human_bytes() {
     while (bytes >= 1000 && i < 6) { bytes /= 1000; i++ }
     printf(i == 1 ? "%d %s" : "%.1f %s", bytes, unit[i])
   }'
+}
+
+# install_from_conda FOLDER ARGUMENT...: creates an environment from conda-forge, unless it exists with these arguments.
+install_from_conda() {
+  local folder=$1; shift
+  [ "$(cat "$folder/installed" 2>/dev/null)" != "$*" ] || return 0
+  say "Downloading packages from conda-forge into $folder"
+  rm -rf "$folder"
+  micromamba create --yes --quiet --prefix "$folder" --override-channels --channel conda-forge "$@" >&2 || return
+  echo "$*" >"$folder/installed"
 }

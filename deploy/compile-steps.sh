@@ -1,67 +1,54 @@
-# Compiles the program to native code, for this machine or for arm64. Source it after common.sh and debian-root.sh.
-# shellcheck shell=bash disable=SC2154,SC2034
+# Compiles the program to native code. Source it after common.sh, toolchain.sh and engine-steps.sh.
+# shellcheck shell=bash disable=SC2154
 
-case "$(uname -m)" in
-  x86_64) host_architecture=amd64 ;;
-  aarch64) host_architecture=arm64 ;;
-  *) host_architecture=$(uname -m) ;;
-esac
-
-# select_target ARCHITECTURE: sets $architecture and $machine (Debian's and the kernel's name for it), $published, and
-# $sysroot, the folder with the target's libraries. That is empty unless the build is a cross build.
-select_target() {
-  case "$1" in
-    amd64 | x86_64) architecture=amd64 machine=x86_64 ;;
-    arm64 | aarch64) architecture=arm64 machine=aarch64 ;;
-    *) fail "cannot build for '$1': the architectures are amd64 and arm64" ;;
-  esac
-  sysroot=
-  [ "$architecture" != "$host_architecture" ] || return 0
-  [ "$host_architecture" = amd64 ] || fail "cannot build for $architecture on $host_architecture: use an amd64 machine"
-  cross=$root/out/arm64
-  sysroot=$cross/sysroot published=$cross/weightswarm
-}
-
-# Builds the program into $published. As native code it starts quickly, and needs no .NET where it runs.
-compile() {
-  local options=()
-  need_dotnet
-  "$root/deploy/packages"
-  [ -z "$sysroot" ] || prepare_cross_build
+# publish OPTION...: builds the program into $published. As native code it starts quickly, and needs no .NET.
+publish() {
   rm -rf "$published"
   with_progress "Compiling WeightSwarm to native code for $architecture; the first time takes a few minutes" \
     dotnet publish "$root/src/WeightSwarm" --configuration Release --output "$published" --verbosity quiet --nologo \
-    -p:Native=true "${options[@]}" >&2
+    -p:Native=true "$@" >&2
   rm -f "$published"/*.{pdb,dbg}
   [ -x "$published/weightswarm" ] || fail "the build left no program at $published/weightswarm"
 }
 
-# Downloads the arm64 libraries and sets $options for dotnet. It always starts afresh, because apt does not update
-# this download.
-prepare_cross_build() {
-  "$root/deploy/packages" --arm64
-  rm -rf "$cross"
-  say "Downloading Debian's arm64 libraries"
-  extract_debian "$sysroot" arm64 libtorrent-rasterbar-dev libssl-dev libc6-dev zlib1g-dev \
-    "libstdc++-$(aarch64-linux-gnu-g++ -dumpversion)-dev"
-  make_links_relative "$sysroot"
-  printf 'set(CMAKE_%s)\n' 'SYSTEM_NAME Linux' 'SYSTEM_PROCESSOR aarch64' 'CXX_COMPILER aarch64-linux-gnu-g++' \
-    "SYSROOT \"$sysroot\"" FIND_ROOT_PATH_MODE_{'PROGRAM NEVER',{LIBRARY,INCLUDE,PACKAGE}' ONLY'} \
-    >"$cross/toolchain.cmake"
-  export CMAKE_TOOLCHAIN_FILE=$cross/toolchain.cmake
-  options=(
-    --runtime linux-arm64 -p:ObjCopyName=aarch64-linux-gnu-objcopy -p:CppCompilerAndLinker="$root/deploy/arm64-linker"
-    -p:SysRoot="$sysroot"
-    # Keeps arm64 files out of the folders of ordinary builds.
-    --artifacts-path "$cross/dotnet" -p:NativeBuild="$cross/shim"
-    # A restore for another runtime would rewrite the committed lock files.
-    -p:NuGetLockFilePath=obj/arm64.lock.json -p:RestoreLockedMode=false
+# Builds for this machine, with its libtorrent.
+compile_for_this_machine() {
+  need_dotnet
+  "$root/deploy/packages"
+  publish
+}
+
+# Builds with the selected toolchain, and without the engine, which the caller adds.
+compile_for_packages() {
+  local runtime=linux-${architecture/amd/x}
+  local options=(
+    --runtime "$runtime" "${quick_options[@]}" -p:BundlesEngine=true
+    # A restore for one runtime would rewrite the committed lock files.
+    -p:NuGetLockFilePath="obj/$runtime.lock.json" -p:RestoreLockedMode=false
   )
+  need_dotnet
+  if is_portable; then
+    export LINKER=${tools}gcc LINKER_LIBRARIES=$target_libraries/lib
+    options+=(-p:CppCompilerAndLinker="$root/deploy/linker" -p:ObjCopyName="${tools}objcopy" -p:SysRoot="$sysroot")
+  fi
+  # The SDK would not link again for another toolchain.
+  rm -f "$quick_build/bin/WeightSwarm/release_$runtime/native/weightswarm"
+  publish "${options[@]}"
+  if is_portable; then "$toolchain/bin/patchelf" --remove-rpath "$published/weightswarm"; fi
+}
+
+# Builds the program with the bundled engine into $published.
+compile_with_engine() {
+  select_toolchain
+  build_engine
+  compile_for_packages
+  install_engine "$published"
 }
 
 # run_program ARGUMENT...: runs the program in $published, under emulation after a cross build.
 run_program() {
-  if [ -z "$sysroot" ]; then "$published/weightswarm" "$@"
-  else qemu-aarch64-static -L "$sysroot" "$published/weightswarm" "$@"
+  if is_cross_build; then
+    qemu-aarch64-static -L "$sysroot" -E LD_LIBRARY_PATH="$target_libraries/lib" "$published/weightswarm" "$@"
+  else "$published/weightswarm" "$@"
   fi
 }

@@ -1,20 +1,17 @@
-# Root file systems made of Debian packages, for cross-compiling, the image and the tests. Source it after common.sh.
+# Root file systems made of Debian packages, for the image and the tests. Source it after common.sh.
 # shellcheck shell=bash
 
-# The codename of this machine's Debian release, such as bookworm.
-host_release() {
-  grep --quiet --line-regexp 'ID=debian' /etc/os-release || fail "this needs Debian, and /etc/os-release names another"
-  sed -n 's/^VERSION_CODENAME=//p' /etc/os-release
+# debian_mirror LABEL: prints the URL from which this machine gets Debian or Debian-Security, if it does.
+debian_mirror() {
+  command -v apt-get >/dev/null || return 0
+  apt-get indextargets --format "\$(REPO_URI)" "Label: $1" | sed -n 1p
 }
 
 # debian_sources RELEASE: apt sources for that release and its security updates, on the mirrors that this machine uses.
-# Prints nothing if apt has no package lists; mmdebstrap then uses Debian's own mirrors.
+# Prints nothing if it uses none; mmdebstrap then uses Debian's own mirrors.
 debian_sources() {
-  local label
-  for label in Debian Debian-Security; do
-    apt-get indextargets --format "deb \$(REPO_URI) $1${label#Debian} main" "Label: $label" |
-      sed -n '1 { s/-Security main$/-security main/; p }'
-  done
+  debian_mirror Debian | sed "s/.*/deb & $1 main/"
+  debian_mirror Debian-Security | sed "s/.*/deb & $1-security main/"
 }
 
 # bootstrap_debian RELEASE TARGET OPTION...: runs mmdebstrap, and shows its output only if it fails.
@@ -25,11 +22,10 @@ bootstrap_debian() {
     { tail -n 20 <<<"$log" >&2; fail "mmdebstrap could not download Debian $release"; }
 }
 
-# extract_debian FOLDER ARCHITECTURE PACKAGE...: unpacks packages of this machine's release and their dependencies into
-# a new folder. No package's scripts run, so it works for any architecture and needs no root.
+# extract_debian RELEASE FOLDER ARCHITECTURE PACKAGE...: unpacks packages and their dependencies into a new folder. No
+# package's scripts run, so it works for any architecture and needs no root.
 extract_debian() {
-  local folder=$1 architecture=$2 release; shift 2
-  release=$(host_release)
+  local release=$1 folder=$2 architecture=$3; shift 3
   rm -rf "$folder"
   mkdir -p "$folder"
   # Through an archive, so that the files belong to the caller.

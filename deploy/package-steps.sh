@@ -1,4 +1,4 @@
-# The packages of deploy/build. Source it; needs common.sh, debian-root.sh, compile-steps.sh and engine-steps.sh.
+# The packages of deploy/build. Source it after the other files of that script.
 # shellcheck shell=bash disable=SC2154
 
 out=$root/out
@@ -10,7 +10,7 @@ read_version() {
   # The same commit gives the same package.
   SOURCE_DATE_EPOCH=$(git -C "$root" show --no-patch --format=%ct 2>/dev/null) || return 0
   export SOURCE_DATE_EPOCH
-  git -C "$root" describe --exact-match --match "v$version" >/dev/null 2>&1 ||
+  git -C "$root" describe --tags --exact-match --match "v$version" >/dev/null 2>&1 ||
     version+=+$(date --utc --date="@$SOURCE_DATE_EPOCH" +%Y%m%d%H%M%S)
 }
 
@@ -19,7 +19,8 @@ read_version() {
 stage_program() {
   read_version
   need_dotnet
-  [ "$build" = no ] || compile
+  "$root/deploy/packages" --package
+  [ "$build" = no ] || compile_with_engine
   [ -x "$published/weightswarm" ] || fail "$published/weightswarm is missing: run this without --no-build"
   scratch=$(mktemp --directory "$out/staged.XXXXXX")
   trap 'rm -rf "$scratch"' EXIT
@@ -27,32 +28,47 @@ stage_program() {
   cp --recursive --dereference "$published" "$program"
   make_engine "$program"
   chmod a-x "$program"/lib*.so*
-  "$machine-linux-gnu-strip" --strip-unneeded "$program"/lib*.so
+  "${tools}strip" --strip-unneeded "$program/libe_sqlite3.so"
   chmod --recursive u=rwX,go=rX "$program"
+}
+
+# Prints .NET's licence and notices. They come from its runtime packages, because not every SDK has them.
+print_dotnet_notices() {
+  local packages name folder
+  packages=$(dotnet nuget locals global-packages --list | sed 's/^[^/]*//')
+  for name in microsoft.{netcore,aspnetcore}.app.runtime."linux-${architecture/amd/x}"; do
+    folder=$(printf '%s\n' "$packages/$name"/* | sort --version-sort | tail -n 1)
+    cat "$folder"/LICENSE.* "$folder"/THIRD-PARTY-NOTICES.*
+  done
 }
 
 # write_docs FOLDER: the licences of the program and of what it bundles, and the rules for Prometheus.
 write_docs() {
-  local dotnet
-  dotnet=$(dirname "$(realpath "$(command -v dotnet)")")
   install -D --mode=0644 "$root/LICENSE" "$1/copyright"
   install --mode=0644 "$root/deploy/alerts.yml" "$1/"
-  cat "$dotnet"/{LICENSE,ThirdPartyNotices}.txt >"$1/dotnet-notices.txt"
+  print_dotnet_notices >"$1/dotnet-notices.txt"
   cat "$root/deploy/library-notices.txt" /usr/share/common-licenses/Apache-2.0 >"$1/library-notices.txt"
+  if is_portable; then
+    cat "$root/deploy/toolchain-notices.txt" "$toolchain/share/licenses/libstdc++/RUNTIME.LIBRARY.EXCEPTION" \
+      /usr/share/common-licenses/GPL-3 >>"$1/library-notices.txt"
+  fi
   printf '%s\n' "libtorrent $libtorrent_version, built from Debian's source package libtorrent-rasterbar." \
     "Any changes are in deploy/libtorrent-VERSION.patch in WeightSwarm's source." '' |
-    cat - "$libtorrent_source"/{LICENSE,debian/copyright} >"$1/libtorrent-copyright.txt"
+    cat - "$libtorrent_source"/{LICENSE,deps/try_signal/LICENSE} >"$1/libtorrent-copyright.txt"
 }
 
 # install_program TREE: puts the program, its command and its licences into a root file system.
 install_program() {
   mkdir -p "$1"/usr/{bin,lib}
   cp --recursive "$program" "$1/usr/lib/weightswarm"
+  # That system has its own OpenSSL 3, with security updates.
+  rm -f "$1"/usr/lib/weightswarm/lib{ssl,crypto}.so.3
   ln -s ../lib/weightswarm/weightswarm "$1/usr/bin/weightswarm"
   write_docs "$1/usr/share/doc/weightswarm"
 }
 
 make_deb() {
+  if is_cross_build; then "$root/deploy/packages" --arm64; fi
   stage_program
   local tree=$scratch/deb share=$scratch/deb/usr/share shell file libraries
   # Debian requires an address. The project has none, so the default uses the reserved domain .invalid.
@@ -94,21 +110,22 @@ write_changelog() {
 
 # The Debian packages with the libraries that the program loads. dpkg-shlibdeps knows only this machine's architecture.
 list_libraries() {
-  local files=("$program"/weightswarm "$program"/lib*.so*) library glibc gcc
+  local files=("$program"/weightswarm "$program"/lib*.so*) library runtime=''
   for library in $(readelf --dynamic "${files[@]}" | sed -n 's/.*(NEEDED).*\[\(.*\)\]/\1/p'); do
     case "$library" in
-      ld-linux-* | lib[cm].so.6 | libdl.so.2 | libpthread.so.0 | libgcc_s.so.1 | libstdc++.so.6) ;;
+      ld-linux-* | lib[cm].so.6 | libdl.so.2 | libpthread.so.0 | librt.so.1 | libgcc_s.so.1 | libstdc++.so.6) ;;
       libssl.so.3 | libcrypto.so.3 | libz.so.1) ;;
       *) [ -e "$program/$library" ] || fail "the program needs $library: add its package to list_libraries" ;;
     esac
   done
-  glibc=$(readelf --version-info "${files[@]}" | grep -oP 'Name: GLIBC_\K[0-9.]+' | sort --version-sort | tail -n 1)
-  gcc=$("$machine-linux-gnu-g++" -dumpversion)
-  echo "libc6 (>= $glibc), libgcc-s1, libssl3 (>= 3.0.0), libstdc++6 (>= $gcc), zlib1g"
+  is_portable || runtime="libgcc-s1, libstdc++6 (>= $(g++ -dumpversion)), "
+  echo "libc6 (>= $(list_versions GLIBC "${files[@]}" | tail -n 1)), libssl3 (>= 3.0.0), ${runtime}zlib1g"
 }
 
 make_tar() {
+  need_micromamba "the archive"
   stage_program
+  check_portable "$program"
   local name=weightswarm-$version-$machine
   write_docs "$program"
   result=$out/$name.tar.gz
@@ -118,6 +135,12 @@ make_tar() {
 }
 
 make_image() {
+  local release=bookworm
+  # A build with the system's compiler needs the libraries of that system.
+  if grep --quiet --line-regexp 'ID=debian' /etc/os-release; then
+    release=$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release)
+  else need_micromamba "an image that is not built on Debian"
+  fi
   "$root/deploy/packages" --image
   stage_program
   local name=localhost/weightswarm tag=${version/+/-} base=$scratch/image/base added=$scratch/image/weightswarm
@@ -128,7 +151,7 @@ make_image() {
     --cgroup-manager cgroupfs --events-backend none)
   umask 022
   say "Downloading Debian's libraries for the image"
-  extract_debian "$base" "$architecture" libssl3 libstdc++6 zlib1g ca-certificates tzdata git dash coreutils
+  extract_debian "$release" "$base" "$architecture" libssl3 libstdc++6 zlib1g ca-certificates tzdata git dash coreutils
   # Stand in for the packages' maintainer scripts, which did not run.
   cat "$base"/usr/share/ca-certificates/mozilla/*.crt >"$base/etc/ssl/certs/ca-certificates.crt"
   printf '%s\n' root:x:0:0::/:/bin/sh weightswarm:x:1000:1000::/state:/bin/sh >"$base/etc/passwd"
@@ -152,6 +175,27 @@ make_image() {
   report "load it with 'docker load --input $result', and follow docs/guides/container.md"
 }
 
+# The folder appears only when it is complete.
+make_release() {
+  local folder=$out/release target form file options
+  need_micromamba "a release"
+  [ "$host_architecture" = amd64 ] || fail "a release has both architectures: build it on an amd64 machine"
+  rm -rf "$folder" "$folder.new"
+  mkdir -p "$folder.new"
+  for target in amd64 arm64; do
+    for form in tar deb image; do
+      options=(--arch "$target")
+      if [ "$build" = no ] || [ $form != tar ]; then options+=(--no-build); fi
+      file=$("$root/deploy/build" "${options[@]}" $form)
+      cp "$file" "$folder.new/"
+    done
+  done
+  (cd "$folder.new" && sha256sum weightswarm* >SHA256SUMS)
+  mv "$folder.new" "$folder"
+  result=$folder
+  report "publish all of its files"
+}
+
 # report ADVICE: announces the file $result, and prints its path for scripts.
 report() {
   say "Built $result: $1"
@@ -160,6 +204,7 @@ report() {
 
 make_apt() {
   local folder key=$2
+  "$root/deploy/packages" --package
   gpg --list-secret-keys -- "$key" >/dev/null 2>&1 ||
     fail "gpg has no secret key '$key': 'gpg --list-secret-keys' names yours, 'gpg --quick-generate-key NAME' makes one"
   mkdir -p "$1" "$out"

@@ -1,4 +1,4 @@
-# Moves models between a packaged daemon and a peer on this machine, for tests/debian, tests/container and tests/arm64.
+# Moves models between a packaged daemon and a peer on this machine, for the tests of each package.
 # Source it after deploy/common.sh. A node is a function that runs a shell command where `weightswarm` is that node's.
 # shellcheck shell=bash disable=SC2154
 
@@ -14,6 +14,17 @@ prepare_test() {
     *) fail "usage: $0 [--no-build]" ;;
   esac
   scratch=$(mktemp --directory /var/tmp/weightswarm-transfer.XXXXXX)
+}
+
+# use_oldest_glibc ROOT ARCHITECTURE: replaces the glibc of a Debian 11 with the one that the archive is built for,
+# which is that of RHEL 8.
+use_oldest_glibc() {
+  local library
+  for library in "$build_cache/toolchain-$2"/*-conda-linux-gnu/sysroot/lib64/{ld-*,lib*}.so.[0-9]; do
+    cp --dereference --remove-destination "$library" "$1"/lib/*-linux-gnu/
+  done
+  # Anything that still refers to the newer files must fail.
+  rm "$1"/lib/*-linux-gnu/{ld,libc}-2.31.so
 }
 
 # Creates a network namespace with only loopback, and sets $namespace to its name and $network to its path.
