@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using WeightSwarm.Cli.Service;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Cli;
 
@@ -45,11 +46,11 @@ public class SystemdServiceUnitTests
 
     private static async Task<(int Code, string Output)> RunAsync(string program, params string[] arguments)
     {
-        using var process = Process.Start(new ProcessStartInfo(program, arguments)
+        using var process = Prerequisites.Start(new ProcessStartInfo(program, arguments)
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,
-        })!;
+        });
         var output = process.StandardOutput.ReadToEndAsync();
         var error = process.StandardError.ReadToEndAsync();
         await process.WaitForExitAsync();

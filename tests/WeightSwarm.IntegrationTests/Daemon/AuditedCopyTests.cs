@@ -30,6 +30,7 @@ public sealed class AuditedCopyTests
 
     /// <summary>A copy is audited, corrupted on disk, fails an audit, and is repaired and audited again.</summary>
     [Fact]
+    [Trait("takes", "short")]
     public async Task CorruptCopy_FailsAnAudit_WhichMakesItsHolderRepairIt()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 3, copies: 2, slice: "8MiB");

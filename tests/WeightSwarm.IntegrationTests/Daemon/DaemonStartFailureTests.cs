@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
+using WeightSwarm.Cli.Service;
 using WeightSwarm.IntegrationTests.Daemon.Support;
 
 namespace WeightSwarm.IntegrationTests.Daemon;
@@ -11,6 +12,22 @@ public sealed class DaemonStartFailureTests : IDisposable
     private readonly WorkFolder _folder = new();
 
     public void Dispose() => _folder.Dispose();
+
+    [Theory]
+    [InlineData("libweightswarm_torrent.so")]
+    [InlineData("libe_sqlite3.so")]
+    [Trait("takes", "short")]
+    public async Task Start_WithoutALibrary_NamesIt(string library)
+    {
+        var built = Path.GetDirectoryName(ProgramUnderTest.Path)!;
+        WorldReadableFileWriter.CopyFiles(
+            ProgramFileList.Read(built).Except([library]).Select(file => Path.Combine(built, file)), _folder.At("bin"));
+
+        var result = await DaemonProcess.RunToEndAsync(
+            _folder.At("state"), new DaemonStart { Program = _folder.At("bin", "weightswarm") });
+
+        result.Failed(1, "setup", $"{_folder.At("bin", library)} is missing");
+    }
 
     [Theory]
     [InlineData("gossip")]

@@ -10,6 +10,7 @@ public sealed class PartialRestoreTests
     private const string Model = "org/model";
 
     [Fact]
+    [Trait("takes", "short")]
     public async Task Restore_SomeFilesThenTheRest_FetchesOnlyMissing_AndVerifyReportsDamage()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 2);

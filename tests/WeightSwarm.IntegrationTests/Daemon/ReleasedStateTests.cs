@@ -5,6 +5,7 @@ using WeightSwarm.Tests.Support;
 namespace WeightSwarm.IntegrationTests.Daemon;
 
 /// <summary>The current daemon can use a state folder written by the released version.</summary>
+[Trait("takes", "short")]
 public sealed class ReleasedStateTests
 {
     [Fact]

@@ -6,6 +6,7 @@ namespace WeightSwarm.IntegrationTests.Daemon;
 public sealed class SetupTests
 {
     [Fact]
+    [Trait("takes", "short")]
     public async Task Setup_CreatesAndJoins_AndCanBeRepeated()
     {
         await using var swarm = new Swarm();

@@ -12,6 +12,7 @@ public sealed class UnshareTests
     private const string Model = "org/model";
 
     [Fact]
+    [Trait("takes", "short")]
     public async Task Unshare_LeavesTheOwnersFiles_AndHandsDonatedCopiesOver()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 3, copies: 2);

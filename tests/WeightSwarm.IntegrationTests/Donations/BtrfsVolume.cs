@@ -1,4 +1,5 @@
 using WeightSwarm.IntegrationTests.Daemon.Support;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Donations;
 
@@ -8,9 +9,9 @@ internal sealed class BtrfsFactAttribute : FactAttribute
 {
     public BtrfsFactAttribute()
     {
-        if (!Environment.IsPrivilegedProcess) Skip = "mounting btrfs requires root: run the tests as root";
-        else if (!File.ReadLines("/proc/filesystems").Any(line => line.EndsWith("\tbtrfs", StringComparison.Ordinal)))
-            Skip = "this system's kernel has no btrfs: try `modprobe btrfs`, and run the tests again";
+        Skip = Prerequisites.SkipWithoutRoot("mount btrfs");
+        if (!File.ReadLines("/proc/filesystems").Any(line => line.EndsWith("\tbtrfs", StringComparison.Ordinal)))
+            Skip ??= "this system's kernel has no btrfs: try `modprobe btrfs`, and run the tests again";
     }
 }
 
@@ -25,6 +26,7 @@ internal sealed class BtrfsVolume : IDisposable
 
     internal BtrfsVolume(long bytes)
     {
+        Prerequisites.RequireTool("mkfs.btrfs");
         using (var image = File.Create(At("image"))) image.SetLength(bytes);
         _device = Run("losetup", "--find", "--show", At("image"));
         Run("mkfs.btrfs", "--quiet", _device);

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Donations;
 
@@ -11,8 +12,7 @@ internal sealed class TmpfsVolume : IDisposable
 
     internal TmpfsVolume(long bytes)
     {
-        if (!Environment.IsPrivilegedProcess)
-            Assert.Fail("this test mounts a tmpfs, which requires root: run the integration tests as root");
+        Prerequisites.Require(Environment.IsPrivilegedProcess, "needs root, to mount a tmpfs");
         _bytes = bytes;
         Folder = Directory.CreateTempSubdirectory("weightswarm-tmpfs-").FullName;
         Mount();

@@ -41,12 +41,12 @@ public sealed class GrpcHostingTests : IDisposable
     private async Task<string> RunClientAsync(string target, string check)
     {
         var script = Path.Combine(AppContext.BaseDirectory, "Grpc", "probe_client.py");
-        using var process = Process.Start(
+        using var process = Prerequisites.Start(
             new ProcessStartInfo("/usr/bin/python3", ["-B", script, _folder.FullName, target, check])
             {
                 RedirectStandardOutput = true,
                 RedirectStandardError = true,
-            })!;
+            });
         var errors = process.StandardError.ReadToEndAsync();
         var output = await process.StandardOutput.ReadToEndAsync();
         await process.WaitForExitAsync();

@@ -9,6 +9,7 @@ public sealed class AddFromHubTests
     private const string Model = "org/Model-1", SecondShard = "model-00002-of-00002.bin";
 
     [Fact]
+    [Trait("takes", "short")]
     public async Task HubModel_IsDownloadedAddedAndReplicated()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2);

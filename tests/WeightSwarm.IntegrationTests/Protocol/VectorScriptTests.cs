@@ -1,5 +1,5 @@
-using System.Diagnostics;
 using System.Runtime.CompilerServices;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Protocol;
 
@@ -35,11 +35,11 @@ public sealed class VectorScriptTests : IDisposable
 
     private static async Task<(int Code, string Output)> RunScriptAsync(string folder)
     {
-        using var process = Process.Start(new ProcessStartInfo("/usr/bin/python3", ["-B", GetScriptPath(), folder])
+        using var process = Prerequisites.Start(new("/usr/bin/python3", ["-B", GetScriptPath(), folder])
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,
-        })!;
+        });
         var error = process.StandardError.ReadToEndAsync();
         var output = await process.StandardOutput.ReadToEndAsync();
         await process.WaitForExitAsync();

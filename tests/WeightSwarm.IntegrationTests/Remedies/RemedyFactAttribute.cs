@@ -1,3 +1,5 @@
+using WeightSwarm.Tests.Support;
+
 namespace WeightSwarm.IntegrationTests.Remedies;
 
 /// <summary>A test that causes the named problem and runs its remedy. Skipped unless run as root.</summary>
@@ -7,7 +9,7 @@ internal sealed class RemedyFactAttribute : FactAttribute
     public RemedyFactAttribute(string problem)
     {
         Problem = problem;
-        if (!Environment.IsPrivilegedProcess) Skip = "creating mount namespaces requires root: run the tests as root";
+        Skip = Prerequisites.SkipWithoutRoot("create mount namespaces");
     }
 
     public string Problem { get; }

@@ -22,6 +22,7 @@ internal sealed class ExternalProgram : IAsyncDisposable
 
     public static ExternalProgram Start(string program, params string[] arguments)
     {
+        Prerequisites.RequireCommand(program, arguments);
         var process = new Process
         {
             StartInfo = new ProcessStartInfo(program, arguments)

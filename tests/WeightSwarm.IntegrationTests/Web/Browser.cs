@@ -16,7 +16,7 @@ internal sealed class Browser : IAsyncDisposable
 
     public static async Task<Browser> StartAsync()
     {
-        Assert.True(File.Exists(Program), $"{Program} is missing: run deploy/packages --tests");
+        Prerequisites.RequireTool(Program);
         // The default of five seconds is too short on a busy machine.
         Assertions.SetDefaultExpectTimeout(60_000);
         var driver = await Playwright.CreateAsync();

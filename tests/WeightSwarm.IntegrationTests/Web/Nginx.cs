@@ -11,7 +11,7 @@ internal static class Nginx
     /// <summary>Starts nginx in a folder with the given server blocks, and returns when it listens.</summary>
     public static async Task<ExternalProgram> StartAsync(string folder, string servers, params string[] wrapper)
     {
-        Assert.True(File.Exists(Program), $"{Program} is missing: run deploy/packages --tests");
+        Prerequisites.RequireTool(Program);
         Directory.CreateDirectory(folder);
         await File.WriteAllTextAsync(Path.Combine(folder, "nginx.conf"), $$"""
             daemon off; master_process off; pid nginx.pid;

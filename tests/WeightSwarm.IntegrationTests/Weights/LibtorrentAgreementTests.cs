@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Import.Add.Hashing;
 using WeightSwarm.Node.Import.Add.Scanning;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Weights;
 
@@ -143,7 +144,7 @@ public sealed class LibtorrentAgreementTests : IDisposable
             RedirectStandardError = true,
         };
         start.Environment["PYTHONIOENCODING"] = "utf-8";
-        using var process = Process.Start(start)!;
+        using var process = Prerequisites.Start(start);
         var error = process.StandardError.ReadToEndAsync();
         var output = await process.StandardOutput.ReadToEndAsync();
         await process.WaitForExitAsync();

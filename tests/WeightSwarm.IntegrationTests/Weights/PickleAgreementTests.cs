@@ -1,8 +1,8 @@
-using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using WeightSwarm.Core.Content.Formats;
 using WeightSwarm.Node.Import.Add.Formats;
 using WeightSwarm.Node.Import.Add.Scanning;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Weights;
 
@@ -41,11 +41,11 @@ public sealed class PickleAgreementTests : IDisposable
 
     private static async Task<string> RunPythonAsync(params string[] arguments)
     {
-        using var process = Process.Start(new ProcessStartInfo("/usr/bin/python3", [GetScriptPath(), .. arguments])
+        using var process = Prerequisites.Start(new("/usr/bin/python3", [GetScriptPath(), .. arguments])
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,
-        })!;
+        });
         var error = process.StandardError.ReadToEndAsync();
         var output = await process.StandardOutput.ReadToEndAsync();
         await process.WaitForExitAsync();

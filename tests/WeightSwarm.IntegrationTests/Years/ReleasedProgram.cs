@@ -1,5 +1,6 @@
 using WeightSwarm.IntegrationTests.Daemon.Support;
 using WeightSwarm.Tests.Repository;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Years;
 
@@ -7,12 +8,12 @@ namespace WeightSwarm.IntegrationTests.Years;
 internal static class ReleasedProgram
 {
     /// <summary>The path of a release's executable.</summary>
-    /// <exception cref="FileNotFoundException">It has not been built.</exception>
+    /// <exception cref="MissingPrerequisiteException">It has not been built.</exception>
     public static string Find(string commit)
     {
         var path = RepositoryFiles.Absolute($"out/released/{commit}/weightswarm");
-        return File.Exists(path)
-            ? path : throw new FileNotFoundException($"{path} is missing: tests/run --long builds it");
+        Prerequisites.Require(File.Exists(path), $"needs {path}, which tests/run builds from the Git history");
+        return path;
     }
 
     /// <summary>Runs a release's command line against a daemon, with --json.</summary>

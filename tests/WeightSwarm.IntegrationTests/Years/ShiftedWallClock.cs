@@ -1,5 +1,6 @@
 using System.Globalization;
 using WeightSwarm.IntegrationTests.Daemon.Support;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Years;
 
@@ -43,5 +44,5 @@ internal sealed class ShiftedWallClock : IDisposable
 
     private static string FindLibrary() => Directory.GetDirectories("/usr/lib")
         .Select(folder => Path.Combine(folder, "faketime", "libfaketimeMT.so.1")).FirstOrDefault(File.Exists)
-        ?? throw new FileNotFoundException("libfaketime is not installed: run deploy/packages --tests");
+        ?? throw new MissingPrerequisiteException("needs libfaketime: run ./deploy/packages --tests");
 }

@@ -6,6 +6,7 @@ using Xunit.Abstractions;
 namespace WeightSwarm.Tests.Fuzz;
 
 /// <summary>Fuzzes the parsers outside the wire protocol. <c>tests/fuzz</c> runs the same targets for longer.</summary>
+[Trait("takes", "medium")]
 public sealed class ParserFuzzTests(ITestOutputHelper output) : IDisposable
 {
     private readonly TempFolder _folder = new();

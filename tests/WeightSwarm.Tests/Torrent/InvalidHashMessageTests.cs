@@ -16,6 +16,7 @@ public sealed class InvalidHashMessageTests : EngineContract<LibtorrentTestFacto
     [Fact]
     public async Task Hashes_ForPadding_CloseTheConnection()
     {
+        NativeLibraryTests.RequireOverrides();
         var seeder = await StartSeederAsync();
 
         var reply = await ExchangeAsync(seeder, CreateMessage(Hashes, new byte[32], BlockLayer, count: 2));
@@ -27,6 +28,7 @@ public sealed class InvalidHashMessageTests : EngineContract<LibtorrentTestFacto
     [Fact]
     public async Task HashRequest_ForPadding_IsRejected()
     {
+        NativeLibraryTests.RequireOverrides();
         var seeder = await StartSeederAsync();
 
         var reply = await ExchangeAsync(seeder, CreateMessage(HashRequest, new byte[32], BlockLayer, count: 2));

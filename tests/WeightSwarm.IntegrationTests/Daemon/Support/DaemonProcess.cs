@@ -97,7 +97,7 @@ internal sealed partial class DaemonProcess : IAsyncDisposable
 
     /// <summary>Runs a daemon that is expected to fail at startup, and returns its result.</summary>
     public static Task<RunResult> RunToEndAsync(string state, DaemonStart? start = null) =>
-        RunResult.RunAsync(ProgramUnderTest.Path, BuildArguments(state, start ?? new DaemonStart()));
+        RunResult.RunAsync(start?.Program ?? ProgramUnderTest.Path, BuildArguments(state, start ?? new DaemonStart()));
 
     /// <summary>Restarts a stopped daemon, with the same options unless others are given.</summary>
     public async Task RestartAsync(DaemonStart? start = null)

@@ -1,3 +1,5 @@
+using WeightSwarm.Tests.Support;
+
 namespace WeightSwarm.IntegrationTests.Daemon.Support;
 
 /// <summary>A test that creates network namespaces. Skipped unless run as root.</summary>
@@ -6,6 +8,6 @@ internal class NamespaceFactAttribute : FactAttribute
 {
     public NamespaceFactAttribute()
     {
-        if (!Environment.IsPrivilegedProcess) Skip = "creating network namespaces requires root: run the tests as root";
+        Skip = Prerequisites.SkipWithoutRoot("create network namespaces");
     }
 }

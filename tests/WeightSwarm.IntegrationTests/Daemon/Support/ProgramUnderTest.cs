@@ -1,5 +1,7 @@
 using System.Diagnostics;
+using WeightSwarm.Cli.Service;
 using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Daemon.Support;
 
@@ -25,6 +27,9 @@ internal static class ProgramUnderTest
             RedirectStandardError = true,
             UseShellExecute = false,
         };
+        Prerequisites.RequireCommand(program, start.ArgumentList);
+        // A managed build does not look for .NET on PATH.
+        start.Environment["DOTNET_ROOT"] = HostMachine.Current.DotnetFolder;
         foreach (var name in new[] { "NOTIFY_SOCKET", "WATCHDOG_USEC", "JOURNAL_STREAM", "WEIGHTSWARM_STATE" })
             start.Environment.Remove(name);
         start.Environment["PYTHONIOENCODING"] = "utf-8";

@@ -1,8 +1,10 @@
 using System.Diagnostics;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.Tests.Cli.Usage;
 
 /// <summary>Runs the completion scripts in the real shells.</summary>
+[Trait("takes", "medium")]
 public sealed class CompletionTests
 {
     private static readonly TimeSpan _timeout = TimeSpan.FromMinutes(1);
@@ -69,12 +71,12 @@ public sealed class CompletionTests
             var path = Path.Combine(folder, "completion");
             await File.WriteAllTextAsync(path, (await CliRun.ExecuteAsync("completion", shell)).Out);
             string[] arguments = shell == "fish" ? ["--no-config", "-c", script] : ["-c", script, shell];
-            using var process = Process.Start(new ProcessStartInfo(shell, [.. arguments, path, line])
+            using var process = Prerequisites.Start(new ProcessStartInfo(shell, [.. arguments, path, line])
             {
                 RedirectStandardOutput = true,
                 RedirectStandardError = true,
                 RedirectStandardInput = true,
-            })!;
+            });
             process.StandardInput.Close();
             using var timeout = new CancellationTokenSource(_timeout);
             var error = process.StandardError.ReadToEndAsync(timeout.Token);

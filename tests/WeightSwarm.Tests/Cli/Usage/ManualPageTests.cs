@@ -1,10 +1,12 @@
 using System.Diagnostics;
 using System.Text.RegularExpressions;
 using WeightSwarm.Tests.Repository;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.Tests.Cli.Usage;
 
 /// <summary>The manual page as rendered by man(1).</summary>
+[Trait("takes", "medium")]
 public sealed class ManualPageTests
 {
     [Fact]
@@ -40,7 +42,7 @@ public sealed class ManualPageTests
                 RedirectStandardError = true,
                 Environment = { ["MANWIDTH"] = "100" },
             };
-            using var man = Process.Start(start)!;
+            using var man = Prerequisites.Start(start);
             var error = man.StandardError.ReadToEndAsync();
             var output = await man.StandardOutput.ReadToEndAsync();
             await man.WaitForExitAsync();

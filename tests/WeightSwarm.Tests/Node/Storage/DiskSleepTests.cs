@@ -1,8 +1,8 @@
 using System.Globalization;
-using WeightSwarm.Tests.Core.Replication.Audits;
+using WeightSwarm.Tests.Node.Storage.Audits;
 using WeightSwarm.Tests.Node.Storage.Scrub;
 using Xunit.Abstractions;
-using static WeightSwarm.Tests.Core.Replication.Audits.AuditedNetwork;
+using static WeightSwarm.Tests.Node.Storage.Audits.AuditedNetwork;
 
 namespace WeightSwarm.Tests.Node.Storage;
 
@@ -10,6 +10,7 @@ namespace WeightSwarm.Tests.Node.Storage;
 /// Simulates a day of a node with 4 TB in a network of twelve, and finds the stretches in which no audit, timed hash or
 /// scrub reads its disk. docs/measurements/daemon.md has the output.
 /// </summary>
+[Trait("takes", "medium")]
 public sealed class DiskSleepTests(ITestOutputHelper output)
 {
     private const int Nodes = 12, Slices = 3_800, Copies = 3;

@@ -16,6 +16,7 @@ public sealed class RestoreDownloaderTests : EngineContract<LibtorrentTestFactor
     private readonly ModelContent _content = ScrubbedModel.CreateHeld("/").Content;
 
     [Fact]
+    [Trait("takes", "medium")]
     public async Task Restore_OnlyHolderRepairsCorruptPiece_Completes()
     {
         var held = Path.Combine(Folder.Make("holder"), _content.Metainfo.Name);

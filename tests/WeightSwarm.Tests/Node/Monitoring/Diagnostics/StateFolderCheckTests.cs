@@ -1,6 +1,7 @@
 using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Tests.Node.State.Store;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.Tests.Node.Monitoring.Diagnostics;
 
@@ -62,7 +63,7 @@ public sealed class StateFolderCheckTests : IDisposable
     {
         public RootFactAttribute()
         {
-            if (!Environment.IsPrivilegedProcess) Skip = "changing a file's owner requires root: run the tests as root";
+            Skip = Prerequisites.SkipWithoutRoot("change a file's owner");
         }
     }
 }

@@ -4,7 +4,7 @@ using WeightSwarm.Tests.Core.Replication.Planning;
 
 namespace WeightSwarm.Tests.Node.State.Store;
 
-/// <summary>What peers conclude about a relay from the rule that <c>unshare</c> stores.</summary>
+/// <summary>The effect on relaying of the rule that <c>unshare</c> stores.</summary>
 public sealed class UnshareRuleTests
 {
     private const string Reason = "not shared any more";

@@ -7,6 +7,7 @@ namespace WeightSwarm.Tests.Node.Storage.Replicas;
 public sealed class IdlePollThrottleTests
 {
     [Fact]
+    [Trait("takes", "medium")]
     public async Task IdleNodeThatSkipsPolls_NoticesAMissingDiskAtTheNextOne()
     {
         await using var rig = new ReplicaRig(quota: 1_000_000_000, new LibtorrentEngineFactory());

@@ -12,6 +12,7 @@ public sealed class ManyReplicasTests
     private const int Few = 200, Many = 2000, Polls = 20;
 
     [Fact]
+    [Trait("takes", "medium")]
     public async Task TenTimesTheModels_CostTenTimesAsMuchToLoad_AndLittleMoreWhenIdle()
     {
         var (few, many) = (await MeasureAsync(Few), await MeasureAsync(Many));

@@ -73,6 +73,7 @@ public sealed class SliceMoverTests : IAsyncLifetime, IAsyncDisposable
     }
 
     [Fact]
+    [Trait("takes", "medium")]
     public async Task CrashAfterTheSwitch_DeletesTheSource_OnlyIfTheTargetIsIntact()
     {
         await _rig.RecordAsync();

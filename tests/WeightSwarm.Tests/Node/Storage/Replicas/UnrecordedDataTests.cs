@@ -27,6 +27,7 @@ public sealed class UnrecordedDataTests : IAsyncLifetime, IAsyncDisposable
     public ValueTask DisposeAsync() => _rig.DisposeAsync();
 
     [Fact]
+    [Trait("takes", "medium")]
     public async Task FilesThatAppearLater_AreAdopted()
     {
         await _rig.RecordAsync(0);
@@ -54,6 +55,7 @@ public sealed class UnrecordedDataTests : IAsyncLifetime, IAsyncDisposable
     }
 
     [Fact]
+    [Trait("takes", "medium")]
     public async Task ZeroFilledHoles_AreMadeSparseAgain_ButDataIsKept()
     {
         await _rig.RecordAsync(1);

@@ -57,6 +57,7 @@ public sealed class ScrubLoopTests : IDisposable
     }
 
     [Fact]
+    [Trait("takes", "medium")]
     public async Task OverAYear_ReadsEveryPieceEvery25To35Days_WithPausesBetweenReads()
     {
         for (var n = 0; n < 12; n++) AddHeldModel($"m{n}");
@@ -76,6 +77,7 @@ public sealed class ScrubLoopTests : IDisposable
     }
 
     [Fact]
+    [Trait("takes", "medium")]
     public async Task RoutineReads_StartWithTheNodesRound()
     {
         _timings = TimingProfile.Real with { PlanMs = Hour };

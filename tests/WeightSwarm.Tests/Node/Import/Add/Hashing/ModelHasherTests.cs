@@ -50,6 +50,7 @@ public sealed class ModelHasherTests(ITestOutputHelper output) : IDisposable
         await AssertMatchesReferenceAsync([("only.bin", NaiveTorrent.CreateContent(5, bytes))], 2 * K, 2);
 
     [Fact]
+    [Trait("takes", "medium")]
     public async Task Hash_FiveThousandSmallFiles_EqualsTheNaiveReference()
     {
         var files = Enumerable.Range(0, 5000)
