@@ -19,12 +19,13 @@ prepare_test() {
 # use_oldest_glibc ROOT ARCHITECTURE: replaces the glibc of a Debian 11 with the one that the archive is built for,
 # which is that of RHEL 8.
 use_oldest_glibc() {
-  local library
-  for library in "$build_cache/toolchain-$2"/*-conda-linux-gnu/sysroot/lib64/{ld-*,lib*}.so.[0-9]; do
-    cp --dereference --remove-destination "$library" "$1"/lib/*-linux-gnu/
-  done
-  # Anything that still refers to the newer files must fail.
-  rm "$1"/lib/*-linux-gnu/{ld,libc}-2.31.so
+  # Its loader searches only /lib64 and /usr/lib64.
+  mkdir -p "$1/lib64"
+  cp --archive --remove-destination "$1"/{lib,usr/lib}/*-linux-gnu/lib*.so* "$1/lib64/"
+  rm --recursive "$1"/lib/*-linux-gnu "$1"/lib64/*-2.31.so
+  cp --dereference --remove-destination \
+    "$build_cache/toolchain-$2"/*-conda-linux-gnu/sysroot/lib64/{ld-*,lib*}.so.[0-9] "$1/lib64/"
+  cp --remove-destination "$1"/lib64/ld-linux* "$1/lib/"
 }
 
 # Creates a network namespace with only loopback, and sets $namespace to its name and $network to its path.
