@@ -6,7 +6,7 @@ root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 published=$root/out/weightswarm
 
 # Downloads and builds that do not depend on this checkout.
-build_cache=${XDG_CACHE_HOME:-$HOME/.cache}/weightswarm-build
+build_cache=${XDG_CACHE_HOME:-~/.cache}/weightswarm-build
 
 # The analysers take most of a build's time. Its own folder keeps a build without them apart from the checked ones.
 quick_build=$root/out/try
@@ -46,6 +46,8 @@ need_dotnet() {
     fail "the .NET SDK $wanted is not on PATH: install it as https://learn.microsoft.com/dotnet/core/install/linux says"
   (cd "$root" && dotnet --version >/dev/null 2>&1) ||
     fail "the .NET SDK here ($(cd / && dotnet --version)) does not satisfy $root/global.json: install version $wanted"
+  [[ $(dotnet --list-runtimes) == *"Microsoft.AspNetCore.App $wanted."* ]] ||
+    fail "ASP.NET Core $wanted is missing: on Arch, run 'sudo pacman -S --needed aspnet-runtime aspnet-targeting-pack'"
 }
 
 # Formats a byte count in SI units, such as 1.5 MB.

@@ -11,11 +11,11 @@ publish() {
   [ -x "$published/weightswarm" ] || fail "the build left no program at $published/weightswarm"
 }
 
-# Builds for this machine, with its libtorrent.
+# Builds for this machine, with its libtorrent if that is supported.
 compile_for_this_machine() {
   need_dotnet
   "$root/deploy/packages"
-  publish
+  if [ -e "$root/out/libtorrent" ]; then compile_with_engine; else publish; fi
 }
 
 # Builds with the selected toolchain, and without the engine, which the caller adds.

@@ -51,9 +51,8 @@ need_debian_packages() {
 
 # install_with_apt PACKAGE...
 install_with_apt() {
-  local package log
+  local package
   local remedy="as root, run 'apt-get update && apt-get install $*'"
-  say "Installing $*"
   # Asks for sudo's password before the output is hidden.
   (as_root true) 2>/dev/null || fail "cannot become root to install packages: $remedy"
   for package; do
@@ -62,7 +61,13 @@ install_with_apt() {
     as_root mkdir -p /etc/systemd/system
     as_root ln -sfn /dev/null "/etc/systemd/system/$package.service"
   done
+  with_progress "Installing $*" run_apt "$@" || fail "apt-get failed: $remedy"
+}
+
+# run_apt PACKAGE...: shows apt's output only if it fails.
+run_apt() {
+  local log
   log=$(as_root apt-get update 2>&1 &&
     as_root env DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends "$@" 2>&1) ||
-    { tail -n 30 <<<"$log" >&2; fail "apt-get failed: $remedy"; }
+    { tail -n 30 <<<"$log" >&2; return 1; }
 }

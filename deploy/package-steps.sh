@@ -32,9 +32,11 @@ stage_program() {
   chmod --recursive u=rwX,go=rX "$program"
 }
 
-# Prints .NET's licence and notices. They come from its runtime packages, because not every SDK has them.
+# Prints .NET's licence and notices. Not every SDK has them, but the runtime packages do.
 print_dotnet_notices() {
   local packages name folder
+  folder=$(dirname "$(realpath "$(command -v dotnet)")")
+  if cat "$folder"/{LICENSE,ThirdPartyNotices}.txt 2>/dev/null; then return; fi
   packages=$(dotnet nuget locals global-packages --list | sed 's/^[^/]*//')
   for name in microsoft.{netcore,aspnetcore}.app.runtime."linux-${architecture/amd/x}"; do
     folder=$(printf '%s\n' "$packages/$name"/* | sort --version-sort | tail -n 1)
@@ -135,7 +137,7 @@ make_tar() {
 }
 
 make_image() {
-  local release=bookworm
+  local release=''
   # A build with the system's compiler needs the libraries of that system.
   if grep --quiet --line-regexp 'ID=debian' /etc/os-release; then
     release=$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release)
@@ -143,6 +145,7 @@ make_image() {
   fi
   "$root/deploy/packages" --image
   stage_program
+  [ -n "$release" ] || check_portable "$program"
   local name=localhost/weightswarm tag=${version/+/-} base=$scratch/image/base added=$scratch/image/weightswarm
   # Use separate storage, so that the build leaves nothing in the caller's. podman limits the length of the runroot.
   runroot=$(mktemp --directory)
@@ -151,7 +154,8 @@ make_image() {
     --cgroup-manager cgroupfs --events-backend none)
   umask 022
   say "Downloading Debian's libraries for the image"
-  extract_debian "$release" "$base" "$architecture" libssl3 libstdc++6 zlib1g ca-certificates tzdata git dash coreutils
+  extract_debian "${release:-bookworm}" "$base" "$architecture" \
+    libssl3 libstdc++6 zlib1g ca-certificates tzdata git dash coreutils
   # Stand in for the packages' maintainer scripts, which did not run.
   cat "$base"/usr/share/ca-certificates/mozilla/*.crt >"$base/etc/ssl/certs/ca-certificates.crt"
   printf '%s\n' root:x:0:0::/:/bin/sh weightswarm:x:1000:1000::/state:/bin/sh >"$base/etc/passwd"
@@ -180,6 +184,7 @@ make_release() {
   local folder=$out/release target form file options
   need_micromamba "a release"
   [ "$host_architecture" = amd64 ] || fail "a release has both architectures: build it on an amd64 machine"
+  read_version
   rm -rf "$folder" "$folder.new"
   mkdir -p "$folder.new"
   for target in amd64 arm64; do
@@ -187,7 +192,8 @@ make_release() {
       options=(--arch "$target")
       if [ "$build" = no ] || [ $form != tar ]; then options+=(--no-build); fi
       file=$("$root/deploy/build" "${options[@]}" $form)
-      cp "$file" "$folder.new/"
+      [[ $file == *[-_]"$version"[-_]* ]] || fail "the commit changed during the release: run this again"
+      mv "$file" "$folder.new/"
     done
   done
   (cd "$folder.new" && sha256sum weightswarm* >SHA256SUMS)

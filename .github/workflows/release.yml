@@ -22,6 +22,7 @@ jobs:
           dotnet-version: 10.0.x
       - uses: mamba-org/setup-micromamba@v2
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: grep -F "<Version>${GITHUB_REF_NAME#v}</Version>" Directory.Build.props
       - run: ./deploy/build release
       - uses: actions/upload-artifact@v4
         with:
