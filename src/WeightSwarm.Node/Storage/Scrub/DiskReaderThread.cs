@@ -60,8 +60,8 @@ internal sealed class DiskReaderThread : IDisposable
 
     private void Run()
     {
+        // The queue is never disposed: CompleteAdding may still be using it when this loop ends. It holds no handle.
         foreach (var work in _work.GetConsumingEnumerable()) work();
-        _work.Dispose();
     }
 
     /// <summary>Runs work on the calling thread at an I/O priority from <see cref="ScrubSyscalls"/>.</summary>
