@@ -44,8 +44,8 @@ public class CommandLineTests
     [InlineData("'7' is not a duration", "donate", "0", "--deadline", "7")]
     [InlineData("'fast' is not a rate", "limits", "set", "--up", "fast")]
     [InlineData("'0' is not a rate", "limits", "set", "--up", "0")]
-    [InlineData("'65536' is not a port", "daemon", "--gossip-port", "65536")]
-    [InlineData("'10.8.0.256' is not an IP address", "daemon", "--listen", "10.8.0.256")]
+    [InlineData("'65536' is not a port", "--state", "/nonexistent", "daemon", "--gossip-port", "65536")]
+    [InlineData("'10.8.0.256' is not an IP address", "--state", "/nonexistent", "daemon", "--listen", "10.8.0.256")]
     public async Task InvalidArguments_ExitWithUsageError(string message, params string[] args)
     {
         var result = await CliRun.ExecuteAsync(args);
