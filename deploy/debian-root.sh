@@ -11,6 +11,8 @@ debian_mirror() {
 # Prints nothing if it uses none; mmdebstrap then uses Debian's own mirrors.
 debian_sources() {
   debian_mirror Debian | sed "s/.*/deb & $1 main/"
+  # Debian 11 is only for tests, and mirrors no longer have all of its updates.
+  [ "$1" != bullseye ] || return 0
   debian_mirror Debian-Security | sed "s/.*/deb & $1-security main/"
 }
 

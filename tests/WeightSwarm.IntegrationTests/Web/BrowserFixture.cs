@@ -9,5 +9,9 @@ public sealed class BrowserFixture : IAsyncLifetime
     public async Task InitializeAsync() => Browser = await Browser.StartAsync();
 
     /// <inheritdoc/>
-    public async Task DisposeAsync() => await Browser.DisposeAsync();
+    public async Task DisposeAsync()
+    {
+        // xunit also disposes a fixture that did not start.
+        if (Browser is not null) await Browser.DisposeAsync();
+    }
 }
