@@ -35,6 +35,7 @@ internal static class StorageServices
         .AddSingleton<IStoredModelSource, ScrubberReplicaAdapter>()
         .AddSingleton<ReplicaWorkQueue>()
         .AddSingleton<ReplicaTable>()
+        .AddSingleton<IReadOnlyReplicaTable>(provider => provider.GetRequiredService<ReplicaTable>())
         .AddSingleton<ReplicaWarnings>()
         .AddSingleton<StoredSliceTracker>()
         .AddSingleton<ReplicaReporter>()

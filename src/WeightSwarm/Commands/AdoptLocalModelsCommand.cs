@@ -6,6 +6,7 @@ using WeightSwarm.Cli.Service;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Import.Add;
 using WeightSwarm.Node.Import.Adopt;
+using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -96,7 +97,7 @@ internal static class AdoptLocalModelsCommand
         rows.Where(row => row.Status.Unreadable.Length > 0).Select(row => row.Model)
             .SelectMany(model => model.Files.Select(file => (File: file.FullPath, Folder:
                 model.Store.Tool != NamedFolder ? model.Store.Path
-                : Directory.Exists(model.Path) && ServicePathRules.IsWithin(file.FullPath, model.Path) ? model.Path
+                : Directory.Exists(model.Path) && Paths.IsWithin(file.FullPath, model.Path) ? model.Path
                 : file.FullPath)))
             .GroupBy(needed => needed.Folder, needed => needed.File)
             .Select(folder => (folder.Key, folder.AsEnumerable()));

@@ -107,7 +107,7 @@ internal sealed class FolderAccessGranter(CliSession session, HostMachine machin
     {
         // The folder may be a cache, in which each snapshot is a model.
         var model = SymlinkPathResolver.ListParents(file).LastOrDefault(
-            parent => ServicePathRules.IsWithin(parent, folder) && parent.Split('/') is [.., var name, "snapshots", _]
+            parent => Paths.IsWithin(parent, folder) && parent.Split('/') is [.., var name, "snapshots", _]
                 && name.StartsWith("models--", StringComparison.Ordinal),
             folder);
         var links = new ModelLinkPolicy(machine.ResolvePath(model), filter);

@@ -88,7 +88,7 @@ internal sealed class ServiceAcls(HostMachine machine)
         var inside = SymlinkPathResolver.ListParents(real).Prepend(real)
             .Concat(
                 SymlinkPathResolver.ListParents(Path.Combine(machine.FindRealPath(Path.GetDirectoryName(file)!)!, "-")))
-            .Where(path => ServicePathRules.IsWithin(path, root));
+            .Where(path => Paths.IsWithin(path, root));
         return Path.GetFileName(folder) == "blobs" ? inside.Append(folder).Append(real) : inside;
     }
 }

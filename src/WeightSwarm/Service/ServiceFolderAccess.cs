@@ -119,7 +119,7 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
         string[] reached =
         [
             real, .. files.Select(machine.FindRealPath).OfType<string>()
-                .Where(target => !ServicePathRules.IsWithin(target, real))
+                .Where(target => !Paths.IsWithin(target, real))
                 .Select(target => Path.GetDirectoryName(target) is { } folder && Path.GetFileName(folder) == "blobs"
                     ? folder : target).Distinct(),
         ];
@@ -168,8 +168,8 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
         var path = machine.ResolvePath(real);
         if (!Path.Exists(path)) return;
         if (real == "/" || ServicePathRules.IsWholeHome(real)
-            || ServicePathRules.IsWithin(UnixUser.Find(FileOwner.GetUserId(path)).Home, real)
-            || ServicePathRules.IsWithin(caller?.Home ?? "", real))
+            || Paths.IsWithin(UnixUser.Find(FileOwner.GetUserId(path)).Home, real)
+            || Paths.IsWithin(caller?.Home ?? "", real))
             throw new CliException(ExitCode.Refused, "whole-home",
                 $"this would let the service read all of {real}: specify a model's own folder");
         if (caller is not null
@@ -242,9 +242,9 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
             [machine.ResolvePath(path), "-type", "l", "-exec", "readlink", "--canonicalize-existing", "{}", "+"],
             cancellation);
         var folders = links.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries)
-            .Where(target => ServicePathRules.IsHome(target) && !ServicePathRules.IsWithin(target, path))
+            .Where(target => ServicePathRules.IsHome(target) && !Paths.IsWithin(target, path))
             .Where(target => target.Split('/') is [.., "blobs", _] or [.., "blobs", { Length: 2 }, _])
             .Select(target => Path.GetDirectoryName(target)!).Distinct().ToArray();
-        return [.. folders.Where(f => !folders.Any(other => other != f && ServicePathRules.IsWithin(f, other)))];
+        return [.. folders.Where(f => !folders.Any(other => other != f && Paths.IsWithin(f, other)))];
     }
 }

@@ -1,3 +1,5 @@
+using WeightSwarm.Node.Platform.Linux;
+
 namespace WeightSwarm.Cli.Service;
 
 /// <summary>Decides which absolute paths the system service may be given access to, without reading the disk.</summary>
@@ -16,28 +18,24 @@ internal static class ServicePathRules
     private static readonly string[] _temporary = ["/tmp", "/var/tmp"];
 
     /// <summary>Whether a path is in a home folder, which systemd hides from the service by default.</summary>
-    public static bool IsHome(string path) => _homes.Any(home => IsWithin(path, home));
+    public static bool IsHome(string path) => _homes.Any(home => Paths.IsWithin(path, home));
 
     /// <summary>Whether a path is a user's entire home folder, or the folder of all homes.</summary>
     public static bool IsWholeHome(string path) => _homes.Contains(path) || Path.GetDirectoryName(path) == "/home";
 
-    /// <summary>Whether a path is the folder or is inside it.</summary>
-    public static bool IsWithin(string path, string folder) =>
-        path == folder || path.StartsWith(folder + "/", StringComparison.Ordinal);
-
     /// <summary>Whether a path is one of the system's own folders, or inside one.</summary>
     public static bool IsSystem(string path) => _shared.Contains(path)
-        || !IsWithin(path, "/run/media") && !IsHome(path) && _system.Any(folder => IsWithin(path, folder));
+        || !Paths.IsWithin(path, "/run/media") && !IsHome(path) && _system.Any(folder => Paths.IsWithin(path, folder));
 
     /// <summary>Returns why the service must not write to a path, with a remedy; null if it may.</summary>
     public static string? GetWriteRejection(string path)
     {
         if (IsSystem(path))
             return $"'{path}' is a system folder: specify one of your own, such as /mnt/disk2";
-        if (_temporary.Any(folder => IsWithin(path, folder)))
+        if (_temporary.Any(folder => Paths.IsWithin(path, folder)))
             return $"'{path}' is temporary storage that the system cleans up: specify another folder, such as " +
                 "/mnt/disk2";
-        if (IsWithin(path, SystemdServiceUnit.StateFolder))
+        if (Paths.IsWithin(path, SystemdServiceUnit.StateFolder))
             return $"'{path}' is in the service's state folder, which it can already write to: leave out --folder";
         return null;
     }

@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using WeightSwarm.Cli.Service;
+using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Cli.Setup;
 
@@ -36,7 +37,7 @@ internal static partial class DiskFinder
         var table = await File.ReadAllLinesAsync(machine.ResolvePath("/proc/self/mountinfo"), cancellation);
         // A later mount hides an earlier one at the same point.
         var mounts = table.Select(Parse).OfType<Mount>().Reverse().DistinctBy(mount => mount.Point).ToList();
-        var state = mounts.Where(mount => mount.Point == "/" || ServicePathRules.IsWithin(stateFolder, mount.Point))
+        var state = mounts.Where(mount => mount.Point == "/" || Paths.IsWithin(stateFolder, mount.Point))
             .MaxBy(mount => mount.Point.Length) ?? new Mount("", "/", "", IsWritable: true);
         var others = mounts.Where(mount => mount.Device != state.Device && IsSuitable(mount))
             .OrderBy(mount => mount.Point.Length).DistinctBy(mount => mount.Device);
@@ -71,7 +72,7 @@ internal static partial class DiskFinder
 
     private static bool IsSuitable(Mount mount) =>
         mount.IsWritable && _types.Contains(mount.Type) && ServicePathRules.GetWriteRejection(mount.Point) is null
-        && !_foreign.Any(folder => ServicePathRules.IsWithin(mount.Point, folder));
+        && !_foreign.Any(folder => Paths.IsWithin(mount.Point, folder));
 
     /// <summary>Parses a line of proc_pid_mountinfo(5).</summary>
     private static Mount? Parse(string line) =>

@@ -14,7 +14,7 @@ public sealed class AtomicFileTests
         Assert.ThrowsAny<IOException>(() => File.WriteAllBytes(volume.At("filler"), new byte[4 * ModelFolder.MiB]));
         var failed = Assert.ThrowsAny<IOException>(() => AtomicFile.Write(
             volume.At("kept"), new byte[64 << 10], UnixFileMode.UserRead | UnixFileMode.UserWrite, replace: true));
-        Assert.True(DiskErrorClassifier.IsNoSpace(failed), $"{failed.HResult:x}: {failed.Message}");
+        Assert.True(Disk.Classify(failed) == DiskError.Full, $"{failed.HResult:x}: {failed.Message}");
         Assert.Equal([1], File.ReadAllBytes(volume.At("kept")));
         Assert.Equal(["filler", "kept"], Directory.GetFiles(volume.Folder).Select(Path.GetFileName).Order());
     }

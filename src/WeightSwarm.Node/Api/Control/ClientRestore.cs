@@ -1,6 +1,7 @@
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Export.Restore;
 using WeightSwarm.Node.Lifecycle.Recovery;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.Storage.Donations;
@@ -53,7 +54,7 @@ public sealed record ClientRestore(
         {
             throw new IOException($"{content.Entry.Model} cannot be downloaded: {e.Message}", e);
         }
-        catch (IOException e) when (DiskErrorClassifier.IsNoSpace(e))
+        catch (IOException e) when (Disk.Classify(e) == DiskError.Full)
         {
             throw new CommandException(
                 CommandExitCode.NoSpace, "no-space",

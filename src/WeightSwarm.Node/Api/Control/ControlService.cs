@@ -1,4 +1,5 @@
 using Grpc.Core;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Torrent;
@@ -98,7 +99,7 @@ internal sealed class ControlService(IEnumerable<IControlHandler> handlers, Star
     internal static CommandException? ToExpectedError(Exception e) => e switch
     {
         CommandException expected => expected,
-        IOException when DiskErrorClassifier.IsNoSpace(e) =>
+        IOException when Disk.Classify(e) == DiskError.Full =>
             new CommandException(CommandExitCode.NoSpace, "no-space", $"{e.Message}; free some space"),
         IOException or UnauthorizedAccessException or TorrentEngineException =>
             new CommandException(CommandExitCode.Failure, "failure", e.Message),

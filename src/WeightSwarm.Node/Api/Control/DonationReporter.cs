@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>donations</c>: the donated folders, the pending handovers and the trash.</summary>
 internal sealed class DonationReporter(
-    SwarmHandle swarm, Clock clock, NetworkMembershipService network, DonationLedger ledger, ReplicaTable table,
+    SwarmHandle swarm, Clock clock, NetworkMembershipService network, DonationLedger ledger, IReadOnlyReplicaTable table,
     NodeStore store) : IControlHandler, IStatusSource
 {
     public IEnumerable<Rpc> Rpcs => [new("Donations", GetDonationsAsync)];
@@ -68,7 +68,7 @@ internal sealed class DonationReporter(
     }
 
     private IEnumerable<long> ListCachedSizes(CachedSliceLruOrder marks, Guid donation) =>
-        table.Models.GetValueOrDefault(marks.Model) is not { } replica ? [] : replica.Held.Slices
+        table.Find(marks.Model) is not { } replica ? [] : replica.Held.Slices
             .Where(slice => marks.LastReads.ContainsKey(slice) && replica.GetFolder(slice).Donation == donation)
             .Select(replica.Entry.GetSliceBytes);
 

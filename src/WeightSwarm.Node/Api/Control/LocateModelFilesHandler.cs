@@ -13,7 +13,7 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Locates a model's files on disk, so that <c>export</c> can link them for other programs.</summary>
 internal sealed class LocateModelFilesHandler(
-    ModelLookup lookup, ModelFileLookup fileLookup, ReplicaTable table, ServedModelLibrary library,
+    ModelLookup lookup, ModelFileLookup fileLookup, IReadOnlyReplicaTable table, ServedModelLibrary library,
     IStoredModelSource models, StateFolder state) : IControlHandler
 {
     public IEnumerable<Rpc> Rpcs => [new("Locate", LocateAsync)];
@@ -43,7 +43,7 @@ internal sealed class LocateModelFilesHandler(
             $"this node has no part of {entry.Model}: `weightswarm restore {ShellQuoting.Quote(entry.Model)} DIR` " +
             "downloads it to a folder that programs can load it from");
         var getPath = LocalModelFileLocator.CreatePathResolver(models, entry.ModelId);
-        var isDonated = table.Models.GetValueOrDefault(entry.ModelId) is { InPlace: false };
+        var isDonated = table.Find(entry.ModelId) is { InPlace: false };
         var files = await fileLookup.GetFilesAsync(content, cancellation);
         // The command applies its own patterns, and needs the other files to complete what they select.
         if (request.Files.Count == 0 && !globs.IsEmpty)

@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>decline</c>, <c>declined</c> and <c>accept</c>: which models this node will not store.</summary>
 internal sealed class ModelDeclineRuleHandler(
-    SwarmHandle swarm, ModelDeclineRuleService rules, DeclinedHashMatcher hashes, NodeStore store, ReplicaTable table)
+    SwarmHandle swarm, ModelDeclineRuleService rules, DeclinedHashMatcher hashes, NodeStore store, IReadOnlyReplicaTable table)
     : IControlHandler
 {
     public IEnumerable<Rpc> Rpcs =>
@@ -96,7 +96,7 @@ internal sealed class ModelDeclineRuleHandler(
         foreach (var entry in matches)
         {
             if (snapshot?.View?.Find(entry.ModelId) is not null) info.Models.Add($"{entry.Model}@{entry.Revision}");
-            if (table.Models.GetValueOrDefault(entry.ModelId) is not { Held: { IsEmpty: false } held } local) continue;
+            if (table.Find(entry.ModelId) is not { Held: { IsEmpty: false } held } local) continue;
             info.Held.Add(new DeclinedHolding
             {
                 Model = entry.Model,

@@ -11,7 +11,7 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Finds the model that a command names, in the catalogue or on this node, and describes it.</summary>
-internal sealed class ModelLookup(SwarmHandle swarm, NodeStore store, ReplicaTable table)
+internal sealed class ModelLookup(SwarmHandle swarm, NodeStore store, IReadOnlyReplicaTable table)
 {
     public async Task<CatalogueEntry> FindAsync(
         string name, CancellationToken cancellation, bool prefersCatalogue = true) =>
@@ -175,7 +175,7 @@ internal sealed class ModelLookup(SwarmHandle swarm, NodeStore store, ReplicaTab
     {
         if (info.State == ModelReplyMapper.Catalogued) return info;
         info.TargetCopies = 0;
-        if (!table.Models.TryGetValue(entry.ModelId, out var replica)) return info;
+        if (table.Find(entry.ModelId) is not { } replica) return info;
         var held = replica.Held;
         (info.SlicesHeld, info.BytesHeld) = ((uint)held.Count, (ulong)held.Slices.Sum(replica.Entry.GetSliceBytes));
         info.InPlace = replica.InPlace;

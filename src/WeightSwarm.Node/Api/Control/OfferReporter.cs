@@ -13,7 +13,7 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>Lists the local models that are, or could be, offered to the network's catalogue.</summary>
 internal sealed class OfferReporter(
     SwarmHandle swarm, ListingLookup statuses, NetworkMembershipService network, NodeStore store,
-    ReplicaTable table)
+    IReadOnlyReplicaTable table)
 {
     public IReadOnlyList<OfferCandidate> LoadCandidates() =>
         OfferSelector.Load(store, table);

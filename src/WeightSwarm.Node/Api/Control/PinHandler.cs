@@ -14,7 +14,7 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>pin</c> and <c>unpin</c>, which choose the models that this node keeps whole.</summary>
 internal sealed class PinHandler(
-    SwarmHandle swarm, NodeStore store, DonationLedger ledger, ReplicaTable table, ReplicaWorkQueue replicas,
+    SwarmHandle swarm, NodeStore store, DonationLedger ledger, IReadOnlyReplicaTable table, ReplicaWorkQueue replicas,
     ModelLookup lookup) : IControlHandler
 {
     private const long Megabyte = 1_000_000;

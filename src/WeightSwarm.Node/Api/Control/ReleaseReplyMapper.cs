@@ -30,8 +30,8 @@ internal static class ReleaseReplyMapper
     /// Lists the replicas that cannot be deleted without <c>unshare --now</c>: their model is not in the catalogue, so
     /// no other node will copy them.
     /// </summary>
-    public static IReadOnlyList<ReleaseInfo> ListUnlisted(ReplicaTable table) => Merge(
-        from replica in table.Models.Values.OrderBy(replica => replica.Entry.ModelId)
+    public static IReadOnlyList<ReleaseInfo> ListUnlisted(IReadOnlyReplicaTable table) => Merge(
+        from replica in table.All.OrderBy(replica => replica.Entry.ModelId)
         let blocked = replica.BlockedDeletion
         where blocked is not null
         let remedy = "not in the catalogue, and may be the last copy; to delete it anyway: "

@@ -2,7 +2,6 @@ using WeightSwarm.Node.Import.Downloads;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.Networking.Tunnels;
 using WeightSwarm.Node.Platform.Runtime;
-using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.V1;
 
@@ -10,7 +9,7 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Reports every model that is being downloaded to this node.</summary>
 internal sealed class TransferStatusMapper(
-    ReplicaTable table, DownloadJobManager jobs, TorrentEngineHost engine, TunnelDialer tunnels,
+    IReadOnlyReplicaTable table, DownloadJobManager jobs, TorrentEngineHost engine, TunnelDialer tunnels,
     TransferLimitExplainer limits, Clock clock) : IStatusSource
 {
     // Below this rate, no completion time is estimated.
@@ -28,16 +27,16 @@ internal sealed class TransferStatusMapper(
     public async Task<JobsReply> ListAsync(CancellationToken cancellation)
     {
         var reply = new JobsReply { Jobs = { jobs.List().Select(DownloadJobMapper.Map) } };
-        foreach (var model in table.Models.Values.Where(model => !model.Fetching.IsEmpty))
+        foreach (var model in table.All.Where(model => !model.Fetching.IsEmpty))
             reply.Copies.Add(await MapFetchAsync(model, cancellation));
         return reply;
     }
 
-    private async Task<FetchInfo> MapFetchAsync(LocalReplica model, CancellationToken cancellation)
+    private async Task<FetchInfo> MapFetchAsync(IReadOnlyReplica model, CancellationToken cancellation)
     {
         var slices = model.Fetching.Slices.ToList();
         var bytes = slices.Sum(model.Entry.GetSliceBytes);
-        var done = slices.Sum(slice => model.Entry.GetSliceBytes(slice) * model.Pieces.GetPercent(slice) / 100);
+        var done = slices.Sum(slice => model.Entry.GetSliceBytes(slice) * model.GetPercent(slice) / 100);
         var status = model.Key.Length == 0 ? null : await engine.Engine.GetStatusAsync(model.Key, cancellation);
         var rate = status?.DownloadBytesPerSecond ?? 0;
         return new FetchInfo
@@ -52,16 +51,16 @@ internal sealed class TransferStatusMapper(
         };
     }
 
-    private string DescribePath(LocalReplica model, int connections)
+    private string DescribePath(IReadOnlyReplica model, int connections)
     {
-        if (model.Folders.FirstOrDefault(folder => HungFolderGuard.IsHung(folder.Disk)) is { } hung)
+        if (model.Folders.FirstOrDefault(folder => folder.Disk.IsHung) is { } hung)
             return $"the disk of {hung.Disk} is not responding";
         if (model.Stopped) return "stopped by a disk error";
         if (connections == 0) return "no source is connected";
         var relays = tunnels.DescribeRelays(model.Entry.ModelId);
         return Plural.Format(connections, "connection")
             + (relays.Length > 0 ? $", using the relay {relays}" : ", no relay")
-            + (model.Origin is { IsAttached: true } ? $", asking the origin {GetHost(model.Entry.Origin)}" : "");
+            + (model.UsesOrigin ? $", asking the origin {GetHost(model.Entry.Origin)}" : "");
     }
 
     private static string GetHost(string url) =>

@@ -12,7 +12,7 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>verify</c>.</summary>
 internal sealed class VerifyHandler(
-    ModelLookup lookup, Clock clock, OnDemandModelVerifier verifier, NodeStore store, ReplicaTable table,
+    ModelLookup lookup, Clock clock, OnDemandModelVerifier verifier, NodeStore store, IReadOnlyReplicaTable table,
     ReplicaRescanRunner rescans) : IControlHandler
 {
     public IEnumerable<Rpc> Rpcs => [new("Verify", VerifyAsync)];
@@ -27,7 +27,7 @@ internal sealed class VerifyHandler(
         await rescans.InspectAsync(only, cancellation);
         var models = await verifier.RunAsync(
             only, step => stream.Offer(new VerifyEvent { Progress = MapProgress(step) }), cancellation);
-        var unreadable = table.Unavailable.Values.SelectMany(folders => folders)
+        var unreadable = table.UnavailableFolders
             .Where(folder => folder.UnreadablePath is not null && (only is null || folder.Key.Model == only)).ToList();
         if (only is not null && models.Count + unreadable.Count == 0)
             throw new CommandException(
@@ -61,7 +61,7 @@ internal sealed class VerifyHandler(
             Bytes = (ulong)content.Metainfo.GetPieceBytes(bad.Piece),
             Fault = FormatFault(bad.Fault),
             Detail = bad.Detail,
-            Mending = !holding.Model.InPlace && table.Find(holding.Model.Key) is { Folder.IsWritable: true }
+            Mending = !holding.Model.InPlace && table.FindFolder(holding.Model.Key) is { IsWritable: true }
                 && bad.Fault != PieceFault.Unreadable && !bad.IsInconclusive,
         }));
         return result;

@@ -6,7 +6,7 @@ namespace WeightSwarm.Node.Api.Http;
 
 /// <summary>Writes the metrics on transferred and relayed bytes.</summary>
 internal sealed class TrafficMetrics(
-    TorrentEngineHost engine, ReplicaTable table, BandwidthLimiter bandwidth, TrafficMeter traffic,
+    TorrentEngineHost engine, IReadOnlyReplicaTable table, BandwidthLimiter bandwidth, TrafficMeter traffic,
     RelayStatistics relay, LiveSettings settings)
 {
     public async Task AddAsync(PrometheusTextBuilder text, CancellationToken cancellation)

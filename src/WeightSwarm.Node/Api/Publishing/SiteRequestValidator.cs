@@ -42,7 +42,7 @@ internal sealed class SiteRequestValidator(StateFolder state)
         if (SymlinkPathResolver.ListParents(nearest).Prepend(nearest).Any(IsOtherUsersLink))
             throw Refuse("leads through another user's symbolic link");
         var own = SymlinkPathResolver.Resolve(state.FolderPath);
-        if (IsWithin(own, real) || IsWithin(real, own) || File.Exists(DonationMarkerFile.GetPath(real)))
+        if (Paths.IsWithin(own, real) || Paths.IsWithin(real, own) || File.Exists(DonationMarkerFile.GetPath(real)))
             throw Refuse("overlaps the state folder or is a donated folder, which a web server must not expose");
         if (Posix.GetWriteError(existing) is { } error)
             throw CommandException.NotWritable($"cannot write to '{existing}' ({error}); choose another folder");
@@ -59,7 +59,4 @@ internal sealed class SiteRequestValidator(StateFolder state)
         CommandException Refuse(string reason) =>
             new(CommandExitCode.Refused, "unsafe-folder", $"'{path}' {reason}; publish to another folder");
     }
-
-    private static bool IsWithin(string path, string folder) =>
-        path == folder || SymlinkPathResolver.ListParents(path).Contains(folder);
 }

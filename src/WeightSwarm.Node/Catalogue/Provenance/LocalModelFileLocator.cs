@@ -14,8 +14,8 @@ internal static class LocalModelFileLocator
         foreach (var local in storedModels.List().Where(one => one.Key.Model == model))
         {
             // Callers open the files without a timeout, so first make sure that the disk responds.
-            HungFolderGuard.TryRun(local.Disk, () => new LinuxVolumeInspector().GetVolume(local.Disk));
-            if (HungFolderGuard.IsHung(local.Disk)) continue;
+            local.Disk.TryRun(() => new LinuxVolumeInspector().GetVolume(local.Disk));
+            if (local.Disk.IsHung) continue;
             bool IsHeld(int piece) => local.Held.Contains(local.Content.Entry.GetSliceIndex(piece));
             foreach (var file in local.Files.All)
                 if (Enumerable.Range(file.FirstPiece, file.Pieces).All(IsHeld))

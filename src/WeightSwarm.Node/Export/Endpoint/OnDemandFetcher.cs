@@ -20,14 +20,14 @@ namespace WeightSwarm.Node.Export.Endpoint;
 /// donated space, and counts as an evictable cache rather than as replicas.
 /// </summary>
 internal sealed class OnDemandFetcher(
-    ReplicaWorkQueue queue, ReplicaTable table, DonationLedger ledger, TorrentEngineHost host, SwarmHandle swarm,
+    ReplicaWorkQueue queue, IReadOnlyReplicaTable table, DonationLedger ledger, TorrentEngineHost host, SwarmHandle swarm,
     OriginRegistry origins, ModelSubscriptionTracker subscriptions, WorkPauseGate gate, Clock clock) : IDisposable
 {
     // The engine postpones a piece whose deadline is more than a second away, so the steps are small.
     private static readonly TimeSpan _pollInterval = TimeSpan.FromMilliseconds(50),
         _deadlineStep = TimeSpan.FromMilliseconds(20);
 
-    private readonly ConditionalWeakTable<LocalReplica, PieceRequestQueue> _requests = [];
+    private readonly ConditionalWeakTable<IReadOnlyReplica, PieceRequestQueue> _requests = [];
     // Deadlines are relative to the time of each call, so two series of calls must not overlap.
     private readonly SemaphoreSlim _prioritising = new(1);
 
@@ -69,7 +69,7 @@ internal sealed class OnDemandFetcher(
     /// own files, which this node never repairs.
     /// </summary>
     internal bool IsUnobtainable(ServedModelFile file, int piece) =>
-        table.Models.TryGetValue(file.Content.Entry.ModelId, out var replica)
+        table.Find(file.Content.Entry.ModelId) is { } replica
         && (replica != table.FindShared(file.Content.Entry)
             || replica.InPlace && replica[replica.Entry.GetSliceIndex(piece)] != SliceState.Held);
 
@@ -154,7 +154,7 @@ internal sealed class OnDemandFetcher(
     }
 
     /// <summary>Sets piece deadlines so that the torrent engine fetches in the request queue's order.</summary>
-    private async Task PrioritiseAsync(LocalReplica replica, PieceRequestQueue requests, CancellationToken cancellation)
+    private async Task PrioritiseAsync(IReadOnlyReplica replica, PieceRequestQueue requests, CancellationToken cancellation)
     {
         await _prioritising.WaitAsync(cancellation);
         try
@@ -175,7 +175,7 @@ internal sealed class OnDemandFetcher(
         // A deadline makes the engine fetch even an unwanted piece, which could write to an unreserved slice or a
         // shared file.
         bool IsPending(int piece) =>
-            replica[replica.Entry.GetSliceIndex(piece)] == SliceState.Fetching && !replica.Pieces.Has(piece);
+            replica[replica.Entry.GetSliceIndex(piece)] == SliceState.Fetching && !replica.HasPiece(piece);
     }
 
     private void CheckPause(ServedModelFile file, int firstPiece, int lastPiece)
@@ -183,7 +183,7 @@ internal sealed class OnDemandFetcher(
         if (gate.Reasons is not [var pause, ..]) return;
         var entry = file.Content.Entry;
         if (table.FindShared(entry) is { } replica && Enumerable.Range(firstPiece, lastPiece - firstPiece + 1).All(
-            piece => replica.Pieces.Has(piece)
+            piece => replica.HasPiece(piece)
                 || replica[entry.GetSliceIndex(piece)] is SliceState.Held or SliceState.Trash)) return;
         throw ModelEndpointException.Unavailable(
             $"{file.File.Path} of {entry.Model} is incomplete on this node, and transfers are paused " +

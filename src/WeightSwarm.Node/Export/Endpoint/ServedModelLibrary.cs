@@ -15,7 +15,7 @@ namespace WeightSwarm.Node.Export.Endpoint;
 /// lists of the most recently requested ones. Thread-safe.
 /// </summary>
 internal sealed class ServedModelLibrary(
-    SwarmHandle swarm, ReplicaTable table, ModelContentProvider contents, CommitProofProvider proofs,
+    SwarmHandle swarm, IReadOnlyReplicaTable table, ModelContentProvider contents, CommitProofProvider proofs,
     HuggingFaceFallbackProxy fallback)
 {
     private const int MaxCached = 16;

@@ -1,9 +1,9 @@
 using System.IO.Pipelines;
 using Microsoft.AspNetCore.Http;
 using WeightSwarm.Node.Networking.Origins;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
-using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Scrub;
 
@@ -14,7 +14,7 @@ namespace WeightSwarm.Node.Export.Endpoint;
 /// any of it is sent; a corrupt one is repaired from peers, or the response fails.
 /// </summary>
 internal sealed partial class VerifiedFileStreamer(
-    ReplicaTable table, OnDemandFetcher fetcher, IStoredModelSource storedModels, Func<IScrubReader> readers,
+    IReadOnlyReplicaTable table, OnDemandFetcher fetcher, IStoredModelSource storedModels, Func<IScrubReader> readers,
     Clock clock, ILogger<VerifiedFileStreamer> log)
 {
     private const int BlockBytes = 1 << 20, MaxMismatches = 2;
@@ -98,7 +98,7 @@ internal sealed partial class VerifiedFileStreamer(
             var slice = entry.GetSliceIndex(piece);
             var (first, count) = entry.GetPieceRange(slice);
             if (replica[slice] == SliceState.Held) offset = file.GetPieceOffset(first + count);
-            else if (replica.Pieces.Has(piece)) offset = file.GetPieceOffset(piece + 1);
+            else if (replica.HasPiece(piece)) offset = file.GetPieceOffset(piece + 1);
             else return offset;
         }
         return end;
@@ -129,17 +129,17 @@ internal sealed partial class VerifiedFileStreamer(
     /// <summary>
     /// Re-verifies a piece on disk. If corrupt, its model slice is no longer advertised and is repaired.
     /// </summary>
-    private async Task ReportDamageAsync(LocalReplica replica, int piece, CancellationToken cancellation)
+    private async Task ReportDamageAsync(IReadOnlyReplica replica, int piece, CancellationToken cancellation)
     {
-        var model = replica.GetSnapshot(replica.GetFolder(replica.Entry.GetSliceIndex(piece)));
+        var model = replica.GetSnapshot(replica.Entry.GetSliceIndex(piece));
         var reading = new SliceVerifier(model, replica.Entry.GetSliceIndex(piece), piece, readers(), clock.Now.UnixMs);
-        if ((await HungFolderGuard.RunAsync(model.Disk, reading.VerifyNextPiece)).Bad is not null)
+        if ((await model.Disk.RunAsync(reading.VerifyNextPiece)).Bad is not null)
         {
             await RepairAsync(model, reading.Finding).WaitAsync(cancellation);
             return;
         }
         // That read bypassed the page cache, so the bad bytes may be there.
-        await HungFolderGuard.RunAsync(model.Disk, () =>
+        await model.Disk.RunAsync(() =>
         {
             using var cached = File.OpenHandle(model.Folder.Locate(piece).Path);
             LinuxFileSyscalls.DropCached(cached, 0, 0);
@@ -154,7 +154,7 @@ internal sealed partial class VerifiedFileStreamer(
     {
         await storedModels.ReportFindingAsync(damage with { IsComplete = false });
         var slice = SliceVerifier.Resume(model, damage.Slice, cursor: null, readers(), clock.Now.UnixMs);
-        while (!slice.IsDone) await HungFolderGuard.RunAsync(model.Disk, slice.VerifyNextPiece);
+        while (!slice.IsDone) await model.Disk.RunAsync(slice.VerifyNextPiece);
         await storedModels.ReportFindingAsync(slice.Finding);
     }
 

@@ -1,6 +1,6 @@
 using System.Buffers;
 using WeightSwarm.Node.Networking.Manifests;
-using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 
 namespace WeightSwarm.Node.Export.Endpoint;
@@ -22,7 +22,7 @@ internal sealed class VerifiedPieceReader(ServedModelFile file, int lastPiece) :
 
     /// <summary>Returns a piece's bytes, valid until the next call; empty if it is corrupt or not on disk.</summary>
     /// <exception cref="VolumeNotRespondingException">The piece's disk hangs.</exception>
-    public async ValueTask<ReadOnlyMemory<byte>> GetAsync(LocalReplica replica, int piece)
+    public async ValueTask<ReadOnlyMemory<byte>> GetAsync(IReadOnlyReplica replica, int piece)
     {
         if (_current?.Piece != piece)
         {
@@ -46,14 +46,13 @@ internal sealed class VerifiedPieceReader(ServedModelFile file, int lastPiece) :
     /// </summary>
     public void Dispose() => ReturnCurrent();
 
-    private void Fill(LocalReplica replica, int piece)
+    private void Fill(IReadOnlyReplica replica, int piece)
     {
         for (var next = piece + _ahead.Count; next <= Math.Min(piece + _depth, lastPiece); next++)
         {
             if (next > piece && replica[replica.Entry.GetSliceIndex(next)] != SliceState.Held) return;
-            var (wanted, folder) = (next, replica.GetFolder(replica.Entry.GetSliceIndex(next)));
-            var source = new LocalPieceSource(replica.GetRoot(folder), folder.Files);
-            _ahead.Enqueue((wanted, HungFolderGuard.RunAsync(folder.Disk, () => Read(source, wanted))));
+            var (wanted, source) = (next, replica.GetSource(replica.Entry.GetSliceIndex(next)));
+            _ahead.Enqueue((wanted, source.Disk.RunAsync(() => Read(source, wanted))));
         }
     }
 
@@ -61,7 +60,7 @@ internal sealed class VerifiedPieceReader(ServedModelFile file, int lastPiece) :
     {
         var length = (int)file.Content.Metainfo.GetPieceBytes(piece);
         var buffer = ArrayPool<byte>.Shared.Rent(length);
-        if (folder.TryRead(file.Content.Metainfo, piece, buffer.AsSpan(0, length))) return buffer;
+        if (folder.TryRead(file.Content.Metainfo, piece, buffer.AsMemory(0, length))) return buffer;
         ArrayPool<byte>.Shared.Return(buffer);
         return null;
     }

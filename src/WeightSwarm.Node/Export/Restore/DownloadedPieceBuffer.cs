@@ -142,7 +142,7 @@ internal sealed class DownloadedPieceBuffer : IDisposable
         var metainfo = _content.Metainfo;
         var bytes = _piece.AsMemory(0, (int)metainfo.GetPieceBytes(piece));
         var (path, offset) = _files.Locate(piece);
-        if (!_files.TryRead(metainfo, piece, bytes.Span))
+        if (!_files.TryRead(metainfo, piece, bytes))
             throw new CommandException(
                 CommandExitCode.Failure, "disk",
                 $"{_content.Entry.Model}: {path} failed verification after writing; check its volume and run " +

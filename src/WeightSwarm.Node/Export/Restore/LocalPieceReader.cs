@@ -1,4 +1,5 @@
 using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
@@ -15,7 +16,7 @@ namespace WeightSwarm.Node.Export.Restore;
 /// <param name="replica">The loaded replica, which says where each slice is; null to search every folder.</param>
 /// <param name="timeout">The time allowed for reading one piece.</param>
 internal sealed class LocalPieceReader(
-    ModelContent content, List<LocalPieceSource> folders, LocalReplica? replica, TimeSpan timeout)
+    ModelContent content, List<LocalPieceSource> folders, IReadOnlyReplica? replica, TimeSpan timeout)
 {
     private byte[]? _buffer;
 
@@ -36,9 +37,9 @@ internal sealed class LocalPieceReader(
             try
             {
                 var isCut = ledger.UsesSliceFiles(donation.Id);
-                if (HungFolderGuard.Run(donation.Path, () =>
+                if (donation.Disk.Run(() =>
                         Directory.Exists(folder) ? ModelDiskLayout.Open(content, isCut, folder) : null) is { } layout)
-                    found.Add(new(Path.Combine(folder, content.Metainfo.Name), layout) { Disk = donation.Path });
+                    found.Add(new(Path.Combine(folder, content.Metainfo.Name), layout) { Disk = donation.Disk });
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
@@ -60,8 +61,7 @@ internal sealed class LocalPieceReader(
             var bytes = _buffer.AsMemory(0, (int)content.Metainfo.GetPieceBytes(piece));
             try
             {
-                if (await HungFolderGuard
-                    .RunAsync(folder.Disk, () => folder.TryRead(content.Metainfo, piece, bytes.Span))
+                if (await folder.Disk.RunAsync(() => folder.TryRead(content.Metainfo, piece, bytes))
                     .WaitAsync(timeout, cancellation))
                     return bytes;
             }
@@ -80,8 +80,8 @@ internal sealed class LocalPieceReader(
     {
         if (replica is null or { InPlace: true }) return [.. folders];
         var slice = replica.Entry.GetSliceIndex(piece);
-        if (replica[slice] is SliceState.Missing or SliceState.Fetching && !replica.Pieces.Has(piece)) return [];
-        var root = replica.GetRoot(replica.GetFolder(slice));
+        if (replica[slice] is SliceState.Missing or SliceState.Fetching && !replica.HasPiece(piece)) return [];
+        var root = replica.GetSource(slice).Root;
         return [.. folders.OrderByDescending(folder => folder.Root == root)];
     }
 }

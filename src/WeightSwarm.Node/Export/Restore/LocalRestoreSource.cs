@@ -10,7 +10,7 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 namespace WeightSwarm.Node.Export.Restore;
 
 /// <summary>Finds this node's own data for a restore.</summary>
-internal sealed class LocalRestoreSource(NodeStore store, DonationLedger ledger, ReplicaTable table)
+internal sealed class LocalRestoreSource(NodeStore store, DonationLedger ledger, IReadOnlyReplicaTable table)
 {
     private const int MaxListedFiles = 5;
 
@@ -23,7 +23,7 @@ internal sealed class LocalRestoreSource(NodeStore store, DonationLedger ledger,
             var folders = await Task.Run(() => LocalPieceReader.FindFolders(content, store, ledger), cancellation)
                 .WaitAsync(timeout, cancellation);
             // If no peer can supply a piece, even unrecorded data is worth reading.
-            var replica = isCatalogued ? table.Models.GetValueOrDefault(content.Entry.ModelId) : null;
+            var replica = isCatalogued ? table.Find(content.Entry.ModelId) : null;
             return new LocalPieceReader(content, folders, replica, timeout);
         }
         catch (TimeoutException)

@@ -2,6 +2,7 @@ using System.Collections;
 using System.Collections.Concurrent;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.Storage.Donations;
@@ -64,13 +65,13 @@ internal sealed class RestoreStagingFolder : IDisposable
                 lockFile.Dispose();
             }
         }
-        catch (IOException e) when (DiskErrorClassifier.IsLocked(e))
+        catch (IOException e) when (Disk.Classify(e) == DiskError.Locked)
         {
             throw new CommandException(
                 CommandExitCode.Refused, "busy",
                 $"another restore of {name} into {target} is running; wait for it, or choose another folder");
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException && !DiskErrorClassifier.IsNoSpace(e))
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException && Disk.Classify(e) != DiskError.Full)
         {
             throw new CommandException(
                 CommandExitCode.Failure, "not-writable",

@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
 
@@ -43,7 +44,7 @@ internal sealed class RestoredFileMover(string staging, string target, Immutable
         {
             var reason = $"cannot write to '{target}': {e.Message}";
             throw RollBack(
-                DiskErrorClassifier.IsNoSpace(e) ? new(CommandExitCode.NoSpace, "no-space", reason) : Failed(reason));
+                Disk.Classify(e) == DiskError.Full ? new(CommandExitCode.NoSpace, "no-space", reason) : Failed(reason));
         }
     }
 

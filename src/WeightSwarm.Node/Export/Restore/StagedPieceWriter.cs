@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
 
@@ -40,7 +41,7 @@ internal sealed class StagedPieceWriter(
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw staging.CreateWriteError(path, e.Message, DiskErrorClassifier.IsNoSpace(e));
+            throw staging.CreateWriteError(path, e.Message, Disk.Classify(e) == DiskError.Full);
         }
     }
 
@@ -56,7 +57,7 @@ internal sealed class StagedPieceWriter(
             foreach (var piece in Enumerable.Range(file.FirstPiece, file.Pieces))
             {
                 cancellation.ThrowIfCancellationRequested();
-                var bytes = buffer.AsSpan(0, (int)_metainfo.GetPieceBytes(piece));
+                var bytes = buffer.AsMemory(0, (int)_metainfo.GetPieceBytes(piece));
                 staged[piece] = folder.TryRead(_metainfo, piece, bytes);
                 report(new RestoreProgress("checking", done += bytes.Length, total, 0, 0, file.Path));
             }

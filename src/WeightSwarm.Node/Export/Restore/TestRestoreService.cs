@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Hosting;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
@@ -104,7 +105,7 @@ internal sealed class TestRestoreService(
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or TorrentEngineException)
         {
-            Record(entry, started, 0, ok: false, DiskErrorClassifier.IsNoSpace(e) ? "no-space" : "failure");
+            Record(entry, started, 0, ok: false, Disk.Classify(e) == DiskError.Full ? "no-space" : "failure");
             throw;
         }
         finally

@@ -35,8 +35,8 @@ internal sealed class FilePublishPermissionCheck(StateFolder state, NodeStore st
                     CommandExitCode.VerificationFailed, "changed",
                     $"'{file.FullPath}' changed while it was being checked; nothing was catalogued: add it again");
             if (file.Bytes == 0) continue;
-            if (secrets.Contains((now.Device, now.Inode)) || IsBelow(real, stateFolder)
-                && !donations.Exists(donation => IsBelow(real, ModelLocation.Resolve(donation))))
+            if (secrets.Contains((now.Device, now.Inode)) || Paths.IsWithin(real, stateFolder)
+                && !donations.Exists(donation => Paths.IsWithin(real, ModelLocation.Resolve(donation))))
                 throw CreateRejection(
                     "daemon-file", file, real, "belongs to the daemon's state or configuration, which hold its secrets",
                     "move the file elsewhere if it is part of your model");
@@ -56,9 +56,6 @@ internal sealed class FilePublishPermissionCheck(StateFolder state, NodeStore st
         }
         return caller.CanRead(real);
     }
-
-    private static bool IsBelow(string path, string folder) =>
-        path.StartsWith(folder.TrimEnd('/') + "/", StringComparison.Ordinal);
 
     private static CommandException CreateRejection(
         string code, ScannedFile file, string real, string problem, string remedy) =>

@@ -32,7 +32,7 @@ internal static class GitCloneReader
     {
         if (FindGitFolder(folder) is not { } git) return null;
         var isOrigin = false;
-        foreach (var line in SmallFileReader.ReadLines(Path.Combine(GetCommonFolder(git), "config")))
+        foreach (var line in BoundedFileReader.ReadLines(Path.Combine(GetCommonFolder(git), "config")))
         {
             if (line.StartsWith('[')) isOrigin = line == "[remote \"origin\"]";
             else if (isOrigin && line.Split('=', 2) is [var key, var url] && key.Trim() == "url") return url.Trim();
@@ -44,7 +44,7 @@ internal static class GitCloneReader
     public static List<ReleasedFile>? ListFiles(string folder)
     {
         if (FindGitFolder(folder) is not { } git || ReadHead(git) is not { } commit
-            || ParseIndex(SmallFileReader.ReadBytes(Path.Combine(git, "index"))) is not { } index) return null;
+            || ParseIndex(BoundedFileReader.ReadStart(Path.Combine(git, "index"))) is not { } index) return null;
         // The index also has staged changes.
         var listing = ReadListing(GetCommonFolder(git), commit, [.. index.Keys]);
         var isPublished = listing is not null && IsFromHub(folder, GetCommonFolder(git), commit);
@@ -77,8 +77,8 @@ internal static class GitCloneReader
     {
         var (host, branches) = (GetHost(ReadRemote(folder) ?? ""), Path.Combine(git, "refs/remotes/origin"));
         return (IsPublicHost(host) || host is "localhost" or "127.0.0.1")
-            && SmallFileReader.ListTree(branches).Select(name => Path.Combine(branches, name))
-                .Append(Path.Combine(git, "packed-refs")).SelectMany(path => SmallFileReader.ReadLines(path)).Any(
+            && FolderLister.ListTree(branches).Select(name => Path.Combine(branches, name))
+                .Append(Path.Combine(git, "packed-refs")).SelectMany(path => BoundedFileReader.ReadLines(path)).Any(
                     line => line == commit
                         || line.StartsWith($"{commit} refs/remotes/origin/", StringComparison.Ordinal));
     }
@@ -107,24 +107,24 @@ internal static class GitCloneReader
     {
         var git = Path.Combine(folder, ".git");
         if (Directory.Exists(git)) return git;
-        var to = SmallFileReader.ReadLines(git)
+        var to = BoundedFileReader.ReadLines(git)
             .FirstOrDefault(line => line.StartsWith("gitdir:", StringComparison.Ordinal));
         return to is null ? null : Path.GetFullPath(Path.Combine(folder, to[7..].Trim()));
     }
 
     /// <summary>Returns the folder that a linked working tree (git-worktree(1)) shares with the main one.</summary>
     private static string GetCommonFolder(string git) =>
-        SmallFileReader.ReadLines(Path.Combine(git, "commondir")) is [{ Length: > 0 } common, ..]
+        BoundedFileReader.ReadLines(Path.Combine(git, "commondir")) is [{ Length: > 0 } common, ..]
             ? Path.GetFullPath(Path.Combine(git, common))
             : git;
 
     private static string? ReadHead(string git)
     {
-        var head = SmallFileReader.ReadLines(Path.Combine(git, "HEAD")).FirstOrDefault("");
+        var head = BoundedFileReader.ReadLines(Path.Combine(git, "HEAD")).FirstOrDefault("");
         if (!head.StartsWith("ref:", StringComparison.Ordinal)) return ParseCommit(head);
         var reference = head[4..].Trim();
-        return ParseCommit(SmallFileReader.ReadLines(Path.Combine(GetCommonFolder(git), reference)).FirstOrDefault(""))
-            ?? SmallFileReader.ReadLines(Path.Combine(GetCommonFolder(git), "packed-refs"))
+        return ParseCommit(BoundedFileReader.ReadLines(Path.Combine(GetCommonFolder(git), reference)).FirstOrDefault(""))
+            ?? BoundedFileReader.ReadLines(Path.Combine(GetCommonFolder(git), "packed-refs"))
                 .Where(line => line.EndsWith($" {reference}", StringComparison.Ordinal))
                 .Select(line => ParseCommit(line.Split(' ')[0])).FirstOrDefault();
     }

@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Content.Formats;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Import.Add.Scanning;
+using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Import.Add;
@@ -67,7 +68,7 @@ internal static class HuggingFaceCache
         if (FindRepository(folder) is null) yield break;
         var tree = HuggingFaceCommitFileList.Load(folder, Path.GetFileName(folder));
         var listed = tree?.Files.ToDictionary(file => file.Path, file => file.Blob) ?? [];
-        foreach (var path in SmallFileReader.ListTree(folder))
+        foreach (var path in FolderLister.ListTree(folder))
             if (RecordedChecksums.FromBlobName(Path.Combine(folder, path)) is { } checksum)
                 yield return new ReleasedFile(path, Checksum: checksum);
             else if (FileChecksum.FromEtag(listed.GetValueOrDefault(path, ""), "the cache's file list") is { } other)
@@ -103,7 +104,7 @@ internal static class HuggingFaceCache
     /// <summary>Lists a repository's snapshots: main first, then newest first.</summary>
     public static ImmutableArray<string> ListSnapshots(string repository)
     {
-        var main = SmallFileReader.ReadLines(Path.Combine(repository, "refs/main")).FirstOrDefault("");
+        var main = BoundedFileReader.ReadLines(Path.Combine(repository, "refs/main")).FirstOrDefault("");
         return
         [
             .. ListSnapshotFolders(repository).OrderByDescending(f => Path.GetFileName(f) == main)
@@ -124,14 +125,14 @@ internal static class HuggingFaceCache
         {
             return ModelAliases.Create(
                 Directory.EnumerateFiles(folder, "*", options).Order(StringComparer.Ordinal)
-                    .Where(file => SmallFileReader.ReadLines(file).FirstOrDefault() == commit)
+                    .Where(file => BoundedFileReader.ReadLines(file).FirstOrDefault() == commit)
                     .Select(file => new GitRef(
                         GitRef.Shorten(Path.GetRelativePath(folder, file)), IsTag: false,
                         Math.Max(0, new DateTimeOffset(File.GetLastWriteTimeUtc(file)).ToUnixTimeMilliseconds())))
                     .Where(one => !commit.StartsWith(one.Name, StringComparison.Ordinal))
                     .OrderBy(one => one.Name != GitRef.Main),
                 [],
-                isOffMain: SmallFileReader.ReadLines(Path.Combine(folder, GitRef.Main))[0] is var main
+                isOffMain: BoundedFileReader.ReadLines(Path.Combine(folder, GitRef.Main))[0] is var main
                     && ModelName.IsCommit(main) && main != commit);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -187,7 +188,7 @@ internal static class HuggingFaceCache
         var branch = revision.Length == 0 ? "main" : revision;
         var reference = Path.Combine(repository, "refs", branch);
         if (!branch.Contains("..", StringComparison.Ordinal) &&
-            SmallFileReader.ReadLines(reference) is [var head, ..] && commits.Contains(head)) return head;
+            BoundedFileReader.ReadLines(reference) is [var head, ..] && commits.Contains(head)) return head;
         var matches = commits.Where(commit => commit.StartsWith(revision, StringComparison.OrdinalIgnoreCase)).ToList();
         if (matches is [var one]) return one;
         throw commits.Count == 0
@@ -208,5 +209,5 @@ internal static class HuggingFaceCache
 
     // An error can be ignored, because the folder scan hits the same one and reports it.
     private static List<string> ListFolders(string path) =>
-        SmallFileReader.ListOrEmpty(() => Directory.Exists(path) ? Directory.GetDirectories(path) : []);
+        FolderLister.ListOrEmpty(() => Directory.Exists(path) ? Directory.GetDirectories(path) : []);
 }

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using WeightSwarm.Core.Content.Metadata;
 using WeightSwarm.Node.Import.Add.Scanning;
+using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Import.Add;
 
@@ -43,7 +44,7 @@ internal sealed record HuggingFaceCommitFileList(string Commit, ImmutableArray<H
 
     private static HuggingFaceCommitFileList? Read(string path, string commit)
     {
-        var bytes = SmallFileReader.ReadBytes(path);
+        var bytes = BoundedFileReader.ReadStart(path);
         if (bytes.Length == 0) return null;
         try
         {

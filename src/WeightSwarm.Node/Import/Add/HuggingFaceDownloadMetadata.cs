@@ -25,7 +25,7 @@ internal static class HuggingFaceDownloadMetadata
             var records = _folders.Select(name => Path.Combine(top, name, Path.GetRelativePath(top, folder)))
                 .FirstOrDefault(Directory.Exists);
             if (records is null) continue;
-            var files = SmallFileReader.ListTree(records).Where(path => Path.GetExtension(path) == Suffix)
+            var files = FolderLister.ListTree(records).Where(path => Path.GetExtension(path) == Suffix)
                 .Select(path => Read(folder, records, path[..^Suffix.Length])).OfType<ReleasedFile>();
             // In a subfolder, relative paths differ from those in the commit.
             return top == folder ? files : files.Select(file => file with { Commit = "" });
@@ -36,7 +36,7 @@ internal static class HuggingFaceDownloadMetadata
     private static ReleasedFile? Read(string folder, string records, string path)
     {
         var record = Path.GetFullPath(Path.Combine(records, path + Suffix));
-        if (SmallFileReader.ReadLines(record) is not [var commit, var etag, var time, ..]
+        if (BoundedFileReader.ReadLines(record) is not [var commit, var etag, var time, ..]
             || FileChangeStamp.Read(Path.Combine(folder, path)) is not { } stamp) return null;
         // The Hugging Face client also allows one second of file system clock skew.
         var isUnchanged = double.TryParse(time, NumberStyles.Float, CultureInfo.InvariantCulture, out var seconds)

@@ -35,8 +35,8 @@ internal static class LicenceDetector
             ? null : LicenceTextDetector.IdentifyAll(paths.Select(ReadText));
 
     private static string ReadText(string path) =>
-        Encoding.UTF8.GetString(SmallFileReader.ReadBytes(path, LicenceTextDetector.MaxBytes));
+        Encoding.UTF8.GetString(BoundedFileReader.ReadStart(path, LicenceTextDetector.MaxBytes));
 
-    private static List<string> ListFiles(string folder) => SmallFileReader.ListOrEmpty(
+    private static List<string> ListFiles(string folder) => FolderLister.ListOrEmpty(
         () => Directory.EnumerateFiles(folder).Where(path => CompanionFileFinder.IsLicence(Path.GetFileName(path))));
 }

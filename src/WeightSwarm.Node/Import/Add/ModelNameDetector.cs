@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
 using WeightSwarm.Core.Content.Metadata;
 using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Node.Import.Add.Scanning;
+using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Import.Add;
 
@@ -37,7 +37,7 @@ internal static partial class ModelNameDetector
 
     private static string? FromWebUiMetadata(string folder)
     {
-        var url = SmallFileReader.ReadLines(Path.Combine(folder, "huggingface-metadata.txt"))
+        var url = BoundedFileReader.ReadLines(Path.Combine(folder, "huggingface-metadata.txt"))
             .FirstOrDefault(line => line.StartsWith("url:", StringComparison.Ordinal));
         return url is null ? null : ValidateName(ModelReference.Parse(url[4..]).Name);
     }
@@ -50,7 +50,7 @@ internal static partial class ModelNameDetector
         var mention = new Regex(
             $@"(?<![\w.-])[A-Za-z0-9][\w.-]{{0,95}}/{Regex.Escape(folderName)}(?![\w-]|\.\w)", RegexOptions.IgnoreCase);
         // Cards also mention the folder to download to, as in "--local-dir pretrained_models/MODEL".
-        var byLocal = SmallFileReader.ReadLines(card, MaxCardBytes)
+        var byLocal = BoundedFileReader.ReadLines(card, MaxCardBytes)
             .SelectMany(line => mention.Matches(line).Select(match => (match.Value, IsLocal:
                 LocalPathRegex().IsMatch(line.AsSpan(0, match.Index))
                 || HuggingFaceNameParser.Parse(match.Value) is null)))

@@ -5,7 +5,6 @@ using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Import.Add.Formats;
 using WeightSwarm.Node.Import.Add.Hashing;
-using WeightSwarm.Node.Import.Add.Scanning;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
@@ -126,7 +125,7 @@ internal sealed class ModelPublisher(
         var formats = model.Files.Select(file => Path.GetExtension(file.Path).TrimStart('.'))
             .Intersect(["safetensors", "gguf", "onnx"]);
         var card = model.Files.FirstOrDefault(file => ModelCardReader.IsCard(file.Path)) is { } readme
-            ? ModelCard.Read(SmallFileReader.ReadBytes(readme.FullPath, ModelCard.MaxBytes)) : null;
+            ? ModelCard.Read(BoundedFileReader.ReadStart(readme.FullPath, ModelCard.MaxBytes)) : null;
         var task = InferenceTaskMetadata.Create(card, architecture, model.Files.Any(one => one.Path == "config.json"));
         return [.. formats, task.PipelineTag, task.Library, .. card?.Tags ?? []];
     }

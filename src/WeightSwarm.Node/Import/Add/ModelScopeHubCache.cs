@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using WeightSwarm.Node.Import.Add.Scanning;
+using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Import.Add;
 
@@ -47,7 +47,7 @@ internal static partial class ModelScopeHubCache
     /// <summary>Reads the value from a pickle of {"id": "ORG/MODEL"} without interpreting it; empty if none.</summary>
     private static string ReadId(string path)
     {
-        var pickle = Encoding.Latin1.GetString(SmallFileReader.ReadBytes(path, MaxIdFileBytes));
+        var pickle = Encoding.Latin1.GetString(BoundedFileReader.ReadStart(path, MaxIdFileBytes));
         var value = IdRegex().Match(pickle).Groups[1].Value;
         // A pickled string has a one-byte length after 0x8C, or a four-byte little-endian length after 'X'.
         return value.Length == 0 ? "" : string.Concat(value.Skip(value[0] == 'X' ? 5 : 2).Take(value[1]));

@@ -2,6 +2,7 @@ using WeightSwarm.Core.Content.Formats;
 using WeightSwarm.Core.Content.Metadata;
 using WeightSwarm.Node.Import.Add.Hashing;
 using WeightSwarm.Node.Import.Add.Scanning;
+using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Import.Add;
@@ -22,11 +23,11 @@ internal static class RecordedChecksums
         FolderScanResult scan, ReleasedFiles released, ModelFileFilter filter, Func<string, bool> mustBeOriginal)
     {
         // A list beside a single file is not in the scan.
-        var listed = SmallFileReader.ListOrEmpty(() => new DirectoryInfo(scan.Root).GetFiles().Select(f => f.Name))
+        var listed = FolderLister.ListOrEmpty(() => new DirectoryInfo(scan.Root).GetFiles().Select(f => f.Name))
             .Union(scan.Files.Select(file => file.Path))
             .Where(path => ChecksumListParser.IsList(path) && !filter.IsExcluded(path))
             .SelectMany(path => ChecksumListParser.Parse(
-                path, SmallFileReader.ReadBytes(Path.Combine(scan.Root, path), ChecksumListParser.MaxBytes)))
+                path, BoundedFileReader.ReadStart(Path.Combine(scan.Root, path), ChecksumListParser.MaxBytes)))
             .ToLookup(line => line.Path, line => line.Checksum);
         return scan with { Files = [.. scan.Files.Select(file => file with { Checksums = [.. Collect(file)] })] };
 

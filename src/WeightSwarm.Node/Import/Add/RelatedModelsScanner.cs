@@ -2,6 +2,7 @@ using WeightSwarm.Core.Content.Formats;
 using WeightSwarm.Core.Content.Metadata;
 using WeightSwarm.Node.Import.Add.Formats;
 using WeightSwarm.Node.Import.Add.Scanning;
+using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Import.Add;
 
@@ -14,7 +15,7 @@ internal static class RelatedModelsScanner
         var files = scan.Files.ToDictionary(file => file.Path, StringComparer.Ordinal);
         var reader = new RelatedModelsReader(name, files.Keys);
         foreach (var path in reader.ConfigPaths)
-            reader.Read(path, SmallFileReader.ReadBytes(files[path].FullPath, RelatedModelsReader.MaxBytes + 1));
+            reader.Read(path, BoundedFileReader.ReadStart(files[path].FullPath, RelatedModelsReader.MaxBytes + 1));
         // If the header is unreadable, hashing, which comes next, reports the error.
         if (reader.GgufPath is { } gguf && ModelInspector.ReadGgufHeader(files[gguf], default) is { } header)
             reader.Read(header);
@@ -27,7 +28,7 @@ internal static class RelatedModelsScanner
         var files = scan.Files.ToDictionary(file => file.Path, StringComparer.Ordinal);
         var reader = new RelatedModelsReader("", files.Keys);
         foreach (var path in reader.ConfigPaths)
-            if (!reader.Read(path, SmallFileReader.ReadBytes(files[path].FullPath, RelatedModelsReader.MaxBytes + 1)))
+            if (!reader.Read(path, BoundedFileReader.ReadStart(files[path].FullPath, RelatedModelsReader.MaxBytes + 1)))
                 yield return $"warning: '{path}' cannot be parsed as JSON, so the model may not load, and any " +
                     "other models that it needs cannot be read from that file";
     }

@@ -2,7 +2,7 @@ using System.Text.Json;
 using WeightSwarm.Core.Content.Formats;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Import.Add;
-using WeightSwarm.Node.Import.Add.Scanning;
+using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Import.Adopt;
 
@@ -102,7 +102,7 @@ internal static class LlamaCppCacheReader
 
     private static string ReadEtagHash(string path)
     {
-        var tag = SmallFileReader.ReadLines(path + ".etag").FirstOrDefault("").Trim('"');
+        var tag = BoundedFileReader.ReadLines(path + ".etag").FirstOrDefault("").Trim('"');
         return Hash256.TryParseHex(tag, out _) ? tag : "";
     }
 
@@ -110,7 +110,7 @@ internal static class LlamaCppCacheReader
     {
         try
         {
-            using var json = JsonDocument.Parse(Encoding.UTF8.GetString(SmallFileReader.ReadBytes(path)));
+            using var json = JsonDocument.Parse(Encoding.UTF8.GetString(BoundedFileReader.ReadStart(path)));
             return json.RootElement.Clone();
         }
         catch (JsonException)

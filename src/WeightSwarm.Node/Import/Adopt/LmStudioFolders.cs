@@ -1,6 +1,6 @@
 using System.Text.Json;
 using WeightSwarm.Node.Import.Add;
-using WeightSwarm.Node.Import.Add.Scanning;
+using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Import.Adopt;
 
@@ -16,7 +16,7 @@ internal static class LmStudioFolders
     public static IEnumerable<string> ListConfigured(string home, IEnumerable<string?> defaults)
     {
         var moved = home.Length == 0 ? null : Normalise(
-            SmallFileReader.ReadLines(Path.Combine(home, ".lmstudio-home-pointer"), MaxSettingsBytes)[0].Trim('"'));
+            BoundedFileReader.ReadLines(Path.Combine(home, ".lmstudio-home-pointer"), MaxSettingsBytes)[0].Trim('"'));
         return defaults.Prepend(moved).OfType<string>()
             .Select(data => ReadModelFolder(data) ?? (data == moved ? Path.Combine(data, "models") : null))
             .OfType<string>();
@@ -35,7 +35,7 @@ internal static class LmStudioFolders
         try
         {
             using var settings = JsonDocument.Parse(
-                SmallFileReader.ReadBytes(Path.Combine(data, "settings.json"), MaxSettingsBytes));
+                BoundedFileReader.ReadStart(Path.Combine(data, "settings.json"), MaxSettingsBytes));
             return Normalise(settings.RootElement.GetProperty("downloadsFolder").GetString());
         }
         catch (Exception e) when (e is JsonException or KeyNotFoundException or InvalidOperationException)

@@ -68,7 +68,7 @@ internal static class ModelFolderReader
 
     private static DiscoveredModelFile Describe(ScannedFile file) => new(
         file.Path, file.FullPath, file.Bytes, file.Bytes <= MaxHashedBytes
-            ? Hash256.Compute(SmallFileReader.ReadBytes(file.FullPath)).ToString()
+            ? Hash256.Compute(BoundedFileReader.ReadStart(file.FullPath)).ToString()
             : file.Checksums is [{ IsAdvisory: false, Hex.Length: 2 * Hash256.Size } known, ..] ? known.Hex : "");
 
     private static ImmutableArray<string> ListBrokenLinks(string path) => !Directory.Exists(path) ? [] :

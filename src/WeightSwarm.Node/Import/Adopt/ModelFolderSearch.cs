@@ -47,9 +47,9 @@ internal static class ModelFolderSearch
         ToolCacheFolder store, string folder, int depth, CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
-        var stored = SmallFileReader.ListOrEmpty(() => ReadProgramStore(store, folder, cancellation));
-        var files = SmallFileReader.ListOrEmpty(() => Directory.EnumerateFiles(folder).Order(StringComparer.Ordinal));
-        var folders = SmallFileReader.ListOrEmpty(
+        var stored = FolderLister.ListOrEmpty(() => ReadProgramStore(store, folder, cancellation));
+        var files = FolderLister.ListOrEmpty(() => Directory.EnumerateFiles(folder).Order(StringComparer.Ordinal));
+        var folders = FolderLister.ListOrEmpty(
             () => Directory.EnumerateDirectories(folder).Order(StringComparer.Ordinal));
         var names = files.Concat(folders).Select(path => Path.GetFileName(path)).ToList();
         if (stored.Count == 0 && IsModel(store, folder, names, files.FindAll(IsWeightFile)))
@@ -85,7 +85,7 @@ internal static class ModelFolderSearch
             && HuggingFaceCache.IsRepository(repository) && ModelName.IsCommit(Path.GetFileName(folder));
         var isMarked = isNamed || isSnapshot || ModelCardReader.Read(folder) is { Licences.IsEmpty: false };
         if (!isMarked && !isDownload && !names.Contains(".git")) return false;
-        var below = SmallFileReader.ListTree(folder).FindAll(path =>
+        var below = FolderLister.ListTree(folder).FindAll(path =>
             (IsWeightFile(path) || (isMarked || isDownload) && HasWeightFormat(path))
             && ModelFileFilter.Default.GetSkipReason(path) is null);
         if (below.Count == 0 || !isDownload && !names.Contains(".git")) return below.Count > 0;

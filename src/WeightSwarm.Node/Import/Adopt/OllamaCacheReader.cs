@@ -1,6 +1,6 @@
 using System.Text.Json;
 using WeightSwarm.Node.Import.Add;
-using WeightSwarm.Node.Import.Add.Scanning;
+using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Import.Adopt;
@@ -102,7 +102,7 @@ internal static class OllamaCacheReader
         if (name.IsInDefaultRegistry) return setup;
         foreach (var layer in layers.Where(layer => OllamaLayerNames.IsText(layer.Kind)))
         {
-            var text = Encoding.UTF8.GetString(SmallFileReader.ReadBytes(FindBlob(folder, layer.Sha256), MaxTextBytes));
+            var text = Encoding.UTF8.GetString(BoundedFileReader.ReadStart(FindBlob(folder, layer.Sha256), MaxTextBytes));
             if (Hash256.Compute(Encoding.UTF8.GetBytes(text)).ToString() != layer.Sha256) return null;
             setup.Layers.Add(new OllamaLayerInfo { Kind = layer.Kind, Text = text });
         }
@@ -110,14 +110,14 @@ internal static class OllamaCacheReader
     }
 
     // Manifests that Ollama creates end with a newline, even if no layer names its source.
-    private static bool WasCreatedHere(string manifest) => SmallFileReader.ReadBytes(manifest) is var bytes
+    private static bool WasCreatedHere(string manifest) => BoundedFileReader.ReadStart(manifest) is var bytes
         && bytes.AsSpan().StartsWith("{\"schemaVersion\":2,\"mediaType\""u8) && bytes.AsSpan().EndsWith("}]}\n"u8);
 
     private static List<Layer>? ReadLayers(string folder, string manifest, bool isChild = false)
     {
         try
         {
-            using var json = JsonDocument.Parse(SmallFileReader.ReadBytes(manifest));
+            using var json = JsonDocument.Parse(BoundedFileReader.ReadStart(manifest));
             var root = json.RootElement;
             if (!isChild && root.TryGetProperty("manifests", out var list))
             {

@@ -1,5 +1,4 @@
 using Google.Protobuf;
-using WeightSwarm.Node.Import.Add.Scanning;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.V1;
@@ -40,7 +39,7 @@ internal static class SavedOllamaSettings
     {
         try
         {
-            return SmallFileReader.ReadBytes(GetPath(state, model, weights)) is { Length: > 0 } bytes
+            return BoundedFileReader.ReadStart(GetPath(state, model, weights)) is { Length: > 0 } bytes
                 ? OllamaSetupInfo.Parser.ParseFrom(bytes) : null;
         }
         catch (InvalidProtocolBufferException)

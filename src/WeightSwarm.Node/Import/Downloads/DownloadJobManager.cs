@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Diagnostics;
@@ -235,7 +236,7 @@ internal sealed partial class DownloadJobManager(
         catch (Exception e) when (e is CommandException or IOException or UnauthorizedAccessException)
         {
             Fail(job, e as CommandException ?? new CommandException(
-                DiskErrorClassifier.IsNoSpace(e) ? CommandExitCode.NoSpace : CommandExitCode.Failure, "disk",
+                Disk.Classify(e) == DiskError.Full ? CommandExitCode.NoSpace : CommandExitCode.Failure, "disk",
                 e.Message));
         }
         catch (Exception e)

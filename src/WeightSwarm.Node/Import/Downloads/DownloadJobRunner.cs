@@ -1,5 +1,6 @@
 using WeightSwarm.Node.Import.Add;
 using WeightSwarm.Node.Networking.Pausing;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
 
@@ -49,8 +50,7 @@ internal sealed class DownloadJobRunner(
     {
         var source = sources.First(source => source.CanDownload(job.Stored));
         // A missing disk or token can take days, so the job waits for them before it takes a slot.
-        var donation = await scheduler.WaitForDonationAsync(job, cancellation);
-        job.NeedsToken = source.NeedsToken(job, job.Stored.GetDownloadFolder(donation.Path));
+        job.NeedsToken = await NeedsTokenAsync(source, job, cancellation);
         if (job.NeedsToken)
         {
             job.Progress.SetWaiting("Hugging Face requires your token: set HF_TOKEN and add the model again");
@@ -58,11 +58,21 @@ internal sealed class DownloadJobRunner(
         }
         while (true)
         {
-            donation = await scheduler.WaitForDonationAsync(job, cancellation);
+            var donation = await scheduler.WaitForDonationAsync(job, cancellation);
             using (var attempt = new DownloadAttempt(job, donation, space, scheduler))
                 if (await TryRunAsync(source, attempt, cancellation) is { } result)
                     return result;
             await Task.Delay(space.RetryInterval, clock.Time, cancellation);
+        }
+    }
+
+    private async Task<bool> NeedsTokenAsync(IDownloadSource source, DownloadJob job, CancellationToken cancellation)
+    {
+        while (true)
+        {
+            var donation = await scheduler.WaitForDonationAsync(job, cancellation);
+            var folder = job.Stored.GetDownloadFolder(donation.Path);
+            if (donation.Disk.RunOr<bool?>(null, () => source.NeedsToken(job, folder)) is { } needs) return needs;
         }
     }
 
@@ -93,7 +103,8 @@ internal sealed class DownloadJobRunner(
                 $"{e.Message}; {job.VerifiedFiles} of {Plural.Format(model.Files.Length, "file")} arrived in full, " +
                 $"and the download is kept in '{attempt.Folder.Files}'");
         }
-        catch (IOException e) when (DiskErrorClassifier.IsNoSpace(e) || space.IsUnwritable(job.Stored.Donation)
+        catch (IOException e) when (Disk.Classify(e) is DiskError.Full or DiskError.NotResponding
+            || space.IsUnwritable(job.Stored.Donation)
             || attempt.Reservations.Any(reservation => space.IsUnwritable(reservation.Donation)))
         {
             job.Progress.SetWaiting(e.Message);

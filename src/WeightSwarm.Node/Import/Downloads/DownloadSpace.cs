@@ -3,20 +3,22 @@ using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Networking.HuggingFace;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Dedup;
+using WeightSwarm.Node.Storage.Replicas.Fetch;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 
 namespace WeightSwarm.Node.Import.Downloads;
 
 /// <summary>Finds and frees the donated space that models are downloaded to.</summary>
 internal sealed class DownloadSpace(
-    DonationLedger ledger, IdenticalFileFinder identical, NodeStore store, SwarmHandle swarm, ReplicaTable table,
-    ReplicaWorkQueue replicas)
+    DonationLedger ledger, IdenticalFileFinder identical, NodeStore store, SwarmHandle swarm, IReadOnlyReplicaTable table,
+    DownloadedModelImporter importer)
 {
     public const string DonationReturnedCode = "donation-returned";
 
@@ -43,7 +45,7 @@ internal sealed class DownloadSpace(
             .ToList();
         // A download that has already started stays in its donated folder.
         if (present.Find(d => d.Donation.Id == earlier
-            || Directory.Exists(wanted.GetDownloadFolder(d.Donation.Path).Files)) is { } started)
+            || DiskFiles.FolderExists(wanted.GetDownloadFolder(d.Donation.Path).Files)) is { } started)
             return started.Donation;
         var layouts = present.OrderByDescending(d => d.AvailableBytes)
             .Select(d => (d.Donation, Layout: CreateLayout(wanted, files, d.Donation)))
@@ -104,8 +106,8 @@ internal sealed class DownloadSpace(
         var layout = CreateLayout(job, files.Select(file =>
         {
             var path = folder.Locate(file.Path);
-            if (present.FirstOrDefault(d => DonationPaths.IsWithin(path, d.Donation.Path))?.Donation.Id is not { } id
-                || FileMetadata.Read(path) is not { } stat) return new(file.Path, file.Bytes, file.Bytes, job.Donation);
+            if (present.FirstOrDefault(d => Paths.IsWithin(path, d.Donation.Path))?.Donation.Id is not { } id
+                || DiskFiles.ReadMetadata(path) is not { } stat) return new(file.Path, file.Bytes, file.Bytes, job.Donation);
             // Only the import links such a file, so an interrupted run has already used the space for uniting slices.
             isUnited |= id != job.Donation && stat.Links > 1;
             return new DownloadFile(
@@ -148,13 +150,7 @@ internal sealed class DownloadSpace(
     public async Task CleanUpAsync(StoredDownloadJob stored, Hash256 model)
     {
         if (DeleteFolders(stored) is not { Count: > 1 } donations) return;
-        // Uniting a slice copied the ends of some files to another folder.
-        await replicas.InvokeAsync(_ =>
-        {
-            foreach (var (replica, folder) in table.FindFolders((_, folder) => folder.Key.Model == model))
-                folder.LeftByOthers.UnionWith(replica.Held.Slices.Where(slice => replica.GetFolder(slice) != folder));
-            return Task.FromResult(true);
-        });
+        await importer.FreeStrayDataAsync(model);
         foreach (var donation in donations) await ledger.RecountAsync(donation, CancellationToken.None);
     }
 
@@ -166,7 +162,7 @@ internal sealed class DownloadSpace(
         ModelName.IsCommit(torrent) && !ledger.UsesSliceFiles(donation)
             ? store.Models.List()
                 .Where(local => local.Donation == donation && store.Models.ListFolders(local.Key.Model).Count == 1)
-                .Select(local => Path.Combine(local.Key.Folder, torrent)).FirstOrDefault(Directory.Exists)
+                .Select(local => Path.Combine(local.Key.Folder, torrent)).FirstOrDefault(DiskFiles.FolderExists)
             : null;
 
     public bool IsUnwritable(Guid donation) => ledger.GetStatus(donation) is { IsWritable: false };
@@ -184,7 +180,7 @@ internal sealed class DownloadSpace(
     {
         if (stored.Lookup is not null) return [];
         var used = ledger.GetStatus().Where(d => d.IsWritable).Select(d => d.Donation)
-            .Where(d => Directory.Exists(stored.GetDownloadFolder(d.Path).Path)).ToList();
+            .Where(d => DiskFiles.FolderExists(stored.GetDownloadFolder(d.Path).Path)).ToList();
         foreach (var donation in used) stored.GetDownloadFolder(donation.Path).Delete();
         return used.ConvertAll(donation => donation.Id);
     }
@@ -198,10 +194,10 @@ internal sealed class DownloadSpace(
         var (id, pinned) = (status.Donation.Id, store.Pins.List());
         var incoming = Incoming.Where(job => job.Key.Number != except).SelectMany(job => job.Value.Files)
             .Where(file => file.Donation == id).Sum(file => file.Bytes);
-        var held = table.ListFolders(id)
-            .Where(each => ledger.Intake.IsFollowed(each.Folder.Key.Model) && !pinned.Contains(each.Folder.Key.Model))
-            .Sum(each => each.Replica.GetSlicesIn(each.Folder, each.Replica.Held).Slices
-                .Sum(each.Replica.Entry.GetSliceBytes));
+        var held = table.All
+            .Where(each => ledger.Intake.IsFollowed(each.Entry.ModelId) && !pinned.Contains(each.Entry.ModelId))
+            .Sum(each => each.Held.Slices.Where(slice => each.GetFolder(slice).Donation == id)
+                .Sum(each.Entry.GetSliceBytes));
         return Math.Min(status.Donation.QuotaBytes, GetUsableBytes(status) + incoming + held);
     }
 

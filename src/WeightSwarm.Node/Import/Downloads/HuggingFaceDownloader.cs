@@ -5,6 +5,7 @@ using WeightSwarm.Node.Import.Add;
 using WeightSwarm.Node.Networking.HuggingFace;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.Networking.Torrents;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 
@@ -29,11 +30,11 @@ internal sealed class HuggingFaceDownloader(
         var (stored, access) = (job.Stored, job.Access);
         var model = folder.ReadModel() ?? throw attempt.CreateFolderGoneError();
         var filesUrl = access.Server.GetFilesUrl(model.Name, model.Commit);
-        var moved = Directory.Exists(folder.Files)
+        var moved = DiskFiles.FolderExists(folder.Files)
             ? null : attempt.Space.FindMovedFolder(stored.Donation, stored.ParseName().GetTorrentName(stored.Revision));
         if (moved is null)
         {
-            if (!Directory.Exists(folder.Files)) folder.Prepare(model);
+            if (!DiskFiles.FolderExists(folder.Files)) folder.Prepare(model);
             attempt.Space.DeleteStrayLinks(stored, folder);
             await FetchFilesAsync(attempt, access, model, filesUrl, cancellation);
         }

@@ -3,7 +3,7 @@ using System.Threading.Channels;
 using Microsoft.Win32.SafeHandles;
 using WeightSwarm.Node.Networking.HuggingFace;
 using WeightSwarm.Node.Networking.Origins;
-using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.Storage.Donations;
 
@@ -40,7 +40,7 @@ internal sealed class ModelDownload(
         var held = attempt.Space.GetHeldFiles(Job.Stored.Donation);
         foreach (var file in model.Files)
             if (held[file.Sha256].FirstOrDefault() is { } same)
-                HardLink.TryCreate(same, Path.Combine(attempt.Folder.Files, file.Path), file.Bytes);
+                DiskFiles.TryHardLink(same, Path.Combine(attempt.Folder.Files, file.Path), file.Bytes);
         _reservations = await attempt.ReserveAsync(model.Files, cancellation);
         Job.Progress.Set("downloading", 0, model.Bytes);
         for (var file = 0; file < model.Files.Length; file++) StartFile(file);
@@ -83,17 +83,16 @@ internal sealed class ModelDownload(
     {
         var (path, bytes) = (GetPath(file), model.Files[file].Bytes);
         attempt.Folder.CreateParent(model.Files[file].Path);
-        if (!File.Exists(path) || new FileInfo(path).Length != bytes)
+        if (!DiskFiles.FileExists(path) || DiskFiles.GetLength(path) != bytes)
         {
             log.Forget(file);
             foreach (var range in Job.PartialRanges.Keys.Where(key => key.File == file))
                 Job.PartialRanges.Remove(range, out _);
             ScratchFiles.Delete(path);
-            using var made = ScratchFiles.Create(path);
-            ScratchFiles.SetLength(made, bytes);
+            ScratchFiles.CreateSparse(path, bytes);
         }
         // A file shared with another model is verified like any other, but never written to.
-        var missing = FileMetadata.Read(path) is { Links: > 1 } ? []
+        var missing = DiskFiles.ReadMetadata(path) is { Links: > 1 } ? []
             : Enumerable.Range(0, CountRanges(bytes)).Where(range => !log.Contains(file, range)).ToList();
         _rangesLeft[file] = missing.Count;
         Job.Progress.Add(bytes - missing.Sum(range => GetRemainder(file, range).Length), isFetched: false);

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using WeightSwarm.Node.Networking.HuggingFace;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Storage.Donations;
 
@@ -24,6 +25,9 @@ internal sealed record ModelDownloadFolder(string Path)
     /// <summary>Path of the <see cref="DownloadedRangeLog"/>.</summary>
     public string Ranges => System.IO.Path.Combine(Path, "ranges");
 
+    /// <summary>Path of a torrent's saved progress.</summary>
+    public string Pieces => System.IO.Path.Combine(Path, "pieces");
+
     /// <summary>Scratch folder for git.</summary>
     public string Git => System.IO.Path.Combine(Path, "git");
 
@@ -37,9 +41,9 @@ internal sealed record ModelDownloadFolder(string Path)
         DonationStructure.GetModelsFolder(donation), $"{name.Organisation}--{name.Model}@{revision}"));
 
     /// <summary>Returns the disk space allocated to the files, in bytes.</summary>
-    public long GetAllocatedBytes() => !Directory.Exists(Files) ? 0
-        : Directory.EnumerateFiles(Files, "*", SearchOption.AllDirectories)
-            .Sum(file => FileMetadata.Read(file)?.AllocatedBytes ?? 0);
+    public long GetAllocatedBytes() => !DiskFiles.FolderExists(Files) ? 0
+        : DiskFiles.ListFiles(Files, "*", SearchOption.AllDirectories)
+            .Sum(file => DiskFiles.ReadMetadata(file)?.AllocatedBytes ?? 0);
 
     /// <summary>
     /// Creates the folder, or reuses it if it holds a partial download of the same files; otherwise empties it. Only
@@ -49,7 +53,7 @@ internal sealed record ModelDownloadFolder(string Path)
     public void Prepare(HuggingFaceModel model)
     {
         var wanted = model.Files.ToLookup(file => (file.Path, file.Bytes));
-        if (Directory.Exists(Files) && ReadModel() is { Files: { IsDefault: false } started }
+        if (DiskFiles.FolderExists(Files) && ReadModel() is { Files: { IsDefault: false } started }
             && started.Length == model.Files.Length && started.All(file => wanted.Contains((file.Path, file.Bytes))))
             // The range log refers to files by their position.
             model = model with { Files = [.. started.Select(file => wanted[(file.Path, file.Bytes)].First())] };
@@ -72,17 +76,17 @@ internal sealed record ModelDownloadFolder(string Path)
 
     private void Write<T>(T list, JsonTypeInfo<T> typeInfo)
     {
-        Directory.CreateDirectory(Files);
-        AtomicFile.Write(ListPath, JsonSerializer.SerializeToUtf8Bytes(list, typeInfo), Mode0640, replace: true);
+        DiskFiles.CreateFolder(Files);
+        DiskFiles.WriteAtomically(ListPath, JsonSerializer.SerializeToUtf8Bytes(list, typeInfo), Mode0640, replace: true);
     }
 
     private T? Read<T>(JsonTypeInfo<T> typeInfo) where T : class
     {
         try
         {
-            return File.Exists(ListPath) ? JsonSerializer.Deserialize(File.ReadAllBytes(ListPath), typeInfo) : null;
+            return DiskFiles.FileExists(ListPath) ? JsonSerializer.Deserialize(DiskFiles.ReadAllBytes(ListPath), typeInfo) : null;
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException or JsonException)
+        catch (Exception e) when (e is JsonException || Disk.IsError(e) && Disk.Classify(e) != DiskError.NotResponding)
         {
             return null;
         }
@@ -92,20 +96,20 @@ internal sealed record ModelDownloadFolder(string Path)
     public string Locate(string file)
     {
         var path = System.IO.Path.Combine(Files, file);
-        return new FileInfo(path).LinkTarget ?? path;
+        return DiskFiles.ReadLink(path) ?? path;
     }
 
     /// <summary>Makes a file without data continue in this folder, or in the overflow of another.</summary>
     public void Redirect(string file, ModelDownloadFolder to)
     {
-        var (link, old) = (new FileInfo(System.IO.Path.Combine(Files, file)), Locate(file));
-        var target = to == this ? link.FullName : System.IO.Path.Combine(to.Overflow, file);
+        var (link, old) = (System.IO.Path.Combine(Files, file), Locate(file));
+        var target = to == this ? link : System.IO.Path.Combine(to.Overflow, file);
         CreateParent(file);
-        Directory.CreateDirectory(System.IO.Path.GetDirectoryName(target)!);
+        DiskFiles.CreateFolder(System.IO.Path.GetDirectoryName(target)!);
         if (old == target) return;
-        ScratchFiles.Delete(link.FullName);
-        if (File.Exists(target)) ScratchFiles.Delete(target);
-        if (to != this) link.CreateAsSymbolicLink(target);
+        ScratchFiles.Delete(link);
+        if (DiskFiles.FileExists(target)) ScratchFiles.Delete(target);
+        if (to != this) DiskFiles.CreateSymbolicLink(link, target);
     }
 
     /// <summary>Creates the subfolder for one of the model's files.</summary>
@@ -113,8 +117,8 @@ internal sealed record ModelDownloadFolder(string Path)
     /// </exception>
     public void CreateParent(string file)
     {
-        if (!Directory.Exists(Files)) throw new DirectoryNotFoundException($"'{Files}' has disappeared");
-        Directory.CreateDirectory(System.IO.Path.GetDirectoryName(System.IO.Path.Combine(Files, file))!);
+        if (!DiskFiles.FolderExists(Files)) throw new DirectoryNotFoundException($"'{Files}' has disappeared");
+        DiskFiles.CreateFolder(System.IO.Path.GetDirectoryName(System.IO.Path.Combine(Files, file))!);
     }
 
     public void Delete() => ScratchFiles.DeleteFolder(Path);

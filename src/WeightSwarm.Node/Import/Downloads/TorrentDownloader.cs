@@ -111,5 +111,5 @@ internal sealed class TorrentDownloader(
     private static IOException CreateError(TorrentFileError error) => new(
         error.File.Length > 0 ? $"'{error.File}' cannot be written: {error.Message}"
             : $"the torrent has stopped: {error.Message}. Add it again, or find another torrent",
-        error.NoSpace ? DiskErrorClassifier.NoSpace : 0);
+        error.NoSpace ? Errno.NoSpace : 0);
 }

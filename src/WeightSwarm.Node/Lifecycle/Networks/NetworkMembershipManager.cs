@@ -20,7 +20,7 @@ namespace WeightSwarm.Node.Lifecycle.Networks;
 /// </summary>
 internal sealed class NetworkMembershipManager(
     NetworkMembershipService network, SwarmHandle swarm, NodeStore store, StateFolder state,
-    ReplicaWorkQueue replicas, DownloadJobManager jobs, ReplicaTable table, HostNameResolver names, Clock clock)
+    ReplicaWorkQueue replicas, DownloadJobManager jobs, IReadOnlyReplicaTable table, HostNameResolver names, Clock clock)
 {
     /// <summary>Creates a network with a new key.</summary>
     /// <param name="name">The network's name.</param>

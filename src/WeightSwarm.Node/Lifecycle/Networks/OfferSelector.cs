@@ -19,12 +19,12 @@ internal sealed record OfferCandidate(
 internal static class OfferSelector
 {
     /// <summary>Lists all local models, ordered by name.</summary>
-    public static IReadOnlyList<OfferCandidate> Load(NodeStore store, ReplicaTable table)
+    public static IReadOnlyList<OfferCandidate> Load(NodeStore store, IReadOnlyReplicaTable table)
     {
         var (restrictions, unshared) = (store.Offers.GetRestrictions(), store.Unshared.List());
         return [.. store.Entries.List().OrderBy(entry => entry.Model, StringComparer.Ordinal).Select(entry =>
             new OfferCandidate(
-                entry, table.Models.GetValueOrDefault(entry.ModelId)?.Held.Count ?? 0,
+                entry, table.Find(entry.ModelId)?.Held.Count ?? 0,
                 restrictions.GetValueOrDefault(entry.ModelId), unshared.Contains(entry.ModelId)))];
     }
 

@@ -3,7 +3,6 @@ using WeightSwarm.Node.Export.Restore;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
-using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Node.Lifecycle.Recovery;
 
@@ -69,7 +68,7 @@ internal sealed class OfflineDiskRestorer(
     public void CheckOutsideSources(string target)
     {
         var resolved = SymlinkPathResolver.Resolve(target);
-        if (model.Folders.FirstOrDefault(folder => DonationPaths.IsWithin(resolved, folder)) is { } source)
+        if (model.Folders.FirstOrDefault(folder => Paths.IsWithin(resolved, folder)) is { } source)
             throw CommandException.Usage(
                 "bad-path",
                 $"{target} is inside {source}, which is a source for this restore; restore into another folder");

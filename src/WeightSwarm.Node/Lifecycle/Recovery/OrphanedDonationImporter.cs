@@ -8,7 +8,7 @@ namespace WeightSwarm.Node.Lifecycle.Recovery;
 
 /// <summary>Takes over a donated folder, with its models, from a node that no longer exists. Deletes nothing.</summary>
 internal sealed class OrphanedDonationImporter(
-    DonationLedger ledger, RecoveryMetadataImporter importer, GossipStreamTable streams, ReplicaTable table,
+    DonationLedger ledger, RecoveryMetadataImporter importer, GossipStreamTable streams, IReadOnlyReplicaTable table,
     Clock clock)
 {
     /// <summary>
@@ -32,7 +32,7 @@ internal sealed class OrphanedDonationImporter(
             warnings.Add($"models in {folder.Path} without usable recovery metadata: {unknown.Count}. Their files " +
                 "are kept, and will be used once they are in the catalogue and a peer supplies their .torrent");
         foreach (var (id, _) in DonationStructure.ListModels(folder.Path))
-            if (table.Models.TryGetValue(id, out var served) && served.InPlace
+            if (table.Find(id) is { } served && served.InPlace
                 && served.Held.Count < served.Entry.Slices)
                 warnings.Add(
                     $"this node already serves {served.Entry.Model} from your folder {served.Folders[0].Key.Folder}, " +

@@ -1,3 +1,4 @@
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
@@ -11,7 +12,7 @@ namespace WeightSwarm.Node.Lifecycle.Recovery;
 /// (<see cref="DonationInUseCheck"/>), even while <c>LocalReplicaEventLoop</c> is busy.
 /// </summary>
 internal sealed partial class RecoveryMetadataImportLoop(
-    RecoveryMetadataImporter importer, RecoveryMetadataWriter writer, DonationLedger ledger, ReplicaTable table,
+    RecoveryMetadataImporter importer, RecoveryMetadataWriter writer, DonationLedger ledger, IReadOnlyReplicaTable table,
     NodeStore store, Clock clock, ILogger<RecoveryMetadataImportLoop> log) : PeriodicLoop(clock)
 {
     private const long RetryMs = 600_000;
@@ -40,11 +41,11 @@ internal sealed partial class RecoveryMetadataImportLoop(
     {
         try
         {
-            HungFolderGuard.Run(donation.Path, () =>
+            donation.Disk.Run(() =>
             {
                 importer.Import(donation.Path, stopping);
                 if (ledger.GetStatus(donation.Id) is { IsWritable: true }) BackfillSpareFolders(donation);
-            }, HungFolderGuard.NoLimit);
+            }, Disk.NoLimit);
             return true;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -58,7 +59,7 @@ internal sealed partial class RecoveryMetadataImportLoop(
     private void BackfillSpareFolders(Donation donation)
     {
         foreach (var (id, folder) in DonationStructure.ListModels(donation.Path))
-            if (table.Models.TryGetValue(id, out var served) && table.Find(new LocalModelKey(id, folder)) is null
+            if (table.Find(id) is { } served && table.FindFolder(new LocalModelKey(id, folder)) is null
                 && new RecoverableModel(id, [folder]).Load().Content is null)
                 writer.Write(served.Content, donation.Id, folder, signed: null);
     }

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Diagnostics;
@@ -17,7 +18,7 @@ namespace WeightSwarm.Node.Lifecycle.Recovery;
 /// detect damage.
 /// </summary>
 internal sealed class RecoveryMetadataUpdateLoop(
-    RecoveryMetadataWriter writer, ReplicaTable table, DonationLedger ledger, NodeStore store, SwarmHandle swarm,
+    RecoveryMetadataWriter writer, IReadOnlyReplicaTable table, DonationLedger ledger, NodeStore store, SwarmHandle swarm,
     Clock clock) : PeriodicLoop(clock), IModelFolderObserver, IDiagnosticSource
 {
     // A pass looks at every model, so the interval grows with their number, up to one planning interval.
@@ -27,7 +28,7 @@ internal sealed class RecoveryMetadataUpdateLoop(
     private static readonly TimeSpan _finalPassTimeout = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentDictionary<Guid, SemaphoreSlim> _locks = new();
-    private readonly ConcurrentDictionary<(LocalReplica Replica, ReplicaFolder Folder),
+    private readonly ConcurrentDictionary<(IReadOnlyReplica Replica, IReadOnlyReplicaFolder Folder),
         MetadataWriteAttempt> _attempts = new();
 
     /// <summary>
@@ -58,15 +59,15 @@ internal sealed class RecoveryMetadataUpdateLoop(
             .DistinctBy(pair => pair.Key.Folder.Donation)
             .Select(pair => Describe(pair.Key.Replica, pair.Key.Folder.SaveFolder, pair.Value.Outcome.Error!));
 
-    private static Diagnostic Describe(LocalReplica replica, string folder, string error) => new(
+    private static Diagnostic Describe(IReadOnlyReplica replica, string folder, string error) => new(
         DiagnosticKinds.FilesRefused, DonationStructure.GetMetadataFolder(folder, ""),
         $"The recovery metadata of {replica.Entry.Model} cannot be written: {error}",
-        HungFolderGuard.RunOr(null, folder, () => FileAccessCheck.FindUnwritable(folder)) is { } path
+        Disk.Of(folder).RunOr(null, () => FileAccessCheck.FindUnwritable(folder)) is { } path
             ? $"To fix this, {DonationStructure.SuggestAccess(folder, path)}"
             : $"Check `sudo dmesg`{ContainerEnvironment.OnHost} for disk errors");
 
     protected override long IntervalMs =>
-        Math.Min(swarm.Timings.PlanMs, Math.Max(MinIntervalMs, table.Models.Count * IntervalMsPerModel));
+        Math.Min(swarm.Timings.PlanMs, Math.Max(MinIntervalMs, table.Count * IntervalMsPerModel));
 
     // An entry may have been signed since the last pass, and this daemon may never start again.
     protected override async Task FinishAsync()
@@ -77,7 +78,7 @@ internal sealed class RecoveryMetadataUpdateLoop(
 
     protected override async Task RunOnceAsync(CancellationToken stopping)
     {
-        var models = table.Models.Values.Where(replica => !replica.InPlace).ToList();
+        var models = table.All.Where(replica => !replica.InPlace).ToList();
         var signed = await FindSignedAsync([.. models.Select(replica => replica.Entry.ModelId)], stopping);
         var folders = models.SelectMany(replica => replica.Folders, (replica, folder) => (replica, folder)).ToList();
         foreach (var gone in _attempts.Keys.Except(folders)) _attempts.TryRemove(gone, out _);
@@ -92,7 +93,7 @@ internal sealed class RecoveryMetadataUpdateLoop(
     }
 
     private async Task<MetadataWriteResult> UpdateAsync(
-        LocalReplica replica, ReplicaFolder folder, SignedCatalogueEntry? signed, DonationStatus status,
+        IReadOnlyReplica replica, IReadOnlyReplicaFolder folder, SignedCatalogueEntry? signed, DonationStatus status,
         CancellationToken cancellation)
     {
         var (content, donation, nowMs) = (replica.Content, status.Donation.Id, Clock.Now.MonotonicMs);
@@ -124,7 +125,7 @@ internal sealed class RecoveryMetadataUpdateLoop(
         {
             var path = store.Donations.List().FirstOrDefault(each => each.Id == donation)?.Path ?? "";
             return new MetadataWriteResult(
-                await HungFolderGuard.RunAsync(path, write, HungFolderGuard.SlowSeconds), null);
+                await Disk.Of(path).RunAsync(write, Disk.SlowSeconds), null);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -1,4 +1,5 @@
 using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
@@ -27,7 +28,7 @@ internal sealed class RecoveryMetadataWriter(NodeStore store, DonationLedger led
     {
         if (ledger.GetStatus(donation) is not { State: not DonationState.Away } status)
             throw new IOException("the model's donated folder is unavailable");
-        if (FileMetadata.Read(saveFolder) is not { Kind: FileKind.Folder } parent) return 0;
+        if (DiskFiles.ReadMetadata(saveFolder) is not { Kind: FileKind.Folder } parent) return 0;
         var folder = DonationStructure.GetMetadataFolder(saveFolder, content.Metainfo.Name);
         // A small folder takes one block, which is 128 KiB or more on exFAT.
         var blockBytes = Math.Max(MinBlockBytes, parent.AllocatedBytes);
@@ -49,7 +50,7 @@ internal sealed class RecoveryMetadataWriter(NodeStore store, DonationLedger led
 
     private bool TryWriteReadme(Donation donation, long blockBytes) =>
         // Without the marker, this is an empty mount point.
-        !File.Exists(DonationMarkerFile.GetPath(donation.Path)) || TryWriteFile(
+        !DiskFiles.FileExists(DonationMarkerFile.GetPath(donation.Path)) || TryWriteFile(
             donation.Id, DonationStructure.GetReadmePath(donation.Path),
             Encoding.UTF8.GetBytes(RecoveryInstructions.Donation), blockBytes);
 
@@ -59,46 +60,46 @@ internal sealed class RecoveryMetadataWriter(NodeStore store, DonationLedger led
         var path = Path.Combine(
             DonationStructure.GetMetadataFolder(saveFolder, content.Metainfo.Name), RecoveryMetadataFiles.Torrent);
         var isCurrent = entry.MetainfoBytes > AlwaysHashedBytes && Random.Shared.Next(PassesPerHash) != 0
-            ? FileMetadata.Read(path) is { Kind: FileKind.File } file && file.Bytes == entry.MetainfoBytes
-            : BoundedFileReader.HasHash(path, entry.MetainfoBytes, entry.MetainfoHash);
+            ? DiskFiles.ReadMetadata(path) is { Kind: FileKind.File } file && file.Bytes == entry.MetainfoBytes
+            : DiskFiles.HasHash(path, entry.MetainfoBytes, entry.MetainfoHash);
         return isCurrent ? null : store.Content.Read(entry.MetainfoHash).Bytes;
     }
 
     private bool TryPrepareFolder(Guid donation, string folder, long blockBytes)
     {
-        if (FileMetadata.Read(folder) is { } existing)
+        if (DiskFiles.ReadMetadata(folder) is { } existing)
         {
             if (existing.Kind != FileKind.Folder) throw new IOException($"{folder} is not a folder");
-            foreach (var left in Directory.GetFiles(folder, ".*" + AtomicFile.TemporarySuffix)) Delete(donation, left);
+            foreach (var left in DiskFiles.ListFiles(folder, ".*" + AtomicFile.TemporarySuffix)) Delete(donation, left);
             return true;
         }
         using var reservation = ledger.TryReserveMetadata(donation, blockBytes);
         if (reservation is null) return false;
         // Parents are never created: the volume may have been unmounted since the check.
-        Posix.CreateFolder(folder);
-        FileFlusher.FlushFolder(Path.GetDirectoryName(folder)!);
+        DiskFiles.CreateSubfolder(folder);
+        DiskFiles.FlushFolder(Path.GetDirectoryName(folder)!);
         ledger.AddUsed(donation, Measure(folder));
         return true;
     }
 
     private bool TryWriteFile(Guid donation, string path, byte[] bytes, long neededBytes)
     {
-        if (BoundedFileReader.HasContent(path, bytes)) return true;
+        if (DiskFiles.HasContent(path, bytes)) return true;
         var before = Measure(path);
         using var reservation = ledger.TryReserveMetadata(donation, Math.Max(0, neededBytes - before));
         if (reservation is null) return false;
         var namesNetwork = Path.GetFileName(path) is RecoveryMetadataFiles.Envelope or RecoveryMetadataFiles.Network;
-        AtomicFile.Write(path, bytes, namesNetwork ? Mode0640 : Mode0640 | UnixFileMode.OtherRead, replace: true);
+        DiskFiles.WriteAtomically(path, bytes, namesNetwork ? Mode0640 : Mode0640 | UnixFileMode.OtherRead, replace: true);
         ledger.AddUsed(donation, Measure(path) - before);
         return true;
     }
 
     private void Delete(Guid donation, string path)
     {
-        if (FileMetadata.Read(path) is not { } file) return;
-        File.Delete(path);
+        if (DiskFiles.ReadMetadata(path) is not { } file) return;
+        DiskFiles.DeleteFile(path);
         ledger.AddUsed(donation, -file.AllocatedBytes);
     }
 
-    private static long Measure(string path) => FileMetadata.Read(path)?.AllocatedBytes ?? 0;
+    private static long Measure(string path) => DiskFiles.ReadMetadata(path)?.AllocatedBytes ?? 0;
 }

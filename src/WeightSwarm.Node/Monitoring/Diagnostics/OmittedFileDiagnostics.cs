@@ -85,7 +85,7 @@ internal sealed class OmittedFileDiagnostics(NodeStore store) : IDiagnosticSourc
                 ShellQuoting.Quote($"{entry.Model}@{chain.Id}"));
         }
         // A single file may have been added from a folder of unrelated ones.
-        if (folder is null || !SmallFileReader.ListTree(folder).Except(paths).All(ModelFileFilter.WasSkippedByName))
+        if (folder is null || !FolderLister.ListTree(folder).Except(paths).All(ModelFileFilter.WasSkippedByName))
             return null;
         try
         {

@@ -14,7 +14,7 @@ internal readonly record struct OriginProbeResult(OriginStatus State, string Det
 
 /// <summary>Compares a local model with what its origin serves now.</summary>
 internal sealed partial class OriginProbe(
-    ReplicaTable replicas, HuggingFaceOriginProbe hubs, DownloadUrlChecker web, Clock clock, ILogger<OriginProbe> log)
+    IReadOnlyReplicaTable replicas, HuggingFaceOriginProbe hubs, DownloadUrlChecker web, Clock clock, ILogger<OriginProbe> log)
 {
     // A very slow server must not prevent the other reports from being renewed.
     private const int MaxPeriodsPerProbe = 15;

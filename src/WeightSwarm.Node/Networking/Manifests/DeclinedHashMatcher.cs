@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Networking.Manifests;
@@ -33,7 +34,7 @@ internal sealed class DeclinedHashMatcher(NodeStore store, ManifestFileSearcher 
             await searcher.FindAllAsync(
                 [.. entries.Where(entry => MatchFiles(_index, entry.ManifestHash) is null)], _ => false, cancellation);
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (Exception e) when (Disk.IsError(e))
         {
             // The state folder is full or faulty. A model is neither stored nor relayed without its manifest.
         }

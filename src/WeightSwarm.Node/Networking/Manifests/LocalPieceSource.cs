@@ -1,5 +1,6 @@
 using Microsoft.Win32.SafeHandles;
 using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Networking.Manifests;
@@ -8,7 +9,7 @@ namespace WeightSwarm.Node.Networking.Manifests;
 internal sealed record LocalPieceSource(string Root, ModelDiskLayout Files)
 {
     /// <summary>The donated folder or the user's folder whose disk has the files.</summary>
-    public string Disk { get; init; } = Root;
+    public Disk Disk { get => field ?? Disk.Of(Root); init; }
 
     /// <summary>Returns the absolute path of a piece's file, and the piece's byte offset in it.</summary>
     public (string Path, long Offset) Locate(int piece)
@@ -20,24 +21,26 @@ internal sealed record LocalPieceSource(string Root, ModelDiskLayout Files)
     /// <summary>Reads unverified bytes from a piece's file, at an offset from the start of the piece.</summary>
     /// <exception cref="IOException">The file is missing, truncated or unreadable.</exception>
     /// <exception cref="UnauthorizedAccessException">Read access is denied.</exception>
-    public void Read(int piece, long offset, Span<byte> bytes)
+    public void Read(int piece, long offset, Memory<byte> bytes)
     {
         var (path, start) = Locate(piece);
-        using var file = File.OpenHandle(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
-        if (!TryFill(file, start + offset, bytes))
-            throw new EndOfStreamException($"{path} ends at {RandomAccess.GetLength(file)}");
+        DiskFiles.Use(path, FileMode.Open, FileAccess.Read, file =>
+        {
+            if (!TryFill(file, start + offset, bytes.Span))
+                throw new EndOfStreamException($"{path} ends at {RandomAccess.GetLength(file)}");
+        });
     }
 
     /// <summary>Reads a piece into a buffer of exactly its size; false if absent, damaged or unreadable.</summary>
-    public bool TryRead(Metainfo metainfo, int piece, Span<byte> bytes)
+    public bool TryRead(Metainfo metainfo, int piece, Memory<byte> bytes)
     {
         try
         {
-            if (FileChangeStamp.Read(Locate(piece).Path) is not { Kind: FileKind.File }) return false;
+            if (DiskFiles.ReadStamp(Locate(piece).Path) is not { Kind: FileKind.File }) return false;
             Read(piece, offset: 0, bytes);
-            return PieceHashCheck.IsIntact(metainfo, piece, bytes);
+            return PieceHashCheck.IsIntact(metainfo, piece, bytes.Span);
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (Exception e) when (Disk.IsError(e) && Disk.Classify(e) != DiskError.NotResponding)
         {
             return false;
         }

@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Networking.Manifests;
@@ -56,8 +57,8 @@ internal sealed class ModelDiskLayout
     /// <exception cref="IOException">The disk is full or failed.</exception>
     public static void SaveSliceSize(string saveFolder, int pieces)
     {
-        if (!Directory.Exists(saveFolder) || ReadSliceSize(saveFolder) is not null) return;
-        AtomicFile.Write(
+        if (!DiskFiles.FolderExists(saveFolder) || ReadSliceSize(saveFolder) is not null) return;
+        DiskFiles.WriteAtomically(
             Path.Combine(saveFolder, SliceSizeFileName),
             Encoding.ASCII.GetBytes(FormattableString.Invariant($"{pieces}\n")),
             UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead | UnixFileMode.OtherRead,
@@ -102,8 +103,8 @@ internal sealed class ModelDiskLayout
     private static int? ReadSliceSize(string saveFolder)
     {
         var path = Path.Combine(saveFolder, SliceSizeFileName);
-        return FileMetadata.Read(path) is { Kind: FileKind.File, Bytes: < 16 }
-            && int.TryParse(File.ReadAllText(path), CultureInfo.InvariantCulture, out var pieces) && pieces > 0
+        return DiskFiles.ReadMetadata(path) is { Kind: FileKind.File, Bytes: < 16 }
+            && int.TryParse(DiskFiles.ReadAllBytes(path), CultureInfo.InvariantCulture, out var pieces) && pieces > 0
             ? pieces : null;
     }
 

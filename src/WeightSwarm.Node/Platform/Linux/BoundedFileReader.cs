@@ -3,7 +3,7 @@ namespace WeightSwarm.Node.Platform.Linux;
 /// <summary>Reads files that may be damaged, huge, or replaced by a pipe or a device.</summary>
 public static class BoundedFileReader
 {
-    private const int PipeSeconds = 5;
+    private const int PipeSeconds = 5, DefaultMaxBytes = 64 << 20;
 
     /// <summary>
     /// Reads text from a file, pipe or device that the user named; null if it has more than <paramref name="maxChars"/>
@@ -34,21 +34,15 @@ public static class BoundedFileReader
     }
 
     /// <summary>Reads a regular file; null if it is missing, unreadable, too large or not a regular file.</summary>
-    public static byte[]? TryRead(string path, long maxBytes)
-    {
-        try
-        {
-            if (FileChangeStamp.Read(path) is not { Kind: FileKind.File } stamp || stamp.Bytes > maxBytes) return null;
-            using var stream = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite, 0);
-            var bytes = new byte[stamp.Bytes];
-            stream.ReadExactly(bytes);
-            return bytes;
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            return null;
-        }
-    }
+    public static byte[]? TryRead(string path, long maxBytes) => TryRead(path, maxBytes, mayTruncate: false);
+
+    /// <summary>Reads the start of a regular file. Returns no bytes if it is missing or unreadable.</summary>
+    public static byte[] ReadStart(string path, int maxBytes = DefaultMaxBytes) =>
+        TryRead(path, maxBytes, mayTruncate: true) ?? [];
+
+    /// <summary>As <see cref="ReadStart"/>, split into trimmed lines. There is always at least one.</summary>
+    public static string[] ReadLines(string path, int maxBytes = DefaultMaxBytes) =>
+        Encoding.UTF8.GetString(ReadStart(path, maxBytes)).Split('\n', StringSplitOptions.TrimEntries);
 
     /// <summary>Reads and trims a file in /proc or /sys; empty if it is missing or unreadable.</summary>
     public static string ReadKernelFile(string path)
@@ -79,6 +73,23 @@ public static class BoundedFileReader
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             return false;
+        }
+    }
+
+    private static byte[]? TryRead(string path, long maxBytes, bool mayTruncate)
+    {
+        try
+        {
+            if (FileChangeStamp.Read(path) is not { Kind: FileKind.File } stamp) return null;
+            if (stamp.Bytes > maxBytes && !mayTruncate) return null;
+            using var stream = new FileStream(FileHasher.Open(path), FileAccess.Read, bufferSize: 0);
+            var bytes = new byte[Math.Min(stamp.Bytes, maxBytes)];
+            stream.ReadExactly(bytes);
+            return bytes;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return null;
         }
     }
 }

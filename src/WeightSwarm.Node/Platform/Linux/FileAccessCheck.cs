@@ -65,7 +65,7 @@ internal static class FileAccessCheck
         : $"let the daemon's user enter {folder}: `sudo chmod o+x {ShellQuoting.Quote(folder)}`";
 
     private static bool IsDenied(string path, int mode) =>
-        Libc.Access(path, mode) != 0 && DiskErrorClassifier.IsAccessDenied(Marshal.GetLastPInvokeError());
+        Libc.Access(path, mode) != 0 && Errno.Classify(Marshal.GetLastPInvokeError()) == DiskError.AccessDenied;
 
     private static string? FindDeniedParent(string folder) =>
         SymlinkPathResolver.ListParents(folder).LastOrDefault(parent => IsDenied(parent, Search));

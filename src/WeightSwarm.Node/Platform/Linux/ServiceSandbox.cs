@@ -66,7 +66,7 @@ public sealed class ServiceSandbox
     /// <summary>
     /// Returns an error message if the service was given a path in a temporary folder; otherwise null.
     /// </summary>
-    public string? ExplainNotPersistent(string path) => _isService && _temporary.Any(folder => IsWithin(path, folder))
+    public string? ExplainNotPersistent(string path) => _isService && _temporary.Any(folder => Paths.IsWithin(path, folder))
         ? $"'{path}' is temporary and the system deletes its contents: choose another folder"
         : null;
 
@@ -83,10 +83,10 @@ public sealed class ServiceSandbox
         return !IsWritable(path) || IsService && FileOwner.GetUserId(path) != FileOwner.CurrentUserId ? own : path;
     }
 
-    private bool IsHidden(string path) => _homes.Any(home => IsWithin(path, home)
+    private bool IsHidden(string path) => _homes.Any(home => Paths.IsWithin(path, home)
         && _mounts.Any(m => m.Point == home && m.Type == "tmpfs")
         // Paths exposed to the service are mounted below the empty home folder.
-        && !_mounts.Any(m => m.Point != home && IsWithin(m.Point, home) && IsWithin(path, m.Point)));
+        && !_mounts.Any(m => m.Point != home && Paths.IsWithin(m.Point, home) && Paths.IsWithin(path, m.Point)));
 
     private static string? FindServiceFolderAbove(string path)
     {
@@ -96,7 +96,4 @@ public sealed class ServiceSandbox
     }
 
     private static bool IsWritable(string path) => Libc.Access(path, CanWrite) == 0;
-
-    private static bool IsWithin(string path, string folder) =>
-        path == folder || path.StartsWith(folder + "/", StringComparison.Ordinal);
 }

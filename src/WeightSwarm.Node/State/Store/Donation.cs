@@ -1,3 +1,5 @@
+using WeightSwarm.Node.Platform.Disks;
+
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>A folder whose disk space the owner lends to the network for storing replicas. Immutable.</summary>
@@ -18,6 +20,9 @@ internal sealed record Donation(
     /// no replicas elsewhere; null for never.
     /// </summary>
     public long? DeadlineMs { get; init; }
+
+    /// <summary>Runs operations on the folder with a timeout.</summary>
+    public Disk Disk => Disk.Of(Path);
 
     /// <summary>Returns this donated folder with new limits, cancelling any take-back or evacuation.</summary>
     public Donation Renew(long quotaBytes, long reserveBytes, long? deadlineMs) => this with

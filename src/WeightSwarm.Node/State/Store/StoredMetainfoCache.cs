@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.State.Store;
@@ -114,7 +115,7 @@ internal sealed class StoredMetainfoCache(ContentAddressedStore store)
 
     private PieceHashesUnavailableException Fail(Hash256 hash, string reason, Exception? error)
     {
-        if ((error is null || !DiskErrorClassifier.IsOutOfDescriptors(error)) && _failed.TryAdd(hash, true))
+        if ((error is null || Disk.Classify(error) != DiskError.TooManyOpenFiles) && _failed.TryAdd(hash, true))
             Interlocked.Increment(ref _failures);
         return new PieceHashesUnavailableException($"the stored .torrent {hash} cannot be used: {reason}", error);
     }

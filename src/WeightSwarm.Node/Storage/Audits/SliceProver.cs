@@ -5,9 +5,9 @@ using WeightSwarm.Core.Protocol.Proofs;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Pausing;
 using WeightSwarm.Node.Networking.Torrents;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Store;
-using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Torrent;
 using WeightSwarm.V1;
@@ -43,12 +43,12 @@ internal sealed partial class SliceProver(
                 queue.ReportFailedAudit(replica, challenge.Slice);
             return proofs;
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (Exception e) when (Disk.IsError(e))
         {
             LogNotReadable(content.Entry.Model, challenge.Slice, e.Message);
             if (e is not (PieceHashesUnavailableException or VolumeNotRespondingException)
-                && !DiskErrorClassifier.IsOutOfDescriptors(e)
-                && !(e is IOException io && DiskErrorClassifier.IsLocked(io)))
+                && Disk.Classify(e) != DiskError.TooManyOpenFiles
+                && Disk.Classify(e) != DiskError.Locked)
                 queue.ReportFailedAudit(replica, challenge.Slice);
             return null;
         }
@@ -111,7 +111,7 @@ internal sealed partial class SliceProver(
             }
             return (new Hash256(hash.GetHashAndReset()), HashChallengeRangeSelector.CountBytes(layout, runs));
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (Exception e) when (Disk.IsError(e))
         {
             LogNotReadable(content.Entry.Model, challenge.Slice, e.Message);
             return null;

@@ -1,3 +1,4 @@
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Store;
 
@@ -69,7 +70,7 @@ internal sealed class BackupRollbackDetector(DonationStore store, DonationLedger
             || Compare(status) != FolderVersionComparison.InStep)
             throw new IOException("the donated folder is unavailable, read-only or waiting to be verified");
         // On a full volume the deletion has to come first.
-        if (Increment(status) is { } error && !DiskErrorClassifier.IsNoSpace(error))
+        if (Increment(status) is { } error && Disk.Classify(error) != DiskError.Full)
             throw new IOException(error.Message, error);
     }
 
@@ -85,7 +86,7 @@ internal sealed class BackupRollbackDetector(DonationStore store, DonationLedger
         store.SaveGenerations(donation.Id, status.Generation, next);
         try
         {
-            HungFolderGuard.Run(donation.Path, () => WriteMarker(status, next), HungFolderGuard.SlowSeconds);
+            donation.Disk.Run(() => WriteMarker(status, next), Disk.SlowSeconds);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or InvalidDataException)
         {

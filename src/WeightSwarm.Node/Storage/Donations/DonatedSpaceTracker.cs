@@ -1,3 +1,4 @@
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Store;
 
@@ -38,7 +39,7 @@ internal sealed class DonatedSpaceTracker(
         try
         {
             if (!account.Counted) account.Recount(donation.Path, CancellationToken.None);
-            account.Layout ??= HungFolderGuard.Run(donation.Path, () => DetectLayout(donation.Path, isWritable));
+            account.Layout ??= donation.Disk.Run(() => DetectLayout(donation.Path, isWritable));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or InvalidDataException)
         {
@@ -79,7 +80,7 @@ internal sealed class DonatedSpaceTracker(
         {
             return volumes.SupportsSparseFiles(path) ? DonationLayout.Sparse : DonationLayout.FullyAllocated;
         }
-        catch (IOException e) when (DiskErrorClassifier.IsNoSpace(e))
+        catch (IOException e) when (Disk.Classify(e) == DiskError.Full)
         {
             // The volume is full, so nothing can be stored whatever the layout.
             return DonationLayout.Sparse;

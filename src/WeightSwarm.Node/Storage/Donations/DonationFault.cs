@@ -1,4 +1,5 @@
 using System.Text.Json;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Store;
 
@@ -43,7 +44,7 @@ internal sealed record DonationFault(DonationFaultCause Cause, string Descriptio
     public static DonationFault NoMarker(Donation donation)
     {
         var missing = $"{DonationMarkerFile.GetPath(donation.Path)} is missing";
-        return Directory.Exists(DonationStructure.GetModelsFolder(donation.Path))
+        return DiskFiles.FolderExists(DonationStructure.GetModelsFolder(donation.Path))
             ? new(DonationFaultCause.Away, $"{missing}: it was deleted, or one disk of a pool is not mounted",
                 $"if all its disks are mounted, {SuggestTakeOver(donation.QuotaBytes, donation.Path)}; otherwise " +
                 SuggestMount(donation))
@@ -105,16 +106,18 @@ internal sealed record DonationFault(DonationFaultCause Cause, string Descriptio
 
     public static DonationFault FromReadError(string path, Exception error)
     {
-        if (error is VolumeNotRespondingException) return NotResponding(path);
         var description = $"{path} cannot be read ({error.Message})";
-        if (DiskErrorClassifier.IsOutOfDescriptors(error))
-            return new(DonationFaultCause.TooManyOpenFiles, description, FileAccessCheck.OpenFileLimitRemedy);
-        if (DiskErrorClassifier.IsAccessDenied(error))
-            return new(DonationFaultCause.NotPermitted, description, FileAccessCheck.SuggestFix(path, path));
-        return new(
-            error is IOException io && DiskErrorClassifier.IsDiskError(io)
-                ? DonationFaultCause.Unreadable : DonationFaultCause.Away,
-            description, $"check its disk or file server; if the disk is dead, {SuggestForget(path)}");
+        var checkDisk = $"check its disk or file server; if the disk is dead, {SuggestForget(path)}";
+        return Disk.Classify(error) switch
+        {
+            DiskError.NotResponding => NotResponding(path),
+            DiskError.TooManyOpenFiles =>
+                new(DonationFaultCause.TooManyOpenFiles, description, FileAccessCheck.OpenFileLimitRemedy),
+            DiskError.AccessDenied =>
+                new(DonationFaultCause.NotPermitted, description, FileAccessCheck.SuggestFix(path, path)),
+            DiskError.Failing => new(DonationFaultCause.Unreadable, description, checkDisk),
+            _ => new(DonationFaultCause.Away, description, checkDisk),
+        };
     }
 
     /// <summary>Returns the command that donates a folder with a quota in bytes.</summary>

@@ -1,3 +1,5 @@
+using WeightSwarm.Node.Platform.Disks;
+
 namespace WeightSwarm.Node.Storage.Donations;
 
 /// <summary>
@@ -19,13 +21,13 @@ internal static class DonationInUseCheck
     {
         var path = Path.Combine(donation, FileName);
         ScratchFiles.Delete(path);
-        File.OpenHandle(path, FileMode.CreateNew, FileAccess.Write).Dispose();
+        DiskFiles.CreateEmptyFile(path);
         try
         {
             var started = time.GetTimestamp();
-            while (File.Exists(path) && time.GetElapsedTime(started) < _timeout)
+            while (DiskFiles.FileExists(path) && time.GetElapsedTime(started) < _timeout)
                 await Task.Delay(_interval, time, cancellation);
-            return !File.Exists(path);
+            return !DiskFiles.FileExists(path);
         }
         finally
         {
@@ -39,9 +41,9 @@ internal static class DonationInUseCheck
         var path = Path.Combine(donation, FileName);
         try
         {
-            if (File.Exists(path)) ScratchFiles.Delete(path);
+            if (DiskFiles.FileExists(path)) ScratchFiles.Delete(path);
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (Exception e) when (Disk.IsError(e))
         {
             // If the folder is then taken over, the new marker makes this daemon stop using it.
         }

@@ -1,3 +1,4 @@
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Store;
 
@@ -31,6 +32,8 @@ internal sealed class DonationLedger
         (_store, _self, _volumes, _time) = (store, self, volumes, time);
         _probe = new DonationProbe(self, volumes);
         _validator = new DonationValidator(self, stateFolder, volumes, _probe);
+        Disk.ExemptStateFolder(stateFolder, _validator.DefaultPath);
+        Disk.ExemptStateFolder(DiskFiles.Resolve(stateFolder), _validator.DefaultPath);
         Unfreed = new UnfreedSpaceTracker(store);
         _space = new DonatedSpaceTracker(_probe, volumes, Unfreed, time);
         _donations = [.. store.List()];
@@ -69,7 +72,7 @@ internal sealed class DonationLedger
         {
             var known = Find(wanted);
             if (quotaBytes == 0) return StartReturn(known, wanted, deadlineMs);
-            if (known is null && HungFolderGuard.IsHung(wanted))
+            if (known is null && Disk.Of(wanted).IsHung)
                 return DonateResult.Reject(
                     DonateOutcome.Unavailable,
                     $"the volume of {wanted} is not responding: check its disk or file server");
@@ -296,9 +299,9 @@ internal sealed class DonationLedger
             try
             {
                 if (status is { IsWritable: true, Donation.Path: var path })
-                    HungFolderGuard.Run(path, () => DonationSetup.Remove(path));
+                    Disk.Of(path).Run(() => DonationSetup.Remove(path));
             }
-            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+            catch (Exception e) when (Disk.IsError(e))
             {
                 // Only empty folders and the marker are left, and a failing disk must still be retired.
             }
@@ -345,9 +348,9 @@ internal sealed class DonationLedger
         {
             return usage.Recount(status.Donation.Path, cancellation);
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (Exception e) when (Disk.IsError(e))
         {
-            if (!DiskErrorClassifier.IsOutOfDescriptors(e)) usage.Invalidate();
+            if (Disk.Classify(e) != DiskError.TooManyOpenFiles) usage.Invalidate();
             return null;
         }
     }
@@ -358,14 +361,14 @@ internal sealed class DonationLedger
     /// </summary>
     private string Locate(string path) => ExistingDonation.Locate(path) is var existing
         && _probe.ReadOwnId(existing) is not null
-            ? existing : ServiceSandbox.ResolveServiceFolder(SymlinkPathResolver.Resolve(path));
+            ? existing : ServiceSandbox.ResolveServiceFolder(DiskFiles.Resolve(path));
 
     /// <summary>Returns the real form of a path that need not exist, and its volume; null if that hangs.</summary>
     private (string Path, VolumeInfo? Volume)? Resolve(string path) =>
-        HungFolderGuard.RunOr<(string, VolumeInfo?)?>(null, path, () =>
+        Disk.Of(path).RunOr<(string, VolumeInfo?)?>(null, () =>
         {
-            var real = SymlinkPathResolver.Resolve(path);
-            return (real, _volumes.GetVolume(SymlinkPathResolver.FindNearestExisting(real)));
+            var real = DiskFiles.Resolve(path);
+            return (real, _volumes.GetVolume(DiskFiles.FindNearestExisting(real)));
         });
 
     /// <summary>Returns the donated folder with this id if it is no longer at its recorded path.</summary>
@@ -393,7 +396,7 @@ internal sealed class DonationLedger
 
     private DonateResult Create(long quota, string path, Donation? replaced)
     {
-        var ancestor = SymlinkPathResolver.FindNearestExisting(path);
+        var ancestor = DiskFiles.FindNearestExisting(path);
         if (_volumes.GetVolume(ancestor) is not { } volume)
             return DonateResult.RejectNotAFolder(ancestor);
         Guid? ownId = null;
@@ -406,9 +409,9 @@ internal sealed class DonationLedger
         var created = _time.GetUtcNow().ToUnixTimeMilliseconds();
         var id = ownId ?? Guid.NewGuid();
         var donation = new Donation(id, path, quota, volume.ReserveBytes, created, Returning: false);
-        if (HungFolderGuard.RunOr(
-                "its volume is not responding", path, () => DonationSetup.Create(donation, _self, _volumes),
-                HungFolderGuard.SlowSeconds) is { } reason)
+        if (Disk.Of(path).RunOr(
+                "its volume is not responding", () => DonationSetup.Create(donation, _self, _volumes),
+                Disk.SlowSeconds) is { } reason)
             return DonateResult.RejectNotWritable(path, reason);
         if (replaced is not null) Remove(replaced);
         _space.Open(donation.Id);

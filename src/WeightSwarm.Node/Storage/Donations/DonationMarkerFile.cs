@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Storage.Donations;
@@ -50,11 +51,11 @@ internal sealed record DonationMarkerFile(
         var path = GetPath(folder);
         try
         {
-            if (FileMetadata.Read(path) is not { } file) return null;
+            if (DiskFiles.ReadMetadata(path) is not { } file) return null;
             if (file.Kind != FileKind.File || file.Bytes > MaxBytes)
                 throw new InvalidDataException($"{path} is not a marker file written by WeightSwarm");
             return JsonSerializer.Deserialize(
-                File.ReadAllBytes(path), DonationMarkerJsonContext.Default.DonationMarkerFile)
+                DiskFiles.ReadAllBytes(path), DonationMarkerJsonContext.Default.DonationMarkerFile)
                 ?? throw new InvalidDataException($"{path} is empty");
         }
         catch (Exception e) when (e is JsonException or IOException or UnauthorizedAccessException)
@@ -76,7 +77,7 @@ internal sealed record DonationMarkerFile(
         }
     }
 
-    internal void Write(string folder) => AtomicFile.Write(
+    internal void Write(string folder) => DiskFiles.WriteAtomically(
         GetPath(folder),
         JsonSerializer.SerializeToUtf8Bytes(this, DonationMarkerJsonContext.Default.DonationMarkerFile),
         Mode0640, replace: true);

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Store;
 
@@ -30,7 +31,7 @@ internal sealed class DonationProbe(NodeId self, IVolumeInspector volumes)
         && marker.Node == self.ToString() ? marker : null;
 
     private static T? Query<T>(string folder, Func<T?> query)
-        where T : class => HungFolderGuard.RunOr(null, folder, query, HungFolderGuard.ProbeSeconds);
+        where T : class => Disk.Of(folder).RunOr(null, query, Disk.ProbeSeconds);
 
     private DonationProbeResult Probe(Donation donation)
     {
@@ -41,7 +42,7 @@ internal sealed class DonationProbe(NodeId self, IVolumeInspector volumes)
         catch (Exception e) when (e is InvalidDataException or IOException or UnauthorizedAccessException)
         {
             // A lack of file descriptors says nothing about the disk.
-            return DiskErrorClassifier.IsOutOfDescriptors(e) && _last.TryGetValue(donation.Id, out var last)
+            return Disk.Classify(e) == DiskError.TooManyOpenFiles && _last.TryGetValue(donation.Id, out var last)
                 ? last : Away(DonationFault.FromMarkerError(donation, e));
         }
     }
@@ -51,7 +52,7 @@ internal sealed class DonationProbe(NodeId self, IVolumeInspector volumes)
         var path = donation.Path;
         if (DonationMarkerFile.Read(path) is not { } marker)
             return Away(
-                Directory.Exists(path) ? DonationFault.NoMarker(donation) : DonationFault.Missing(donation));
+                DiskFiles.FolderExists(path) ? DonationFault.NoMarker(donation) : DonationFault.Missing(donation));
         if (marker.Node != self.ToString() || marker.Donation != donation.Id)
             return Away(DonationFault.OtherDisk(donation, marker, isOwn: marker.Node == self.ToString()));
         if (volumes.GetVolume(path) is not { } volume) return Away(DonationFault.Missing(donation));

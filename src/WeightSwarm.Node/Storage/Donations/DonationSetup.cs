@@ -1,4 +1,4 @@
-using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Storage.Donations;
@@ -11,16 +11,16 @@ internal static class DonationSetup
     {
         try
         {
-            Directory.CreateDirectory(donation.Path);
+            DiskFiles.CreateFolder(donation.Path);
             var existing = DonationMarkerFile.Read(donation.Path);
             // This node's own folder is served even if it is read-only.
             if (volumes.GetVolume(donation.Path) is { NotWritableReason: { } reason })
                 return existing is null ? reason : null;
             var isCut = existing?.CutFiles ?? !volumes.SupportsSparseFiles(donation.Path);
             (DonationMarkerFile.Create(self, donation.Id) with { CutFiles = isCut }).Write(donation.Path);
-            Directory.CreateDirectory(DonationStructure.GetModelsFolder(donation.Path));
-            Directory.CreateDirectory(DonationStructure.GetTrashFolder(donation.Path));
-            FileFlusher.FlushFolder(donation.Path);
+            DiskFiles.CreateFolder(DonationStructure.GetModelsFolder(donation.Path));
+            DiskFiles.CreateFolder(DonationStructure.GetTrashFolder(donation.Path));
+            DiskFiles.FlushFolder(donation.Path);
             return null;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or InvalidDataException)
@@ -40,11 +40,10 @@ internal static class DonationSetup
         var (models, quarantine) =
             (DonationStructure.GetModelsFolder(path), DonationStructure.GetQuarantineFolder(path));
         ScratchFiles.DeleteFolder(quarantine);
-        foreach (var folder in new[] { models, DonationStructure.GetTrashFolder(path) })
-            if (Directory.Exists(folder) && !Directory.EnumerateFileSystemEntries(folder).Any())
-                Directory.Delete(folder);
+        DiskFiles.DeleteIfEmpty(models);
+        DiskFiles.DeleteIfEmpty(DonationStructure.GetTrashFolder(path));
         // Keep the marker so that this node can donate the remaining files again without a take-over.
-        if (Directory.Exists(models)) return;
+        if (DiskFiles.FolderExists(models)) return;
         ScratchFiles.Delete(DonationStructure.GetReadmePath(path));
         ScratchFiles.Delete(DonationMarkerFile.GetPath(path));
     }

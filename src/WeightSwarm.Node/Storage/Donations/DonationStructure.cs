@@ -1,3 +1,4 @@
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Storage.Donations;
@@ -65,8 +66,8 @@ public static class DonationStructure
     /// <summary>Lists the subfolders that are named after a model id; none if the parent is missing.</summary>
     internal static IEnumerable<(Hash256 Model, string Folder)> ListModelFolders(string parent)
     {
-        if (!Directory.Exists(parent)) yield break;
-        foreach (var folder in Directory.GetDirectories(parent))
+        if (!DiskFiles.FolderExists(parent)) yield break;
+        foreach (var folder in DiskFiles.ListFolders(parent))
             if (Hash256.TryParseHex(Path.GetFileName(folder), out var model))
                 yield return (model, folder);
     }
@@ -76,9 +77,9 @@ public static class DonationStructure
     {
         try
         {
-            return HungFolderGuard.Run(donation, () => ListModels(donation).Any());
+            return Disk.Of(donation).Run(() => ListModels(donation).Any());
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (Exception e) when (Disk.IsError(e))
         {
             return true;
         }
@@ -86,11 +87,11 @@ public static class DonationStructure
 
     /// <summary>Whether a folder was donated to any node, even if its marker file is damaged or lost.</summary>
     public static bool IsDonation(string folder) =>
-        File.Exists(DonationMarkerFile.GetPath(folder)) || ListModels(folder).Any();
+        DiskFiles.FileExists(DonationMarkerFile.GetPath(folder)) || ListModels(folder).Any();
 
     /// <summary>Whether a folder, whatever its name, holds a stored model's recovery metadata.</summary>
     internal static bool HasMetadata(string folder) =>
-        MetadataNames.Any(name => File.Exists(Path.Combine(folder, name, TorrentFile)));
+        MetadataNames.Any(name => DiskFiles.FileExists(Path.Combine(folder, name, TorrentFile)));
 
     /// <summary>Whether a file name is slice-NNNNN, as in <see cref="DonationLayout.SliceFiles"/>.</summary>
     internal static bool IsSliceFile(string name) =>
@@ -105,12 +106,12 @@ public static class DonationStructure
     {
         var linked = new HashSet<(ulong, ulong)>();
         var folders = new Stack<string>();
-        var total = HungFolderGuard.Run(donation, () => Count(
+        var total = Disk.Of(donation).Run(() => Count(
             [DonationMarkerFile.GetPath(donation), GetReadmePath(donation), .. ListDataFolders(donation)]));
         while (folders.TryPop(out var folder))
         {
             cancellation.ThrowIfCancellationRequested();
-            total += HungFolderGuard.Run(donation, () => Count(ListEntries(folder)), HungFolderGuard.SlowSeconds);
+            total += Disk.Of(donation).Run(() => Count(ListEntries(folder)), Disk.SlowSeconds);
         }
         return total;
 
@@ -119,7 +120,7 @@ public static class DonationStructure
             var bytes = 0L;
             foreach (var path in paths)
             {
-                if (FileMetadata.Read(path) is not { } entry) continue;
+                if (DiskFiles.ReadMetadata(path) is not { } entry) continue;
                 if (entry.Kind == FileKind.Folder) folders.Push(path);
                 if (entry.Kind == FileKind.Folder || entry.Links < 2 || linked.Add((entry.Device, entry.Inode)))
                     bytes += entry.AllocatedBytes;
@@ -132,7 +133,7 @@ public static class DonationStructure
     {
         try
         {
-            return Directory.GetFileSystemEntries(folder);
+            return DiskFiles.ListEntries(folder);
         }
         catch (DirectoryNotFoundException)
         {

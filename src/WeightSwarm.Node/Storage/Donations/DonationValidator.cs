@@ -1,3 +1,4 @@
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Store;
 
@@ -8,13 +9,13 @@ internal sealed class DonationValidator(
     NodeId self, string stateFolder, IVolumeInspector volumes, DonationProbe probe)
 {
     /// <summary>The default donated folder: the only one inside the state folder that may be donated.</summary>
-    internal string DefaultPath { get; } = Path.Combine(SymlinkPathResolver.Resolve(stateFolder), "donation");
+    internal string DefaultPath { get; } = Path.Combine(DiskFiles.Resolve(stateFolder), "donation");
 
     private const long Megabyte = 1_000_000;
 
 
 
-    private readonly string _state = SymlinkPathResolver.Resolve(stateFolder);
+    private readonly string _state = DiskFiles.Resolve(stateFolder);
 
 
     /// <summary>Rejects a path that overlaps another donated folder or the daemon's own files.</summary>
@@ -22,19 +23,19 @@ internal sealed class DonationValidator(
     {
         foreach (var other in others)
         {
-            if (DonationPaths.IsWithin(path, other.Path))
+            if (Paths.IsWithin(path, other.Path))
                 return RejectOverlap(
                     $"{path} is inside the donated folder {other.Path}: change that folder's size instead");
-            if (DonationPaths.IsWithin(other.Path, path))
+            if (Paths.IsWithin(other.Path, path))
                 return RejectOverlap(
                     $"{path} contains the donated folder {other.Path}, and donated folders cannot be nested: " +
                     "choose a folder next to it");
         }
-        if (DonationPaths.IsWithin(_state, path))
+        if (Paths.IsWithin(_state, path))
             return RejectOverlap(
                 $"{path} contains the daemon's state folder {_state}: donate a folder inside it, such " +
                 $"as {path}/weightswarm");
-        if (DonationPaths.IsWithin(path, _state) && !DonationPaths.IsWithin(path, DefaultPath))
+        if (Paths.IsWithin(path, _state) && !Paths.IsWithin(path, DefaultPath))
             return RejectOverlap(
                 $"{path} is inside the daemon's state folder {_state}: donate {DefaultPath}, or a folder elsewhere");
         return null;
@@ -62,7 +63,7 @@ internal sealed class DonationValidator(
         long quotaBytes, string path, ImmutableArray<Donation> others, out Guid? ownId)
     {
         ownId = null;
-        if (!Directory.Exists(path)) return Path.Exists(path) ? DonateResult.RejectNotAFolder(path) : null;
+        if (!DiskFiles.FolderExists(path)) return DiskFiles.Exists(path) ? DonateResult.RejectNotAFolder(path) : null;
         DonationMarkerFile? marker;
         try
         {
@@ -70,7 +71,7 @@ internal sealed class DonationValidator(
         }
         catch (InvalidDataException e)
         {
-            if (e.InnerException is { } cause && DiskErrorClassifier.IsAccessDenied(cause))
+            if (e.InnerException is { } cause && Disk.Classify(cause) == DiskError.AccessDenied)
                 return DonateResult.Reject(
                     DonateOutcome.NotWritable, $"{DonationFault.FromReadError(path, cause)}");
             return RejectNotOurs($"{e.Message}. If no other node uses {path}, {SuggestTakeOver(quotaBytes, path)}");
@@ -121,7 +122,7 @@ internal sealed class DonationValidator(
             return RejectNotOurs(
                 $"{path} holds donated models, but its marker file is missing: {SuggestTakeOver(quotaBytes, path)}");
         foreach (var folder in DonationStructure.ListDataFolders(path))
-            if (File.Exists(folder) || Directory.Exists(folder) && Directory.EnumerateFileSystemEntries(folder).Any())
+            if (DiskFiles.FileExists(folder) || DiskFiles.FolderExists(folder) && DiskFiles.ListEntries(folder).Length > 0)
                 return RejectNotOurs(
                     $"{folder} already exists, but WeightSwarm must create it itself: choose another folder, or " +
                     "move it away");
@@ -137,7 +138,7 @@ internal sealed class DonationValidator(
 
     // Device numbers are not compared, because they differ between two mounts of one network share.
     private static (ulong Inode, long ChangedNs)? IdentifyMarker(string folder) =>
-        FileChangeStamp.Read(DonationMarkerFile.GetPath(folder)) is { } stamp
+        DiskFiles.ReadStamp(DonationMarkerFile.GetPath(folder)) is { } stamp
             ? (stamp.Inode, stamp.ChangedNs) : null;
 
     private static string SuggestTakeOver(long quotaBytes, string path) =>

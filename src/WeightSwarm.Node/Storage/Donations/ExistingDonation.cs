@@ -1,3 +1,4 @@
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Storage.Donations;
@@ -17,10 +18,10 @@ internal sealed record ExistingDonation(
     /// </summary>
     public static string Locate(string path)
     {
-        var real = SymlinkPathResolver.Resolve(path);
+        var real = DiskFiles.Resolve(path);
         var nested = System.IO.Path.Combine(real, ServiceSandbox.Subfolder);
-        return Directory.Exists(nested) && !DonationStructure.IsDonation(real)
-            ? SymlinkPathResolver.Resolve(nested) : real;
+        return DiskFiles.FolderExists(nested) && !DonationStructure.IsDonation(real)
+            ? DiskFiles.Resolve(nested) : real;
     }
 
     /// <summary>
@@ -32,7 +33,7 @@ internal sealed record ExistingDonation(
     {
         var path = Locate(given);
         ExistingDonation Reject(DonateResult rejection) => new(path, null, 0, false, rejection);
-        if (Directory.Exists(path) && CheckEntry(path, path) is { } inaccessible) return Reject(inaccessible);
+        if (DiskFiles.FolderExists(path) && CheckEntry(path, path) is { } inaccessible) return Reject(inaccessible);
         if (!DonationStructure.IsDonation(path))
             return Reject(DonateResult.Reject(
                 DonateOutcome.NotFound,
@@ -45,8 +46,8 @@ internal sealed record ExistingDonation(
             cancellation.ThrowIfCancellationRequested();
             if (CheckEntry(entry, path) is { } rejection) return Reject(rejection);
             hasSliceFiles |= DonationStructure.IsSliceFile(System.IO.Path.GetFileName(entry));
-            if (!Directory.Exists(entry)) continue;
-            foreach (var child in Directory.EnumerateFileSystemEntries(entry)) pending.Push(child);
+            if (!DiskFiles.FolderExists(entry)) continue;
+            foreach (var child in DiskFiles.ListEntries(entry)) pending.Push(child);
         }
         var marker = DonationMarkerFile.TryRead(path) is { Node: not null } valid ? valid : null;
         return new ExistingDonation(
@@ -56,16 +57,16 @@ internal sealed record ExistingDonation(
 
     private static DonateResult? CheckEntry(string entry, string donation)
     {
-        if (FileMetadata.Read(entry) is not { } metadata) return null;
+        if (DiskFiles.ReadMetadata(entry) is not { } metadata) return null;
         // The daemon would write through a link, to wherever the disk's last owner pointed it.
         if (metadata.Kind is not (FileKind.File or FileKind.Folder))
             return DonateResult.Reject(
                 DonateOutcome.NotOurs,
                 $"{entry} is a link or a special file, which WeightSwarm never creates there: move it out of " +
                 donation);
-        if (Posix.GetWriteError(entry) is not { } reason) return null;
+        if (DiskFiles.GetWriteError(entry) is not { } reason) return null;
         var fault = DonationFault.NotWritable(
-            donation, $"{entry}: {reason}", Posix.IsReadOnly(entry));
+            donation, $"{entry}: {reason}", DiskFiles.IsReadOnly(entry));
         return DonateResult.Reject(
             DonateOutcome.Unavailable, $"{fault}. `weightswarm restore --from` works without write access");
     }

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Storage.Donations;
@@ -20,7 +20,7 @@ internal sealed class IntakeSpace
     public IntakeSpace(string stateFolder)
     {
         _folder = Path.Combine(stateFolder, "jobs", "followed");
-        _followed = Directory.Exists(_folder) ? [.. new DirectoryInfo(_folder).GetFiles().Select(f => f.Name)] : [];
+        _followed = DiskFiles.FolderExists(_folder) ? [.. DiskFiles.ListFiles(_folder).Select(f => Path.GetFileName(f))] : [];
     }
 
     /// <summary>Whether this node has a <c>follow</c> rule. Otherwise it keeps no headroom.</summary>
@@ -54,10 +54,11 @@ internal sealed class IntakeSpace
     public void SetFollowed(Hash256 model, bool isFollowed)
     {
         if (IsFollowed(model) == isFollowed) return;
-        var (name, folder) = (model.ToString(), Directory.CreateDirectory(_folder).FullName);
-        if (isFollowed) ScratchFiles.Create(Path.Combine(folder, name)).Dispose();
-        else ScratchFiles.Delete(Path.Combine(folder, name));
-        FileFlusher.FlushFolder(folder);
+        var name = model.ToString();
+        DiskFiles.CreateFolder(_folder);
+        if (isFollowed) ScratchFiles.Touch(Path.Combine(_folder, name));
+        else ScratchFiles.Delete(Path.Combine(_folder, name));
+        DiskFiles.FlushFolder(_folder);
         ImmutableInterlocked.Update(ref _followed, all => isFollowed ? all.Add(name) : all.Remove(name));
     }
 }

@@ -1,3 +1,5 @@
+using WeightSwarm.Node.Platform.Disks;
+
 namespace WeightSwarm.Node.Storage.Donations;
 
 /// <summary>
@@ -7,18 +9,28 @@ namespace WeightSwarm.Node.Storage.Donations;
 /// </summary>
 internal static class ScratchFiles
 {
-    public static void Delete(string path) => File.Delete(Check(path));
+    public static void Delete(string path) => DiskFiles.DeleteFile(Check(path));
 
     /// <summary>Deletes a folder and its contents, if it exists. Symbolic links are not followed.</summary>
     public static void DeleteFolder(string path)
     {
-        if (!Directory.Exists(path)) return;
+        if (!DiskFiles.FolderExists(path)) return;
         if (IsDonation(path) || IsModelsFolder(path)) throw CreateError(path);
-        Directory.Delete(Check(path), recursive: true);
+        DiskFiles.DeleteTree(Check(path));
     }
 
-    /// <summary>Creates a file, or empties an existing one.</summary>
-    public static FileStream Create(string path) => File.Create(Check(path));
+    /// <summary>Creates a file, or empties an existing one. Call it inside <see cref="Disk.Run{T}"/>.</summary>
+    public static FileStream Create(string path) => DiskFiles.OpenStream(Check(path), FileMode.Create, FileAccess.Write);
+
+    /// <summary>Creates a sparse file of a size in bytes. It must not exist.</summary>
+    public static void CreateSparse(string path, long bytes) =>
+        DiskFiles.Use(Check(path), FileMode.CreateNew, FileAccess.Write, file => RandomAccess.SetLength(file, bytes));
+
+    /// <summary>Creates an empty file, unless the path exists.</summary>
+    public static void Touch(string path)
+    {
+        if (!DiskFiles.Exists(Check(path))) DiskFiles.CreateEmptyFile(path);
+    }
 
     public static void SetLength(FileStream file, long bytes)
     {
@@ -29,8 +41,8 @@ internal static class ScratchFiles
     /// <summary>Renames a file or folder. The target must not exist, and may be in a stored model's folder.</summary>
     public static void Move(string from, string to)
     {
-        if (Directory.Exists(Check(from))) Directory.Move(from, to);
-        else File.Move(from, to);
+        if (DiskFiles.FolderExists(Check(from))) DiskFiles.Rename(from, to);
+        else DiskFiles.MoveFile(from, to);
     }
 
     private static string Check(string path)
@@ -44,7 +56,7 @@ internal static class ScratchFiles
     private static bool IsModelsFolder(string path) => Path.GetDirectoryName(path) is { } parent
         && path == DonationStructure.GetModelsFolder(parent) && IsDonation(parent);
 
-    private static bool IsDonation(string path) => File.Exists(DonationMarkerFile.GetPath(path));
+    private static bool IsDonation(string path) => DiskFiles.FileExists(DonationMarkerFile.GetPath(path));
 
     private static IOException CreateError(string path) =>
         new($"'{path}' belongs to a stored model, so it is kept; `weightswarm unshare` removes a model");

@@ -1,3 +1,4 @@
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Storage.Donations;
@@ -38,18 +39,18 @@ internal sealed class LinuxVolumeInspector : IVolumeInspector
     {
         try
         {
-            if (FileMetadata.Read(folder) is not { Kind: FileKind.Folder }) return null;
-            var (total, free) = Posix.GetSpace(folder);
-            return new VolumeInfo(total, free, FileSystemIdentifier.GetId(folder), Posix.GetWriteError(folder))
+            if (DiskFiles.ReadMetadata(folder) is not { Kind: FileKind.Folder }) return null;
+            var (total, free) = DiskFiles.GetSpace(folder);
+            return new VolumeInfo(total, free, DiskFiles.GetVolumeId(folder), DiskFiles.GetWriteError(folder))
             {
-                IsReadOnly = Posix.IsReadOnly(folder),
+                IsReadOnly = DiskFiles.IsReadOnly(folder),
             };
         }
         catch (Exception e) when (
-            e is IOException or UnauthorizedAccessException && !DiskErrorClassifier.IsOutOfDescriptors(e))
+            Disk.IsError(e) && Disk.Classify(e) != DiskError.TooManyOpenFiles)
         {
             return null;
         }
     }
-    public bool SupportsSparseFiles(string folder) => SparseFiles.AreSupportedIn(folder);
+    public bool SupportsSparseFiles(string folder) => DiskFiles.SupportsSparseFiles(folder);
 }

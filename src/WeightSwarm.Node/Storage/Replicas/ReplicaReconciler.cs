@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
@@ -68,7 +69,7 @@ internal sealed partial class ReplicaReconciler(
         if (loaded is not null && (loaded.InPlace || donation is null)) return;
         var disk = donation is { } id ? ledger.GetStatus(id)?.Donation.Path : key.Folder;
         if (store.Models.Find(key) is not null || disk is null
-            || !HungFolderGuard.RunOr(false, disk, () => Directory.Exists(key.Folder))) return;
+            || !Disk.Of(disk).RunOr(false, () => DiskFiles.FolderExists(key.Folder))) return;
         if (store.Entries.Get(key.Model) is null) store.Entries.Save(entry);
         store.Models.Flags.Set(key, ModelFolderStateKey.Scan);
         store.Models.Add(key, donation, files);

@@ -1,5 +1,5 @@
 using WeightSwarm.Node.Networking.Torrents;
-using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Storage.Replicas.Dedup;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Replicas.Repair;
@@ -50,9 +50,9 @@ internal sealed class SliceFlusher(
             await written;
             // The user's own files and read-only disks are never written to, so they need no fsync.
             if (folder.IsWritable)
-                await HungFolderGuard.RunAsync(
-                    folder.Disk, () => SliceFileMapper.Sync(replica.GetSnapshot(folder), slice),
-                    HungFolderGuard.BackgroundSeconds).WaitAsync(stopping);
+                await folder.Disk.RunAsync(
+                    () => SliceFileMapper.Sync(replica.GetSnapshot(folder), slice),
+                    Disk.BackgroundSeconds).WaitAsync(stopping);
             return null;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or TorrentEngineException)

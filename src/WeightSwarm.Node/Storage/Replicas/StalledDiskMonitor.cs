@@ -1,5 +1,5 @@
 using WeightSwarm.Node.Networking.Torrents;
-using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 
 namespace WeightSwarm.Node.Storage.Replicas;
@@ -13,7 +13,7 @@ internal sealed class StalledDiskMonitor(TorrentEngineHost host, ReplicaTable ta
     // Closing a file on a network share can take this long, because it writes out the cached data.
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(60);
 
-    private readonly Dictionary<(ulong Volume, string Disk), TaskCompletionSource> _stalled = [];
+    private readonly Dictionary<(ulong Volume, Disk Disk), TaskCompletionSource> _stalled = [];
     private IReadOnlyList<ulong> _suspected = [];
     private int _changes;
 
@@ -30,9 +30,9 @@ internal sealed class StalledDiskMonitor(TorrentEngineHost host, ReplicaTable ta
         foreach (var volume in current.Intersect(_suspected))
             foreach (var (_, folder) in table.FindFolders((_, each) => each.EngineVolume == volume))
                 if (folder.Disk is var disk && !_stalled.ContainsKey((volume, disk)))
-                    HungFolderGuard.Report((_stalled[(volume, disk)] = new()).Task, other => other == disk);
+                    disk.ReportHang((_stalled[(volume, disk)] = new()).Task);
         _suspected = current;
         // Donated folders are probed every second, but the user's own only once a minute.
-        if (Interlocked.Exchange(ref _changes, HungFolderGuard.Changes) != _changes) queue.SignalInPlace();
+        if (Interlocked.Exchange(ref _changes, Disk.Changes) != _changes) queue.SignalInPlace();
     }
 }

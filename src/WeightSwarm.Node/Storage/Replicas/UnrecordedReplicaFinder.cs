@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
@@ -68,12 +69,12 @@ internal sealed partial class UnrecordedReplicaFinder(
         var folders = known.Select(m => m.Key).ToHashSet();
         var links = Path.Combine(state.FolderPath, "in-place");
         foreach (var (model, saveFolder) in DonationStructure.ListModelFolders(links))
-            if (!inPlace.Contains(model) && HungFolderGuard.RunOr(
-                    null, saveFolder, () => InPlaceModelFiles.FindOwnerFolder(saveFolder)) is { } ownerFolder)
+            if (!inPlace.Contains(model) && Disk.Of(saveFolder).RunOr(
+                    null, () => InPlaceModelFiles.FindOwnerFolder(saveFolder)) is { } ownerFolder)
                 await RebuildAsync(new LocalModelKey(model, ownerFolder), donation: null, cancellation);
         foreach (var donation in ledger.GetStatus().Where(IsSearched).Select(d => d.Donation))
-            foreach (var (model, folder) in HungFolderGuard.RunOr(
-                    [], donation.Path, () => DonationStructure.ListModels(donation.Path).ToList()))
+            foreach (var (model, folder) in donation.Disk.RunOr(
+                    [], () => DonationStructure.ListModels(donation.Path).ToList()))
                 if (!folders.Contains(new LocalModelKey(model, folder)))
                     await RebuildAsync(new LocalModelKey(model, folder), donation.Id, cancellation);
     }
@@ -82,7 +83,7 @@ internal sealed partial class UnrecordedReplicaFinder(
     {
         if ((table.GetContent(key.Model) ?? await FindContentAsync(key.Model, cancellation)) is not { } content) return;
         ImmutableArray<UserFileFingerprint> files = donation is not null ? []
-            : HungFolderGuard.RunOr([], key.Folder, () => InPlaceModelFiles.ReadStamps(content.Manifest, key.Folder));
+            : Disk.Of(key.Folder).RunOr([], () => InPlaceModelFiles.ReadStamps(content.Manifest, key.Folder));
         // The user's disk is unavailable; a later pass checks it again.
         if (donation is null && files.IsEmpty) return;
         var local = new LocalModelFolder(key, donation, SliceSet.Empty, files);

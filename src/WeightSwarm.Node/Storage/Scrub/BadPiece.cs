@@ -1,3 +1,4 @@
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Store;
 
@@ -39,8 +40,8 @@ internal sealed record BadPiece(int Piece, PieceFault Fault, string Path, string
     /// <summary>Returns the fault that corresponds to an error from opening or reading a file.</summary>
     public static PieceFault Classify(Exception error) =>
         error is PieceHashesUnavailableException ? PieceFault.NoHash
-        : error is IOException io && DiskErrorClassifier.IsDiskError(io) ? PieceFault.Unreadable
-        : DiskErrorClassifier.IsOutOfDescriptors(error) ? PieceFault.TooManyOpenFiles : PieceFault.AccessDenied;
+        : Disk.Classify(error) == DiskError.Failing ? PieceFault.Unreadable
+        : Disk.Classify(error) == DiskError.TooManyOpenFiles ? PieceFault.TooManyOpenFiles : PieceFault.AccessDenied;
 }
 
 /// <summary>

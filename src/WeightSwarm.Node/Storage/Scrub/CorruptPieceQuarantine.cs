@@ -1,3 +1,4 @@
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Node.Storage.Scrub;
@@ -26,7 +27,7 @@ internal sealed partial class CorruptPieceQuarantine(
             {
                 Add(model, piece, status, folder);
             }
-            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+            catch (Exception e) when (Disk.IsError(e))
             {
                 LogNotQuarantined(piece.Detail, e.Message);
             }
@@ -38,16 +39,16 @@ internal sealed partial class CorruptPieceQuarantine(
         var stamp = time.GetUtcNow().ToUnixTimeMilliseconds();
         var kept = Path.Combine(folder, string.Create(
             CultureInfo.InvariantCulture, $"{stamp:D14}-{model.Key.Model.ToString()[..16]}-{bad.Piece:D7}"));
-        Directory.CreateDirectory(folder);
+        DiskFiles.CreateFolder(folder);
         if (bad.Fault == PieceFault.NotAFile)
         {
-            if (Path.Exists(path) || new FileInfo(path).LinkTarget is not null) Directory.Move(path, kept);
+            if (DiskFiles.Exists(path) || DiskFiles.ReadLink(path) is not null) DiskFiles.Rename(path, kept);
             return;
         }
         // Holes and missing or unreadable pieces have no bytes to keep.
         if (bad.Fault is not (PieceFault.HashMismatch or PieceFault.Truncated)) return;
         var offset = model.Folder.Locate(bad.Piece).Offset;
-        var bytes = Math.Min(model.Content.Metainfo.GetPieceBytes(bad.Piece), new FileInfo(path).Length - offset);
+        var bytes = Math.Min(model.Content.Metainfo.GetPieceBytes(bad.Piece), DiskFiles.GetLength(path) - offset);
         var blocks = ReadBlocks(model, bad.Piece, bytes);
         // The engine pads a truncated file with zeros when it opens it.
         if (bytes <= 0 || !blocks.Any(block => block.Span.ContainsAnyExcept((byte)0))) return;
@@ -61,13 +62,12 @@ internal sealed partial class CorruptPieceQuarantine(
     private bool FreeSpace(string folder, long bytes, DonationStatus status)
     {
         var max = Math.Min(MaxBytes, status.Donation.QuotaBytes / 10);
-        var kept = new Queue<FileInfo>(new DirectoryInfo(folder).EnumerateFiles()
-            .OrderBy(file => file.Name, StringComparer.Ordinal));
-        var used = kept.Sum(file => file.Length);
+        var kept = new Queue<string>(DiskFiles.ListFiles(folder).Order(StringComparer.Ordinal));
+        var used = kept.Sum(DiskFiles.GetLength);
         while (used + bytes > max && kept.TryDequeue(out var oldest))
         {
-            var freed = oldest.Length;
-            ScratchFiles.Delete(oldest.FullName);
+            var freed = DiskFiles.GetLength(oldest);
+            ScratchFiles.Delete(oldest);
             ledger.AddUsed(status.Donation.Id, -freed);
             used -= freed;
         }
@@ -84,7 +84,7 @@ internal sealed partial class CorruptPieceQuarantine(
         for (var offset = 0L; offset < bytes; offset += buffer.Length)
         {
             var block = buffer.AsMemory(0, (int)Math.Min(bytes - offset, buffer.Length));
-            model.Folder.Read(piece, offset, block.Span);
+            model.Folder.Read(piece, offset, block);
             yield return block;
         }
     }

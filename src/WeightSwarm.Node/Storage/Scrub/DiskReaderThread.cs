@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Platform.Disks;
 
 namespace WeightSwarm.Node.Storage.Scrub;
 
@@ -46,13 +46,13 @@ internal sealed class DiskReaderThread : IDisposable
     /// </summary>
     /// <exception cref="VolumeNotRespondingException">The folder is hung. This thread and whatever the work uses must
     /// be abandoned.</exception>
-    public async Task<T> RunAsync<T>(string folder, Func<T> work, int? seconds = null)
+    public async Task<T> RunAsync<T>(Disk disk, Func<T> work, int? seconds = null)
     {
         seconds ??= _ioPriority == ScrubSyscalls.IdleClass
-            ? HungFolderGuard.BackgroundSeconds : HungFolderGuard.SlowSeconds;
-        return !HungFolderGuard.IsHung(folder) && RunAsync(work) is var task
-            && await HungFolderGuard.WaitAsync(folder, task, seconds.Value)
-            ? await task : throw new VolumeNotRespondingException(folder);
+            ? Disk.BackgroundSeconds : Disk.SlowSeconds;
+        return !disk.IsHung && RunAsync(work) is var task
+            && await disk.WaitAsync(task, seconds.Value)
+            ? await task : throw new VolumeNotRespondingException(disk);
     }
 
     /// <summary>Stops the thread once its queued work is done.</summary>
@@ -60,6 +60,7 @@ internal sealed class DiskReaderThread : IDisposable
 
     private void Run()
     {
+        Disk.DedicateCurrentThread();
         // The queue is never disposed: CompleteAdding may still be using it when this loop ends. It holds no handle.
         foreach (var work in _work.GetConsumingEnumerable()) work();
     }

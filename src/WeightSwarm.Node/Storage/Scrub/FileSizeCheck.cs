@@ -1,4 +1,5 @@
 using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Disks;
 
 namespace WeightSwarm.Node.Storage.Scrub;
 
@@ -81,7 +82,7 @@ internal static class FileSizeCheck
                 _ => (PieceFault.Truncated, bytes, FormattableString.Invariant($"ends after {bytes} bytes")),
             };
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (Exception e) when (Disk.IsError(e))
         {
             return (BadPiece.Classify(e), 0, $"cannot be read: {e.Message}");
         }

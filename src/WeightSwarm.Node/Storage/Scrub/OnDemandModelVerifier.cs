@@ -83,7 +83,7 @@ internal sealed class OnDemandModelVerifier(
     }
 
     private bool IsAvailable(StoredModel model) => model.Donation is { } id
-        ? ledger.GetStatus(id) is { State: not DonationState.Away } : !HungFolderGuard.IsHung(model.Disk);
+        ? ledger.GetStatus(id) is { State: not DonationState.Away } : !model.Disk.IsHung;
 
     private async Task<long> ReadNextPieceAsync(DiskReaderThread thread, SliceVerifier verifier)
     {

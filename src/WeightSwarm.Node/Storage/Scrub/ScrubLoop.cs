@@ -1,7 +1,7 @@
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Replication.Audits;
 using WeightSwarm.Node.Networking.Manifests;
-using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
@@ -136,7 +136,7 @@ internal sealed partial class ScrubLoop(
         var donations = ledger.GetStatus().Where(d => d.State != DonationState.Away)
             .ToDictionary(d => d.Donation.Id, d => d.Donation.Path);
         var models = new List<(StoredModel, string)>();
-        foreach (var model in source.List().Where(model => !HungFolderGuard.IsHung(model.Disk)))
+        foreach (var model in source.List().Where(model => !model.Disk.IsHung))
         {
             var folder = model.Root;
             if (model.Donation is not { } id || donations.TryGetValue(id, out folder)) models.Add((model, folder));
@@ -146,7 +146,7 @@ internal sealed partial class ScrubLoop(
 
     /// <summary>Identifies a folder's volume. Cached until the next daily run, so as not to wake idle disks.</summary>
     private static string GetVolume(string folder) =>
-        LinuxFileSyscalls.Stat(folder, followLinks: true, out _)?.Device.ToString(CultureInfo.InvariantCulture)
+        DiskFiles.Stat(folder, followLinks: true, out _)?.Device.ToString(CultureInfo.InvariantCulture)
         ?? folder;
 
     private void RebuildLanes(

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Storage.Scrub;
@@ -21,12 +22,10 @@ internal static class ScrubSyscalls
     /// <summary>Opens a file for reading. Returns null on failure, with errno in <paramref name="error"/>.</summary>
     public static SafeFileHandle? Open(string path, bool followLinks, bool bypassCache, out int error)
     {
-        var flags = LinuxOpenFlags.CloseOnExec | LinuxOpenFlags.NonBlocking
+        var flags = LinuxOpenFlags.NonBlocking
             | (bypassCache ? LinuxOpenFlags.Current.Direct : 0)
             | (followLinks ? 0 : LinuxOpenFlags.Current.NoFollow);
-        var descriptor = Libc.Open(path, flags, 0);
-        error = descriptor < 0 ? Marshal.GetLastPInvokeError() : 0;
-        return descriptor < 0 ? null : new SafeFileHandle(descriptor, ownsHandle: true);
+        return DiskFiles.TryOpen(path, flags, out error);
     }
 
     /// <summary>Returns a thread's I/O priority, or -1 on failure. Thread 0 is the calling thread.</summary>

@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Storage.Scrub;
@@ -74,7 +75,7 @@ internal sealed class SliceVerifier
             var (path, offset) = Model.Folder.Locate(piece);
             return CheckFile(piece, path, offset) ?? CheckHash(piece, path, offset);
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (Exception e) when (Disk.IsError(e))
         {
             return CreateBadPiece(piece, BadPiece.Classify(e), $"cannot be read: {e.Message}");
         }

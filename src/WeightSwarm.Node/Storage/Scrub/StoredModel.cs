@@ -1,7 +1,7 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.State.Store;
-using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Node.Storage.Scrub;
 
@@ -21,8 +21,8 @@ internal sealed record StoredModel(
     /// <summary>The number of repairs so far, used to recognise verification results that are out of date.</summary>
     public int Repairs { get; init; }
 
-    /// <summary>The folder under which <see cref="HungFolderGuard"/> knows the model's disk.</summary>
-    public string Disk { get; init; } = Key.Folder;
+    /// <summary>The donated folder, or where the user's files are.</summary>
+    public Disk Disk { get => field ?? Disk.Of(Key.Folder); init; }
 
     public LocalPieceSource Folder => new(Root, Files) { Disk = Disk };
 

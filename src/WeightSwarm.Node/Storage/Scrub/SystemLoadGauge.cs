@@ -1,3 +1,5 @@
+using WeightSwarm.Node.Platform.Linux;
+
 namespace WeightSwarm.Node.Storage.Scrub;
 
 internal interface ISystemLoadGauge
@@ -31,17 +33,7 @@ internal sealed class SystemLoadGauge(string pressure, string loads, int process
         return line.StartsWith(prefix, StringComparison.Ordinal) ? ParseNumber(line, prefix.Length) : null;
     }
 
-    private static string ReadFirstLine(string path)
-    {
-        try
-        {
-            return File.ReadLines(path).FirstOrDefault("");
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            return "";
-        }
-    }
+    private static string ReadFirstLine(string path) => BoundedFileReader.ReadKernelFile(path).Split('\n')[0];
 
     private static double? ParseNumber(string line, int from)
     {

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Storage.Scrub;
@@ -26,7 +27,7 @@ internal sealed class UncachedDiskReader : IScrubReader
 
     public (PathEntryKind Content, long Bytes) Stat(string path, bool followLinks)
     {
-        if (LinuxFileSyscalls.Stat(path, followLinks, out var error) is { } stamp)
+        if (DiskFiles.Stat(path, followLinks, out var error) is { } stamp)
             return (stamp.Kind == FileKind.File ? PathEntryKind.File : PathEntryKind.Other, stamp.Bytes);
         // ENOTDIR: a parent path is not a folder.
         if (error is LinuxFileSyscalls.NotFound or LinuxFileSyscalls.NotAFolder) return (PathEntryKind.Nothing, 0);

@@ -56,9 +56,9 @@ internal sealed class DonatableFolderFinder(DonationLedger ledger, StateFolder s
         // A later mount hides an earlier one at the same point.
         mountTable.Select(MountEntry.Parse).Reverse().DistinctBy(mount => mount.Point)
             .Where(mount => !_unsuitableTypes.Contains(mount.Type)).Select(mount => mount.Point)
-            .Where(point => DonationPaths.IsWithin(point, "/run/media")
-                || point != "/" && !_systemFolders.Any(folder => DonationPaths.IsWithin(point, folder)))
-            .Where(point => !inUse.Any(folder => DonationPaths.IsWithin(point, folder)))
+            .Where(point => Paths.IsWithin(point, "/run/media")
+                || point != "/" && !_systemFolders.Any(folder => Paths.IsWithin(point, folder)))
+            .Where(point => !inUse.Any(folder => Paths.IsWithin(point, folder)))
             .Except(inUse.Select(folder => MountEntry.Find(folder, mountTable)?.Point ?? ""))
             .Order(StringComparer.Ordinal);
 

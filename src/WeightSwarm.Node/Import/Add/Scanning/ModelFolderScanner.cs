@@ -131,9 +131,9 @@ internal sealed class ModelFolderScanner(string root, ModelFileFilter filter)
         if (_treeRoots.Count == 0) _treeRoots.Add(ModelLocation.Resolve(root));
         var target = ModelLocation.Resolve(full);
         if (_treeRoots.Exists(
-            treeRoot => IsWithin(treeRoot, target) && (treeRoot != target || treeRoot == _treeRoots[0])))
+            treeRoot => Paths.IsWithin(treeRoot, target) && (treeRoot != target || treeRoot == _treeRoots[0])))
             throw Unsuitable($"'{full}' is a symbolic link to a folder that contains it; delete the link");
-        if (_treeRoots.Exists(treeRoot => IsWithin(target, treeRoot)))
+        if (_treeRoots.Exists(treeRoot => Paths.IsWithin(target, treeRoot)))
         {
             _leftOut.Add(new SkippedPath(path, FileSkipReason.Junk, "a symbolic link to another folder of the model"));
             return null;
@@ -141,9 +141,6 @@ internal sealed class ModelFolderScanner(string root, ModelFileFilter filter)
         _treeRoots.Add(target);
         return new PendingFolder(path, false);
     }
-
-    private static bool IsWithin(string path, string folder) =>
-        path == folder || path.StartsWith(folder.TrimEnd('/') + "/", StringComparison.Ordinal);
 
     /// <summary>
     /// Processes a file or folder that is skipped by default. A file is added to the model only if <c>--include</c>

@@ -1,3 +1,4 @@
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Erasure;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
@@ -31,7 +32,7 @@ internal sealed partial class DuplicateFileMerger(
             LogNotMerged(file.Path, kept.Path,
                 "their contents differ, so one is damaged: run `weightswarm verify` to repair it");
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (Exception e) when (Disk.IsError(e))
         {
             LogNotMerged(file.Path, kept.Path, e.Message);
         }
@@ -76,7 +77,7 @@ internal sealed partial class DuplicateFileMerger(
         {
             return gate.ReplaceWithLink(pair) ? pair.Redundant.Layout.Bytes : 0;
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (Exception e) when (Disk.IsError(e))
         {
             LogNotMerged(pair.Redundant.Path, pair.Kept.Path, e.Message);
             return 0;

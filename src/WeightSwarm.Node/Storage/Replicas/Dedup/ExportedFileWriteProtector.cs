@@ -1,5 +1,4 @@
-using WeightSwarm.Node.Platform.Linux;
-using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 
 namespace WeightSwarm.Node.Storage.Replicas.Dedup;
@@ -11,7 +10,7 @@ internal sealed class ExportedFileWriteProtector(IdenticalFileFinder identical)
     public static void Unprotect(LocalReplica replica, int slice)
     {
         foreach (var file in DeduplicationCandidateFile.ListForSlice(replica, slice))
-            HungFolderGuard.TryRun(file.Folder.Disk, () => FileWriteProtection.TryClear(file.Path));
+            file.Folder.Disk.TryRun(() => DiskFiles.TryMakeWritable(file.Path));
     }
 
     /// <summary>
@@ -25,7 +24,7 @@ internal sealed class ExportedFileWriteProtector(IdenticalFileFinder identical)
             if (file.Stat() is not { Links: > 1 and var links }) continue;
             var others = identical.FindHardLinks(file);
             if (links > 1 + others.Count && !others.Append(file).Any(IsBeingFetched))
-                HungFolderGuard.TryRun(file.Folder.Disk, () => FileWriteProtection.TrySet(file.Path));
+                file.Folder.Disk.TryRun(() => DiskFiles.TryWriteProtect(file.Path));
         }
     }
 

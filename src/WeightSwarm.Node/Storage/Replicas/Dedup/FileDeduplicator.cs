@@ -1,5 +1,5 @@
 using WeightSwarm.Node.Networking.Pausing;
-using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Scrub;
 
@@ -63,7 +63,7 @@ internal sealed class FileDeduplicator(
         {
             foreach (var (file, alike) in files)
                 if (await thread.RunAsync(
-                        file.Folder.Disk, () => merger.Compare(file, alike, token), HungFolderGuard.NoLimit)
+                        file.Folder.Disk, () => merger.Compare(file, alike, token), Disk.NoLimit)
                     is { } pair)
                     found.Add(pair);
         }

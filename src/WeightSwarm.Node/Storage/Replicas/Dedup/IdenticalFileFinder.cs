@@ -1,6 +1,5 @@
 using WeightSwarm.Node.Networking.Manifests;
-using WeightSwarm.Node.Platform.Linux;
-using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 
 namespace WeightSwarm.Node.Storage.Replicas.Dedup;
@@ -77,7 +76,7 @@ internal sealed class IdenticalFileFinder(ReplicaTable table)
     {
         foreach (var (file, identical) in FindIdentical(missing))
             if (identical.Where(other => other.IsHeld).Select(other => other.Path).FirstOrDefault() is { } held)
-                HungFolderGuard.TryRun(file.Folder.Disk, () => HardLink.TryCreate(held, file.Path, file.Layout.Bytes));
+                file.Folder.Disk.TryRun(() => DiskFiles.TryHardLink(held, file.Path, file.Layout.Bytes));
     }
 
     /// <summary>

@@ -1,6 +1,6 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Networking.Manifests;
-using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
@@ -26,16 +26,16 @@ internal sealed class DonatedModelFolders(
         try
         {
             // Files that the database does not list may be complete slices.
-            if (await HungFolderGuard.RunAsync(status.Donation.Path, () => Directory.Exists(key.Folder)))
+            if (await status.Donation.Disk.RunAsync(() => DiskFiles.FolderExists(key.Folder)))
                 store.Models.Flags.Set(key, ModelFolderStateKey.Scan);
-            await HungFolderGuard.RunAsync(status.Donation.Path, () =>
+            await status.Donation.Disk.RunAsync(() =>
             {
-                Directory.CreateDirectory(key.Folder);
-                FileFlusher.FlushFolder(Path.GetDirectoryName(key.Folder)!);
-            }, HungFolderGuard.SlowSeconds);
+                DiskFiles.CreateFolder(key.Folder);
+                DiskFiles.FlushFolder(Path.GetDirectoryName(key.Folder)!);
+            }, Disk.SlowSeconds);
             tracker.SaveEntry(content.Entry);
-            var folder = await HungFolderGuard.RunAsync(
-                status.Donation.Path, () => OpenFolder(content, key, status));
+            var folder = await status.Donation.Disk.RunAsync(
+                () => OpenFolder(content, key, status));
             store.Models.Add(key, donation, []);
             warnings.Clear(DiagnosticKinds.FilesRefused, key.Folder);
             await OnCreatedAsync(content, donation, key.Folder, stopping);
@@ -54,8 +54,8 @@ internal sealed class DonatedModelFolders(
         ModelContent content, string source, Donation donation, CancellationToken stopping)
     {
         var donations = ledger.GetStatus().Select(status => status.Donation).ToList();
-        var download = await HungFolderGuard.RunAsync(
-            donation.Path, () => new SpanningDownload(content, source, donations), HungFolderGuard.SlowSeconds);
+        var download = await donation.Disk.RunAsync(
+            () => new SpanningDownload(content, source, donations), Disk.SlowSeconds);
         var layout = ModelDiskLayout.Create(content, ledger.UsesSliceFiles(donation.Id));
         // All at first, because placing the download may move its files.
         foreach (var each in download.Donations)
@@ -83,7 +83,7 @@ internal sealed class DonatedModelFolders(
         var key = GetKey(content, donation);
         var folder = key.Folder;
         tracker.SaveEntry(entry);
-        await HungFolderGuard.RunAsync(donation.Path, () => place(folder), HungFolderGuard.NoLimit);
+        await donation.Disk.RunAsync(() => place(folder), Disk.NoLimit);
         await OnCreatedAsync(content, donation.Id, folder, stopping);
         store.Models.Add(key, donation.Id, []);
         store.Unshared.Remove(entry.ModelId);
@@ -106,7 +106,7 @@ internal sealed class DonatedModelFolders(
         return new ReplicaFolder(
             key, status.Donation.Id, key.Folder, ModelDiskLayout.Open(original, areCut, key.Folder))
         {
-            Disk = status.Donation.Path,
+            Disk = status.Donation.Disk,
             Volume = status.Volume,
             IsWritable = status.IsWritable,
             Partial = flags.GetPartial(key),

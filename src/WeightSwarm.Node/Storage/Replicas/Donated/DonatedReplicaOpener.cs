@@ -1,6 +1,6 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Networking.Manifests;
-using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
@@ -51,9 +51,9 @@ internal sealed partial class DonatedReplicaOpener(
 
     /// <summary>Returns the path of a file in a folder that this process may not read; null if there is none.</summary>
     public static Task<string?> FindUnreadableAsync(ModelContent content, ReplicaFolder folder) => Task.Run(
-        () => HungFolderGuard.RunOr(null, folder.Disk, () => folder.Files.All.Where(file => file.Pieces > 0)
+        () => folder.Disk.RunOr(null, () => folder.Files.All.Where(file => file.Pieces > 0)
             .Select(file => Path.Combine(folder.SaveFolder, content.Metainfo.Name, file.Path))
-            .FirstOrDefault(FileAccessCheck.IsReadDenied)));
+            .FirstOrDefault(DiskFiles.IsReadDenied)));
 
     private void AddUnavailable(UnavailableFolder folder) => table.Unavailable[folder.Key.Model] =
         table.Unavailable.GetValueOrDefault(folder.Key.Model, []).Add(folder);
@@ -82,9 +82,9 @@ internal sealed partial class DonatedReplicaOpener(
     }
 
     private ReplicaFolder? TryOpen(ModelContent content, LocalModelKey key, DonationStatus status) =>
-        HungFolderGuard.RunOr(null, status.Donation.Path, () =>
+        status.Donation.Disk.RunOr(null, () =>
             // A missing folder is created when the model is loaded, which is impossible on a read-only disk.
-            status.IsWritable || Directory.Exists(key.Folder) ? folders.OpenFolder(content, key, status) : null);
+            status.IsWritable || DiskFiles.FolderExists(key.Folder) ? folders.OpenFolder(content, key, status) : null);
 
     /// <summary>
     /// Assigns each slice to the folder that has it in the best state: verified, else in the trash, else suspect, else

@@ -1,6 +1,6 @@
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Networking.Manifests;
-using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Node.Storage.Replicas.Donated;
@@ -21,7 +21,7 @@ internal static class DownloadedFileMover
     {
         var destination = Path.Combine(folder, metainfo.Name);
         if (from == destination) return;
-        Directory.CreateDirectory(folder);
+        DiskFiles.CreateFolder(folder);
         DeleteUnlistedFiles(from, metainfo);
         if (layout.SlicePieces == 0) ScratchFiles.Move(from, destination);
         else
@@ -29,15 +29,15 @@ internal static class DownloadedFileMover
             foreach (var file in metainfo.Files) SplitFile(file, from, destination, layout, metainfo.PieceLength);
             ScratchFiles.DeleteFolder(from);
         }
-        FileFlusher.FlushFolder(folder);
-        FileFlusher.FlushFolder(Path.GetDirectoryName(folder)!);
+        DiskFiles.FlushFolder(folder);
+        DiskFiles.FlushFolder(Path.GetDirectoryName(folder)!);
     }
 
     /// <summary>Deletes files that are not part of the model, such as a key file that came with the download.</summary>
     private static void DeleteUnlistedFiles(string from, Metainfo metainfo)
     {
         var known = metainfo.Files.Select(file => Path.Combine(from, file.Path)).ToHashSet(StringComparer.Ordinal);
-        foreach (var path in Directory.EnumerateFiles(from, "*", SearchOption.AllDirectories))
+        foreach (var path in DiskFiles.ListFiles(from, "*", SearchOption.AllDirectories))
             if (!known.Contains(path))
                 ScratchFiles.Delete(path);
     }
@@ -48,25 +48,25 @@ internal static class DownloadedFileMover
         var (source, target) = (Path.Combine(from, file.Path), Path.Combine(destination, file.Path));
         var parts = layout.All.Where(part => part.FirstPiece >= file.FirstPiece && part.Pieces > 0
             && part.FirstPiece < file.FirstPiece + file.Pieces).ToList();
-        Directory.CreateDirectory(parts.Count > 1 ? target : Path.GetDirectoryName(target)!);
+        DiskFiles.CreateFolder(parts.Count > 1 ? target : Path.GetDirectoryName(target)!);
         if (parts.Count > 1)
         {
-            using var input = new FileStream(source, FileMode.Open, FileAccess.ReadWrite, FileShare.None, 0);
+            using var input = DiskFiles.OpenStream(source, FileMode.Open, FileAccess.ReadWrite);
             // Work from the end, so that truncating frees the space immediately.
             foreach (var part in parts.AsEnumerable().Reverse())
             {
                 input.Position = (part.FirstPiece - file.FirstPiece) * pieceLength;
-                using var output = new FileStream(
-                    Path.Combine(destination, part.Path), FileMode.CreateNew, FileAccess.Write, FileShare.None, 0);
+                using var output = DiskFiles.OpenStream(
+                    Path.Combine(destination, part.Path), FileMode.CreateNew, FileAccess.Write);
                 var start = input.Position;
                 input.CopyTo(output, BufferBytes);
                 output.Flush(flushToDisk: true);
                 ScratchFiles.SetLength(input, start);
             }
-            FileFlusher.FlushFolder(target);
+            DiskFiles.FlushFolder(target);
             ScratchFiles.Delete(source);
         }
         else ScratchFiles.Move(source, target);
-        FileFlusher.FlushFolder(Path.GetDirectoryName(target)!);
+        DiskFiles.FlushFolder(Path.GetDirectoryName(target)!);
     }
 }

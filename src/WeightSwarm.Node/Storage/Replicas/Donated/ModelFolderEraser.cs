@@ -89,7 +89,7 @@ internal sealed partial class ModelFolderEraser(
         foreach (var donation in ledger.GetStatus().Where(d => d.State != DonationState.Away)
             .Select(d => d.Donation))
             if (DonationStructure.GetModelFolder(donation.Path, model) is var folder
-                && HungFolderGuard.Run(donation.Path, () => Directory.Exists(folder)))
+                && donation.Disk.Run(() => DiskFiles.FolderExists(folder)))
                 store.Models.Add(new LocalModelKey(model, folder), donation.Id, []);
     }
 

@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
@@ -22,9 +23,9 @@ internal sealed class SpanningDownload
         (_content, _homes) = (content, new Donation[content.Entry.Slices]);
         foreach (var file in content.Metainfo.Files)
         {
-            var link = new FileInfo(Path.Combine(source, file.Path));
-            var path = link.LinkTarget ?? link.FullName;
-            var donation = donations.FirstOrDefault(each => DonationPaths.IsWithin(path, each.Path))
+            var link = Path.Combine(source, file.Path);
+            var path = DiskFiles.ReadLink(link) ?? link;
+            var donation = donations.FirstOrDefault(each => Paths.IsWithin(path, each.Path))
                 ?? throw new IOException($"'{path}' is no longer in a donated folder");
             _files.Add((file, path, donation));
             foreach (var slice in GetSlices(file)) _homes[slice] = donation;
@@ -49,16 +50,16 @@ internal sealed class SpanningDownload
             var slices = GetSlices(file).Where(slice => _homes[slice] == donation).ToList();
             if (slices.Count == 0 && file.Bytes > 0) continue;
             var target = Path.Combine(folder, _content.Metainfo.Name, file.Path);
-            Directory.CreateDirectory(Path.GetDirectoryName(target)!);
-            if (file.Bytes == 0) File.Open(target, FileMode.CreateNew).Dispose();
+            DiskFiles.CreateFolder(Path.GetDirectoryName(target)!);
+            if (file.Bytes == 0) DiskFiles.CreateEmptyFile(target);
             else if (home != donation) CopyEnd(file, path, target, slices[0]);
-            else if (!HardLink.TryCreate(path, target, file.Bytes)) ScratchFiles.Move(path, target);
+            else if (!DiskFiles.TryHardLink(path, target, file.Bytes)) ScratchFiles.Move(path, target);
             if (home == donation) _files[index] = (file, target, home);
         }
-        foreach (var each in Directory.GetDirectories(folder, "*", SearchOption.AllDirectories))
-            FileFlusher.FlushFolder(each);
-        FileFlusher.FlushFolder(folder);
-        FileFlusher.FlushFolder(Path.GetDirectoryName(folder)!);
+        foreach (var each in DiskFiles.ListFolders(folder, "*", SearchOption.AllDirectories))
+            DiskFiles.FlushFolder(each);
+        DiskFiles.FlushFolder(folder);
+        DiskFiles.FlushFolder(Path.GetDirectoryName(folder)!);
     }
 
     private IEnumerable<int> GetSlices(MetainfoFileEntry file) =>
@@ -68,7 +69,8 @@ internal sealed class SpanningDownload
     private void CopyEnd(MetainfoFileEntry file, string from, string to, int slice)
     {
         var (first, _) = _content.Entry.GetPieceRange(slice);
-        using FileStream input = File.OpenRead(from), output = File.Open(to, FileMode.CreateNew);
+        using var input = DiskFiles.OpenStream(from, FileMode.Open, FileAccess.Read);
+        using var output = DiskFiles.OpenStream(to, FileMode.CreateNew, FileAccess.Write);
         input.Position = output.Position = Math.Max(0, first - file.FirstPiece) * _content.Metainfo.PieceLength;
         input.CopyTo(output);
         output.Flush(flushToDisk: true);

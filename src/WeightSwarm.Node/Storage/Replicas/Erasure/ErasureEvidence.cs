@@ -5,6 +5,7 @@ using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Replication.Holdings;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
@@ -95,7 +96,7 @@ internal sealed class ErasureEvidence(
 
     /// <summary>Whether a download still has every file of a model at its full size. Blocks.</summary>
     public static bool HasAllFiles(string download, Metainfo metainfo) => metainfo.Files.All(file =>
-        FileChangeStamp.Read(Path.Combine(download, file.Path)) is { Kind: FileKind.File } stamp
+        DiskFiles.ReadStamp(Path.Combine(download, file.Path)) is { Kind: FileKind.File } stamp
         && stamp.Bytes == file.Bytes);
 
     /// <summary>Returns the status of a folder's donation; null unless it is the disk that was opened.</summary>

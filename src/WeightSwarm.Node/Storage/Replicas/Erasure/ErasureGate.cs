@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.Holdings;
 using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
@@ -75,17 +76,17 @@ internal sealed partial class ErasureGate(
         if (!ErasureRule.Permits(ErasureReason.OwnersOrder, facts)) return false;
         var entry = store.Entries.Get(key.Model);
         var content = entry is null ? null : ModelContentProvider.Read(store.Content, entry).Content;
-        await ChargeAsync(donation.Id, () => RunAsync(donation.Path, () =>
+        await ChargeAsync(donation.Id, () => RunAsync(donation.Disk, () =>
         {
             var quarantine = DonationStructure.GetQuarantineFolder(donation.Path);
-            if (Directory.Exists(quarantine))
-                foreach (var piece in Directory.GetFiles(quarantine, $"*-{key.Model.ToString()[..16]}-*"))
-                    File.Delete(piece);
-            if (!Directory.Exists(key.Folder)) return;
+            if (DiskFiles.FolderExists(quarantine))
+                foreach (var piece in DiskFiles.ListFiles(quarantine, $"*-{key.Model.ToString()[..16]}-*"))
+                    DiskFiles.DeleteFile(piece);
+            if (!DiskFiles.FolderExists(key.Folder)) return;
             var bytes = CountBytes(key.Folder);
-            if (content is null) Directory.Delete(key.Folder, recursive: true);
+            if (content is null) DiskFiles.DeleteTree(key.Folder);
             else SliceEraser.EraseAll(content, openLayout(content), key.Folder);
-            FileFlusher.FlushFolder(DonationStructure.GetModelsFolder(donation.Path));
+            DiskFiles.FlushFolder(DonationStructure.GetModelsFolder(donation.Path));
             if (entry is not null) Record(entry, Math.Min(bytes, entry.Bytes), ErasureReason.OwnersOrder);
         }), stopping);
         return true;
@@ -100,14 +101,14 @@ internal sealed partial class ErasureGate(
         var facts = new ErasureFacts { HasLocalDuplicate = ErasureEvidence.IsUnchanged(pair) };
         if (!ErasureRule.Permits(ErasureReason.LocalDuplicate, facts)) return false;
         var (spare, link) = (pair.Redundant, SliceEraser.GetScratchPath(pair.Redundant.Folder.SaveFolder));
-        HungFolderGuard.Run(spare.Folder.Disk, () =>
+        spare.Folder.Disk.Run(() =>
         {
-            File.Delete(link);
-            if (!HardLink.TryCreate(pair.Kept.Path, link, pair.Kept.Layout.Bytes))
+            DiskFiles.DeleteFile(link);
+            if (!DiskFiles.TryHardLink(pair.Kept.Path, link, pair.Kept.Layout.Bytes))
                 throw new IOException("their volume does not support hard links");
-            File.Move(link, spare.Path, overwrite: true);
-            FileFlusher.FlushFolder(Path.GetDirectoryName(spare.Path)!);
-        }, HungFolderGuard.SlowSeconds);
+            DiskFiles.Replace(link, spare.Path);
+            DiskFiles.FlushFolder(Path.GetDirectoryName(spare.Path)!);
+        }, Disk.SlowSeconds);
         Record(spare.Replica.Entry, spare.Layout.Bytes, ErasureReason.LocalDuplicate);
         return true;
     }
@@ -118,17 +119,17 @@ internal sealed partial class ErasureGate(
         var entry = content.Entry;
         var key = new LocalModelKey(entry.ModelId, DonationStructure.GetModelFolder(donation.Path, entry.ModelId));
         // An earlier run may have moved the download there, and stopped before it reported success.
-        var isInPlace = DonationPaths.IsWithin(download, key.Folder);
-        var isComplete = isInPlace || await HungFolderGuard.RunAsync(
-            donation.Path, () => ErasureEvidence.HasAllFiles(download, content.Metainfo), HungFolderGuard.SlowSeconds);
+        var isInPlace = Paths.IsWithin(download, key.Folder);
+        var isComplete = isInPlace || await donation.Disk.RunAsync(
+            () => ErasureEvidence.HasAllFiles(download, content.Metainfo), Disk.SlowSeconds);
         if (!ErasureRule.Permits(ErasureReason.LocalDuplicate, new ErasureFacts { HasLocalDuplicate = isComplete }))
             throw new IOException($"files of {entry.Model} have disappeared from '{download}': add the model again");
         store.Models.Remove(key);
-        await RunAsync(donation.Path, () =>
+        await RunAsync(donation.Disk, () =>
         {
-            if (isInPlace || !Directory.Exists(key.Folder)) return;
+            if (isInPlace || !DiskFiles.FolderExists(key.Folder)) return;
             var bytes = CountBytes(key.Folder);
-            Directory.Delete(key.Folder, recursive: true);
+            DiskFiles.DeleteTree(key.Folder);
             Record(entry, Math.Min(bytes, entry.Bytes), ErasureReason.LocalDuplicate);
         });
     }
@@ -141,13 +142,13 @@ internal sealed partial class ErasureGate(
         LocalReplica stored, Donation donation, string download, CancellationToken cancellation)
     {
         bool IsComplete() => stored.IsLoaded && stored.Held.Count == stored.Entry.Slices;
-        var isSeparate = !stored.Folders.Any(folder => DonationPaths.IsWithin(download, folder.SaveFolder));
+        var isSeparate = !stored.Folders.Any(folder => Paths.IsWithin(download, folder.SaveFolder));
         var wasIntact = isSeparate && IsComplete() && await evidence.IsIntactAsync(stored, cancellation);
         return await queue.InvokeAsync(async _ =>
         {
             var facts = new ErasureFacts { HasLocalDuplicate = wasIntact && IsComplete() };
             if (!ErasureRule.Permits(ErasureReason.LocalDuplicate, facts)) return false;
-            await RunAsync(donation.Path, () => ScratchFiles.DeleteFolder(download));
+            await RunAsync(donation.Disk, () => ScratchFiles.DeleteFolder(download));
             Record(stored.Entry, stored.Entry.Bytes, ErasureReason.LocalDuplicate);
             return true;
         });
@@ -190,8 +191,8 @@ internal sealed partial class ErasureGate(
             deadlines.OnFreed(donation, before.Value - after);
     }
 
-    private static Task RunAsync(string disk, Action operation) =>
-        HungFolderGuard.RunAsync(disk, operation, HungFolderGuard.SlowSeconds);
+    private static Task RunAsync(Disk disk, Action operation) =>
+        disk.RunAsync(operation, Disk.SlowSeconds);
 
     private static long CountBytes(string folder)
     {
@@ -200,7 +201,7 @@ internal sealed partial class ErasureGate(
             RecurseSubdirectories = true,
             AttributesToSkip = FileAttributes.ReparsePoint,
         };
-        return Directory.EnumerateFiles(folder, "*", options).Sum(file => FileMetadata.Read(file)?.AllocatedBytes ?? 0);
+        return DiskFiles.ListFiles(folder, "*", options).Sum(file => DiskFiles.ReadMetadata(file)?.AllocatedBytes ?? 0);
     }
 
     private void Record(CatalogueEntry entry, long bytes, ErasureReason reason)

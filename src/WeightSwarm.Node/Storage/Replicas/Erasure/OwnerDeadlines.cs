@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
@@ -113,7 +114,7 @@ internal sealed partial class OwnerDeadlines(
     }
 
     private List<LocalModelKey> ListCovered(Donation donation, ModelFolderStateKey flag) =>
-        [.. Flags.List(flag).Where(key => DonationPaths.IsWithin(key.Folder, donation.Path))];
+        [.. Flags.List(flag).Where(key => Paths.IsWithin(key.Folder, donation.Path))];
 
     /// <summary>Returns the part of a request that one deadline covers; null if there is none.</summary>
     private FreeUpSpaceRequest? Restrict(FreeUpSpaceRequest demand, Donation donation, ModelFolderStateKey flag)

@@ -1,7 +1,7 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Networking.Manifests;
-using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Node.Storage.Replicas.Erasure;
@@ -37,8 +37,8 @@ internal static class SliceEraser
             var own = entry.GetSlices(file.FirstPiece, file.Pieces).ToList();
             if (!own.Any(slices.Contains)) continue;
             var path = Path.Combine(root, file.Path);
-            if (!own.Any(kept.Contains)) File.Delete(path);
-            else if (File.Exists(path))
+            if (!own.Any(kept.Contains)) DiskFiles.DeleteFile(path);
+            else if (DiskFiles.FileExists(path))
                 left += own.Where(s => slices.Contains(s) && !kept.Contains(s))
                     .Sum(slice => PunchSlice(metainfo, entry, file, slice, path));
         }
@@ -50,24 +50,24 @@ internal static class SliceEraser
     public static bool EraseAll(ModelContent content, ModelDiskLayout files, string saveFolder)
     {
         var root = Path.Combine(saveFolder, content.Metainfo.Name);
-        if (!Directory.Exists(saveFolder)) return true;
-        // File.Delete fails if the parent folder is missing, as it is for files that were never fetched.
+        if (!DiskFiles.FolderExists(saveFolder)) return true;
+        // Deleting fails if the parent folder is missing, as it is for files that were never fetched.
         foreach (var path in files.All.Select(file => Path.Combine(root, file.Path)))
-            if (Directory.Exists(Path.GetDirectoryName(path)))
-                File.Delete(path);
-        File.Delete(Path.Combine(saveFolder, ModelDiskLayout.SliceSizeFileName));
+            if (DiskFiles.FolderExists(Path.GetDirectoryName(path)!))
+                DiskFiles.DeleteFile(path);
+        DiskFiles.DeleteFile(Path.Combine(saveFolder, ModelDiskLayout.SliceSizeFileName));
         var recovery = DonationStructure.GetMetadataFolder(saveFolder, content.Metainfo.Name);
-        if (Directory.Exists(recovery)) Directory.Delete(recovery, recursive: true);
-        File.Delete(GetScratchPath(saveFolder));
+        if (DiskFiles.FolderExists(recovery)) DiskFiles.DeleteTree(recovery);
+        DiskFiles.DeleteFile(GetScratchPath(saveFolder));
         // The engine's part files, which hold incomplete pieces.
-        foreach (var parts in Directory.EnumerateFiles(saveFolder, ".*.parts")) File.Delete(parts);
-        foreach (var folder in Directory.Exists(root)
-            ? Directory.EnumerateDirectories(root, "*", SearchOption.AllDirectories)
+        foreach (var parts in DiskFiles.ListFiles(saveFolder, ".*.parts")) DiskFiles.DeleteFile(parts);
+        foreach (var folder in DiskFiles.FolderExists(root)
+            ? DiskFiles.ListFolders(root, "*", SearchOption.AllDirectories)
                 .OrderByDescending(f => f.Length).Append(root)
             : [])
-            DeleteIfEmpty(folder);
-        DeleteIfEmpty(saveFolder);
-        return !Directory.Exists(saveFolder);
+            DiskFiles.DeleteIfEmpty(folder);
+        DiskFiles.DeleteIfEmpty(saveFolder);
+        return !DiskFiles.FolderExists(saveFolder);
     }
 
     private static long PunchSlice(
@@ -77,13 +77,8 @@ internal static class SliceEraser
         var from = Math.Max(0, first - file.FirstPiece) * metainfo.PieceLength;
         var to = Math.Min(file.Pieces, first + count - file.FirstPiece) * metainfo.PieceLength;
         if (to <= from) return 0;
-        var isShared = FileMetadata.Read(path) is { Links: > 1 };
-        if (!isShared) FileWriteProtection.TryClear(path);
-        return !isShared && Posix.PunchHole(path, from, to - from) ? 0 : Math.Min(to, file.Bytes) - from;
-    }
-
-    private static void DeleteIfEmpty(string folder)
-    {
-        if (Directory.Exists(folder) && !Directory.EnumerateFileSystemEntries(folder).Any()) Directory.Delete(folder);
+        var isShared = DiskFiles.ReadMetadata(path) is { Links: > 1 };
+        if (!isShared) DiskFiles.TryMakeWritable(path);
+        return !isShared && DiskFiles.PunchHole(path, from, to - from) ? 0 : Math.Min(to, file.Bytes) - from;
     }
 }

@@ -46,4 +46,12 @@ internal sealed class DownloadedModelImporter(
         await folders.ImportAsync(content, request.Folder, status.Donation, stopping);
         await loader.LoadAsync(content, stopping);
     }
+
+    /// <summary>Lets the ends of files be freed that an import copied to another folder to unite a slice.</summary>
+    public Task FreeStrayDataAsync(Hash256 model) => queue.InvokeAsync(_ =>
+    {
+        foreach (var (replica, folder) in table.FindFolders((_, folder) => folder.Key.Model == model))
+            folder.LeftByOthers.UnionWith(replica.Held.Slices.Where(slice => replica.GetFolder(slice) != folder));
+        return Task.FromResult(true);
+    });
 }

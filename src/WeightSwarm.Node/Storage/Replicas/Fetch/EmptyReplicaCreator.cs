@@ -1,4 +1,5 @@
 using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Storage.Replicas.Donated;
 
 namespace WeightSwarm.Node.Storage.Replicas.Fetch;
@@ -23,7 +24,7 @@ internal sealed partial class EmptyReplicaCreator(
             if (content is null) LogNotPrepared(model, problem);
             return content is null || declined.Match(content.Entry).Any() ? null : content;
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (Exception e) when (Disk.IsError(e))
         {
             // The state folder's volume is full or faulty. This is retried when the planner next wants the model.
             LogNotPrepared(model, $"its manifest and .torrent cannot be saved: {e.Message}");

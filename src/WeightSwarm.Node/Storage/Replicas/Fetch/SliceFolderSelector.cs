@@ -47,7 +47,7 @@ internal sealed class SliceFolderSelector(
             && file.Stat() is null));
         var snapshot = replica.GetSnapshot(target);
         // Nothing is written for slices that the target already serves.
-        var needed = await HungFolderGuard.RunAsync(target.Disk, () => slices.ToDictionary(
+        var needed = await target.Disk.RunAsync(() => slices.ToDictionary(
             slice => slice,
             slice => snapshot.Held.Contains(slice) ? 0
                 : replica.Entry.GetSliceBytes(slice) - ModelFolderInspector.CountDataBytes(snapshot, slice)));

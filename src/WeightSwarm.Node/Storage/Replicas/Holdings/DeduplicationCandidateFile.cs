@@ -1,7 +1,7 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Platform.Linux;
-using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
@@ -63,14 +63,14 @@ internal readonly record struct DeduplicationCandidateFile(LocalReplica Replica,
     }
 
     /// <summary>Returns the file's current metadata; null if it is missing, inaccessible or on a hung disk.</summary>
-    public FileMetadata? Stat() => HungFolderGuard.RunOr(null, Folder.Disk, ReadMetadata);
+    public FileMetadata? Stat() => Folder.Disk.RunOr(null, ReadMetadata);
 
     /// <summary>As <see cref="Stat"/>, for a thread that may block.</summary>
     public FileMetadata? ReadMetadata()
     {
         try
         {
-            return FileMetadata.Read(Path) is { Kind: FileKind.File } file ? file : null;
+            return DiskFiles.ReadMetadata(Path) is { Kind: FileKind.File } file ? file : null;
         }
         catch (IOException)
         {

@@ -4,7 +4,6 @@ using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.State.Store;
-using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Scrub;
 using WeightSwarm.Torrent;
 
@@ -21,7 +20,7 @@ internal sealed record BlockedRelease(ReleaseReason Reason, SliceSet Slices);
 /// model dirty, and <c>ReplicaSynchroniser</c> then brings the torrent engine and the planner up to date.
 /// </summary>
 internal sealed class LocalReplica(
-    ModelContent content, ImmutableArray<ReplicaFolder> folders, ImmutableArray<LocalSlice> slices)
+    ModelContent content, ImmutableArray<ReplicaFolder> folders, ImmutableArray<LocalSlice> slices) : IReadOnlyReplica
 {
     // The slices in each state, so that readers need not visit every slice.
     private readonly SliceSet[] _byState =
@@ -171,7 +170,8 @@ internal sealed class LocalReplica(
     public SliceSet GetSlices(SliceState state) => Volatile.Read(ref _byState[(int)state]);
 
     /// <summary>Whether the model is loaded and still has this folder. Thread-safe.</summary>
-    public bool IsLoadedFrom(ReplicaFolder folder) => IsLoaded && Folders.Contains(folder);
+    public bool IsLoadedFrom(IReadOnlyReplicaFolder folder) =>
+        IsLoaded && folder is ReplicaFolder own && Folders.Contains(own);
 
     /// <summary>Returns the folder that a slice is assigned to. Thread-safe.</summary>
     public ReplicaFolder GetFolder(int slice) => slices[slice].Folder;
@@ -294,7 +294,7 @@ internal sealed class LocalReplica(
     {
         var decided = new TaskCompletionSource();
         var either = Task.WhenAny(work, decided.Task);
-        await Task.WhenAny(Folders.Select(folder => HungFolderGuard.WaitAsync(folder.Disk, either)));
+        await Task.WhenAny(Folders.Select(folder => folder.Disk.WaitAsync(either)));
         // The healthy folders need not be watched for as long as the hung one takes.
         decided.SetResult();
         if (work.IsCompleted) await work;
@@ -341,6 +341,24 @@ internal sealed class LocalReplica(
         ReadOnly = !Folders.Any(folder => folder.IsWritable),
         Private = IsPrivate,
     };
+
+    IReadOnlyList<IReadOnlyReplicaFolder> IReadOnlyReplica.Folders => Folders;
+
+    bool IReadOnlyReplica.UsesOrigin => Origin is { IsAttached: true };
+
+    bool IReadOnlyReplica.HasPiece(int piece) => Pieces.Has(piece);
+
+    int IReadOnlyReplica.GetPercent(int slice) => Pieces.GetPercent(slice);
+
+    IReadOnlyReplicaFolder IReadOnlyReplica.GetFolder(int slice) => GetFolder(slice);
+
+    StoredModel IReadOnlyReplica.GetSnapshot(int slice) => GetSnapshot(GetFolder(slice));
+
+    LocalPieceSource IReadOnlyReplica.GetSource(int slice)
+    {
+        var folder = GetFolder(slice);
+        return new LocalPieceSource(GetRoot(folder), folder.Files) { Disk = folder.Disk };
+    }
 
     private byte[] MapPieces(Func<int, byte> valueOfSlice)
     {

@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 
@@ -11,6 +12,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 /// <c>saveFolder</c> is the BitTorrent save path, which contains the torrent's root folder.
 /// </summary>
 internal sealed class ReplicaFolder(LocalModelKey key, Guid? donation, string saveFolder, ModelDiskLayout files)
+    : IReadOnlyReplicaFolder
 {
     // The last path found to contain this folder, so that a poll of every model need not build each one's path.
     private string? _donationPath;
@@ -23,11 +25,8 @@ internal sealed class ReplicaFolder(LocalModelKey key, Guid? donation, string sa
 
     public ModelDiskLayout Files => files;
 
-    /// <summary>
-    /// The folder under which <see cref="HungFolderGuard"/> knows this disk: the donated folder, or where the user's
-    /// files are.
-    /// </summary>
-    public string Disk { get; init; } = key.Folder;
+    /// <summary>The donated folder, or where the user's files are.</summary>
+    public Disk Disk { get => field ?? Disk.Of(key.Folder); init; }
 
     /// <summary>
     /// The id of the volume that the folder was on when the model's files were opened. If the current id differs, the

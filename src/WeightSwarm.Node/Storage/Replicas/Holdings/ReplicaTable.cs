@@ -16,7 +16,7 @@ internal sealed record UnavailableFolder(LocalModelKey Key, Guid Donation, strin
 /// The loaded models, by id. Only <see cref="LocalReplicaEventLoop"/> modifies the table. Any thread may read it, to
 /// answer audits and status queries.
 /// </summary>
-internal sealed class ReplicaTable
+internal sealed class ReplicaTable : IReadOnlyReplicaTable
 {
     private long _bytesProved;
 
@@ -30,6 +30,18 @@ internal sealed class ReplicaTable
 
     /// <summary>Reservations of stopped fetches whose data on disk has not been counted yet. Loop only.</summary>
     internal List<SpaceReservation> EndedReservations { get; } = [];
+
+    public IEnumerable<IReadOnlyReplica> All => Models.Values;
+
+    public int Count => Models.Count;
+
+    public IEnumerable<UnavailableFolder> UnavailableFolders => Unavailable.Values.SelectMany(folders => folders);
+
+    IReadOnlyReplica? IReadOnlyReplicaTable.Find(Hash256 model) => Models.GetValueOrDefault(model);
+
+    IReadOnlyReplica? IReadOnlyReplicaTable.FindShared(CatalogueEntry entry) => FindShared(entry);
+
+    IReadOnlyReplicaFolder? IReadOnlyReplicaTable.FindFolder(LocalModelKey key) => Find(key)?.Folder;
 
     internal void Add(LocalReplica replica)
     {
@@ -71,18 +83,12 @@ internal sealed class ReplicaTable
     internal List<Guid> ListUnavailableDonations(Hash256 model) =>
         [.. Unavailable.GetValueOrDefault(model, []).Select(folder => folder.Donation)];
 
-    /// <summary>
-    /// Finds the replica that this node serves for a model in the catalogue. Returns null if there is none, or if it is
-    /// divided into slices differently from the catalogue entry.
-    /// </summary>
     internal LocalReplica? FindShared(CatalogueEntry entry) =>
         Models.GetValueOrDefault(entry.ModelId) is { IsShared: true } replica
         && LocalCatalogueEntryStore.HaveSameSlices(replica.Entry, entry) ? replica : null;
 
-    /// <summary>Bytes read since startup, in whole pieces, to prove to peers that this node has its replicas.</summary>
     public long BytesProved => Interlocked.Read(ref _bytesProved);
 
-    /// <summary>Returns a model's catalogue entry, manifest and .torrent; null if the model is not loaded.</summary>
     public ModelContent? GetContent(Hash256 model) => Models.GetValueOrDefault(model)?.Content;
 
     public (bool Held, bool Trash) GetSliceState(Hash256 model, int slice)
@@ -92,9 +98,6 @@ internal sealed class ReplicaTable
         return (state == SliceState.Held, state == SliceState.Trash);
     }
 
-    /// <summary>
-    /// Whether this node shares the model and has verified the piece, even if the rest of its slice is missing.
-    /// </summary>
     public bool HasPiece(Hash256 model, int piece) =>
         Models.TryGetValue(model, out var replica) && replica.IsShared && replica.Pieces.Has(piece);
 
@@ -118,7 +121,6 @@ internal sealed class ReplicaTable
         return (held, heldBytes, trash, trashBytes);
     }
 
-    /// <summary>Returns a donated folder's reclaimable bytes: its trash and data from cancelled fetches.</summary>
     public long GetReclaimableBytes(Guid donation) =>
         FindFolders((replica, folder) =>
                 (!replica.Trash.IsEmpty || !replica.Dropped.IsEmpty) && folder.Donation == donation)
@@ -167,7 +169,7 @@ internal sealed class ReplicaTable
             var end = folder.Files.GetOffset(file, first + count) - folder.Files.GetOffset(file, at);
             var part = left[..(int)Math.Clamp(end - start, 0, left.Length)];
             if (part.IsEmpty) throw new EndOfStreamException($"{file.Path} ends at {file.Bytes}");
-            HungFolderGuard.Run(folder.Disk, () => source.Read(at, start, part.Span));
+            folder.Disk.Run(() => source.Read(at, start, part));
             // A slice that has just been moved may have been deleted from the old folder during the read.
             if (replica.GetFolder(slice) != folder) continue;
             offset += part.Length;

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.Storage.Donations;
@@ -48,8 +49,8 @@ internal sealed class ReplicaWarnings(TimeProvider time) : IDiagnosticSource
         // The folder is reported as unavailable, and the operation is repeated when it returns.
         if (error is VolumeNotRespondingException) return;
         var (kind, text) = (GetFileErrorKind(inPlace), $"{problem}: {error.Message}");
-        if (DiskErrorClassifier.IsOutOfDescriptors(error)) SetTooManyOpenFiles(text);
-        else if (DiskErrorClassifier.IsAccessDenied(error)
+        if (Disk.Classify(error) == DiskError.TooManyOpenFiles) SetTooManyOpenFiles(text);
+        else if (Disk.Classify(error) == DiskError.AccessDenied
             && (file ?? FileAccessCheck.FindUnwritable(folder)) is { } path
             && FileAccessCheck.IsWriteDenied(path) && DonationStructure.SuggestAccess(folder, path) is { } fix)
             Set(new(kind, folder, text, $"To fix this, {fix}"), isResolved: () => !FileAccessCheck.IsWriteDenied(path));

@@ -1,6 +1,6 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Torrents;
-using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Storage.Scrub;
 
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
@@ -18,11 +18,11 @@ internal static class SliceFileMapper
         foreach (var file in model.Files.GetFiles(first, count))
         {
             var path = Path.Combine(root, file.Path);
-            FileFlusher.FlushFile(path);
+            DiskFiles.FlushFile(path);
             for (var folder = Path.GetDirectoryName(path)!; folders.Add(folder) && folder.Length > root.Length;)
                 folder = Path.GetDirectoryName(folder)!;
         }
-        foreach (var folder in folders) FileFlusher.FlushFolder(folder);
+        foreach (var folder in folders) DiskFiles.FlushFolder(folder);
     }
 
     /// <summary>Returns the slices that overlap a file; all slices if the file is not one of the model's.</summary>

@@ -44,7 +44,7 @@ internal sealed partial class StoredSliceTracker(
         {
             ledger.Rollbacks.MarkChanged(donation);
             ledger.OnWriteSucceeded(donation);
-            warnings.Clear(DiagnosticKinds.DiskFull, folder.Disk);
+            warnings.Clear(DiagnosticKinds.DiskFull, folder.Disk.Folder);
         }
         if (held.Reservation is not { } reservation) return;
         // Data left by an earlier fetch of this slice is already counted, and so is data that was on disk during a

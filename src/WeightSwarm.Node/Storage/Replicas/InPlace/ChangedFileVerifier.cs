@@ -1,6 +1,5 @@
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Store;
-using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Scrub;
 
@@ -53,7 +52,7 @@ internal sealed partial class ChangedFileVerifier(
             await previous;
             using var thread = new DiskReaderThread("reverify", idle: false);
             var reading = thread.RunAsync(() => FindSame(content, key, stamps, stopping));
-            return await HungFolderGuard.WaitAsync(InPlaceModelFiles.GetDisk(key.Folder, [.. stamps]), reading)
+            return await InPlaceModelFiles.GetDisk(key.Folder, [.. stamps]).WaitAsync(reading)
                 ? await reading : null;
         }
     }

@@ -1,6 +1,6 @@
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
-using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Node.Storage.Replicas.InPlace;
 
@@ -18,8 +18,8 @@ internal static class FoldersToWatchSelector
     /// <summary>Returns the folders to watch for file changes, up to the maximum number of watches.</summary>
     public static HashSet<WatchedFolder> List(IEnumerable<LocalModelFolder> locals) =>
     [
-        .. locals.SelectMany(local => HungFolderGuard.RunOr(
-                [], InPlaceModelFiles.GetDisk(local.Key.Folder, local.Files), () => List(local).ToList()))
+        .. locals.SelectMany(local => InPlaceModelFiles.GetDisk(local.Key.Folder, local.Files).RunOr(
+                [], () => List(local).ToList()))
             .Distinct().Take(FileDescriptorBudget.Current.FolderWatchers),
     ];
 
@@ -40,11 +40,11 @@ internal static class FoldersToWatchSelector
     {
         try
         {
-            return File.ResolveLinkTarget(path, returnFinalTarget: true)?.FullName is { } target
+            return DiskFiles.FollowLinks(path) is { } target
                 ? Path.GetDirectoryName(target)
                 : null;
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (Exception e) when (Disk.IsError(e))
         {
             return null;
         }

@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
@@ -26,14 +27,14 @@ internal static class InPlaceModelFiles
     /// <summary>Creates or corrects the symbolic link to the user's folder in the BitTorrent save path.</summary>
     public static void Link(Metainfo metainfo, string ownerFolder, string saveFolder)
     {
-        Directory.CreateDirectory(saveFolder);
+        DiskFiles.CreateFolder(saveFolder);
         var link = Path.Combine(saveFolder, metainfo.Name);
-        if (new DirectoryInfo(link).LinkTarget is { } target)
+        if (DiskFiles.ReadLink(link) is { } target)
         {
             if (target == ownerFolder) return;
             ScratchFiles.Delete(link);
         }
-        Directory.CreateSymbolicLink(link, ownerFolder);
+        DiskFiles.CreateSymbolicLink(link, ownerFolder);
     }
 
     /// <summary>Deletes the links to the user's files, never their targets.</summary>
@@ -50,30 +51,27 @@ internal static class InPlaceModelFiles
         foreach (var file in metainfo.Files.Where(file => file.Bytes > 0 && unchanged.Contains(file.Path)))
         {
             var link = Path.Combine(saveFolder, metainfo.Name, file.Path);
-            Directory.CreateDirectory(Path.GetDirectoryName(link)!);
-            File.CreateSymbolicLink(link, Path.Combine(ownerFolder, file.Path));
+            DiskFiles.CreateFolder(Path.GetDirectoryName(link)!);
+            DiskFiles.CreateSymbolicLink(link, Path.Combine(ownerFolder, file.Path));
         }
     }
 
     /// <summary>Returns the current size, timestamp and inode number of each model file that exists.</summary>
     public static ImmutableArray<UserFileFingerprint> ReadStamps(Manifest manifest, string folder) =>
     [
-        .. manifest.Files.Select(f => (f.Path, Stamp: FileChangeStamp.Read(Path.Combine(folder, f.Path))))
+        .. manifest.Files.Select(f => (f.Path, Stamp: DiskFiles.ReadStamp(Path.Combine(folder, f.Path))))
             .Where(f => f.Stamp is { Kind: FileKind.File })
             .Select(f => UserFileFingerprint.FromStamp(f.Path, f.Stamp!.Value)),
     ];
 
     /// <summary>Returns the user's folder that a BitTorrent save path links to; null if it has no link.</summary>
     public static string? FindOwnerFolder(string saveFolder) =>
-        Directory.EnumerateFileSystemEntries(saveFolder).Select(e => new DirectoryInfo(e).LinkTarget)
+        DiskFiles.ListEntries(saveFolder).Select(DiskFiles.ReadLink)
             .FirstOrDefault(target => target is not null);
 
-    /// <summary>
-    /// Returns the folder under which <see cref="HungFolderGuard"/> knows the disk of a user's files, without accessing
-    /// that disk.
-    /// </summary>
-    public static string GetDisk(string folder, ImmutableArray<UserFileFingerprint> files) =>
-        ModelSymlinkFolders.FindTargetFolder(folder, files.Select(file => file.Path)) ?? folder;
+    /// <summary>Returns the disk that a user's files are on, without accessing it.</summary>
+    public static Disk GetDisk(string folder, ImmutableArray<UserFileFingerprint> files) =>
+        Disk.Of(ModelSymlinkFolders.FindTargetFolder(folder, files.Select(file => file.Path)) ?? folder);
 
     /// <summary>
     /// Returns the files whose size, timestamp or inode number differs from the recorded one; all of them if their disk
@@ -82,8 +80,8 @@ internal static class InPlaceModelFiles
     public static ImmutableArray<FileChange> FindChanges(string folder, ImmutableArray<UserFileFingerprint> files)
     {
         var disk = GetDisk(folder, files);
-        return HungFolderGuard.RunOr<ImmutableArray<FileChange>?>(
-                null, disk, () => [.. files.Select(file => DetectChange(folder, file)).OfType<FileChange>()])
+        return disk.RunOr<ImmutableArray<FileChange>?>(
+                null, () => [.. files.Select(file => DetectChange(folder, file)).OfType<FileChange>()])
             ?? [.. files.Select(file => new FileChange(file.Path, $"{disk} is not responding") { IsHung = true })];
     }
 
@@ -95,7 +93,7 @@ internal static class InPlaceModelFiles
     public static UserFileFingerprint? FindRenewedStamp(string folder, UserFileFingerprint file)
     {
         var path = Path.Combine(folder, file.Path);
-        if (FileChangeStamp.Read(path) is not { Kind: FileKind.File } now) return null;
+        if (DiskFiles.ReadStamp(path) is not { Kind: FileKind.File } now) return null;
         var stamp = UserFileFingerprint.FromStamp(file.Path, now);
         if (stamp == file) return null;
         var isSame = stamp == file with { Inode = stamp.Inode } || stamp.Bytes == file.Bytes && IsNamedByHash(path);
@@ -103,17 +101,17 @@ internal static class InPlaceModelFiles
     }
 
     private static bool IsNamedByHash(string path) =>
-        File.ResolveLinkTarget(path, returnFinalTarget: true)?.Name is { } name
+        Path.GetFileName(DiskFiles.FollowLinks(path)) is { } name
             && Hash256.TryParseHex(name[(name.LastIndexOfAny(['-', ':']) + 1)..], out _);
 
     private static FileChange? DetectChange(string folder, UserFileFingerprint file)
     {
         var path = Path.Combine(folder, file.Path);
-        if (FileAccessCheck.IsReadDenied(path))
+        if (DiskFiles.IsReadDenied(path))
             return new FileChange(file.Path, $"{path} cannot be read: permission denied") { IsDenied = true };
-        if (FileChangeStamp.Read(path) is not { } now)
+        if (DiskFiles.ReadStamp(path) is not { } now)
             return new FileChange(
-                file.Path, $"{(new FileInfo(path).LinkTarget is ['/', ..] target ? target : path)} is gone");
+                file.Path, $"{(DiskFiles.ReadLink(path) is ['/', ..] target ? target : path)} is gone");
         if (now.Bytes != file.Bytes)
             return new FileChange(file.Path, $"{path} is {now.Bytes} bytes, but was {file.Bytes}");
         // A recreated empty file counts as unchanged.

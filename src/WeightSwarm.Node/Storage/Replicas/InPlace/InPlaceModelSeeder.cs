@@ -1,9 +1,9 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
-using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Replicas.Seeding;
 using WeightSwarm.Torrent;
@@ -242,8 +242,8 @@ internal sealed partial class InPlaceModelSeeder(
         var unchanged = local.Files.Select(file => file.Path).Except(changes.Select(change => change.Path)).ToHashSet();
         var isComplete = content.Metainfo.Files.All(file => file.Bytes == 0 || unchanged.Contains(file.Path));
         if (!isComplete)
-            await HungFolderGuard.RunAsync(
-                InPlaceModelFiles.GetDisk(local.Key.Folder, local.Files), () => InPlaceModelFiles.LinkUnchanged(
+            await InPlaceModelFiles.GetDisk(local.Key.Folder, local.Files).RunAsync(
+                () => InPlaceModelFiles.LinkUnchanged(
                     content.Metainfo, local.Key.Folder, InPlaceModelFiles.GetUnchangedFolder(state, model), unchanged));
         await LoadAsync(content, local with { Verified = served }, isComplete, stopping);
     }
@@ -259,10 +259,10 @@ internal sealed partial class InPlaceModelSeeder(
         var key = local.Key;
         var saveFolder = InPlaceModelFiles.GetSaveFolder(state, key.Model);
         var disk = InPlaceModelFiles.GetDisk(key.Folder, local.Files);
-        var volume = HungFolderGuard.Run(disk, () =>
+        var volume = disk.Run(() =>
         {
             InPlaceModelFiles.Link(content.Metainfo, key.Folder, saveFolder);
-            return FileChangeStamp.Read(disk)?.Device ?? 0;
+            return DiskFiles.ReadStamp(disk.Folder)?.Device ?? 0;
         });
         var folder = new ReplicaFolder(
             key, donation: null, isComplete ? saveFolder : InPlaceModelFiles.GetUnchangedFolder(state, key.Model),
@@ -295,7 +295,7 @@ internal sealed partial class InPlaceModelSeeder(
             if (warnings.Clear(DiagnosticKinds.FolderChanged, key.Folder)) LogUnchanged(entry.Model, key.Folder);
             return;
         }
-        var folder = InPlaceModelFiles.GetDisk(key.Folder, local.Files);
+        var folder = InPlaceModelFiles.GetDisk(key.Folder, local.Files).Folder;
         var more = changes.Length > MaxListed ? $", and {changes.Length - MaxListed} more" : "";
         var description = changes[0].IsHung ? "its volume is not responding"
             : string.Join(", ", changes.Take(MaxListed).Select(change => change.Reason)) + more;
@@ -317,7 +317,7 @@ internal sealed partial class InPlaceModelSeeder(
                 FileAccessCheck.SuggestReadAccess([.. changes.Select(change => Path.Combine(folder, change.Path))]);
         // The folder of a single file may contain anything.
         var source = local.Files is [var only] ? Path.Combine(folder, only.Path) : folder;
-        return !isLinkFolder && Path.Exists(source)
+        return !isLinkFolder && Disk.Of(folder).RunOr(false, () => DiskFiles.Exists(source))
             ? $"Restore the original files, or serve the current ones with `{FormatAdd(entry, source)}`"
             : $"Restore the original files, or run `weightswarm unshare {ShellQuoting.Quote(entry.Model)}` to clear " +
                 "this problem";

@@ -1,4 +1,4 @@
-using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 
@@ -26,10 +26,10 @@ internal static class ModelSymlinkFolders
         foreach (var (path, place) in files)
         {
             var link = Path.Combine(folder, path);
-            Directory.CreateDirectory(Path.GetDirectoryName(link)!);
-            if (new FileInfo(link) is not { Exists: false, LinkTarget: null }) continue;
-            if (place.Length > 0) File.CreateSymbolicLink(link, place);
-            else ScratchFiles.Create(link).Dispose();
+            DiskFiles.CreateFolder(Path.GetDirectoryName(link)!);
+            if (DiskFiles.ReadMetadata(link) is not null) continue;
+            if (place.Length > 0) DiskFiles.CreateSymbolicLink(link, place);
+            else ScratchFiles.Touch(link);
         }
         return folder;
     }
@@ -49,11 +49,11 @@ internal static class ModelSymlinkFolders
     /// </summary>
     public static string GetOwnerFolder(StateFolder state, string folder)
     {
-        if (!IsLinkFolder(state, folder) || !Directory.Exists(folder)) return folder;
+        if (!IsLinkFolder(state, folder) || !DiskFiles.FolderExists(folder)) return folder;
         // Listing a folder follows its links.
-        var target = HungFolderGuard.RunOr(null, folder, () => Directory
-            .EnumerateFiles(folder, "*", SearchOption.AllDirectories)
-            .Select(file => new FileInfo(file).LinkTarget).FirstOrDefault(target => target is not null));
+        var target = Disk.Of(folder).RunOr(null, () => DiskFiles
+            .ListFiles(folder, "*", SearchOption.AllDirectories)
+            .Select(DiskFiles.ReadLink).FirstOrDefault(target => target is not null));
         return Path.GetDirectoryName(target) ?? folder;
     }
 
@@ -62,18 +62,18 @@ internal static class ModelSymlinkFolders
     {
         var isLinkFolder = IsLinkFolder(state, local.Key.Folder);
         return [.. local.Files.Select(file => Path.Combine(local.Key.Folder, file.Path))
-            .Select(path => isLinkFolder ? new FileInfo(path).LinkTarget ?? path : path)];
+            .Select(path => isLinkFolder ? DiskFiles.ReadLink(path) ?? path : path)];
     }
 
     /// <summary>Corrects the link folders' paths in the database after the state folder was moved or copied.</summary>
     public static void FollowStateFolder(StateFolder state, LocalModelFolderStore models)
     {
         var root = GetRoot(state);
-        if (!Directory.Exists(root)) return;
+        if (!DiskFiles.FolderExists(root)) return;
         foreach (var key in models.List().Where(local => local.InPlace).Select(local => local.Key))
             if (Path.Combine(root, Path.GetFileName(key.Folder)) is var folder && folder != key.Folder
                 && Path.GetFileName(Path.GetDirectoryName(key.Folder)) == Path.GetFileName(root)
-                && Directory.Exists(folder))
+                && DiskFiles.FolderExists(folder))
                 models.Move(key, folder);
     }
 
@@ -83,11 +83,11 @@ internal static class ModelSymlinkFolders
     /// </summary>
     public static string? FindTargetFolder(string folder, IEnumerable<string> files) =>
         folder.Split('/') is not [.., RootName, { Length: NameLength }] ? null : Path.GetDirectoryName(files
-            .Select(file => new FileInfo(Path.Combine(folder, file)).LinkTarget).FirstOrDefault(to => to is not null));
+            .Select(file => DiskFiles.ReadLink(Path.Combine(folder, file))).FirstOrDefault(to => to is not null));
 
     private static bool IsLinkFolder(StateFolder state, string folder) =>
         Path.GetDirectoryName(folder) == GetRoot(state);
 
     // Resolve symbolic links, to match the paths that a folder scan returns.
-    private static string GetRoot(StateFolder state) => Path.Combine(Posix.RealPath(state.FolderPath), RootName);
+    private static string GetRoot(StateFolder state) => Path.Combine(DiskFiles.Resolve(state.FolderPath), RootName);
 }

@@ -1,6 +1,6 @@
 using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.State.Store;
-using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Scrub;
 
 namespace WeightSwarm.Node.Storage.Replicas.InPlace;
@@ -25,16 +25,16 @@ internal sealed partial class UnchangedContentDetector(
     {
         var folder = local.Key.Folder;
         var disk = InPlaceModelFiles.GetDisk(folder, local.Files);
-        var now = HungFolderGuard.RunOr(
-            [], disk,
+        var now = disk.RunOr(
+            [],
             () => local.Files.ToDictionary(file => file, file => InPlaceModelFiles.FindRenewedStamp(folder, file)));
         var renewed = local.Files.Where(file => now.GetValueOrDefault(file) is not null).ToArray();
         if (renewed.Length == 0) return local;
         Random.Shared.Shuffle(renewed);
         var sampled = renewed.Take(MaxSampledFiles).Select(file => file.Path).ToHashSet(StringComparer.Ordinal);
         var changed = await Task.Run(
-            () => HungFolderGuard.RunOr(
-                null, disk, () => FindChanged(content, local, sampled), HungFolderGuard.SlowSeconds), stopping);
+            () => disk.RunOr(
+                null, () => FindChanged(content, local, sampled), Disk.SlowSeconds), stopping);
         if (changed is null || changed.Count == renewed.Length) return local;
         var known = local with
         {

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
-using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 
 namespace WeightSwarm.Node.Storage.Replicas.InPlace;
@@ -80,7 +80,7 @@ internal sealed partial class UserFileMonitor(
         }
         foreach (var folder in wanted)
             if (!_watchers.ContainsKey(folder) && !_unwatchable.ContainsKey(folder)
-                && HungFolderGuard.RunOr(false, folder.Path, () => Directory.Exists(folder.Path)))
+                && Disk.Of(folder.Path).RunOr(false, () => DiskFiles.FolderExists(folder.Path)))
                 StartWatcher(folder);
     }
 
@@ -100,7 +100,7 @@ internal sealed partial class UserFileMonitor(
             watcher.Deleted += (_, _) => OnEntryChanged(folder);
             watcher.Renamed += (_, _) => OnEntryChanged(folder);
             watcher.Error += (_, error) => OnWatcherError(folder, error.GetException());
-            HungFolderGuard.Run(folder.Path, () => watcher.EnableRaisingEvents = true, HungFolderGuard.SlowSeconds);
+            Disk.Of(folder.Path).Run(() => watcher.EnableRaisingEvents = true, Disk.SlowSeconds);
             _watchers[folder] = watcher;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)

@@ -1,6 +1,5 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.State.Store;
-using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Scrub;
 
@@ -60,7 +59,7 @@ internal sealed class FolderScan
     public async Task<SliceSet> FindUnknownAsync()
     {
         var (withData, fingerprint) =
-            await HungFolderGuard.RunAsync(Folder.Disk, () => (FindSlicesWithData(), ReadFingerprint()));
+            await Folder.Disk.RunAsync(() => (FindSlicesWithData(), ReadFingerprint()));
         var incomplete = Folder.Scan.Scanned?.Fingerprint == fingerprint ? Folder.Scan.Incomplete : SliceSet.Empty;
         return withData.Except(incomplete).Except(Replica.GetSlicesIn(Folder, Replica.Dropped));
     }

@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Storage.Scrub;
 
@@ -18,7 +19,7 @@ internal static class ModelFolderInspector
         var mixed = 0UL;
         foreach (var file in model.Files.All.Where(file => file.Pieces > 0))
         {
-            var stamp = FileChangeStamp.Read(Path.Combine(model.Root, file.Path)) ?? default;
+            var stamp = DiskFiles.ReadStamp(Path.Combine(model.Root, file.Path)) ?? default;
             foreach (var value in (ReadOnlySpan<long>)[stamp.Bytes, stamp.ModifiedNs, stamp.ChangedNs])
                 mixed = SplitMix64.Mix(mixed + (ulong)value + 1);
         }
@@ -45,10 +46,10 @@ internal static class ModelFolderInspector
             var open = entry.GetSlices(file.FirstPiece, file.Pieces)
                 .Where(slice => slices.Contains(slice) && !found.Contains(slice)).ToList();
             var path = Path.Combine(model.Root, file.Path);
-            if (open.Count == 0 || LinuxFileSyscalls.Stat(path, model.InPlace, out _) is not { Kind: FileKind.File })
+            if (open.Count == 0 || DiskFiles.Stat(path, model.InPlace, out _) is not { Kind: FileKind.File })
                 continue;
-            if (FileMetadata.Read(path) is { Links: > 1 }) open.RemoveAll(slice => !includeLinked.Contains(slice));
-            using var handle = File.OpenHandle(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
+            if (DiskFiles.ReadMetadata(path) is { Links: > 1 }) open.RemoveAll(slice => !includeLinked.Contains(slice));
+            using var handle = DiskFiles.Open(path);
             found.UnionWith(open.Select(slice => GetRange(model, file, slice))
                 .Where(range => SparseFiles.FindData(handle, range.Start) < range.End).Select(range => range.Slice));
         }
@@ -61,9 +62,9 @@ internal static class ModelFolderInspector
     public static long CountDataBytes(StoredModel model, int slice)
     {
         var total = 0L;
-        foreach (var range in ListRanges(model, slice).Where(range => File.Exists(range.Path)))
+        foreach (var range in ListRanges(model, slice).Where(range => DiskFiles.FileExists(range.Path)))
         {
-            using var handle = File.OpenHandle(range.Path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
+            using var handle = DiskFiles.Open(range.Path);
             for (var at = SparseFiles.FindData(handle, range.Start); at < range.End;)
             {
                 var end = Math.Min(range.End, SparseFiles.FindHole(handle, at));

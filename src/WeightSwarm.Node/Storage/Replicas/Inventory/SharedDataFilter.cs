@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
@@ -71,7 +72,7 @@ internal sealed class SharedDataFilter(ReplicaTable table, UnfreedSpaceTracker u
         {
             foreach (var model in models)
                 foreach (var slice in model.Held.Slices)
-                    ranges.AddRange(await HungFolderGuard.RunAsync(model.Disk, () => ModelFolderInspector
+                    ranges.AddRange(await model.Disk.RunAsync(() => ModelFolderInspector
                         .ListRanges(model, slice).Select(range => Read(model.Key.Model, range)).OfType<StoredRange>()
                         .ToList()));
         }
@@ -91,11 +92,11 @@ internal sealed class SharedDataFilter(ReplicaTable table, UnfreedSpaceTracker u
     {
         try
         {
-            if (FileMetadata.Read(range.Path) is not { Kind: FileKind.File } file) return null;
-            using var handle = File.OpenHandle(range.Path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
+            if (DiskFiles.ReadMetadata(range.Path) is not { Kind: FileKind.File } file) return null;
+            using var handle = DiskFiles.Open(range.Path);
             return new StoredRange(model, range, file, SparseFiles.IsShared(handle, range.Start, range.End));
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (Exception e) when (Disk.IsError(e))
         {
             // The scrub reports unreadable files.
             return null;

@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
@@ -97,15 +98,15 @@ internal sealed partial class UnrecordedSliceScanner(
         if (!IsLoaded()) return null;
         try
         {
-            var fingerprint = await HungFolderGuard.RunAsync(scan.Folder.Disk, scan.ReadFingerprint);
+            var fingerprint = await scan.Folder.Disk.RunAsync(scan.ReadFingerprint);
             if (!isDue(fingerprint)) return new ScanCompleted(scan, fingerprint, Findings: null);
             using var thread = new DiskReaderThread("scan", idle: false);
             var findings = await thread.RunAsync(
                 scan.Folder.Disk, () => scan.Read(scan.FindSlicesWithData(), readers(), IsLoaded),
-                HungFolderGuard.NoLimit);
+                Disk.NoLimit);
             return IsLoaded() ? new ScanCompleted(scan, fingerprint, findings) : null;
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (Exception e) when (Disk.IsError(e))
         {
             LogFailed(scan.Folder.SaveFolder, e.Message);
             return new ScanCompleted(scan, Fingerprint: null, Findings: null);
@@ -121,7 +122,7 @@ internal sealed partial class UnrecordedSliceScanner(
         await torrents.CloseAsync(replica, stopping);
         // The engine may have written unverified blocks over a slice that it was fetching here.
         if (found.Exists(slice => !replica.IsUnwritten(folder, slice))
-            && HungFolderGuard.RunOr<long?>(null, folder.Disk, () => scan.ReadFingerprint()) != fingerprint)
+            && folder.Disk.RunOr<long?>(null, () => scan.ReadFingerprint()) != fingerprint)
             found.RemoveAll(slice => !replica.IsUnwritten(folder, slice));
         foreach (var slice in found)
         {

@@ -1,6 +1,6 @@
 using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Platform.Linux;
-using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Node.Storage.Replicas.Inventory;
 
@@ -24,11 +24,11 @@ internal static class ZeroBlockDeallocator
     /// <exception cref="IOException">The disk failed.</exception>
     /// <exception cref="UnauthorizedAccessException">Access is denied.</exception>
     public static long Punch(
-        string disk, SliceFileRange range, bool isKnownIncomplete, Lock writeLock, Func<bool> isUnused)
+        Disk disk, SliceFileRange range, bool isKnownIncomplete, Lock writeLock, Func<bool> isUnused)
     {
         // Another model may be writing to a file with other hard links.
-        if (FileMetadata.Read(range.Path) is not { Kind: FileKind.File, Links: 1 }) return 0;
-        using var file = File.OpenHandle(range.Path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
+        if (DiskFiles.ReadMetadata(range.Path) is not { Kind: FileKind.File, Links: 1 }) return 0;
+        using var file = DiskFiles.Open(range.Path);
         var (buffer, freed) = (new byte[BlockBytes], 0L);
         // An interrupted download has holes of its own, and is not worth reading.
         var looksFilled = isKnownIncomplete && SparseFiles.FindHole(file, range.Start) >= range.End;
@@ -40,11 +40,11 @@ internal static class ZeroBlockDeallocator
                 if (!isUnused()) break;
                 // The replica loop takes this lock too, so it must not be held by a thread that hangs.
                 var block = buffer.AsMemory(0, (int)Math.Min(BlockBytes, range.End - at));
-                read = HungFolderGuard.Run(disk, () => RandomAccess.Read(file, block.Span, at));
+                read = disk.Run(() => RandomAccess.Read(file, block.Span, at));
                 var isZero = read > 0 && !buffer.AsSpan(0, read).ContainsAnyExcept((byte)0);
                 looksFilled |= isZero;
                 if (read == 0 || !looksFilled) break;
-                if (isZero && !HungFolderGuard.Run(disk, () => PunchBlock(range, at, read))) break;
+                if (isZero && !disk.Run(() => PunchBlock(range, at, read))) break;
                 if (isZero) freed += read;
             }
             at = SparseFiles.FindData(file, at + read);
@@ -54,10 +54,10 @@ internal static class ZeroBlockDeallocator
 
     private static bool PunchBlock(SliceFileRange range, long offset, int bytes)
     {
-        FileWriteProtection.TryClear(range.Path);
+        DiskFiles.TryMakeWritable(range.Path);
         // A file's last disk block is freed only if the hole covers all of it. Ranges end at a multiple of the leaf
         // size unless the file does, so this never reaches another slice.
         var padding = offset + bytes == range.End ? -range.End & (PieceLength.LeafBytes - 1) : 0;
-        return Posix.PunchHole(range.Path, offset, bytes + padding);
+        return DiskFiles.PunchHole(range.Path, offset, bytes + padding);
     }
 }

@@ -1,5 +1,5 @@
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Platform.Linux;
-using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Replicas.Inventory;
 using WeightSwarm.Node.Storage.Scrub;
@@ -33,13 +33,13 @@ internal sealed class SliceCopier(
         {
             ThrowIfUnwanted();
             var bytes = _buffer.AsMemory(0, (int)metainfo.GetPieceBytes(piece));
-            if (isStarted && Use(target, () => to.TryRead(metainfo, piece, bytes.Span))) continue;
-            if (Use(source, () => from.TryRead(metainfo, piece, bytes.Span))) WriteIfWanted(piece, bytes);
+            if (isStarted && Use(target, () => to.TryRead(metainfo, piece, bytes))) continue;
+            if (Use(source, () => from.TryRead(metainfo, piece, bytes))) WriteIfWanted(piece, bytes);
             else isComplete = false;
         }
         if (isComplete)
-            HungFolderGuard.Run(
-                target.Disk, () => SliceFileMapper.Sync(target, slice), HungFolderGuard.BackgroundSeconds);
+            target.Disk.Run(
+                () => SliceFileMapper.Sync(target, slice), Disk.BackgroundSeconds);
         return isComplete;
     }
 
@@ -56,9 +56,9 @@ internal sealed class SliceCopier(
         return null;
     }
 
-    private static T Use<T>(StoredModel folder, Func<T> operation) => HungFolderGuard.Run(
-        folder.Disk, () => DiskReaderThread.RunAtPriority(ScrubSyscalls.LowestBestEffort, operation),
-        HungFolderGuard.SlowSeconds);
+    private static T Use<T>(StoredModel folder, Func<T> operation) => folder.Disk.Run(
+        () => DiskReaderThread.RunAtPriority(ScrubSyscalls.LowestBestEffort, operation),
+        Disk.SlowSeconds);
 
     // The replica loop takes this lock too, so it must not be held by a thread that hangs.
     private void WriteIfWanted(int piece, ReadOnlyMemory<byte> bytes)
@@ -66,7 +66,7 @@ internal sealed class SliceCopier(
         lock (writeLock)
         {
             ThrowIfUnwanted();
-            HungFolderGuard.Run(target.Disk, () => Write(piece, bytes.Span), HungFolderGuard.SlowSeconds);
+            target.Disk.Run(() => Write(piece, bytes.Span), Disk.SlowSeconds);
         }
     }
 
@@ -75,10 +75,10 @@ internal sealed class SliceCopier(
         var file = target.Files.GetFile(piece);
         var (path, offset) = target.Folder.Locate(piece);
         // Creating the parents of an unmounted folder would fill the disk underneath it.
-        if (!Directory.Exists(target.Key.Folder)) throw new IOException($"{target.Key.Folder} is missing");
-        Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-        FileWriteProtection.TryClear(path);
-        using var handle = File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.Write, FileShare.ReadWrite);
+        if (!DiskFiles.FolderExists(target.Key.Folder)) throw new IOException($"{target.Key.Folder} is missing");
+        DiskFiles.CreateFolder(Path.GetDirectoryName(path)!);
+        DiskFiles.TryMakeWritable(path);
+        using var handle = DiskFiles.Open(path, FileMode.OpenOrCreate, FileAccess.Write);
         SparseFiles.Extend(handle, file.Bytes);
         RandomAccess.Write(handle, bytes, offset);
     }

@@ -1,4 +1,4 @@
-using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Storage.Replicas.Dedup;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Replicas.Seeding;
@@ -24,8 +24,8 @@ internal sealed class CorruptSliceIsolator(
         foreach (var bad in fresh) replica.Pieces.MarkCorrupt(bad.Piece);
         await torrents.CloseAsync(replica, stopping);
         if (folder.IsWritable)
-            await Task.Run(() => HungFolderGuard.TryRun(
-                folder.Disk, () => quarantine.Add(replica.GetSnapshot(folder), fresh), HungFolderGuard.SlowSeconds),
+            await Task.Run(() => folder.Disk.TryRun(
+                () => quarantine.Add(replica.GetSnapshot(folder), fresh), Disk.SlowSeconds),
                 stopping);
         await torrents.ReopenAsync(replica, stopping);
     }
@@ -48,7 +48,7 @@ internal sealed class CorruptSliceIsolator(
         var slice = replica.Entry.GetSliceIndex(piece);
         if (replica[slice] != SliceState.Held) return;
         var model = replica.GetSnapshot(replica.GetFolder(slice));
-        var bad = await HungFolderGuard.RunAsync(model.Disk, () => SliceVerifier.Verify(model, piece, readers()));
+        var bad = await model.Disk.RunAsync(() => SliceVerifier.Verify(model, piece, readers()));
         // A file that cannot be opened for now says nothing about its contents.
         if (bad is { IsInconclusive: false, Fault: not PieceFault.AccessDenied })
             tracker.MarkSuspect(replica, slice, bad.Detail);

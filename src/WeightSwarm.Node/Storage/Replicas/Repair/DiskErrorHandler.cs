@@ -21,11 +21,11 @@ internal sealed partial class DiskErrorHandler(
     {
         var model = replica.Entry.Model;
         LogFileError(model, error.File, error.Message);
-        var isDenied = DiskErrorClassifier.IsAccessDenied(error.Errno);
+        var isDenied = Errno.Classify(error.Errno) == DiskError.AccessDenied;
         if (await benignFaults.IsBenignAsync(replica, error.File, isDenied, stopping)) return;
         var slices = SliceFileMapper.GetSlices(
             replica.Content.Metainfo, replica.Entry, error.File, replica.Folders[0].SaveFolder).ToList();
-        var isTemporary = DiskErrorClassifier.IsOutOfDescriptors(error.Errno);
+        var isTemporary = Errno.Classify(error.Errno) == DiskError.TooManyOpenFiles;
         var isWrite = error.NoSpace || isDenied;
         var before = replica.Held;
         if (!isTemporary && !isWrite)

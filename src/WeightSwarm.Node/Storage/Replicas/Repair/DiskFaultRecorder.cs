@@ -1,3 +1,4 @@
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
@@ -31,10 +32,10 @@ internal sealed class DiskFaultRecorder(
             var file = error.File.Replace(replica.Folders[0].SaveFolder, folder.SaveFolder, StringComparison.Ordinal);
             if (error.NoSpace && folder.Donation is { } full)
                 warnings.Set(new Diagnostic(
-                    DiagnosticKinds.DiskFull, folder.Disk,
+                    DiagnosticKinds.DiskFull, folder.Disk.Folder,
                     $"{replica.Entry.Model}: no space left for {file}; downloads are paused until space is freed",
                     "Free some space on that volume, or delete files if it has run out of inodes: `df -h -i`"),
-                    isResolved: () => ledger.GetStatus(full)?.Donation.Path != folder.Disk);
+                    isResolved: () => ledger.GetStatus(full)?.Donation.Path != folder.Disk.Folder);
             else
                 warnings.SetFileError(
                     folder.SaveFolder, $"{replica.Entry.Model}: {file}", new IOException(error.Message, error.Errno),
@@ -50,8 +51,8 @@ internal sealed class DiskFaultRecorder(
         warnings.SetFileError(
             slice.Folder.SaveFolder, $"{replica.Entry.Model}: part {slice.Index} cannot be written to disk", problem,
             inPlace: replica.InPlace);
-        if (!DiskErrorClassifier.IsOutOfDescriptors(problem))
-            BackOff(slice.Folder, problem is IOException io && DiskErrorClassifier.IsDiskError(io), problem.Message);
+        if (Disk.Classify(problem) != DiskError.TooManyOpenFiles)
+            BackOff(slice.Folder, Disk.Classify(problem) == DiskError.Failing, problem.Message);
     }
 
     /// <summary>Requests a scrub of a folder, because its other data may be damaged too.</summary>

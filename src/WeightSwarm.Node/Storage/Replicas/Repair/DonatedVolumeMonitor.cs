@@ -1,4 +1,4 @@
-using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
@@ -48,9 +48,9 @@ internal sealed partial class DonatedVolumeMonitor(
         if (status is null || key.Folder != DonationStructure.GetModelFolder(status.Donation.Path, key.Model))
             return true;
         if (status.State == DonationState.Away) return folder.UnreadablePath is not null;
-        return folder.UnreadablePath is null && status.IsWritable || HungFolderGuard.RunOr(
-            false, status.Donation.Path, () => folder.UnreadablePath is { } path
-                ? !FileAccessCheck.IsReadDenied(path) : Directory.Exists(key.Folder));
+        return folder.UnreadablePath is null && status.IsWritable || status.Donation.Disk.RunOr(
+            false, () => folder.UnreadablePath is { } path
+                ? !DiskFiles.IsReadDenied(path) : DiskFiles.FolderExists(key.Folder));
     }
 
     private void TrackAvailability(DonationStatus status)

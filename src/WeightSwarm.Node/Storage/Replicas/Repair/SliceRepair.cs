@@ -50,8 +50,8 @@ internal sealed partial class SliceRepair(
         var (slice, donation) = (finding.Slice, replica.GetFolder(finding.Slice).Donation!.Value);
         var model = replica.GetSnapshot(replica.GetFolder(slice));
         if (finding.Bad.All(bad => bad.Fault is PieceFault.HashMismatch or PieceFault.AccessDenied)) return true;
-        var bytes = replica.Entry.GetSliceBytes(slice) - await HungFolderGuard.RunAsync(
-            model.Disk, () => ModelFolderInspector.CountDataBytes(model, slice));
+        var bytes = replica.Entry.GetSliceBytes(slice) - await model.Disk.RunAsync(
+            () => ModelFolderInspector.CountDataBytes(model, slice));
         if (bytes <= 0) return true;
         replica.EndReservation(replica.Slices[slice]);
         // The recorded usage may still include the data that has gone.
@@ -92,7 +92,7 @@ internal sealed partial class SliceRepair(
                     $"If the folder is on a pool of disks, mount all of them{ContainerEnvironment.MountAdvice}. " +
                     "The missing file is served again when it reappears, or is fetched from a node that has it"),
                     replica.Entry.ModelId,
-                    () => IsOver() || HungFolderGuard.RunOr(false, folder.Disk, () => File.Exists(file)));
+                    () => IsOver() || folder.Disk.RunOr(false, () => DiskFiles.FileExists(file)));
             return;
         }
         if (willFetch) return;

@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Torrents;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
@@ -136,7 +137,7 @@ internal sealed partial class ModelTorrentManager(
         var first = replica.Folders[0];
         foreach (var folder in replica.Folders.Where(folder => folder.IsWritable)) CreateIfMissing(folder);
         var hasSaveFolder = first is { Donation: not null, IsWritable: true }
-            || HungFolderGuard.RunOr(true, first.Disk, () => Directory.Exists(first.SaveFolder));
+            || first.Disk.RunOr(true, () => DiskFiles.FolderExists(first.SaveFolder));
         replica.Content = replica.Content.Detach(store.Content);
         (replica.Addition, replica.NeedsReload) = (++_additions, false);
         try
@@ -166,13 +167,13 @@ internal sealed partial class ModelTorrentManager(
     private void CreateIfMissing(ReplicaFolder folder)
     {
         if (folder.Donation is not { } donation
-            || HungFolderGuard.RunOr(true, folder.Disk, () => Directory.Exists(folder.SaveFolder))
+            || folder.Disk.RunOr(true, () => DiskFiles.FolderExists(folder.SaveFolder))
             || !folder.Matches(ledger.GetStatus(donation))) return;
         try
         {
-            HungFolderGuard.Run(folder.Disk, () => Directory.CreateDirectory(folder.SaveFolder));
+            folder.Disk.Run(() => DiskFiles.CreateFolder(folder.SaveFolder));
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (Exception e) when (Disk.IsError(e))
         {
             // The engine reports the missing folder when it first reads or writes there.
         }

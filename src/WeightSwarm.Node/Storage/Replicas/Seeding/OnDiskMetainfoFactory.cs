@@ -1,8 +1,8 @@
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Store;
-using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Torrent;
 
@@ -36,12 +36,12 @@ internal static class OnDiskMetainfoFactory
     {
         try
         {
-            return replica.Folders.All(folder => HungFolderGuard.Run(folder.Disk, () => folder.Files.All.All(file =>
+            return replica.Folders.All(folder => folder.Disk.Run(() => folder.Files.All.All(file =>
                 GetNeededBytes(replica, folder, file) is not { } needed
-                || FileChangeStamp.Read(Path.Combine(folder.SaveFolder, replica.Content.Metainfo.Name, file.Path))
+                || DiskFiles.ReadStamp(Path.Combine(folder.SaveFolder, replica.Content.Metainfo.Name, file.Path))
                     is { Kind: FileKind.File } found && found.Bytes >= needed)));
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (Exception e) when (Disk.IsError(e))
         {
             return false;
         }

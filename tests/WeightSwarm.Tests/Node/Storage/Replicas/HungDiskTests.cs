@@ -13,7 +13,7 @@ public sealed class HungDiskTests
         await using var rig = new ReplicaRig();
         await rig.HoldAsync(0, 1);
         var disk = new TaskCompletionSource();
-        HungFolderGuard.Report(disk.Task, folder => folder == rig.Donation.Path);
+        rig.Donation.Disk.ReportHang(disk.Task);
         Assert.Throws<VolumeNotRespondingException>(() => rig.Get<ReplicaTable>().ReadPiece(rig.Key.Model, 0));
         await rig.TickAsync();
         await AssertAwayAsync(rig);
@@ -31,7 +31,7 @@ public sealed class HungDiskTests
         ScrubbedModel.Write(key.Folder);
         await rig.AddAsync(key.Folder);
         var disk = new TaskCompletionSource();
-        HungFolderGuard.Report(disk.Task, folder => folder == key.Folder);
+        Disk.Of(key.Folder).ReportHang(disk.Task);
         rig.Queue.Post(new ReplicaWorkQueue.CheckUserFilesRequest(key));
         await rig.TickAsync();
         await AssertAwayAsync(rig);
@@ -40,7 +40,7 @@ public sealed class HungDiskTests
             StringComparison.Ordinal);
 
         disk.SetResult();
-        await rig.WaitUntilAsync(() => !HungFolderGuard.IsHung(key.Folder), "the disk to respond");
+        await rig.WaitUntilAsync(() => !Disk.Of(key.Folder).IsHung, "the disk to respond");
         rig.Queue.Post(new ReplicaWorkQueue.CheckUserFilesRequest(key));
         await rig.TickAsync();
         Assert.True(rig.GetSliceState(0).Held);
