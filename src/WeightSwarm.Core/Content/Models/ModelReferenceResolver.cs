@@ -70,6 +70,18 @@ public static class ModelReferenceResolver
             ? SelectSameRevision(entries, latest) : [];
     }
 
+    /// <summary>
+    /// Returns those of a name's matches that are on the recorded main branch; none if they are of several models. The
+    /// branch may be recorded only on one of the <paramref name="others"/>, with a subset of the same commit's files.
+    /// </summary>
+    public static ImmutableArray<CatalogueEntry> SelectOnMain(
+        ImmutableArray<CatalogueEntry> found, IEnumerable<CatalogueEntry> others)
+    {
+        if (found.IsEmpty || found.Any(entry => entry.Model != found[0].Model)) return [];
+        List<CatalogueEntry> revisions = [.. others.Concat(found).Where(entry => entry.Model == found[0].Model)];
+        return [.. found.Intersect(FindByRef(revisions, GitRef.Main))];
+    }
+
     /// <summary>Returns the given entry and all other entries for the same model name and Git commit.</summary>
     public static ImmutableArray<CatalogueEntry> SelectSameRevision(
         IEnumerable<CatalogueEntry> entries, CatalogueEntry one) =>

@@ -15,6 +15,9 @@ public sealed record ThirdPartyTorrent(
     /// <summary>The torrent's v1 info-hash, v2 info-hash or both, in lower-case hex.</summary>
     public ImmutableArray<string> InfoHashes { get; init; } = [];
 
+    /// <summary>The number of pieces; 0 if the torrent does not say.</summary>
+    public int Pieces { get; init; }
+
     /// <summary>Parser limits for third-party torrents.</summary>
     public static BencodeLimits Limits { get; } = new(100, 10_000_000);
 
@@ -45,7 +48,20 @@ public sealed record ThirdPartyTorrent(
         reason = "";
         ImmutableArray<string> hashes = v1Files.Count > 0 ? [Convert.ToHexStringLower(Sha1.Compute(info.Span))] : [];
         if (v2Files.Count > 0) hashes = hashes.Add(Hash256.Compute(info.Span).ToString());
-        return new ThirdPartyTorrent(name, [.. files], ReadTrackers(document.Root)) { InfoHashes = hashes };
+        return new ThirdPartyTorrent(name, [.. files], ReadTrackers(document.Root))
+        {
+            InfoHashes = hashes,
+            Pieces = CountPieces(info, v2Files),
+        };
+    }
+
+    private static int CountPieces(BencodeNode info, List<ThirdPartyTorrentFile> v2Files)
+    {
+        if (v2Files.Count == 0) return info.TryGet("pieces"u8, out var hashes) ? hashes.Span.Length / Sha1.Size : 0;
+        if (!info.TryGet("piece length"u8, out var node) || !node.TryGetInteger(out var length) || length < 1) return 0;
+        Int128 pieces = 0;
+        foreach (var file in v2Files) pieces += ((Int128)file.Bytes + length - 1) / length;
+        return pieces < int.MaxValue / 2 ? (int)pieces : 0;
     }
 
     private static bool IsOutside(string path) =>

@@ -18,7 +18,7 @@ internal sealed record RestoreSource(RestoreFileSelection Selection, byte[]? Pro
     /// <summary>The result to report if the entry refers to a proof that is unavailable.</summary>
     public CommitProofResult? MissingProof { get; init; }
 
-    /// <summary>Whether files that contradict the proof are refused, instead of restored with a warning.</summary>
+    /// <inheritdoc cref="RestorePipeline.EnforcesProof"/>
     public bool EnforcesProof { get; init; }
 
     /// <summary>The model as the source describes it; null to describe it from its entry.</summary>
@@ -46,7 +46,7 @@ public sealed record ClientRestore(
         using var rights = UnixUserImpersonation.Become(User);
         try
         {
-            var result = Request.Verify ? await VerifyAsync(source) : await RestoreAsync(source);
+            var result = await RestoreAsync(source);
             result.Model = source.Model ?? ModelReplyMapper.Map(null, [content.Entry])[0];
             return result;
         }
@@ -62,43 +62,29 @@ public sealed record ClientRestore(
         }
     }
 
-    private async Task<RestoreResult> VerifyAsync(RestoreSource source)
-    {
-        var verdicts = await CreatePipeline(source, Request.Folder).VerifyAsync(source.Selection);
-        var intact = verdicts.Where(v => v.Outcome == FileVerificationStatus.Intact).Select(v => v.File).ToList();
-        return RestoreHandler.MapVerdicts(
-            Request.Folder, verdicts, intact.Count == 0 ? null : CheckProof(source, intact, Request.Folder));
-    }
-
     private async Task<RestoreResult> RestoreAsync(RestoreSource source)
     {
-        var selection = IsArchive ? RestoreFileSelection.Create(source.Selection.Content, []) : source.Selection;
-        var shelf = IsArchive ? new ShelfCopyWriter(Request.Folder, selection.Content, source.Proof) : null;
+        var content = source.Selection.Content;
+        var shelf = IsArchive && !Request.Verify ? new ShelfCopyWriter(Request.Folder, content, source.Proof) : null;
+        var selection = shelf is null ? source.Selection : RestoreFileSelection.Create(content, []);
         var folder = shelf?.DataFolder ?? Request.Folder;
-        var outcome = await (shelf?.WriteAsync(WriteFilesAsync) ?? WriteFilesAsync());
-        return RestoreHandler.MapOutcome(
-            folder, outcome with { Proof = CheckProof(source, selection.Files, folder) },
-            inspects: source.Model?.State == ModelReplyMapper.Proposed);
-
-        Task<RestoreOutcome> WriteFilesAsync() => CreatePipeline(source, folder).RunAsync(selection, source.Fetch);
-    }
-
-    private RestorePipeline CreatePipeline(RestoreSource source, string folder) =>
-        new(folder, new LinuxVolumeInspector(), Report, Cancellation)
+        var files = new ModelRestoreSource(
+            selection, source.Fetch, (intact, root) => Task.FromResult(CheckProof(source, intact, root)));
+        var pipeline = new RestorePipeline(files, folder, new LinuxVolumeInspector(), Report, Cancellation)
         {
             Repairs = IsArchive,
-            CheckFiles = source.EnforcesProof ? (files, root) => CheckProof(source, files, root) : null,
+            EnforcesProof = source.EnforcesProof,
         };
+        var outcome = shelf is null ? await pipeline.RunAsync(Request.Verify)
+            : await shelf.WriteAsync(() => pipeline.RunAsync(onlyVerifies: false));
+        return RestoreReplyMapper.Map(folder, outcome, inspects: source.Model?.State == ModelReplyMapper.Proposed);
+    }
 
     private CommitProofResult? CheckProof(RestoreSource source, IEnumerable<ManifestFile> files, string folder)
     {
         var content = source.Selection.Content;
         if (content.Entry.ProofHash is null) return null;
         if (source.Proof is null) return source.MissingProof;
-        var result = CommitProofProvider.CheckFiles(source.Proof, content, files, folder, Cancellation);
-        return !result.IsRejected || !source.EnforcesProof ? result : throw new CommandException(
-            CommandExitCode.VerificationFailed, "verification-failed",
-            $"{content.Entry.Model}: {result.Problem}; no file was restored. Do not use the data in {folder}, and " +
-            "try another site");
+        return CommitProofProvider.CheckFiles(source.Proof, content, files, folder, Cancellation);
     }
 }

@@ -2,6 +2,7 @@ using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Export.Restore;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
@@ -81,25 +82,14 @@ internal sealed class ModelLookup(SwarmHandle swarm, NodeStore store, IReadOnlyR
 
     /// <summary>Narrows a name's matches to main if it has no revision, and to each commit's best entry.</summary>
     public static ImmutableArray<CatalogueEntry> SelectDefault(
-        SwarmSnapshot? snapshot, string name, ImmutableArray<CatalogueEntry> found) => CommitEntryRanking.SelectBest(
-        found.Length > 1 && ModelReference.Parse(name).Revision.Length == 0
-            ? PreferMain(snapshot, found, orLatest: false) : found);
-
-    /// <summary>
-    /// Narrows a model's catalogue entries to those on the main Git branch. If none is on main, returns the most
-    /// recently added revision when <c>orLatest</c> is set, and otherwise all entries.
-    /// </summary>
-    public static ImmutableArray<CatalogueEntry> PreferMain(
-        SwarmSnapshot? snapshot, ImmutableArray<CatalogueEntry> found, bool orLatest)
+        SwarmSnapshot? snapshot, string name, ImmutableArray<CatalogueEntry> found)
     {
-        if (found.Any(entry => entry.Model != found[0].Model)) return found;
-        // The branch may be recorded only on another entry, which has a subset of the same commit's files.
-        List<CatalogueEntry> revisions = [.. (snapshot?.View?.Models ?? []).Select(model => model.Entry).Concat(found)
-            .Where(entry => entry.Model == found[0].Model)];
-        ImmutableArray<CatalogueEntry> main =
-            [.. found.Intersect(ModelReferenceResolver.FindByRef(revisions, GitRef.Main))];
-        return !main.IsEmpty ? main : !orLatest ? found : ModelReferenceResolver.SelectSameRevision(
-            found, found.MaxBy(entry => snapshot?.View?.Find(entry.ModelId)?.AddedMs ?? 0)!);
+        if (found.Length > 1 && ModelReference.Parse(name).Revision.Length == 0)
+        {
+            var catalogued = (snapshot?.View?.Models ?? []).Select(model => model.Entry);
+            if (ModelReferenceResolver.SelectOnMain(found, catalogued) is [_, ..] main) found = main;
+        }
+        return CommitEntryRanking.SelectBest(found);
     }
 
     /// <summary>Returns the models that match a name, including superseded entries of a commit.</summary>
@@ -150,14 +140,7 @@ internal sealed class ModelLookup(SwarmHandle swarm, NodeStore store, IReadOnlyR
                 $"no model '{name}' in the catalogue; " +
                 $"{NameSuggestions.FormatQuestion(ModelReferenceResolver.Suggest(name, entries))}`weightswarm ls` " +
                 "lists the models");
-        throw CreateAmbiguousError(name, found);
-    }
-
-    public static CommandException CreateAmbiguousError(string name, ImmutableArray<CatalogueEntry> found)
-    {
-        var candidates = string.Join(", ", ModelReferenceResolver.FormatDistinctNames(found));
-        return CommandException.Usage(
-            "ambiguous", $"'{name}' is ambiguous and matches {candidates}; specify one of these");
+        throw ModelFileResolver.CreateAmbiguousError(name, found);
     }
 
     /// <summary>Returns all catalogued models; throws if the node has no network or no network rules yet.</summary>

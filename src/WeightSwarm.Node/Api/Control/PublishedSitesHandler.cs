@@ -1,6 +1,4 @@
 using System.Collections.Concurrent;
-using WeightSwarm.Core.Content.Formats;
-using WeightSwarm.Core.Content.Metadata;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Export.Restore;
@@ -92,12 +90,11 @@ public sealed class PublishedSitesHandler : IDisposable
     /// be written.</exception>
     public async Task<RestoreResult> RestoreAsync(ClientRestore restore, StandaloneOptions options)
     {
-        var (globs, cancellation) = (restore.Globs, restore.Cancellation);
-        var (matches, tag) = Choose(restore.Request.Model);
+        var cancellation = restore.Cancellation;
+        var (matches, globs) = await ChooseAsync(restore.Request.Model, restore.Globs, cancellation);
         CheckRequestedCommit(restore.Request.Model, matches.Select(match => match.Entry));
         var (site, (content, _, proof)) = await ReadModelAsync(matches, cancellation);
         CheckRequestedHash(restore.Request.Model, site, content);
-        if (tag.Length > 0 && globs.IsEmpty) globs = SelectQuantisation(content, tag);
         var downloader = new StandaloneDownloader(options, _sites.TrueForAll(s => s.Policy.Loopback), restore.Report)
         {
             OriginPolicy = site.Policy,
@@ -126,17 +123,36 @@ public sealed class PublishedSitesHandler : IDisposable
 
     private static bool IsForgery(CommandException error) => error.Exit == CommandExitCode.VerificationFailed;
 
-    /// <summary>Finds the one model with a name on each site that has it, and the name's quantisation suffix.</summary>
-    private (List<(PublishedSite Site, CatalogueEntry Entry)> Matches, string Tag) Choose(string name)
+    /// <summary>Finds the one model that a name means on each site that has it, and the files to restore.</summary>
+    private async Task<(List<(PublishedSite Site, CatalogueEntry Entry)>, ImmutableArray<FileGlob>)> ChooseAsync(
+        string name, ImmutableArray<FileGlob> globs, CancellationToken cancellation)
     {
+        List<(PublishedSite Site, CatalogueEntry Entry, ImmutableArray<FileGlob> Globs)> matches = [];
+        List<(PublishedSite Site, CommandException Error)> failures = [];
         // Each site is searched separately, so that one site's entry cannot supersede another's.
-        var matches = _sites.SelectMany(site => site.Find(name).Select(entry => (Site: site, Entry: entry)))
-            .OrderBy(match => (match.Entry.ProofHash is null, match.Site.Address.Key is null)).ToList();
-        if (matches.Count == 0)
-            return !MagnetLink.IsMagnetLink(name) && ModelReference.Parse(name).SplitTag() is (var rest, [_, ..] tag)
-                ? (Choose(rest.Format()).Matches, tag) : throw CreateNotFoundError("no-such-model", name);
+        foreach (var site in _sites)
+        {
+            try
+            {
+                if (await site.CreateResolver().ResolveAsync(name, globs, cancellation) is var (entry, files))
+                    matches.Add((site, entry, files));
+            }
+            catch (CommandException e) when (!IsForgery(e) && e.Code != "ambiguous")
+            {
+                failures.Add((site, e));
+            }
+        }
         ImmutableArray<CatalogueEntry> models = [.. matches.Select(match => match.Entry).DistinctBy(e => e.ModelId)];
-        return models.Length == 1 ? (matches, "") : throw ModelLookup.CreateAmbiguousError(name, models);
+        if (models.Length > 1) throw ModelFileResolver.CreateAmbiguousError(name, models);
+        foreach (var (site, error) in failures)
+        {
+            // A site that knows the name must not be overruled by another site's model.
+            if (models.IsEmpty || !site.Entries.Any(entry => entry.ModelId == models[0].ModelId)) throw error;
+            _warn(error.Message);
+        }
+        if (models.IsEmpty) throw CreateNotFoundError("no-such-model", name);
+        matches = [.. matches.OrderBy(match => (match.Entry.ProofHash is null, match.Site.Address.Key is null))];
+        return (matches.ConvertAll(match => (match.Site, match.Entry)), matches[0].Globs);
     }
 
     private async Task<(PublishedSite, SiteModelMetadata)> ReadModelAsync(
@@ -179,16 +195,6 @@ public sealed class PublishedSitesHandler : IDisposable
                 CommandExitCode.VerificationFailed, "verification-failed",
                 $"{site.Address.Root} lists the torrent {hash} as {content.Entry.Model}, which has another " +
                 "info-hash; restore that model by name, or the link without --from");
-    }
-
-    private static ImmutableArray<FileGlob> SelectQuantisation(ModelContent content, string tag)
-    {
-        var paths = content.Manifest.Files.Select(file => file.Path).ToList();
-        return GgufQuantisationSelector.Select(paths, tag).IsEmpty
-            ? throw new CommandException(
-                CommandExitCode.NotFound, "no-such-file",
-                $"{content.Entry.Model} has no quantisation '{tag}'; its page on the site lists its files")
-            : [.. CompanionFileFinder.SelectQuantisation([.. paths], tag).Select(path => new FileGlob(path))];
     }
 
     /// <summary>Adds a site's models that have a matching file. Returns the number of unread file lists.</summary>

@@ -21,12 +21,12 @@ public sealed class RestoreFromDisksHandler(
     /// <exception cref="CommandException">The request cannot be carried out.</exception>
     /// <exception cref="MissingRangesException">The disks lack some data.</exception>
     /// <exception cref="IOException">The target's disk fails.</exception>
-    public Task<RestoreResult> RunAsync(ClientRestore restore)
+    public async Task<RestoreResult> RunAsync(ClientRestore restore)
     {
-        var restorer = OfflineDiskRestorer.Open(restore.Request.Model, _models, disks, restore.Report, warn);
-        var selection = RestoreFileSelection.Create(restorer.Content, restore.Globs);
+        var (restorer, selection) = await OfflineDiskRestorer.OpenAsync(
+            restore.Request.Model, restore.Globs, _models, disks, restore.Report, warn);
         if (!restore.Request.Verify) restorer.CheckOutsideSources(restore.Request.Folder);
-        return restore.RunAsync(new RestoreSource(selection, restorer.ReadProof(), AssembleAsync)
+        return await restore.RunAsync(new RestoreSource(selection, restorer.ReadProof(), AssembleAsync)
         {
             MissingProof = CommitProofResult.CreateUnavailable(
                 "these disks lack the proof that the model's files match its Git commit"),

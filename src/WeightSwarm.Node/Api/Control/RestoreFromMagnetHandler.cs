@@ -3,6 +3,7 @@ using WeightSwarm.Node.Export.Restore;
 using WeightSwarm.Node.Import.Downloads;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Torrent;
 using WeightSwarm.V1;
 
@@ -46,11 +47,10 @@ public static class RestoreFromMagnetHandler
             $"the torrent {link.Hashes[0]} was not made by WeightSwarm; download it with a BitTorrent client, or " +
             "preserve it with `weightswarm add`");
 
-        var restorer = new MagnetRestorer(torrent, request.Folder, restore.Report, cancellation);
-        var files = restorer.Select(globs);
-        var result = request.Verify
-            ? RestoreHandler.MapVerdicts(request.Folder, [.. files.Select(restorer.Verify)], proof: null)
-            : RestoreHandler.MapOutcome(request.Folder, await restorer.RunAsync(files, FetchAsync));
+        var pipeline = new RestorePipeline(
+            new MagnetRestoreSource(torrent, globs, FetchAsync), request.Folder, new LinuxVolumeInspector(),
+            restore.Report, cancellation);
+        var result = RestoreReplyMapper.Map(request.Folder, await pipeline.RunAsync(request.Verify));
         result.Proof = new ProofInfo { Problem = "a magnet link proves no commit; use --from with the model's site" };
         result.Model = new ModelInfo
         {

@@ -2,13 +2,9 @@ using System.Collections;
 using Google.Protobuf;
 using Google.Protobuf.Collections;
 using Grpc.Core;
-using WeightSwarm.Core.Content.Formats;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Records;
-using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Export.Restore;
-using WeightSwarm.Node.Import.Add.Formats;
-using WeightSwarm.Node.Import.Add.Scanning;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
@@ -40,10 +36,14 @@ internal sealed class RestoreHandler(
         var (entry, globs, proposal) = request is { Drill: true, Model: "" }
             ? (testRestores.PickRandom(await lookup.ListCataloguedAsync(cancellation), request.Folder), [], null)
             : await files.FindOrProposedAsync(request.Model, request.Files, cancellation);
-        var result = request.Drill ? await DrillAsync(entry, request.Folder, Report, cancellation)
-            : await RestoreOrVerifyAsync(
-                new RestoreJob(entry, Path.GetFullPath(request.Folder), globs), request.Verify, proposal is not null,
-                Report, cancellation);
+        RestoreResult result;
+        if (request.Drill) result = await DrillAsync(entry, request.Folder, Report, cancellation);
+        else
+        {
+            var job = new RestoreJob(entry, Path.GetFullPath(request.Folder), globs) { OnlyVerifies = request.Verify };
+            var outcome = await restorer.RestoreAsync(job, Report, cancellation);
+            result = RestoreReplyMapper.Map(job.Folder, outcome, inspects: proposal is not null);
+        }
         result.Milliseconds = (ulong)clock.Now.Since(started);
         result.Model = await lookup.DescribeAsync(entry, cancellation);
         if (proposal is not null) result.Model.State = ModelReplyMapper.Proposed;
@@ -125,59 +125,6 @@ internal sealed class RestoreHandler(
             throw CommandException.NotReadable(notReadable);
     }
 
-    private async Task<RestoreResult> RestoreOrVerifyAsync(
-        RestoreJob job, bool verifies, bool inspects, Action<Export.Restore.RestoreProgress> report,
-        CancellationToken cancellation)
-    {
-        if (!verifies) return MapOutcome(job.Folder, await restorer.RestoreAsync(job, report, cancellation), inspects);
-        var (verdicts, proof) = await restorer.VerifyAsync(job, report, cancellation);
-        return MapVerdicts(job.Folder, verdicts, proof);
-    }
-
-    internal static RestoreResult MapOutcome(string folder, RestoreOutcome outcome, bool inspects = false) => new()
-    {
-        Folder = folder,
-        Files = (uint)outcome.Files,
-        Bytes = (ulong)outcome.Bytes,
-        BytesFetched = (ulong)outcome.FetchedBytes,
-        FilesKept = (uint)outcome.Kept,
-        Made = { outcome.Created },
-        Proof = outcome.Proof is { } proof ? CommitProofMapper.Map(proof) : null,
-        Hazards = { inspects ? FindHazards(folder, outcome.Paths) : [] },
-    };
-
-    /// <summary>Inspects restored files as <c>add</c> does, because a proposer can declare any labels.</summary>
-    private static IEnumerable<string> FindHazards(string folder, IEnumerable<string> paths)
-    {
-        var scanned = paths.Select(path => (Path: path, Full: Path.Combine(folder, path))).Select(file =>
-            new ScannedFile(file.Path, file.Full, LinuxFileSyscalls.Stat(file.Full, followLinks: false, out _)
-                ?? throw new IOException($"{file.Full} disappeared after it was restored")));
-        var found = ModelInspector.Inspect(new FolderScanResult(folder, [.. scanned], []));
-        return found.Hazards.Select(hazard => $"{hazard.Label}: '{hazard.File}' {hazard.Reason}")
-            .Concat(found.Errors.Select(error => $"broken: '{error.File}': {error.Message}"))
-            .Select(PlainText.Sanitise).DefaultIfEmpty(ModelSafetyLabels.SafeFormatsOnly);
-    }
-
-    internal static RestoreResult MapVerdicts(
-        string folder, ImmutableArray<FileVerificationResult> verdicts, CommitProofResult? proof)
-    {
-        var result = new RestoreResult
-        {
-            Folder = folder,
-            Files = (uint)verdicts.Length,
-            Bytes = (ulong)verdicts.Sum(v => v.File.Bytes),
-            Proof = proof is null ? null : CommitProofMapper.Map(proof),
-        };
-        result.Verdicts.AddRange(verdicts.Select(v => new RestoredFile
-        {
-            Path = v.File.Path,
-            Bytes = (ulong)v.File.Bytes,
-            State = FormatOutcome(v.Outcome),
-            Detail = v.Detail,
-        }));
-        return result;
-    }
-
     private async Task<RestoreResult> DrillAsync(
         CatalogueEntry entry, string into, Action<Export.Restore.RestoreProgress> report,
         CancellationToken cancellation)
@@ -193,15 +140,6 @@ internal sealed class RestoreHandler(
         Bytes = (ulong)record.Bytes,
         Ok = record.Ok,
         Outcome = record.Outcome,
-    };
-
-    private static string FormatOutcome(FileVerificationStatus outcome) => outcome switch
-    {
-        FileVerificationStatus.Intact => "intact",
-        FileVerificationStatus.Corrupt => "corrupt",
-        FileVerificationStatus.Missing => "missing",
-        FileVerificationStatus.WrongSize => "wrong-size",
-        _ => "unreadable",
     };
 
     private static V1.RestoreProgress MapProgress(Export.Restore.RestoreProgress p) => new()

@@ -38,7 +38,7 @@ internal sealed class LocalPieceCopier(
             if (_missing.Count > missingBefore) incomplete.Add(file);
         }
         // The download starts from this record.
-        if (incomplete.Count > 0 && staging.GetAllocatedBytes() > 0) staging.SaveVerified(staged);
+        if (incomplete.Count > 0 && staging.GetAllocatedBytes() > 0) staging.Pieces.Save(staged);
         return new LocalPieceCopyResult(
             incomplete, SliceSet.Create(_missing.Select(selection.Content.Entry.GetSliceIndex).Distinct()),
             _missing.Exists(source.IsHeld));

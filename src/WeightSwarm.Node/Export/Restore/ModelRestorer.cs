@@ -24,17 +24,27 @@ public sealed record RestoreProgress(
 /// <c>SwarmOnly</c> forbids downloading from the model's original URL, even if too few nodes hold it.
 /// </summary>
 internal sealed record RestoreJob(
-    CatalogueEntry Entry, string Folder, ImmutableArray<FileGlob> Files, bool SwarmOnly = false);
-
-/// <summary>The result of a restore.</summary>
-/// <param name="Files">The number of verified files in the folder.</param>
-/// <param name="Bytes">Their total size.</param>
-/// <param name="FetchedBytes">Payload received from peers and origins in this run, including discarded data.</param>
-/// <param name="Kept">The number of files that were already present and intact.</param>
-/// <param name="Created">Relative paths of the files that this run created.</param>
-internal sealed record RestoreOutcome(
-    int Files, long Bytes, long FetchedBytes, int Kept, ImmutableArray<string> Created)
+    CatalogueEntry Entry, string Folder, ImmutableArray<FileGlob> Files, bool SwarmOnly = false)
 {
+    /// <summary>Whether to compare the folder with the model, without modifying anything.</summary>
+    public bool OnlyVerifies { get; init; }
+}
+
+/// <summary>The result of restoring or verifying a number of files with a total size in bytes.</summary>
+internal sealed record RestoreOutcome(int Files, long Bytes)
+{
+    /// <summary>Payload received from peers and origins in this run, including discarded data.</summary>
+    public long FetchedBytes { get; init; }
+
+    /// <summary>The number of files that were already present and intact.</summary>
+    public int Kept { get; init; }
+
+    /// <summary>Relative paths of the files that this run created.</summary>
+    public ImmutableArray<string> Created { get; init; } = [];
+
+    /// <summary>The state of each file if the run only verified; otherwise empty.</summary>
+    public ImmutableArray<FileVerificationResult> Verdicts { get; init; } = [];
+
     /// <summary>Relative paths of all the verified files.</summary>
     public ImmutableArray<string> Paths { get; init; } = [];
 
@@ -87,21 +97,6 @@ internal sealed class ModelRestorer(
                 ended => fetcher.GetSlicesWithoutSourceAsync(content.Entry.ModelId, ended));
         }, cancellation);
 
-    /// <summary>Compares the request's folder with the model, without modifying anything.</summary>
-    /// <exception cref="CommandException">The model's manifest is unavailable, or no file matches.</exception>
-    public async Task<(ImmutableArray<FileVerificationResult> Files, CommitProofResult? Proof)> VerifyAsync(
-        RestoreJob request, Action<RestoreProgress> report, CancellationToken cancellation)
-    {
-        using var subscription = subscriptions.Subscribe(request.Entry.ModelId);
-        var content = await metadata.LocateAsync(request.Entry, report, cancellation);
-        var selection = RestoreFileSelection.Create(content, request.Files);
-        var results = await new RestorePipeline(request.Folder, volumes, report, cancellation).VerifyAsync(selection);
-        var intact = results.Where(file => file.Outcome == FileVerificationStatus.Intact).Select(file => file.File)
-            .ToList();
-        return (results, intact.Count == 0
-            ? null : await metadata.CheckCommitProofAsync(content, intact, request.Folder, cancellation));
-    }
-
     /// <summary>Runs part of a model's restore, and ends it with an error for the user if the daemon stops.</summary>
     public async Task<T> RunUntilStoppedAsync<T>(
         CatalogueEntry entry, Func<CancellationToken, Task<T>> work, CancellationToken cancellation)
@@ -124,13 +119,11 @@ internal sealed class ModelRestorer(
     {
         using var subscription = subscriptions.Subscribe(request.Entry.ModelId);
         var content = await metadata.LocateAsync(request.Entry, report, cancellation);
-        var selection = RestoreFileSelection.Create(content, request.Files);
-        var outcome = await new RestorePipeline(request.Folder, volumes, report, cancellation).RunAsync(
-            selection,
-            (missing, staging) => fetcher.FetchAsync(missing, request.SwarmOnly, staging, report, cancellation));
-        return outcome with
-        {
-            Proof = await metadata.CheckCommitProofAsync(content, selection.Files, request.Folder, cancellation),
-        };
+        var source = new ModelRestoreSource(
+            RestoreFileSelection.Create(content, request.Files),
+            (missing, staging) => fetcher.FetchAsync(missing, request.SwarmOnly, staging, report, cancellation),
+            (files, folder) => metadata.CheckCommitProofAsync(content, files, folder, cancellation));
+        return await new RestorePipeline(source, request.Folder, volumes, report, cancellation)
+            .RunAsync(request.OnlyVerifies);
     }
 }

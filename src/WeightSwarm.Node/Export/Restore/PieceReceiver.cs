@@ -95,7 +95,7 @@ internal sealed class PieceReceiver(
     {
         try
         {
-            if (_doneBytes > 0) staging.SaveVerified(staged);
+            if (_doneBytes > 0) staging.Pieces.Save(staged);
         }
         catch (IOException)
         {

@@ -79,15 +79,21 @@ internal sealed record PublishedSite(
             ? found.Entry.ModelId.ToString() : text;
     }
 
-    /// <summary>Returns the best entries for a model reference. Without a revision, prefers the main branch.</summary>
-    public ImmutableArray<CatalogueEntry> Find(string name)
+    /// <summary>Resolves names against this site alone.</summary>
+    public ModelFileResolver CreateResolver() => new SiteResolver(this);
+
+    private sealed class SiteResolver(PublishedSite site) : ModelFileResolver
     {
-        // A complete info-hash is never matched against names or aliases, which a site can forge.
-        if (Hash256.TryParseHex(MagnetLink.Parse(name)?.InfoHashes.Last() ?? name, out var id))
-            return Entries.RemoveAll(entry => entry.ModelId != id);
-        var found = ModelReferenceResolver.Find(ResolveVersion1(name), Entries);
-        var isBareName = ModelReference.Parse(name).Revision.Length == 0 && found.All(e => e.Model == found[0].Model);
-        return CommitEntryRanking.SelectBest(
-            isBareName && ModelReferenceResolver.FindByRef(found, GitRef.Main) is [_, ..] main ? main : found);
+        protected override ImmutableArray<CatalogueEntry> Find(string name) =>
+            FindUntrusted(site.ResolveVersion1(name), site.Entries);
+
+        protected override async Task<(IEnumerable<string>? Paths, string Problem)> ListFilesAsync(
+            CatalogueEntry entry, CancellationToken cancellation) =>
+            ((await site.Reader.ReadManifestAsync(entry, cancellation)).Files.Select(file => file.Path), "");
+
+        protected override string SuggestFileList(CatalogueEntry entry) => "its page on the site lists its files";
+
+        protected override long? GetAddedMs(CatalogueEntry entry) =>
+            site.Catalogue.Models.First(model => model.Entry.ModelId == entry.ModelId).AddedMs;
     }
 }

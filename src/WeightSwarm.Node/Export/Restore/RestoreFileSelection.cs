@@ -30,8 +30,11 @@ internal sealed record RestoreFileSelection(ModelContent Content, ImmutableArray
             $"`weightswarm show {ShellQuoting.Quote(content.Entry.Model)}` lists its files");
     }
 
-    public RestoreFileSelection Except(IReadOnlySet<int> indexes) =>
-        new(Content, Indexes.RemoveAll(indexes.Contains));
+    public RestoreFileSelection Narrow(IEnumerable<ManifestFile> files)
+    {
+        var wanted = files.Select(file => file.Path).ToHashSet();
+        return new(Content, Indexes.RemoveAll(index => !wanted.Contains(Content.Manifest.Files[index].Path)));
+    }
 
     public RestoreTorrent ToTorrent() =>
         new(Content.Entry.Model, Content.Metainfo.ToEngineBytes(), GetPriorities()) { Selection = this };

@@ -111,7 +111,7 @@ internal sealed class RestorePieceFetcher(
         using var origin = new WebSeedAttacher(origins, proxy, engine);
         var fetch = plan.CreateDownloader(engine);
         // A model under review is not announced, and the URL that its proposer chose is not contacted.
-        fetch.Origin = plan.SwarmOnly || !isCatalogued ? null : origin;
+        fetch.Origin = plan.SwarmOnly || !isCatalogued ? null : (origin, plan.Content);
         fetch.IsPrivate = swarm.IsPrivate || !isCatalogued;
         if (await fetch.RunAsync(
             (key, token) => ConnectAsync(entry.ModelId, local.MissingSlices, engine, key, token), timeout,
@@ -129,7 +129,7 @@ internal sealed class RestorePieceFetcher(
     }
 
     private ITorrentEngine CreateEngine(IReadOnlyList<string> settings) =>
-        engines.Create(TorrentEngineHost.CreateTemporaryOptions(options) with { DialsTcp = true, Settings = settings });
+        engines.Create(TorrentEngineHost.CreateTemporaryOptions(options) with { Settings = settings });
 
     /// <inheritdoc cref="RestoreSourceConnector"/>
     private async Task<bool> ConnectAsync(

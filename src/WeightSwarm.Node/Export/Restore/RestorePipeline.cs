@@ -1,125 +1,128 @@
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Import.Add.Hashing;
-using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Node.Export.Restore;
 
-/// <summary>Puts every piece of the selected files in the staging folder. Returns the bytes downloaded.</summary>
-internal delegate Task<long> RestoreFetcher(RestoreFileSelection selection, RestoreStagingFolder staging);
-
 /// <summary>
-/// The steps of a restore in its target folder, whichever process writes there. The pieces are collected in a staging
-/// folder inside the target. Every file is then re-read and checked against its SHA-256 before it is moved to its final
-/// name. The staging folder is kept after a failure so that the next attempt resumes. Intact files already in the
-/// target are kept.
+/// Every restore, whatever its source and whichever process writes the target folder. The pieces are collected in a
+/// staging folder inside the target, and each file is verified before it gets its final name. The staging folder is
+/// kept after a failure so that the next attempt resumes. Intact files already in the target are kept.
 /// </summary>
 internal sealed class RestorePipeline(
-    string folder, IVolumeInspector volumes, Action<RestoreProgress> report, CancellationToken cancellation)
-    : IProgress<FileHashProgress>
+    IRestoreSource source, string folder, IVolumeInspector volumes, Action<RestoreProgress> report,
+    CancellationToken cancellation)
 {
-    private static readonly TimeSpan _pieceReadTimeout = TimeSpan.FromMinutes(2);
-
     /// <summary>
     /// Whether files that differ from the model's are replaced instead of causing an error. Their intact pieces are
     /// reused, and they stay in place until their replacements are verified.
     /// </summary>
     public bool Repairs { get; init; }
 
-    /// <summary>A further check of verified files in a folder, which throws to keep them out of the target.</summary>
-    public Action<ImmutableArray<ManifestFile>, string>? CheckFiles { get; init; }
+    /// <summary>Whether files that contradict the proof are refused, instead of restored with a warning.</summary>
+    public bool EnforcesProof { get; init; }
 
-    /// <summary>Completes when every file is in place and verified.</summary>
+    /// <summary>Restores the files, or only verifies those in the target. Then checks the commit proof.</summary>
     /// <exception cref="CommandException">A file is in the way, data is missing or corrupt, or there is no
     /// space.</exception>
-    public async Task<RestoreOutcome> RunAsync(RestoreFileSelection selection, RestoreFetcher fetch)
+    public async Task<RestoreOutcome> RunAsync(bool onlyVerifies)
     {
-        var entry = selection.Content.Entry;
-        var intact = await FindIntactAsync(selection);
-        var missing = selection.Except(intact);
-        if (intact.Count > 0) CheckFiles?.Invoke((selection with { Indexes = [.. intact.Order()] }).Files, folder);
-        var fetched = 0L;
-        if (missing.Indexes.Length > 0 || Directory.Exists(RestoreStagingFolder.GetFolder(entry.ModelId, folder)))
+        var files = source.Files;
+        var outcome = new RestoreOutcome(files.Length, files.Sum(file => file.Bytes));
+        if (onlyVerifies)
         {
-            using var staging = RestoreStagingFolder.Open(entry, folder);
-            staging.CheckSpace(missing.Files, volumes);
-            var damaged = Repairs ? await SalvageAsync(missing, staging) : [];
-            fetched = await FetchAndVerifyAsync(missing, staging, fetch);
-            var root = Path.Combine(staging.Files, selection.Content.Metainfo.Name);
-            CheckFiles?.Invoke(missing.Files, root);
-            report(new RestoreProgress("publishing", missing.Bytes, missing.Bytes, 0, 0, ""));
-            foreach (var path in damaged)
-            {
-                FileFlusher.FlushFile(Path.Combine(root, path));
-                File.Delete(Path.Combine(folder, path));
-            }
-            await Task.Run(() => RestoredFileMover.Publish(root, folder, missing.Files), CancellationToken.None);
-            staging.Delete();
+            var verdicts = await VerifyAsync(files, folder, "verifying");
+            return outcome with { Verdicts = verdicts, Proof = await CheckProofAsync(SelectIntact(verdicts), folder) };
         }
-        return new RestoreOutcome(
-            selection.Indexes.Length, selection.Bytes, fetched, intact.Count,
-            [.. missing.Files.Select(file => file.Path)])
+
+        var kept = await FindIntactAsync(files);
+        if (EnforcesProof) await CheckProofAsync(kept, folder);
+        ImmutableArray<ManifestFile> missing = [.. files.Except(kept)];
+        var hasStaging = Directory.Exists(RestoreStagingFolder.GetFolder(source.Id, folder));
+        var fetchedBytes = !missing.IsEmpty || hasStaging ? await RestoreAsync(missing) : 0;
+        return outcome with
         {
-            Paths = [.. selection.Files.Select(file => file.Path)],
+            FetchedBytes = fetchedBytes,
+            Kept = kept.Length,
+            Created = [.. missing.Select(file => file.Path)],
+            Paths = [.. files.Select(file => file.Path)],
+            Proof = await CheckProofAsync(files, folder),
         };
     }
 
-    /// <summary>Verifies the selected files in the target folder, without modifying anything.</summary>
-    public Task<ImmutableArray<FileVerificationResult>> VerifyAsync(RestoreFileSelection selection) =>
-        ManifestFileVerifier.VerifyAsync(folder, selection.Files, this, cancellation);
-
-    void IProgress<FileHashProgress>.Report(FileHashProgress value) =>
-        report(new RestoreProgress("verifying", value.Bytes, value.TotalBytes, 0, 0, value.File));
-
-    private async Task<IReadOnlySet<int>> FindIntactAsync(RestoreFileSelection selection)
+    private async Task<ImmutableArray<ManifestFile>> FindIntactAsync(ImmutableArray<ManifestFile> files)
     {
-        if (!Repairs) return await RestoreTargetFolderCheck.FindIntactAsync(selection, folder, report, cancellation);
-        var results = await VerifyAsync(selection);
-        return selection.Indexes.Where((_, at) => results[at].Outcome == FileVerificationStatus.Intact).ToHashSet();
+        if (Repairs) return SelectIntact(await VerifyAsync(files, folder, "verifying"));
+        if (File.Exists(folder))
+            throw CommandException.Usage("not-a-folder", $"{folder} is a file; specify a folder to restore into");
+        var present = files.RemoveAll(file => !RestoreTargetFolderCheck.IsPresent(folder, file));
+        if (FindFault(await VerifyAsync(present, folder, "comparing")) is { } other)
+            throw RestoreTargetFolderCheck.CreateExistsError(
+                Path.Combine(folder, other.File.Path), "exists with contents that differ from the model's");
+        return present;
     }
 
-    /// <summary>Stages the intact pieces of the target's damaged files, and returns the paths of those files.</summary>
-    private async Task<List<string>> SalvageAsync(RestoreFileSelection missing, RestoreStagingFolder staging)
+    private async Task<long> RestoreAsync(ImmutableArray<ManifestFile> files)
     {
-        var damaged = missing.Files.Select(f => f.Path).Where(path => File.Exists(Path.Combine(folder, path))).ToList();
-        if (damaged.Count == 0) return damaged;
-        var source = new LocalPieceSource(folder, ModelDiskLayout.CreateWhole(missing.Content.Metainfo));
-        var reader = new LocalPieceReader(missing.Content, [source], replica: null, _pieceReadTimeout);
-        await new LocalPieceCopier(reader, missing, staging, report).CopyAsync(cancellation);
-        return damaged;
+        using var staging = RestoreStagingFolder.Open(source.Id, source.Name, folder);
+        staging.CheckSpace(files, volumes);
+        var damaged = files.Where(file => Repairs && File.Exists(Path.Combine(folder, file.Path))).ToList();
+        if (damaged.Count > 0) await source.SalvageAsync(files, folder, staging, report, cancellation);
+
+        var root = Path.Combine(staging.Files, source.TorrentName);
+        var (bytes, fetchedBytes) = (files.Sum(file => file.Bytes), 0L);
+        for (var isRetry = false; ; isRetry = true)
+        {
+            if (bytes > 0) fetchedBytes += await source.FetchAsync(files, staging);
+            CreateEmptyFiles(files, root);
+            var results = await VerifyAsync([.. files.Except(staging.HashedFiles)], root, "verifying");
+            if (FindFault(results) is not { } bad) break;
+            if (isRetry) throw source.CreateMismatchError(bad, staging);
+            // After a system crash, the saved progress may include data that never reached the disk.
+            staging.Pieces.Delete();
+            staging.HashedFiles.Clear();
+        }
+        if (EnforcesProof) await CheckProofAsync(files, root);
+
+        report(new RestoreProgress("publishing", bytes, bytes, 0, 0, ""));
+        foreach (var file in damaged)
+        {
+            FileFlusher.FlushFile(Path.Combine(root, file.Path));
+            File.Delete(Path.Combine(folder, file.Path));
+        }
+        await Task.Run(() => RestoredFileMover.Publish(root, folder, files), CancellationToken.None);
+        staging.Delete();
+        return fetchedBytes;
     }
 
-    /// <summary>
-    /// Fetches and verifies the files. If verification fails, rehashes all staged data and retries once, because after
-    /// a system crash the saved progress may include data that never reached the disk.
-    /// </summary>
-    private async Task<long> FetchAndVerifyAsync(
-        RestoreFileSelection selection, RestoreStagingFolder staging, RestoreFetcher fetch)
+    private Task<ImmutableArray<FileVerificationResult>> VerifyAsync(
+        ImmutableArray<ManifestFile> files, string root, string phase)
     {
-        var fetched = selection.Bytes == 0 ? 0 : await fetch(selection, staging);
-        if (await FindFirstFaultAsync(selection, staging) is null) return fetched;
-        staging.ForgetVerified();
-        staging.HashedFiles.Clear();
-        fetched += selection.Bytes == 0 ? 0 : await fetch(selection, staging);
-        if (await FindFirstFaultAsync(selection, staging) is not { } bad) return fetched;
-        throw new CommandException(
-            CommandExitCode.VerificationFailed, "verification-failed",
-            $"{selection.Content.Entry.Model}: {bad.Detail}, although every piece matches its hash in the .torrent; " +
-            $"no files were restored, and the downloaded data is in {staging.Folder}");
+        var progress = new SynchronousHashProgress(
+            hashed => report(new RestoreProgress(phase, hashed.Bytes, hashed.TotalBytes, 0, 0, hashed.File)));
+        return source.VerifyAsync(files, root, progress, cancellation);
     }
 
-    /// <summary>Verifies the staged files; returns null if all are intact.</summary>
-    private async Task<FileVerificationResult?> FindFirstFaultAsync(
-        RestoreFileSelection selection, RestoreStagingFolder staging)
+    private async Task<CommitProofResult?> CheckProofAsync(ImmutableArray<ManifestFile> files, string root)
     {
-        var root = Path.Combine(staging.Files, selection.Content.Metainfo.Name);
-        CreateEmptyFiles(selection.Files, root);
-        var results = await ManifestFileVerifier.VerifyAsync(
-            root, [.. selection.Files.Except(staging.HashedFiles)], this, cancellation);
-        return results.FirstOrDefault(v => v.Outcome != FileVerificationStatus.Intact);
+        if (files.IsEmpty) return null;
+        var result = await source.CheckProofAsync(files, root);
+        if (EnforcesProof && result is { IsRejected: true })
+            throw new CommandException(
+                CommandExitCode.VerificationFailed, "verification-failed",
+                $"{source.Name}: {result.Problem}; no file was restored. Do not use the data in {root}, and try " +
+                "another site");
+        return result;
     }
+
+    private static ImmutableArray<ManifestFile> SelectIntact(ImmutableArray<FileVerificationResult> results) =>
+        [.. results.Where(result => result.Outcome == FileVerificationStatus.Intact).Select(result => result.File)];
+
+    private static FileVerificationResult? FindFault(ImmutableArray<FileVerificationResult> results) =>
+        results.FirstOrDefault(result => result.Outcome != FileVerificationStatus.Intact);
 
     /// <summary>Creates the empty files, which have no pieces and so are never sent by a peer.</summary>
     private static void CreateEmptyFiles(ImmutableArray<ManifestFile> files, string root)

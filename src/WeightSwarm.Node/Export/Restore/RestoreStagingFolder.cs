@@ -1,7 +1,7 @@
-using System.Collections;
 using System.Collections.Concurrent;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Node.Networking.Downloads;
 using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
@@ -15,8 +15,6 @@ namespace WeightSwarm.Node.Export.Restore;
 /// </summary>
 internal sealed class RestoreStagingFolder : IDisposable
 {
-    private const UnixFileMode Mode0640 = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead;
-
     private static readonly TimeSpan _hiddenFileTimeout = TimeSpan.FromSeconds(2);
 
     private readonly Hash256 _id;
@@ -35,6 +33,9 @@ internal sealed class RestoreStagingFolder : IDisposable
 
     /// <summary>The staged files whose SHA-256 was confirmed during the download.</summary>
     public ConcurrentBag<ManifestFile> HashedFiles { get; } = [];
+
+    /// <summary>The saved progress. Read it with <see cref="LoadVerified"/>, which also checks the files.</summary>
+    public VerifiedPieceFile Pieces => field ??= new(PiecesPath, _id);
 
     private string PiecesPath => Path.Combine(Folder, "pieces");
 
@@ -116,12 +117,7 @@ internal sealed class RestoreStagingFolder : IDisposable
     /// </summary>
     public bool[]? LoadVerified(Metainfo metainfo)
     {
-        var (model, sum) = (_id.ToArray(), Hash256.Size);
-        var size = sum + (metainfo.Pieces + 7) / 8 + sum;
-        if (BoundedFileReader.TryRead(PiecesPath, size) is not { } bytes || bytes.Length != size) return null;
-        if (!bytes.AsSpan(0, sum).SequenceEqual(model)) return null;
-        if (Hash256.Compute(bytes.AsSpan(..^sum)) != new Hash256(bytes.AsSpan(bytes.Length - sum))) return null;
-        var bits = new BitArray(bytes[sum..^sum]);
+        if (Pieces.Load(metainfo.Pieces) is not { } bits) return null;
         var verified = new bool[metainfo.Pieces];
         foreach (var file in metainfo.Files)
         {
@@ -135,24 +131,11 @@ internal sealed class RestoreStagingFolder : IDisposable
         return verified;
     }
 
-    /// <summary>Saves which pieces are verified. The caller must have flushed them first.</summary>
-    /// <exception cref="IOException">The disk is full or faulty.</exception>
-    public void SaveVerified(bool[] verified)
-    {
-        var bits = new byte[(verified.Length + 7) / 8];
-        new BitArray(verified).CopyTo(bits, 0);
-        byte[] body = [.. _id.ToArray(), .. bits];
-        AtomicFile.Write(PiecesPath, [.. body, .. Hash256.Compute(body).ToArray()], Mode0640, replace: true);
-    }
-
     /// <summary>Creates the error for a failed write to a staged file; <c>cause</c> is the system's message.</summary>
     public CommandException CreateWriteError(string path, string cause, bool isNoSpace) => new(
         isNoSpace ? CommandExitCode.NoSpace : CommandExitCode.Failure, isNoSpace ? "no-space" : "disk",
         $"{_name}: cannot write {path}: {cause}; {(isNoSpace ? "free some space" : "check the volume")} and " +
         $"run the same command again: the partial download is kept in {Folder}");
-
-    /// <summary>Deletes the record of verified pieces, which forces the files to be rehashed.</summary>
-    public void ForgetVerified() => File.Delete(PiecesPath);
 
     /// <summary>Deletes the staging folder and releases its lock.</summary>
     public void Delete()

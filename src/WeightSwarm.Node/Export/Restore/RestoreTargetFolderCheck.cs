@@ -1,5 +1,4 @@
 using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Node.Import.Add.Hashing;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
 
@@ -11,27 +10,6 @@ namespace WeightSwarm.Node.Export.Restore;
 /// </summary>
 internal static class RestoreTargetFolderCheck
 {
-    /// <summary>Returns the indexes of the files that are already present and intact.</summary>
-    /// <exception cref="CommandException">A file's name is taken by something else.</exception>
-    public static async Task<IReadOnlySet<int>> FindIntactAsync(
-        RestoreFileSelection selection, string folder, Action<RestoreProgress> report, CancellationToken cancellation)
-    {
-        if (File.Exists(folder))
-            throw new CommandException(
-                CommandExitCode.Usage, "not-a-folder", $"{folder} is a file; specify a folder to restore into");
-        var files = selection.Content.Manifest.Files;
-        var present = selection.Indexes.Where(i => IsPresent(folder, files[i])).ToArray();
-        if (present.Length == 0) return new HashSet<int>();
-        var progress = new SynchronousHashProgress(
-            p => report(new RestoreProgress("comparing", p.Bytes, p.TotalBytes, 0, 0, p.File)));
-        var results = await ManifestFileVerifier
-            .VerifyAsync(folder, [.. present.Select(i => files[i])], progress, cancellation);
-        if (results.FirstOrDefault(v => v.Outcome != FileVerificationStatus.Intact) is { } other)
-            throw CreateExistsError(
-                Path.Combine(folder, other.File.Path), "exists with contents that differ from the model's");
-        return present.ToHashSet();
-    }
-
     /// <summary>
     /// Whether the path is a regular file of the right size, or a link to one, as in a Hugging Face cache snapshot.
     /// </summary>

@@ -38,7 +38,6 @@ internal sealed class StandaloneDownloader
     private readonly Clock _clock;
     private readonly HashSet<IPEndPoint> _seeders = [];
     private readonly DaemonOptions _network;
-    private long _bytes, _progressAtMs, _announceAtMs;
 
     /// <param name="options">The user's settings.</param>
     /// <param name="isLocal">Whether the site or link is on loopback. Unless the settings name another machine, nothing
@@ -69,8 +68,6 @@ internal sealed class StandaloneDownloader
 
     private TimeSpan Timeout =>
         _options.Timeout ?? (IsLoopbackOnly && !_network.UsesLongDrillTimeouts ? _loopbackTimeout : _internetTimeout);
-
-    private long IdleMs => _clock.Now.MonotonicMs - _progressAtMs;
 
     /// <summary>Whether a HOST:PORT is on this machine. Host names are not resolved.</summary>
     public static bool IsLoopback(string peer) => HostAndPort.Parse(peer) is { } parsed
@@ -134,14 +131,16 @@ internal sealed class StandaloneDownloader
         await using var engine = await LibtorrentEngine.CreateAsync(
             CreateEngineOptions() with { DiskThreads = entry is null ? 1 : 0 });
         using var origin = new WebSeedAttacher(origins, proxy, engine);
-        var download = new RestoreDownloader(engine, torrent, staging, _clock, Report)
+        var download = new RestoreDownloader(engine, torrent, staging, _clock, _report)
         {
             Hasher = hasher,
-            Origin = origin,
+            Origin = torrent.Selection is { } selection ? (origin, selection.Content) : null,
+            Seeders = _seeders,
+            MaxSearchIntervalMs = AnnounceIntervalMs,
+            WarnAfterMs = WarnAfterMs,
             IsPrivate = _options.IsPrivate,
         };
-        _progressAtMs = _clock.Now.MonotonicMs;
-        if (await download.RunAsync(ConnectAsync, Timeout, cancellation))
+        if (await download.RunAsync(StartOriginIfIdleAsync, Timeout, cancellation))
         {
             hasher?.Complete();
             return download.FetchedBytes;
@@ -154,30 +153,12 @@ internal sealed class StandaloneDownloader
         else reason += $"; the partial download is kept in {staging.Folder}";
         throw CreateStallError(torrent.Name, reason);
 
-        async Task<bool> ConnectAsync(string key, CancellationToken token)
+        async Task<bool> StartOriginIfIdleAsync(string key, CancellationToken token)
         {
-            await FindSeedersAsync(engine, key, token);
-            if (proxy.Port == 0 && IdleMs >= OriginAfterMs && entry is not null && origins.IsUsable(entry))
+            if (proxy.Port == 0 && download.IdleMs >= OriginAfterMs && entry is not null && origins.IsUsable(entry))
                 await proxy.StartAsync(token);
             return proxy.Port != 0;
         }
-    }
-
-    private async Task FindSeedersAsync(LibtorrentEngine engine, string key, CancellationToken cancellation)
-    {
-        foreach (var seeder in _seeders) await engine.ConnectPeerAsync(key, seeder, cancellation);
-        if (IdleMs < OriginAfterMs || _clock.Now.MonotonicMs < _announceAtMs) return;
-        _announceAtMs = _clock.Now.MonotonicMs + AnnounceIntervalMs;
-        await engine.AnnounceAsync(key, cancellation);
-        // Some seeders behind NAT can be reached only over UDP.
-        if (IdleMs >= 2 * WarnAfterMs) await engine.PreferUtpAsync(cancellation);
-    }
-
-    private void Report(RestoreProgress progress)
-    {
-        if (progress.Bytes != _bytes || progress.Phase != "fetching")
-            (_bytes, _progressAtMs) = (progress.Bytes, _clock.Now.MonotonicMs);
-        _report(IdleMs < WarnAfterMs ? progress : progress with { Phase = "waiting" });
     }
 
     private TorrentEngineOptions CreateEngineOptions()
@@ -189,7 +170,6 @@ internal sealed class StandaloneDownloader
         if (_options.IsPrivate) settings = [.. settings, "enable_dht=0", "enable_lsd=0", "dht_bootstrap_nodes="];
         return TorrentEngineHost.CreateTemporaryOptions(_network) with
         {
-            DialsTcp = true,
             PrivateDht = IsLoopbackOnly && _network.DhtNodes.Count > 0 && _network.DhtNodes.All(IsLoopback),
             Settings = [.. settings, "dht_announce_interval=30", "stop_tracker_timeout=0"],
         };

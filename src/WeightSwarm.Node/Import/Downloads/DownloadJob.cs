@@ -6,12 +6,12 @@ using WeightSwarm.Node.State.Diagnostics;
 namespace WeightSwarm.Node.Import.Downloads;
 
 /// <summary>A running or finished job that downloads a model or its metadata. Readable from any thread.</summary>
-internal sealed class DownloadJob(StoredDownloadJob stored, HuggingFaceConnection access) : IDisposable
+internal sealed class DownloadJob(StoredDownloadJob stored, HuggingFaceConnection? access) : IDisposable
 {
     private readonly TaskCompletionSource _done = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource _cancelled = new();
-    private volatile CancellationTokenSource _accessChanged = new();
-    private volatile HuggingFaceConnection _access = access;
+    private volatile CancellationTokenSource _restarted = new();
+    private volatile HuggingFaceConnection? _access = access;
 
     public StoredDownloadJob Stored { get; set; } = stored;
 
@@ -38,14 +38,11 @@ internal sealed class DownloadJob(StoredDownloadJob stored, HuggingFaceConnectio
 
     public CancellationToken Cancelled => _cancelled.Token;
 
-    /// <summary>
-    /// The server, access token and proxy used for the download; unused if the source is a torrent. A later <c>add</c>
-    /// command can replace them.
-    /// </summary>
-    public HuggingFaceConnection Access => _access;
+    /// <summary>The server, token and proxy of a <see cref="HubJob"/>. A later <c>add</c> can replace them.</summary>
+    public HuggingFaceConnection Access => _access ?? throw new InvalidOperationException("a torrent has no server");
 
-    /// <summary>Cancelled when <see cref="Access"/> is replaced. Read it first, or a change may be missed.</summary>
-    public CancellationToken AccessChanged => _accessChanged.Token;
+    /// <summary>Cancelled by <see cref="Restart"/>. Read it before <see cref="Access"/>, to miss no change.</summary>
+    public CancellationToken Restarted => _restarted.Token;
 
     public bool NeedsToken { get; set; }
 
@@ -72,9 +69,10 @@ internal sealed class DownloadJob(StoredDownloadJob stored, HuggingFaceConnectio
     /// <summary>Recreates a job from its file. Its token and proxy password were not saved.</summary>
     public static DownloadJob Restore(StoredDownloadJob stored)
     {
-        var job = new DownloadJob(
-            stored,
-            new(stored.Source, Token: "", stored.Proxy ?? ProxyEnvironmentVariables.None) { IsRestored = true });
+        HuggingFaceConnection? access = null;
+        if (stored is HubJob hub)
+            access = new(hub.Source, Token: "", hub.Proxy ?? ProxyEnvironmentVariables.None) { IsRestored = true };
+        var job = new DownloadJob(stored, access);
         if (stored.Exit != 0) job.Fail(new CommandException((CommandExitCode)stored.Exit, stored.Code, stored.Problem));
         return job;
     }
@@ -93,14 +91,12 @@ internal sealed class DownloadJob(StoredDownloadJob stored, HuggingFaceConnectio
                 $"`weightswarm jobs` lists the job; to remove it{files}: `weightswarm jobs cancel {Number}`"));
     }
 
-    /// <summary>
-    /// Switches to another server, token or proxy, and signals <see cref="AccessChanged"/>. Not thread-safe.
-    /// </summary>
-    public void SetAccess(HuggingFaceConnection replacement)
+    /// <summary>Starts a new attempt, optionally with another server, token or proxy. Not thread-safe.</summary>
+    public void Restart(HuggingFaceConnection? replacement = null)
     {
-        var earlier = _accessChanged;
-        _access = replacement;
-        _accessChanged = new CancellationTokenSource();
+        var earlier = _restarted;
+        _access = replacement ?? _access;
+        _restarted = new CancellationTokenSource();
         _ = earlier.CancelAsync();
     }
 
@@ -128,7 +124,7 @@ internal sealed class DownloadJob(StoredDownloadJob stored, HuggingFaceConnectio
     public void Dispose()
     {
         _cancelled.Dispose();
-        _accessChanged.Dispose();
+        _restarted.Dispose();
     }
 }
 

@@ -106,7 +106,7 @@ internal sealed partial class DownloadJobManager(
         lock (_lock)
         {
             var same = _jobs.Values.FirstOrDefault(job => job is { IsFinished: false, IsPreview: false }
-                && job.Access == access && wanted.Lookup!.IsSame(job.Stored.Lookup)
+                && wanted.IsSame(job.Stored) && job.Access == access
                 && (job.Stored.Licence, job.Stored.Copies, job.Stored.Force)
                 == (wanted.Licence, wanted.Copies, wanted.Force));
             if (same is not null && !isPreview) return same;
@@ -133,13 +133,14 @@ internal sealed partial class DownloadJobManager(
                 // A rule must not redirect a user's download, and a user's command takes over a rule's.
                 if (plan.Job.Trigger < job.Stored.Trigger)
                     store.Save(job.Stored = job.Stored with { Trigger = plan.Job.Trigger });
-                if (job.Stored.ModelId is not null && plan.Job is { ModelId: not null, IsFollowed: false })
+                if (job.Stored is CataloguedTorrentJob && plan.Job is CataloguedTorrentJob { IsFollowed: false })
                 {
                     // The command may name other seeders, so the attempt restarts with them.
                     plan.Prepare(job.Stored.GetDownloadFolder(space.Choose(plan, job.Stored.Donation).Path));
-                    job.SetAccess(plan.Access);
+                    job.Restart();
                 }
-                if (job.Stored.IsFollowed || !plan.Job.IsFollowed) SwitchAccess(job, plan.Access);
+                if (plan.Access is { } access && (job.Stored.IsFollowed || !plan.Job.IsFollowed))
+                    SwitchAccess(job, access);
             }
             else
             {
@@ -167,18 +168,19 @@ internal sealed partial class DownloadJobManager(
         var current = job.Access;
         // A token is kept only for the server that it was given for.
         if (access.Hub == current.Hub && access.Token.Length == 0) access = access with { Token = current.Token };
-        if (access == current || job.Stored.IsTorrent) return;
-        var stored = job.Stored.WithAccess(access);
+        if (access == current) return;
+        var stored = (HubJob)job.Stored with { Source = access.Hub, Proxy = access.StorableProxy };
         if (stored != job.Stored) store.Save(stored);
         job.Stored = stored;
-        job.SetAccess(access);
+        job.Restart(access);
     }
 
     private int GetNextNumber() => _jobs.Keys.DefaultIfEmpty(0).Max() + 1;
 
     private DownloadJob Resume(DownloadJob job, CancellationToken stopping)
     {
-        if (job.Stored.Lookup is not { } lookup) return StartJob(job, ended => DownloadAsync(job, ended), stopping);
+        if (job.Stored is not HubLookupJob { Lookup: var lookup })
+            return StartJob(job, ended => DownloadAsync(job, ended), stopping);
         var request = new HuggingFaceAddRequest(lookup.Model, job.Stored.GetOptions())
         {
             Hub = job.Access.Hub,
@@ -206,7 +208,7 @@ internal sealed partial class DownloadJobManager(
     private async Task DownloadAsync(DownloadJob job, CancellationToken cancellation)
     {
         var added = job.Added = await runner.RunAsync(job, cancellation);
-        SaveResult(job, stored => stored.IsTorrent ? stored with { Revision = added.Entry.Revision } : stored);
+        SaveResult(job, stored => stored is TorrentJob ? stored with { Revision = added.Entry.Revision } : stored);
         LogAdded(job.Stored.Model, job.Stored.Source);
     }
 

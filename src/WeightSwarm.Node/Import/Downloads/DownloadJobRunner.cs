@@ -29,7 +29,7 @@ internal sealed class DownloadJobRunner(
                 job.Progress.SetWaiting($"paused {reason.Description}: {reason.Remedy}");
             await gate.WaitUntilOpenAsync(cancellation);
             using var unpaused = CancellationTokenSource.CreateLinkedTokenSource(
-                cancellation, gate.PauseToken, job.AccessChanged);
+                cancellation, gate.PauseToken, job.Restarted);
             try
             {
                 return await RunUnpausedAsync(job, unpaused.Token);
@@ -96,7 +96,7 @@ internal sealed class DownloadJobRunner(
             throw;
         }
         catch (CommandException e)
-            when (job.Stored is { IsFollowed: true, IsTorrent: false } && attempt.Folder.ReadModel() is { } model)
+            when (job.Stored is HubDownloadJob { IsFollowed: true } && attempt.Folder.ReadModel() is { } model)
         {
             throw new CommandException(
                 e.Exit, e.Code,

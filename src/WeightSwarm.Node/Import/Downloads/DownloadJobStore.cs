@@ -24,8 +24,8 @@ internal sealed partial class DownloadJobStore(StateFolder state, ILogger<Downlo
             try
             {
                 if (JsonSerializer.Deserialize(
-                    File.ReadAllBytes(path), DownloadJobJsonContext.Default.StoredDownloadJob) is { } job)
-                    jobs.Add(job);
+                    File.ReadAllBytes(path), DownloadJobJsonContext.Default.DownloadJobFile) is { } file)
+                    jobs.Add(file.ToJob());
             }
             catch (Exception e) when (e is JsonException or IOException or UnauthorizedAccessException)
             {
@@ -39,7 +39,8 @@ internal sealed partial class DownloadJobStore(StateFolder state, ILogger<Downlo
     public void Save(StoredDownloadJob job)
     {
         Directory.CreateDirectory(_folder);
-        var json = JsonSerializer.SerializeToUtf8Bytes(job, DownloadJobJsonContext.Default.StoredDownloadJob);
+        var json = JsonSerializer.SerializeToUtf8Bytes(
+            DownloadJobFile.From(job), DownloadJobJsonContext.Default.DownloadJobFile);
         AtomicFile.Write(GetPath(job.Number), json, Mode0640, replace: true);
     }
 
@@ -53,7 +54,7 @@ internal sealed partial class DownloadJobStore(StateFolder state, ILogger<Downlo
 }
 
 /// <summary>JSON serialisation for the files that let a job resume after a restart.</summary>
-[JsonSerializable(typeof(StoredDownloadJob))]
+[JsonSerializable(typeof(DownloadJobFile))]
 [JsonSerializable(typeof(HuggingFaceModel))]
 [JsonSerializable(typeof(SavedTorrentDownload))]
 internal sealed partial class DownloadJobJsonContext : JsonSerializerContext;

@@ -70,7 +70,7 @@ internal sealed class DownloadScheduler(DownloadSpace space, DonationLedger ledg
     }
 
     public bool MustYield(DownloadJob job) => job.IsBackfill && _downloading.Any(other =>
-        other.Key.Job is { IsBackfill: false, Stored.IsTorrent: false, Progress.Current.WaitReason: "" });
+        other.Key.Job is { IsBackfill: false, Stored: HubDownloadJob, Progress.Current.WaitReason: "" });
 
     /// <summary>Waits until the attempt has its space and a slot, and returns where its files go.</summary>
     /// <exception cref="CommandException">The job's folder is no longer donated.</exception>
@@ -83,7 +83,7 @@ internal sealed class DownloadScheduler(DownloadSpace space, DonationLedger ledg
         StopWaiting(job);
         if (job.Stored.IsFollowed) space.Incoming[job] = layout;
         // A torrent takes no slot: its peers may be offline for days, which would block other downloads.
-        if (job.Stored.IsTorrent) return layout;
+        if (job.Stored is TorrentJob) return layout;
         foreach (var donation in ledger.GetStatus().Select(status => status.Donation))
             foreach (var file in layout.Files.Where(file => file.Donation == donation.Id))
                 attempt.Folder.Redirect(file.Path, job.Stored.GetDownloadFolder(donation.Path));

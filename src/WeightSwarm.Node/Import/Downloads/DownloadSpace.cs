@@ -60,10 +60,10 @@ internal sealed class DownloadSpace(
             $"{wanted.Model} needs {ByteSize.Format(wanted.Bytes)}, but " + (present.Count == 0
                 ? "this node has no donated folder to store it in"
                 : $"no donated folder on this node has more than {ByteSize.Format(free.Max())} free")
-                + (free.Count > 1 && !wanted.IsTorrent
+                + (free.Count > 1 && wanted is not TorrentJob
                     ? $", and its files cannot be divided among the {ByteSize.Format(free.Sum())} in all of them" : "")
                 + ": donate more with `weightswarm donate SIZE PATH`"
-                + (wanted.IsTorrent || wanted.IsFollowed ? "" : ", or download only some files with --files"));
+                + (wanted is TorrentJob || wanted.IsFollowed ? "" : ", or download only some files with --files"));
     }
 
     /// <summary>
@@ -92,7 +92,7 @@ internal sealed class DownloadSpace(
     public DownloadLayout? Fit(StoredDownloadJob job, DownloadLayout layout, Dictionary<Guid, long> room) =>
         layout.Fits(room) ? layout
         // Spanning needs symbolic links and holes.
-        : job.IsTorrent || ledger.UsesSliceFiles(job.Donation) ? null
+        : job is TorrentJob || ledger.UsesSliceFiles(job.Donation) ? null
         : layout.Spread(room.Where(d => !ledger.UsesSliceFiles(d.Key))
             .ToDictionary(d => d.Key, d => Math.Max(0, d.Value - (job.IsFollowed ? 0 : SlackBytes))));
 
@@ -100,7 +100,7 @@ internal sealed class DownloadSpace(
     public DownloadLayout ReadLayout(
         StoredDownloadJob job, IReadOnlyList<HuggingFaceFile> files, ModelDownloadFolder folder)
     {
-        if (job.IsTorrent)
+        if (job is TorrentJob)
             return new([new("", job.Bytes, Math.Max(0, job.Bytes - folder.GetAllocatedBytes()), job.Donation)], 0);
         var (present, isUnited) = (ledger.GetStatus().RemoveAll(d => d.State != DonationState.Present), false);
         var layout = CreateLayout(job, files.Select(file =>
@@ -178,7 +178,7 @@ internal sealed class DownloadSpace(
     /// <summary>Deletes a job's download folders, and returns the donated folders that had one.</summary>
     private List<Guid> DeleteFolders(StoredDownloadJob stored)
     {
-        if (stored.Lookup is not null) return [];
+        if (stored is HubLookupJob) return [];
         var used = ledger.GetStatus().Where(d => d.IsWritable).Select(d => d.Donation)
             .Where(d => DiskFiles.FolderExists(stored.GetDownloadFolder(d.Path).Path)).ToList();
         foreach (var donation in used) stored.GetDownloadFolder(donation.Path).Delete();
@@ -204,7 +204,7 @@ internal sealed class DownloadSpace(
     /// <summary>Lays a new download out in one folder. Files that other models have there need no space.</summary>
     private DownloadLayout CreateLayout(StoredDownloadJob job, IReadOnlyList<HuggingFaceFile> files, Donation donation)
     {
-        if (job.IsTorrent) return new([new("", job.Bytes, job.Bytes, donation.Id)], 0);
+        if (job is TorrentJob) return new([new("", job.Bytes, job.Bytes, donation.Id)], 0);
         var held = identical.GetHeldFiles(donation.Id);
         return CreateLayout(job, files.Select(
             file => new DownloadFile(file.Path, file.Bytes, held.Contains(file.Sha256) ? 0 : file.Bytes, donation.Id)));

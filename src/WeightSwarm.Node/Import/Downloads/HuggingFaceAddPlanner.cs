@@ -17,9 +17,8 @@ internal sealed record HuggingFaceLookupResult(
 {
     /// <summary>The download to start; null if the network already has the model.</summary>
     public DownloadPlan? Download => Plan.IsPreserved ? null : new(
-        StoredDownloadJob.Create(
-            Options with { Name = Plan.Name.ToString(), Revision = Plan.Revision, Licence = Plan.Licence }, Access,
-            Plan.Model.Bytes),
+        new HubDownloadJob(Access.Hub, Access.StorableProxy) { Bytes = Plan.Model.Bytes }.WithOptions(
+            Options with { Name = Plan.Name.ToString(), Revision = Plan.Revision, Licence = Plan.Licence }),
         Access, Plan.Model.Files, folder => folder.Prepare(Plan.Model));
 }
 
@@ -32,9 +31,9 @@ internal sealed class HuggingFaceAddPlanner(
     public (StoredDownloadJob Job, HuggingFaceConnection Access) PlanLookup(HuggingFaceAddRequest request)
     {
         var (choice, access) = clients.Parse(request);
-        var job = StoredDownloadJob.Create(
-            request.Options with { Name = choice.Model, Revision = choice.Revision }, access, bytes: 0);
-        return (job with { StartedMs = clock.Now.UnixMs, Lookup = StoredHuggingFaceLookup.Create(request) }, access);
+        var job = new HubLookupJob(access.Hub, access.StorableProxy, StoredHuggingFaceLookup.Create(request))
+            .WithOptions(request.Options with { Name = choice.Model, Revision = choice.Revision });
+        return (job with { StartedMs = clock.Now.UnixMs }, access);
     }
 
     /// <summary>Looks a model up for a background job, and shows each wait in the job's progress.</summary>

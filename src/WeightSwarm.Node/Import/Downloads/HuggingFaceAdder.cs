@@ -87,7 +87,8 @@ internal sealed class HuggingFaceAdder(
     private async Task RemoveLookupsAsync(HuggingFaceAddRequest request, DownloadJob? keep)
     {
         var earlier = jobs.List().Where(job => !job.IsPreview && (keep is null || job.Number < keep.Number));
-        foreach (var job in earlier.Where(job => StoredHuggingFaceLookup.Create(request).IsSame(job.Stored.Lookup)))
+        var lookup = StoredHuggingFaceLookup.Create(request);
+        foreach (var job in earlier.Where(job => job.Stored is HubLookupJob other && lookup.IsSame(other.Lookup)))
         {
             await job.StopAsync(new CommandException(
                 CommandExitCode.Failure, "cancelled", $"this job was replaced by a later 'add' of {job.Stored.Model}"));

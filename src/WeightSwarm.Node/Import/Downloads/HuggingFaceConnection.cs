@@ -12,6 +12,10 @@ internal sealed record HuggingFaceConnection(string Hub, string Token, ProxyEnvi
     /// <summary>Whether the job was resumed after a restart, which loses the token and the proxy's password.</summary>
     public bool IsRestored { get; init; }
 
+    /// <summary>The proxy variables without credentials, which may be stored; null if there are none.</summary>
+    public ProxyEnvironmentVariables? StorableProxy =>
+        Proxy == ProxyEnvironmentVariables.None ? null : Proxy.WithoutCredentials();
+
     public HuggingFaceServerUrl Server => new(new Uri(Hub + "/"));
 
     /// <summary>Returns only the server's URL, because the default method would print the access token.</summary>

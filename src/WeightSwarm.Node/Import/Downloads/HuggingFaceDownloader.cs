@@ -18,7 +18,7 @@ internal sealed class HuggingFaceDownloader(
 {
     private readonly CommitFetcher _commits = new(options, origins, clock) { WaitsForRateLimit = true };
 
-    public bool CanDownload(StoredDownloadJob job) => !job.IsTorrent;
+    public bool CanDownload(StoredDownloadJob job) => job is HubDownloadJob;
 
     // Tokens are never stored, so the owner must supply one again after a restart.
     public bool NeedsToken(DownloadJob job, ModelDownloadFolder folder) =>

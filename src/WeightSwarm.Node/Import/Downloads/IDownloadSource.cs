@@ -1,5 +1,6 @@
 using WeightSwarm.Node.Import.Add;
 using WeightSwarm.Node.Networking.HuggingFace;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
@@ -29,11 +30,11 @@ internal interface IDownloadSource
 
 /// <summary>A download that is ready to start.</summary>
 /// <param name="Job">The job to store.</param>
-/// <param name="Access">The source, with the secrets that are not stored.</param>
+/// <param name="Access">The server, with the secrets that are not stored; null for a torrent.</param>
 /// <param name="Files">The files whose hashes are known; those that this node already has need no space.</param>
 /// <param name="Prepare">Saves in the download folder what the source needs to start or resume.</param>
 internal sealed record DownloadPlan(
-    StoredDownloadJob Job, HuggingFaceConnection Access, IReadOnlyList<HuggingFaceFile> Files,
+    StoredDownloadJob Job, HuggingFaceConnection? Access, IReadOnlyList<HuggingFaceFile> Files,
     Action<ModelDownloadFolder> Prepare);
 
 /// <summary>One attempt to download a job's files. Disposal releases the reserved space.</summary>
@@ -45,6 +46,8 @@ internal sealed class DownloadAttempt(
     public DownloadJob Job => job;
 
     public ModelDownloadFolder Folder { get; } = job.Stored.GetDownloadFolder(donation.Path);
+
+    public Disk Disk => donation.Disk;
 
     public DownloadSpace Space => space;
 

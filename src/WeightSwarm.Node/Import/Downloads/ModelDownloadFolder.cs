@@ -65,8 +65,12 @@ internal sealed record ModelDownloadFolder(string Path)
     /// Creates or reuses the folder for a torrent download. Existing data is kept, because the folder's name identifies
     /// the files.
     /// </summary>
-    public void PrepareTorrent(SavedTorrentDownload torrent) =>
+    public void PrepareTorrent(SavedTorrentDownload torrent)
+    {
         Write(torrent, DownloadJobJsonContext.Default.SavedTorrentDownload);
+        // The last job may have failed because its files were changed.
+        ScratchFiles.Delete(Pieces);
+    }
 
     /// <summary>Reads the file list of a Hugging Face download; null if it is missing or unreadable.</summary>
     public HuggingFaceModel? ReadModel() => Read(DownloadJobJsonContext.Default.HuggingFaceModel);

@@ -1,28 +1,42 @@
-using System.Text.Json.Serialization;
-using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Import.Add;
 using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Import.Downloads;
 
-/// <summary>
-/// The persisted state of a download job. Never includes an access token or a password. The JSON names are the file
-/// format of released versions.
-/// </summary>
-/// <param name="Number">The number that users refer to it by, starting at 1.</param>
-/// <param name="Model">ORG/MODEL.</param>
-/// <param name="Revision">The revision to catalogue; for a torrent, may be empty to derive it from the content.</param>
+/// <summary>What every kind of download job persists. Never includes an access token or a password.</summary>
 /// <param name="Source">The server's URL, or for a torrent a magnet link containing only one hash.</param>
-/// <param name="Licence">SPDX identifier.</param>
-/// <param name="Copies">Target number of replicas; 0 uses the network's default.</param>
-/// <param name="Force">Whether to accept structurally broken weight files.</param>
-/// <param name="Donation">The id of the donated folder to download to.</param>
-/// <param name="Bytes">Total size of the files.</param>
-/// <param name="StartedMs">Start time in Unix milliseconds.</param>
-internal sealed record StoredDownloadJob(
-    int Number, string Model, string Revision, [property: JsonPropertyName("Hub")] string Source, string Licence,
-    int Copies, bool Force, Guid Donation, long Bytes, long StartedMs)
+internal abstract record StoredDownloadJob(string Source)
 {
+    /// <summary>The number that users refer to the job by, starting at 1.</summary>
+    public int Number { get; init; }
+
+    /// <summary>ORG/MODEL.</summary>
+    public string Model { get; init; } = "";
+
+    /// <summary>The revision to catalogue; for a torrent, may be empty to derive it from the content.</summary>
+    public string Revision { get; init; } = "";
+
+    /// <summary>SPDX identifier.</summary>
+    public string Licence { get; init; } = "";
+
+    /// <summary>Target number of replicas; 0 uses the network's default.</summary>
+    public int Copies { get; init; }
+
+    /// <summary>Whether to accept structurally broken weight files.</summary>
+    public bool Force { get; init; }
+
+    /// <summary>What started the job.</summary>
+    public AddTrigger Trigger { get; init; }
+
+    /// <summary>The id of the donated folder to download to.</summary>
+    public Guid Donation { get; init; }
+
+    /// <summary>Total size of the files.</summary>
+    public long Bytes { get; init; }
+
+    /// <summary>Start time in Unix milliseconds.</summary>
+    public long StartedMs { get; init; }
+
     /// <summary>End time in Unix milliseconds; 0 while the job is running.</summary>
     public long EndedMs { get; init; }
 
@@ -35,54 +49,36 @@ internal sealed record StoredDownloadJob(
     /// <summary>The exit code; 0 unless the job failed.</summary>
     public int Exit { get; init; }
 
-    /// <summary>The <c>add</c> command's proxy environment variables, without credentials; null if none.</summary>
-    public ProxyEnvironmentVariables? Proxy { get; init; }
-
-    /// <summary>
-    /// The <c>add</c> command's arguments if this job only looks up metadata; null for a download. A lookup job has no
-    /// donated folder or size, and its model and revision are as the user typed them.
-    /// </summary>
-    public StoredHuggingFaceLookup? Lookup { get; init; }
-
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public AddTrigger Trigger { get; init; }
-
-    /// <summary>The id, in hex, of a model that this or another network has catalogued; otherwise null.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public string? ModelId { get; init; }
-
-    /// <summary>The id or name under which follow rules track the job.</summary>
-    [JsonIgnore]
-    public string FollowKey => ModelId ?? Model;
-
     /// <summary>Whether a <c>follow</c> rule started the job.</summary>
-    [JsonIgnore]
     public bool IsFollowed => Trigger != AddTrigger.Command;
 
-    [JsonIgnore]
-    public bool IsTorrent => MagnetLink.IsMagnetLink(Source);
+    /// <summary>The id or name under which follow rules track the job.</summary>
+    internal virtual string FollowKey => Model;
 
-    // Identifies the download: the revision, or for a torrent the hash at the end of its link.
-    private string Key => IsTorrent ? Source[(Source.LastIndexOf(':') + 1)..] : Revision;
+    /// <summary>Distinguishes the download's folder from others of the same model.</summary>
+    internal virtual string FolderKey => Revision;
 
-    /// <summary>Creates a job that has no number, donated folder or start time yet.</summary>
-    public static StoredDownloadJob Create(AddOptions options, HuggingFaceConnection access, long bytes) =>
-        new StoredDownloadJob(
-            0, options.Name, options.Revision, access.Hub, options.Licence, options.Copies, options.Force, Guid.Empty,
-            bytes, 0)
-        {
-            Trigger = options.Trigger,
-        }.WithAccess(access);
+    /// <summary>Whether two jobs download the same model revision or torrent, regardless of the server.</summary>
+    internal abstract bool IsSame(StoredDownloadJob other);
 
-    public AddOptions GetOptions() => new()
+    internal StoredDownloadJob WithOptions(AddOptions options) => this with
+    {
+        Model = options.Name,
+        Revision = options.Revision,
+        Licence = options.Licence,
+        Copies = options.Copies,
+        Force = options.Force,
+        Trigger = options.Trigger,
+    };
+
+    internal virtual AddOptions GetOptions() => new()
     {
         Name = Model,
-        Revision = Lookup?.Revision ?? Revision,
+        Revision = Revision,
         Licence = Licence,
         Copies = Copies,
         Force = Force,
         Trigger = Trigger,
-        Exclude = Lookup?.Exclude ?? [],
     };
 
     public ModelName ParseName() => ModelName.Parse(Model, out var fault)
@@ -90,19 +86,45 @@ internal sealed record StoredDownloadJob(
 
     /// <summary>Returns the job's download folder within a donated folder.</summary>
     public ModelDownloadFolder GetDownloadFolder(string donation) =>
-        ModelDownloadFolder.For(donation, ParseName(), Key);
+        ModelDownloadFolder.For(donation, ParseName(), FolderKey);
+}
 
-    /// <summary>Whether two jobs download the same model revision or torrent, regardless of the server.</summary>
-    public bool IsSame(StoredDownloadJob other) =>
-        Lookup is null && other.Lookup is null && Model == other.Model && IsTorrent == other.IsTorrent
-            && Key == other.Key;
+/// <summary>A job that contacts Hugging Face or a mirror, with the caller's proxy variables if it had any.</summary>
+internal abstract record HubJob(string Source, ProxyEnvironmentVariables? Proxy) : StoredDownloadJob(Source);
 
-    /// <summary>Returns a copy with the given download server and proxy, but without their credentials.</summary>
-    public StoredDownloadJob WithAccess(HuggingFaceConnection access) => this with
-    {
-        Source = access.Hub,
-        Proxy = access.Proxy == ProxyEnvironmentVariables.None ? null : access.Proxy.WithoutCredentials(),
-    };
+/// <summary>Downloads the files of one commit.</summary>
+internal sealed record HubDownloadJob(string Source, ProxyEnvironmentVariables? Proxy) : HubJob(Source, Proxy)
+{
+    internal override bool IsSame(StoredDownloadJob other) =>
+        other is HubDownloadJob && Model == other.Model && Revision == other.Revision;
+}
+
+/// <summary>Waits out a rate limit to look a model up. It has no donated folder or size.</summary>
+internal sealed record HubLookupJob(string Source, ProxyEnvironmentVariables? Proxy, StoredHuggingFaceLookup Lookup)
+    : HubJob(Source, Proxy)
+{
+    internal override bool IsSame(StoredDownloadJob other) => other is HubLookupJob job && Lookup.IsSame(job.Lookup);
+
+    internal override AddOptions GetOptions() =>
+        base.GetOptions() with { Revision = Lookup.Revision, Exclude = Lookup.Exclude ?? [] };
+}
+
+/// <summary>A job that downloads by BitTorrent.</summary>
+internal abstract record TorrentJob(string Source) : StoredDownloadJob(Source)
+{
+    internal override string FolderKey => Source[(Source.LastIndexOf(':') + 1)..];
+
+    internal override bool IsSame(StoredDownloadJob other) =>
+        other is TorrentJob && Model == other.Model && FolderKey == other.FolderKey;
+}
+
+/// <summary>Downloads any torrent, and adds its files as a new model.</summary>
+internal sealed record ThirdPartyTorrentJob(string Source) : TorrentJob(Source);
+
+/// <summary>Downloads a model that this or another network has catalogued, and keeps its id (in hex).</summary>
+internal sealed record CataloguedTorrentJob(string Source, string ModelId) : TorrentJob(Source)
+{
+    internal override string FollowKey => ModelId;
 }
 
 /// <summary>The saved arguments of an <c>add</c> whose metadata lookup is delayed by the server's rate limit.</summary>
@@ -117,7 +139,7 @@ internal sealed record StoredHuggingFaceLookup(string Model, string Revision, IR
     public static StoredHuggingFaceLookup Create(HuggingFaceAddRequest request) =>
         new(request.Model, request.Options.Revision, [.. request.Files]) { Exclude = [.. request.Options.Exclude] };
 
-    public bool IsSame(StoredHuggingFaceLookup? other) =>
-        other is not null && Model == other.Model && Revision == other.Revision && Files.SequenceEqual(other.Files)
+    public bool IsSame(StoredHuggingFaceLookup other) =>
+        Model == other.Model && Revision == other.Revision && Files.SequenceEqual(other.Files)
         && (Exclude ?? []).SequenceEqual(other.Exclude ?? []);
 }

@@ -40,11 +40,12 @@ internal sealed record TorrentAddPlan(
 
     public DownloadPlan ToDownload(AddOptions options)
     {
-        var access = new HuggingFaceConnection(Magnet, Token: "", ProxyEnvironmentVariables.None);
-        var job = StoredDownloadJob.Create(options with { Name = Name.ToString(), Licence = Licence }, access, Bytes);
-        if (Source.Catalogued?.ReadEntry() is { } entry)
-            job = job with { ModelId = $"{entry.ModelId}", Revision = entry.Revision };
-        return new DownloadPlan(job, access, Files: [], folder => folder.PrepareTorrent(Source));
+        var entry = Source.Catalogued?.ReadEntry();
+        StoredDownloadJob job = entry is null
+            ? new ThirdPartyTorrentJob(Magnet) : new CataloguedTorrentJob(Magnet, $"{entry.ModelId}");
+        job = job.WithOptions(options) with { Model = Name.ToString(), Licence = Licence, Bytes = Bytes };
+        if (entry is not null) job = job with { Revision = entry.Revision };
+        return new DownloadPlan(job, Access: null, Files: [], folder => folder.PrepareTorrent(Source));
     }
 
     /// <summary>Validates the request before any peer is contacted.</summary>

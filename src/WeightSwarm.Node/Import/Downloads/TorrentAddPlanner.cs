@@ -92,7 +92,9 @@ internal sealed class TorrentAddPlanner(
 
     private async Task<byte[]> FetchMetainfoAsync(MagnetLink link, bool isPrivate, CancellationToken cancellation) =>
         await MagnetMetadataFetcher.FindAsync(
-            TorrentDownloader.CreateEngineOptions(options, isPrivate), $"{link}", link.Peers, _timeout, cancellation)
+            // Speed does not matter for metadata, and uTP reaches more seeders.
+            TorrentDownloader.CreateEngineOptions(options, isPrivate) with { DialsTcp = false }, $"{link}", link.Peers,
+            _timeout, cancellation)
             ?? throw new CommandException(
                 CommandExitCode.Incomplete, "no-peer",
                 $"no peer sent the metadata of {link.Hashes[0]} within {_timeout.TotalMinutes:0} minutes: try again " +

@@ -1,96 +1,67 @@
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Import.Add;
+using WeightSwarm.Node.Networking.Downloads;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.Networking.Torrents;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Node.Import.Downloads;
 
+/// <summary>How the download of a catalogued model differs from that of another torrent.</summary>
+/// <param name="IsPrivate">Whether the download is not announced, and uses only its saved peers.</param>
+/// <param name="Content">The model, which is needed to use its origin; null if its manifest is unavailable.</param>
+/// <param name="OriginAfterMs">The idle time after which the origin is asked.</param>
+/// <param name="CheckIdle">Receives the idle time in milliseconds, and throws to give up.</param>
+internal sealed record CataloguedTorrentRules(
+    bool IsPrivate, ModelContent? Content, long OriginAfterMs, Action<long> CheckIdle);
+
 /// <summary>Downloads torrents, each with its own engine so that seeding is not affected.</summary>
 internal sealed class TorrentDownloader(
-    ITorrentEngineFactory engines, BandwidthLimiter bandwidth, DaemonOptions options, Clock clock) : IDownloadSource
+    ITorrentEngineFactory engines, BandwidthLimiter bandwidth, OriginRegistry origins, WebSeedProxyServer proxy,
+    DaemonOptions options, Clock clock) : IDownloadSource
 {
-    private static readonly TimeSpan _pollInterval = TimeSpan.FromMilliseconds(500);
+    private const long MaxSearchIntervalMs = 300_000;
 
-    public bool CanDownload(StoredDownloadJob job) => job is { IsTorrent: true, ModelId: null };
+    public bool CanDownload(StoredDownloadJob job) => job is ThirdPartyTorrentJob;
 
     public Task<AddModelRequest> DownloadAsync(DownloadAttempt attempt, CancellationToken cancellation) =>
-        DownloadAsync(attempt, isPrivate: false, (_, _, _) => Task.CompletedTask, cancellation);
+        DownloadAsync(attempt, rules: null, cancellation);
 
-    /// <summary>
-    /// Downloads the files, passing the engine, the torrent's key and each status to <paramref name="watch"/>. A
-    /// private download is not announced, and uses only its saved peers.
-    /// </summary>
+    /// <summary>Downloads the job's files. Reuses existing data, and keeps it if cancelled.</summary>
     public async Task<AddModelRequest> DownloadAsync(
-        DownloadAttempt attempt, bool isPrivate, Func<ITorrentEngine, string, TorrentStatus, Task> watch,
-        CancellationToken cancellation)
+        DownloadAttempt attempt, CataloguedTorrentRules? rules, CancellationToken cancellation)
     {
-        var (job, folder) = (attempt.Job, attempt.Folder);
+        var folder = attempt.Folder;
         var torrent = folder.ReadTorrent() ?? throw attempt.CreateFolderGoneError();
-        var reservation = (await attempt.ReserveAsync([], cancellation)).Values.Single();
+        await attempt.ReserveAsync([], cancellation);
         try
         {
-            await FetchAsync(torrent, folder.Files, isPrivate, job.Progress, OnPollAsync, cancellation);
+            var settings = CreateEngineOptions(options, rules is { IsPrivate: true });
+            await using var engine = await Task.Run(() => engines.Create(settings), cancellation);
+            using var membership = await bandwidth.JoinAsync(engine, cancellation);
+            using var origin = new WebSeedAttacher(origins, proxy, engine);
+            var download = new JobDownload(engine, clock, attempt, torrent, rules)
+            {
+                Seeders = [.. torrent.Peers.Select(peer => IPEndPoint.Parse(peer))],
+                MaxSearchIntervalMs = MaxSearchIntervalMs,
+                Origin = rules?.Content is { } content ? (origin, content) : null,
+            };
+            await download.RunAsync(cancellation);
         }
         catch (TorrentEngineException e)
         {
             throw new IOException($"the torrent cannot be downloaded to '{folder.Files}': {e.Message}", e);
         }
-        await Task.Run(FlushFiles, cancellation);
+        foreach (var file in DiskFiles.ListFiles(folder.Files, "*", SearchOption.AllDirectories))
+            await attempt.Disk.RunAsync(() => DiskFiles.FlushFile(file), Disk.NoLimit);
         // A torrent is one file, or one folder.
-        var root = Directory.EnumerateDirectories(folder.Files).FirstOrDefault() ?? folder.Files;
+        var root = DiskFiles.ListFolders(folder.Files).FirstOrDefault() ?? folder.Files;
         var hashes = ThirdPartyTorrent.Parse(torrent.Metainfo, out _)?.InfoHashes ?? [];
         return attempt.CreateAddRequest(root) with { SourceTorrents = hashes };
-
-        Task OnPollAsync(ITorrentEngine engine, string key, TorrentStatus status)
-        {
-            attempt.CheckCanContinue();
-            reservation.ReportWritten(reservation.Bytes - (job.Stored.Bytes - job.Progress.Current.Done));
-            return watch(engine, key, status);
-        }
-
-        void FlushFiles()
-        {
-            foreach (var file in Directory.EnumerateFiles(folder.Files, "*", SearchOption.AllDirectories))
-                FileFlusher.FlushFile(file);
-        }
-    }
-
-    /// <summary>
-    /// Downloads the torrent's top folder or single file into <paramref name="folder"/>. Reuses existing data, and
-    /// keeps it if cancelled. <paramref name="onPoll"/> throws if the download must stop.
-    /// </summary>
-    private async Task FetchAsync(
-        SavedTorrentDownload torrent, string folder, bool isPrivate, DownloadJobProgress progress,
-        Func<ITorrentEngine, string, TorrentStatus, Task> onPoll, CancellationToken cancellation)
-    {
-        await using var engine =
-            await Task.Run(() => engines.Create(CreateEngineOptions(options, isPrivate)), cancellation);
-        using var membership = await bandwidth.JoinAsync(engine, cancellation);
-        var poller = new TorrentPoller(engine, clock, CreateError);
-        var spec = new TorrentSpec { Metainfo = torrent.Metainfo, SaveFolder = folder, Trackers = torrent.Trackers };
-        var key = await engine.AddAsync(spec with { Private = isPrivate }, cancellation);
-        var (searches, searchAtMs) = (0, 0L);
-        await foreach (var status in poller.PollAsync(key, _pollInterval, cancellation))
-        {
-            await onPoll(engine, key, status);
-            progress.Set(
-                status.State == TorrentState.Checking ? "checking" : "downloading", status.TotalWantedDoneBytes,
-                status.TotalWantedBytes);
-            if (TorrentPoller.IsComplete(status)) break;
-            if (status is { State: TorrentState.Downloading, Peers: 0 }) progress.SetWaiting("no peer has responded");
-            // The first search may run before any DHT node is known, and the engine would wait minutes for the next.
-            if (status.DownloadBytesPerSecond == 0 && clock.Now.MonotonicMs >= searchAtMs)
-            {
-                searchAtMs = clock.Now.MonotonicMs + Backoff.Compute(2_000, searches++, 300_000);
-                await engine.AnnounceAsync(key, cancellation);
-            }
-            foreach (var peer in torrent.Peers)
-                await engine.ConnectPeerAsync(key, IPEndPoint.Parse(peer), cancellation);
-        }
-        await engine.FlushAsync(key, cancellation);
-        await engine.RemoveAsync(key, cancellation);
     }
 
     /// <summary>
@@ -108,8 +79,66 @@ internal sealed class TorrentDownloader(
             Settings = options.IsLoopbackOnly ? [$"outgoing_interfaces={options.BindAddress}"] : [],
         };
 
-    private static IOException CreateError(TorrentFileError error) => new(
-        error.File.Length > 0 ? $"'{error.File}' cannot be written: {error.Message}"
-            : $"the torrent has stopped: {error.Message}. Add it again, or find another torrent",
-        error.NoSpace ? Errno.NoSpace : 0);
+    private sealed class JobDownload(
+        ITorrentEngine engine, Clock clock, DownloadAttempt attempt, SavedTorrentDownload torrent,
+        CataloguedTorrentRules? rules) : TorrentDownloadLoop(engine, clock)
+    {
+        private bool _hasSkippedHashing, _needsOrigin;
+
+        protected override TimeSpan PollInterval => TimeSpan.FromMilliseconds(500);
+
+        protected override VerifiedPieceFile SavedPieces =>
+            field ??= new(attempt.Folder.Pieces, Hash256.Compute(torrent.Metainfo));
+
+        public async Task RunAsync(CancellationToken cancellation)
+        {
+            // Data may have been lost since the progress was saved, and a third party's torrent has no manifest that
+            // would reveal it. So a resumed download is hashed once more, at its end.
+            do
+            {
+                _hasSkippedHashing = false;
+                await RunAsync(TimeSpan.MaxValue, cancellation);
+                SavedPieces.Delete();
+            }
+            while (_hasSkippedHashing);
+        }
+
+        protected override Task<TorrentSpec> CreateSpecAsync(CancellationToken cancellation)
+        {
+            var verified = SavedPieces.Load(ThirdPartyTorrent.Parse(torrent.Metainfo, out _)?.Pieces ?? 0) ?? [];
+            _hasSkippedHashing |= verified.Contains(true);
+            return Task.FromResult(new TorrentSpec
+            {
+                Metainfo = torrent.Metainfo,
+                SaveFolder = attempt.Folder.Files,
+                Trackers = torrent.Trackers,
+                Private = rules is { IsPrivate: true },
+                VerifiedPieces = verified,
+            });
+        }
+
+        protected override async Task<bool> OnStatusAsync(
+            string key, TorrentStatus status, CancellationToken cancellation)
+        {
+            var (job, reservation) = (attempt.Job, attempt.Reservations.Single());
+            attempt.CheckCanContinue();
+            rules?.CheckIdle(IdleMs);
+            reservation.ReportWritten(reservation.Bytes - (job.Stored.Bytes - status.TotalWantedDoneBytes));
+            var phase = status.State == TorrentState.Checking ? "checking" : "downloading";
+            job.Progress.Set(phase, status.TotalWantedDoneBytes, status.TotalWantedBytes);
+            if (status is { State: TorrentState.Downloading, Peers: 0 })
+                job.Progress.SetWaiting("no peer has responded");
+            if (!IsComplete(status)) return false;
+            await Engine.FlushAsync(key, cancellation);
+            return true;
+        }
+
+        protected override Task<bool> ConnectOthersAsync(string key, CancellationToken cancellation) =>
+            Task.FromResult(_needsOrigin |= IdleMs > rules?.OriginAfterMs);
+
+        protected override Exception CreateError(TorrentFileError error) => new IOException(
+            error.File.Length > 0 ? $"'{error.File}' cannot be written: {error.Message}"
+                : $"the torrent has stopped: {error.Message}. Add it again, or find another torrent",
+            error.NoSpace ? Errno.NoSpace : 0);
+    }
 }

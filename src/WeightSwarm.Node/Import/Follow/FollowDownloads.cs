@@ -30,7 +30,7 @@ internal sealed class FollowDownloads(
     public bool HasCapacity(FollowRule rule, AddTrigger trigger)
     {
         var running = jobs.List().Where(job => !job.IsFinished && job.Stored.Trigger == trigger
-            && (rule.Site is null ? job.Stored.Source == rule.Hub : job.Stored.IsTorrent)).ToList();
+            && (rule.Site is null ? job.Stored.Source == rule.Hub : job.Stored is TorrentJob)).ToList();
         // Each download from a site has its own torrent engine.
         var max = rule.Site is not null ? FileDescriptorBudget.DownloadEngines
             : trigger == AddTrigger.Backfill ? MaxBackfills : MaxNewReleases;

@@ -21,39 +21,31 @@ public sealed class MissingRangesException(string model, IReadOnlyList<MissingFi
 internal sealed class OfflineDiskRestorer(
     RecoverableModel model, ModelContent content, Action<RestoreProgress> report, Action<string> warn)
 {
-    public ModelContent Content => content;
-
     public byte[]? ReadProof() => model.ReadProof(content.Entry);
 
-    /// <summary>Finds a model on the disks by name or info-hash, and loads its metadata.</summary>
+    /// <summary>Finds a model on the disks by name or info-hash, loads its metadata and selects its files.</summary>
     /// <exception cref="CommandException">The model is missing or ambiguous, or its metadata is unusable.</exception>
-    public static OfflineDiskRestorer Open(
-        string name, IReadOnlyList<RecoverableModel> models, IReadOnlyList<string> disks,
-        Action<RestoreProgress> report, Action<string> warn)
+    public static async Task<(OfflineDiskRestorer Restorer, RestoreFileSelection Selection)> OpenAsync(
+        string name, ImmutableArray<FileGlob> globs, IReadOnlyList<RecoverableModel> models,
+        IReadOnlyList<string> disks, Action<RestoreProgress> report, Action<string> warn)
     {
-        var model = Choose(name, models, disks);
+        var found = await new DiskResolver(models).ResolveAsync(name, globs, CancellationToken.None);
+        var model = models.FirstOrDefault(one => one.Id == found?.Entry.ModelId) ?? FindUnnamed(name, models, disks);
         var (content, problem) = model.Load();
-        return content is not null ? new OfflineDiskRestorer(model, content, report, warn) : throw new CommandException(
+        if (content is not null)
+            return (new(model, content, report, warn), RestoreFileSelection.Create(content, found?.Globs ?? globs));
+        throw new CommandException(
             CommandExitCode.Incomplete, "no-metainfo",
             $"{name} is in {model.Folders[0]}, but cannot be verified: {problem}. If another disk has parts of " +
             "this model, add that disk to --from; or run `weightswarm donate SIZE PATH --take-over` " +
             "on a node whose network lists the model");
     }
 
-    private static RecoverableModel Choose(
+    private static RecoverableModel FindUnnamed(
         string name, IReadOnlyList<RecoverableModel> models, IReadOnlyList<string> disks)
     {
-        // A complete info-hash is never matched against names, which a disk can forge.
         if (Hash256.TryParseHex(name, out var id)) models = [.. models.Where(m => m.Id == id)];
         var entries = models.SelectMany(m => m.Entries).ToList();
-        var found = CommitEntryRanking.SelectBest(
-            [.. ModelReferenceResolver.Find(name, entries).DistinctBy(entry => entry.ModelId)]);
-        if (found is [var only]) return models.First(m => m.Id == only.ModelId);
-        if (found.Length > 1)
-            throw CommandException.Usage(
-                "ambiguous",
-                $"'{name}' is ambiguous and matches " +
-                $"{string.Join(", ", ModelReferenceResolver.FormatDistinctNames(found))}; name one of these");
         var unnamed = models.Where(m => m.Entries.Count == 0).ToList();
         return unnamed.Find(m => name.Length >= ModelReferenceResolver.MinPrefixLength
             && m.Id.ToString().StartsWith(name, StringComparison.OrdinalIgnoreCase)) ?? throw new CommandException(
@@ -79,7 +71,7 @@ internal sealed class OfflineDiskRestorer(
     public void Assemble(RestoreFileSelection needed, RestoreStagingFolder staging, CancellationToken cancellation)
     {
         // A download's record of verified pieces would not cover those added here. Without it, the files are hashed.
-        staging.ForgetVerified();
+        staging.Pieces.Delete();
         var writer = new StagedPieceWriter(needed, staging, report);
         var (metainfo, done, total) = (content.Metainfo, 0L, needed.Bytes);
         using var reader = OpenDisks();
@@ -116,5 +108,26 @@ internal sealed class OfflineDiskRestorer(
     private static ReadOnlySpan<byte> ReadFromDisks(MultiDiskPieceReader reader, int piece)
     {
         using (UnixUserImpersonation.ReadAsRoot()) return reader.Read(piece);
+    }
+
+    private sealed class DiskResolver(IReadOnlyList<RecoverableModel> models) : ModelFileResolver
+    {
+        protected override ImmutableArray<CatalogueEntry> Find(string name) =>
+            FindUntrusted(name, [.. models.SelectMany(model => model.Entries)]);
+
+        protected override Task<(IEnumerable<string>? Paths, string Problem)> ListFilesAsync(
+            CatalogueEntry entry, CancellationToken cancellation)
+        {
+            var (content, problem) = GetModel(entry).Load();
+            return Task.FromResult((
+                content?.Manifest.Files.Select(file => file.Path),
+                $"{entry.Model} is in {GetModel(entry).Folders[0]}, but {problem}. If another disk has parts of this " +
+                "model, add that disk to --from"));
+        }
+
+        protected override string SuggestFileList(CatalogueEntry entry) =>
+            $"its files are in {GetModel(entry).Folders[0]}";
+
+        private RecoverableModel GetModel(CatalogueEntry entry) => models.First(model => model.Id == entry.ModelId);
     }
 }

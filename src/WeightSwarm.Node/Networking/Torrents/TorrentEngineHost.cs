@@ -71,7 +71,7 @@ internal sealed partial class TorrentEngineHost : IAsyncDisposable
     /// sends no traffic off the machine.
     /// </summary>
     public static TorrentEngineOptions CreateTemporaryOptions(DaemonOptions options) =>
-        CreateOptions(options, port: 0, FileDescriptorBudget.Current.TemporaryEngine);
+        CreateOptions(options, port: 0, FileDescriptorBudget.Current.TemporaryEngine) with { DialsTcp = true };
 
     /// <summary>Saves the DHT's routing table, a few hundred addresses, for the next start.</summary>
     /// <exception cref="IOException">The disk is full or faulty.</exception>

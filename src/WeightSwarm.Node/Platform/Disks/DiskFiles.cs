@@ -85,6 +85,10 @@ internal static class DiskFiles
     /// <summary>Reads a whole file. Check its kind and size first.</summary>
     public static byte[] ReadAllBytes(string path) => Disk.Access(path, DiskAccess.Read, () => File.ReadAllBytes(path));
 
+    /// <inheritdoc cref="BoundedFileReader.TryRead(string, long)"/>
+    public static byte[]? TryRead(string path, long maxBytes) =>
+        Disk.Access(path, DiskAccess.Read, () => BoundedFileReader.TryRead(path, maxBytes));
+
     /// <inheritdoc cref="BoundedFileReader.HasContent"/>
     public static bool HasContent(string path, byte[] bytes) =>
         Disk.Access(path, DiskAccess.Read, () => BoundedFileReader.HasContent(path, bytes));

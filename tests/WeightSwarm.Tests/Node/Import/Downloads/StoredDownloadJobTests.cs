@@ -24,11 +24,24 @@ public sealed class StoredDownloadJobTests
         Assert.Equal(
             ("org/m", "v1", "MIT", 5, true),
             (options.Name, options.Revision, options.Licence, options.Copies, options.Force));
-        Assert.Equal(source, job.Access.Hub);
+        Assert.Equal(source, job.Stored.Source);
         Assert.Equal(folder, Path.GetFileName(job.Stored.GetDownloadFolder("/donation").Path));
         Assert.Equal(
             fields + ""","Proxy":null,"Lookup":null}""",
-            JsonSerializer.Serialize(job.Stored, DownloadJobJsonContext.Default.StoredDownloadJob));
+            JsonSerializer.Serialize(DownloadJobFile.From(job.Stored), DownloadJobJsonContext.Default.DownloadJobFile));
+    }
+
+    [Theory]
+    [InlineData("https://hub.example", "", typeof(HubDownloadJob))]
+    [InlineData("https://hub.example", ""","Lookup":{"Model":"o/m","Revision":"","Files":[]}""", typeof(HubLookupJob))]
+    [InlineData("magnet:?xt=urn:btih:0123", "", typeof(ThirdPartyTorrentJob))]
+    [InlineData("magnet:?xt=urn:btih:0123", ""","ModelId":"ab","Trigger":1""", typeof(CataloguedTorrentJob))]
+    public void EachKind_LoadsAsItsType_AndSurvivesSaving(string source, string fields, Type kind)
+    {
+        var job = Parse(Released.Replace("SOURCE", source, StringComparison.Ordinal) + fields + "}");
+
+        Assert.IsType(kind, job);
+        Assert.Equal(job, DownloadJobFile.From(job).ToJob());
     }
 
     [Fact]
@@ -41,5 +54,5 @@ public sealed class StoredDownloadJobTests
     }
 
     private static StoredDownloadJob Parse(string json) =>
-        JsonSerializer.Deserialize(json, DownloadJobJsonContext.Default.StoredDownloadJob)!;
+        JsonSerializer.Deserialize(json, DownloadJobJsonContext.Default.DownloadJobFile)!.ToJob();
 }

@@ -59,7 +59,7 @@ public sealed class FollowPlanTests
     {
         var state = Inspect(Start(Listed("done"), Listed("running"), Listed("big", 99), Listed("small")), ("big", 101))
             .Change(one => one.Name is "lab/done" or "lab/running" ? one with { ChargedBytes = 100 } : one);
-        var job = new StoredDownloadJob(1, "lab/running", _first, _rule.Hub, "MIT", 0, false, Guid.Empty, 100, Now);
+        var job = CreateJob("lab/running");
 
         var plan = new FollowPlan(
             state with { Rule = _rule with { BudgetBytes = 300 } }, Context([Entry("done")], jobs: [new(job, "")]));
@@ -202,7 +202,7 @@ public sealed class FollowPlanTests
     {
         var state = Inspect(Start(Listed("stalled"), Listed("next")))
             .Change(one => one.Name == "lab/stalled" ? one with { ChargedBytes = 100, IsGone = isGone } : one);
-        var job = new StoredDownloadJob(1, "lab/stalled", _first, _rule.Hub, "MIT", 0, false, Guid.Empty, 100, Now)
+        var job = CreateJob("lab/stalled") with
         {
             EndedMs = Now,
             Code = CataloguedModelDownloader.StalledCode,
@@ -265,4 +265,7 @@ public sealed class FollowPlanTests
         var models = (active ?? []).Select(entry => new ModelView(entry, [], []) { AddedMs = Now });
         return new(Now, [.. models], withdrawn ?? [], jobs ?? []) { Network = "network", Scope = "" };
     }
+
+    private static HubDownloadJob CreateJob(string model) =>
+        new(_rule.Hub, Proxy: null) { Number = 1, Model = model, Revision = _first, Bytes = 100, StartedMs = Now };
 }

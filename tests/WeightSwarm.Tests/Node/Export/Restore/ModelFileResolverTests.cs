@@ -5,10 +5,10 @@ using WeightSwarm.Node.Api.Control;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Tests.Core.Content.Models;
 
-namespace WeightSwarm.Tests.Node.Api.Control;
+namespace WeightSwarm.Tests.Node.Export.Restore;
 
 /// <summary>Tests which commit supplies the requested files when selections of several are catalogued.</summary>
-public sealed class ModelFileLookupTests
+public sealed class ModelFileResolverTests
 {
     // The first is the current main.
     private static readonly (CatalogueEntry Entry, string Files)[] _catalogue =
@@ -39,15 +39,9 @@ public sealed class ModelFileLookupTests
 
     private static async Task<CatalogueEntry> FindAsync(string tag, string patterns)
     {
-        ImmutableArray<CatalogueEntry> all = [.. _catalogue.Select(one => one.Entry)];
-        var paths = _catalogue.SelectMany(one => one.Files.Split(' '), (one, path) => (one.Entry, Path: path)).ToList();
-        var (entries, _) = await ModelFileLookup.FindRevisionAsync(
-            "org/m", [[all[0]], .. ModelFileLookup.ListFormerMains(all.RemoveAt(0))], tag,
-            [.. patterns.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(pattern => new FileGlob(pattern))],
-            revision => Task.FromResult((
-                paths.Where(one => revision.Contains(one.Entry)).ToLookup(one => one.Entry.ModelId, one => one.Path),
-                "")));
-        return Assert.Single(entries);
+        var globs = patterns.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(pattern => new FileGlob(pattern));
+        var found = await new Resolver().ResolveAsync(tag.Length > 0 ? $"org/m:{tag}" : "org/m", [.. globs], default);
+        return Assert.NotNull(found).Entry;
     }
 
     private static CatalogueEntry Create(byte number, string branch, long seenMs) =>
@@ -55,4 +49,16 @@ public sealed class ModelFileLookupTests
         {
             Aliases = branch.Length == 0 ? ModelAliases.None : ModelAliases.Create([new(branch, false, seenMs)], []),
         };
+
+    private sealed class Resolver : ModelFileResolver
+    {
+        protected override ImmutableArray<CatalogueEntry> Find(string name) =>
+            FindUntrusted(name, [.. _catalogue.Select(one => one.Entry)]);
+
+        protected override Task<(IEnumerable<string>? Paths, string Problem)> ListFilesAsync(
+            CatalogueEntry entry, CancellationToken cancellation) => Task.FromResult<(IEnumerable<string>?, string)>(
+            (_catalogue.Single(one => one.Entry == entry).Files.Split(' '), ""));
+
+        protected override string SuggestFileList(CatalogueEntry entry) => "";
+    }
 }

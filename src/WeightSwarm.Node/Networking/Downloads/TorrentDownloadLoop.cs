@@ -1,0 +1,216 @@
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Networking.Origins;
+using WeightSwarm.Node.Networking.Torrents;
+using WeightSwarm.Node.Platform.Disks;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Torrent;
+
+namespace WeightSwarm.Node.Networking.Downloads;
+
+/// <summary>
+/// Downloads the only torrent of a temporary engine, for a restore, an <c>add</c> or a mirror. Looks for sources, lifts
+/// peer bans, saves progress and detects a stall. A subclass says where the data goes.
+/// </summary>
+internal abstract class TorrentDownloadLoop(ITorrentEngine engine, Clock clock)
+{
+    private const long ConnectIntervalMs = 1_000, FirstSaveMs = 1_000, MaxSaveIntervalMs = 20_000;
+    private const long SearchAfterMs = 3_000, UtpAfterMs = 16_000;
+
+    private static readonly TimeSpan _saveTimeout = TimeSpan.FromSeconds(3), _eventTimeout = TimeSpan.FromSeconds(3);
+
+    private readonly TorrentPeerUnbanScheduler _bans = new();
+    private readonly TaskCompletionSource<TorrentFileError> _fileError = new();
+    private Task? _reading;
+    private bool _isChecked;
+    private long _connectAtMs, _searchAtMs, _saveAtMs, _saveGapMs = FirstSaveMs, _doneBytes = -1, _progressAtMs;
+    private int _searches;
+
+    private enum RoundOutcome { Done, Stalled, LiftBans }
+
+    /// <summary>Addresses to dial, and to dial again whenever they are not connected.</summary>
+    public IReadOnlyCollection<IPEndPoint> Seeders { get; init; } = [];
+
+    /// <summary>The longest gap between extra searches for seeders while no data arrives; null for none.</summary>
+    public long? MaxSearchIntervalMs { get; init; }
+
+    /// <summary>The web seed for the model's origin, and the model; null to download from peers only.</summary>
+    public (WebSeedAttacher WebSeed, ModelContent Content)? Origin { get; set; }
+
+    /// <summary>Payload bytes received, including data that was discarded.</summary>
+    public long FetchedBytes { get; private set; }
+
+    /// <summary>The number of connected peers at the last poll.</summary>
+    public int Peers { get; private set; }
+
+    /// <summary>Whether a source recently sent a piece that failed its hash check.</summary>
+    public bool ReceivedCorruptPiece => _bans.MayHaveBans;
+
+    /// <summary>The time since the download last advanced or hashed its files.</summary>
+    public long IdleMs => clock.Now.MonotonicMs - _progressAtMs;
+
+    /// <summary>The temporary engine, whose events only this loop reads.</summary>
+    protected ITorrentEngine Engine => engine;
+
+    /// <summary>How often <see cref="OnStatusAsync"/> is called.</summary>
+    protected abstract TimeSpan PollInterval { get; }
+
+    /// <summary>Where progress is saved; null if the download cannot be resumed.</summary>
+    protected abstract VerifiedPieceFile? SavedPieces { get; }
+
+    /// <summary>The bytes passed on so far, if pieces are forwarded instead of kept; otherwise null.</summary>
+    protected virtual long? ForwardedBytes => null;
+
+    /// <summary>
+    /// Returns true once the download is complete, or false if no data arrives for <paramref name="timeout"/>. Progress
+    /// is saved on cancellation too. A file error throws the result of <see cref="CreateError"/>.
+    /// </summary>
+    protected async Task<bool> RunAsync(TimeSpan timeout, CancellationToken cancellation)
+    {
+        _reading ??= ReadEventsAsync();
+        while (true)
+        {
+            // Adding the torrent again is the only way to lift its bans.
+            _isChecked = false;
+            var key = await engine.AddAsync(await CreateSpecAsync(cancellation), cancellation);
+            try
+            {
+                var outcome = await PollAsync(key, timeout, cancellation);
+                if (outcome != RoundOutcome.LiftBans) return outcome == RoundOutcome.Done;
+            }
+            finally
+            {
+                await SaveAtEndAsync(key);
+                await engine.RemoveAsync(key, CancellationToken.None);
+                Origin?.WebSeed.Dispose();
+            }
+        }
+    }
+
+    /// <summary>Whether the engine has every wanted piece.</summary>
+    protected static bool IsComplete(TorrentStatus status) =>
+        status.State is TorrentState.Finished or TorrentState.Seeding;
+
+    /// <summary>Describes the torrent with its saved progress, each time it is added to the engine.</summary>
+    protected abstract Task<TorrentSpec> CreateSpecAsync(CancellationToken cancellation);
+
+    /// <summary>Reports progress, and returns whether the download is complete. Throws to stop it.</summary>
+    protected abstract Task<bool> OnStatusAsync(string key, TorrentStatus status, CancellationToken cancellation);
+
+    /// <summary>Connects to sources other than <see cref="Seeders"/>. Returns whether the origin is needed.</summary>
+    protected abstract Task<bool> ConnectOthersAsync(string key, CancellationToken cancellation);
+
+    /// <summary>Describes an error that stopped the torrent. Its file name is empty if unknown.</summary>
+    protected abstract Exception CreateError(TorrentFileError error);
+
+    private async Task<RoundOutcome> PollAsync(string key, TimeSpan timeout, CancellationToken cancellation)
+    {
+        var earlierBytes = FetchedBytes;
+        var (movedBytes, movedAtMs) = (-1L, 0L);
+        _saveAtMs = clock.Now.MonotonicMs + _saveGapMs;
+        using var timer = new PeriodicTimer(PollInterval, clock.Time);
+        while (true)
+        {
+            var status = await ReadStatusAsync(key, cancellation);
+            (FetchedBytes, Peers) = (earlierBytes + status.TotalDownloadedBytes, status.Peers);
+            _isChecked = status.State != TorrentState.Checking;
+            if (!_isChecked || status.TotalWantedDoneBytes > _doneBytes)
+                (_doneBytes, _progressAtMs) = (status.TotalWantedDoneBytes, clock.Now.MonotonicMs);
+            if (await OnStatusAsync(key, status, cancellation)) return RoundOutcome.Done;
+
+            var nowMs = clock.Now.MonotonicMs;
+            if (_bans.ShouldLift(status.TotalDownloadedBytes, ForwardedBytes ?? status.TotalWantedDoneBytes, nowMs))
+                return RoundOutcome.LiftBans;
+
+            // No data arrives while the folder is being hashed or the receiver is busy, however long that takes.
+            var bytes = status.TotalDownloadedBytes + (ForwardedBytes ?? 0);
+            if (!_isChecked || bytes != movedBytes) (movedBytes, movedAtMs) = (bytes, nowMs);
+            if (nowMs - movedAtMs > timeout.TotalMilliseconds) return RoundOutcome.Stalled;
+
+            if (nowMs >= _connectAtMs) await ConnectAsync(key, cancellation);
+            if (nowMs >= _saveAtMs && _isChecked) await SaveAndRescheduleAsync(key, cancellation);
+            await timer.WaitForNextTickAsync(cancellation);
+        }
+    }
+
+    private async Task<TorrentStatus> ReadStatusAsync(string key, CancellationToken cancellation)
+    {
+        if (_reading!.IsFaulted) await _reading;
+        var status = await engine.GetStatusAsync(key, cancellation)
+            ?? throw new TorrentEngineException("the torrent was removed during the download");
+        if (!_fileError.Task.IsCompleted && status.State != TorrentState.Error) return status;
+        try
+        {
+            // The error state may be visible before the event that names the file and says whether the disk is full.
+            throw CreateError(await _fileError.Task.WaitAsync(_eventTimeout, clock.Time, cancellation));
+        }
+        catch (TimeoutException)
+        {
+            throw CreateError(new TorrentFileError(key, File: "", status.Error, NoSpace: false));
+        }
+    }
+
+    private async Task ConnectAsync(string key, CancellationToken cancellation)
+    {
+        // The engine dials no peer while it checks the folder.
+        if (_isChecked) _connectAtMs = clock.Now.MonotonicMs + ConnectIntervalMs;
+        foreach (var seeder in Seeders) await engine.ConnectPeerAsync(key, seeder, cancellation);
+        var needsOrigin = await ConnectOthersAsync(key, cancellation);
+        if (Origin is var (webSeed, content))
+            await webSeed.UpdateAsync(key, content, _isChecked && needsOrigin, cancellation);
+
+        if (MaxSearchIntervalMs is not { } maxIntervalMs || IdleMs < SearchAfterMs) return;
+        // TCP is faster, but some seeders behind NAT can be reached only over UDP.
+        if (IdleMs >= UtpAfterMs) await engine.PreferUtpAsync(cancellation);
+        if (clock.Now.MonotonicMs < _searchAtMs) return;
+        // The engine's own search may have run before any DHT node was known, and it waits minutes for the next.
+        _searchAtMs = clock.Now.MonotonicMs + Backoff.Compute(SearchAfterMs, _searches++, maxIntervalMs);
+        await engine.AnnounceAsync(key, cancellation);
+    }
+
+    private async Task SaveAndRescheduleAsync(string key, CancellationToken cancellation)
+    {
+        try
+        {
+            await SaveAsync(key, cancellation);
+        }
+        catch (TorrentEngineException)
+        {
+            // A file error occurred. The last saved progress is still valid, and the engine's status reports the error.
+            return;
+        }
+        _saveGapMs = Backoff.Compute(_saveGapMs, 1, MaxSaveIntervalMs);
+        _saveAtMs = clock.Now.MonotonicMs + _saveGapMs;
+    }
+
+    private async Task SaveAtEndAsync(string key)
+    {
+        if (!_isChecked) return;
+        using var timeout = new CancellationTokenSource(_saveTimeout, clock.Time);
+        try
+        {
+            await SaveAsync(key, timeout.Token);
+        }
+        catch (Exception e) when (Disk.IsError(e) || e is TorrentEngineException or OperationCanceledException)
+        {
+            // The last saved progress is still valid, and the first failure reports the cause.
+        }
+    }
+
+    private async Task SaveAsync(string key, CancellationToken cancellation)
+    {
+        if (SavedPieces is not { } file) return;
+        // Get the verified pieces before flushing, so that the saved progress never claims unwritten data.
+        var verified = await engine.GetPiecesAsync(key, cancellation);
+        // A download may wait days for a seeder, and must let its disk sleep.
+        if (verified is null || file.IsCurrent(verified)) return;
+        await engine.FlushAsync(key, cancellation);
+        file.Save(verified);
+    }
+
+    private async Task ReadEventsAsync()
+    {
+        await foreach (var engineEvent in engine.ReadEventsAsync(CancellationToken.None))
+            if (engineEvent is TorrentFileError error) _fileError.TrySetResult(error);
+            else if (engineEvent is PieceHashFailed) _bans.OnPieceFailed();
+    }
+}
