@@ -104,7 +104,7 @@ internal sealed class CommandLine(Terminal terminal, HostMachine machine, Daemon
             {
                 var next = session.AfterInterrupt is { Length: > 0 } after ? $": {after}" : "";
                 return (int)Report(
-                    new CliException(ExitCode.Interrupted, "interrupted", $"interrupted{next}"), json, output);
+                    new CliException(ExitCode.Interrupted, ErrorCode.Interrupted, $"interrupted{next}"), json, output);
             }
             catch (CommandException e)
             {
@@ -112,7 +112,7 @@ internal sealed class CommandLine(Terminal terminal, HostMachine machine, Daemon
             }
             catch (DllNotFoundException e)
             {
-                return (int)Report(new CliException(ExitCode.Failure, "setup", e.Message), json, output);
+                return (int)Report(new CliException(ExitCode.Failure, ErrorCode.Setup, e.Message), json, output);
             }
             catch (RpcException e)
             {
@@ -120,7 +120,7 @@ internal sealed class CommandLine(Terminal terminal, HostMachine machine, Daemon
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
-                return (int)Report(new CliException(ExitCode.Failure, "io", e.Message), json, output);
+                return (int)Report(new CliException(ExitCode.Failure, ErrorCode.Io, e.Message), json, output);
             }
         });
         return command;
@@ -171,7 +171,7 @@ internal sealed class CommandLine(Terminal terminal, HostMachine machine, Daemon
         if (json)
             JsonOutput.Write(
                 output.Error,
-                new ErrorOutput { Code = error.Code, Message = error.Message, Details = { error.Details } });
+                new ErrorOutput { Code = error.CodeName, Message = error.Message, Details = { error.Details } });
         else
         {
             var text = output.CreateErrorOutput();

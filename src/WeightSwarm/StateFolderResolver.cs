@@ -38,7 +38,7 @@ internal static class StateFolderResolver
         }
         catch (DaemonSetupException e)
         {
-            throw new CliException(ExitCode.Usage, "no-state-folder", e.Message);
+            throw new CliException(ExitCode.Usage, ErrorCode.NoStateFolder, e.Message);
         }
     }
 }

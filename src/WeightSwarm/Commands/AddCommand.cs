@@ -5,6 +5,7 @@ using WeightSwarm.Cli.Service;
 using WeightSwarm.Core.Content.Metadata;
 using WeightSwarm.Node.Api.Control;
 using WeightSwarm.Node.Import.Follow;
+using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -177,7 +178,7 @@ internal static class AddCommand
             try
             {
                 if (model.Problem is { } problem)
-                    throw new CliException((ExitCode)problem.ExitCode, problem.Code, problem.Message);
+                    throw CliException.FromDaemon((ExitCode)problem.ExitCode, problem.Code, problem.Message);
                 var isConfirmed = !model.NameGuessed || shouldConfirm
                     || await LocalModelSurvey.IsNameKnownAsync(daemon, session, model);
                 var request = new AddRequest(options.Request) { Path = model.Path, NameUnconfirmed = !isConfirmed };
@@ -224,7 +225,7 @@ internal static class AddCommand
         AddModelPreviewReport.Write(session.Terminal.CreateErrorOutput(session.IsWide), preview);
         session.PrintMessage(PrePublishNotices.DescribeAudience(preview.PrivateNetwork));
         if (!session.Confirm(preview.Models.Count == 1 ? "Publish it?" : "Publish them?"))
-            throw new CliException(ExitCode.Failure, "not-confirmed", "nothing was published");
+            throw new CliException(ExitCode.Failure, ErrorCode.NotConfirmed, "nothing was published");
     }
 
     private static Task<AddResult> AddAsync(DaemonConnection daemon, CliSession session, AddRequest request) =>

@@ -7,6 +7,7 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Import.Add;
 using WeightSwarm.Node.Import.Adopt;
 using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -56,7 +57,7 @@ internal static class AdoptLocalModelsCommand
     private static async Task<ExitCode> RunAsync(Options options, CliSession session, HostMachine machine)
     {
         if (options.Licence.Length > 0 && LicenceNameParser.Parse(options.Licence) is { Licence: null } invalid)
-            throw new CliException(ExitCode.Usage, "unknown-licence", invalid.Reason);
+            throw new CliException(ExitCode.Usage, ErrorCode.UnknownLicence, invalid.Reason);
         string[] folders = [.. options.Models.Where(Path.Exists).Select(path => Path.GetFullPath(path))];
         var search = await Task.Run(() => LocalModelSearch.Run(GetStores(session, folders), session.Cancellation));
         var selection = DiscoveredModelSelection.Resolve(search.Models, options.Models, options.Scan);

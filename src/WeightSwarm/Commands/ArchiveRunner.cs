@@ -3,6 +3,7 @@ using Grpc.Core;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Node.Api.Control;
+using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -33,7 +34,7 @@ internal sealed class ArchiveRunner(CliSession session, StandaloneSession standa
                 && !session.Cancellation.IsCancellationRequested)
             {
                 AddFailure(label, e as CliException
-                    ?? (e is RpcException rpc ? DaemonErrorMapper.From(rpc) : new(ExitCode.Failure, "io", e.Message)));
+                    ?? (e is RpcException rpc ? DaemonErrorMapper.From(rpc) : new(ExitCode.Failure, ErrorCode.Io, e.Message)));
             }
         }
         _output.Warnings.Add(standalone.Warnings);
@@ -50,7 +51,7 @@ internal sealed class ArchiveRunner(CliSession session, StandaloneSession standa
         var matches = listed.Select(model => (model.InfoHashV2, Label: $"{model.Name}@{model.Revision}"))
             .Where(model => FileSystemName.MatchesSimpleExpression(pattern, model.Label)).ToList();
         if (matches.Count == 0 && name != "*")
-            AddFailure(name, new(ExitCode.NotFound, "no-such-model", "no model matches; `weightswarm ls` lists them"));
+            AddFailure(name, new(ExitCode.NotFound, ErrorCode.NoSuchModel, "no model matches; `weightswarm ls` lists them"));
         return matches;
     }
 
@@ -77,7 +78,7 @@ internal sealed class ArchiveRunner(CliSession session, StandaloneSession standa
     private void AddFailure(string model, CliException error)
     {
         if (_exit == ExitCode.Ok) _exit = error.ExitCode;
-        _output.Failed.Add(new ArchiveFailure { Model = model, Code = error.Code, Message = error.Message });
+        _output.Failed.Add(new ArchiveFailure { Model = model, Code = error.CodeName, Message = error.Message });
         session.PrintHint($"weightswarm: {model} was not archived: {error.Message}");
     }
 

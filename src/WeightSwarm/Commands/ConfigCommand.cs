@@ -1,6 +1,7 @@
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Node.Api.Control;
+using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Settings;
 using WeightSwarm.V1;
 
@@ -61,7 +62,7 @@ internal static class ConfigCommand
     {
         var reply = await session.CallAsync(daemon => daemon.Client.ReloadSettingsAsync(new(), daemon.Unary()));
         if (reply.Faults.Count > 0)
-            throw new CliException(ExitCode.Usage, "configuration", "nothing was changed: the configuration has errors")
+            throw new CliException(ExitCode.Usage, ErrorCode.Configuration, "nothing was changed: the configuration has errors")
             {
                 Details = [.. reply.Faults.Select(SettingsReport.FormatFault)],
             };
@@ -90,7 +91,7 @@ internal static class ConfigCommand
         {
             return await session.ConnectAsync();
         }
-        catch (CliException e) when (e.Code == "daemon-unreachable" || mayBeDenied)
+        catch (CliException e) when (e.Code == ErrorCode.DaemonUnreachable || mayBeDenied)
         {
             return null;
         }

@@ -3,6 +3,7 @@ using WeightSwarm.Cli.Output;
 using WeightSwarm.Cli.Service;
 using WeightSwarm.Node.Api.Control;
 using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Settings;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.V1;
@@ -60,7 +61,7 @@ internal static class ConfigSetCommand
         {
             edit.Undo();
             await daemon!.Client.ReloadSettingsAsync(new(), daemon.Unary());
-            throw new CliException(ExitCode.Usage, "configuration", $"{edit.Setting.Name} is unchanged: {problem}");
+            throw new CliException(ExitCode.Usage, ErrorCode.Configuration, $"{edit.Setting.Name} is unchanged: {problem}");
         }
         if (edit.ClosesFile) session.PrintHint("The file now holds a secret, so only its owner and group can read it.");
         return reply;
@@ -72,7 +73,7 @@ internal static class ConfigSetCommand
         !CliSession.IsRoot || FileOwner.GetUserId(daemon.SocketPath) == 0
         || file == DaemonConfigSources.Resolve(null, session.DaemonFolder, session.Terminal.Environment).File
             ? file : throw new CliException(
-                ExitCode.Refused, "unexpected-file",
+                ExitCode.Refused, ErrorCode.UnexpectedFile,
                 "the daemon runs as another user and reports an unusual configuration file. Run the command as that " +
                 $"user, or confirm the file by setting {DaemonConfigSources.FileVariable}={ShellQuoting.Quote(file)}");
 

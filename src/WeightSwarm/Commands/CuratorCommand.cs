@@ -1,6 +1,7 @@
 using System.CommandLine.Parsing;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -71,7 +72,7 @@ internal static class CuratorCommand
             return node;
         session.PrintHint("Anyone can choose any name, so compare the id with the node's owner.");
         return session.Confirm($"Make {NodeName.Format(named.NodeName, named.NodeId)} a curator?") ? named.NodeId
-            : throw new CliException(ExitCode.Failure, "not-confirmed", "nothing was changed");
+            : throw new CliException(ExitCode.Failure, ErrorCode.NotConfirmed, "nothing was changed");
     }
 
     private static Command CreateRemove(CommandLine commandLine)

@@ -102,7 +102,8 @@ internal static class DaemonCommand
 
     private static CliException CreateSettingsError(IReadOnlyList<SettingError> faults)
     {
-        var code = faults.All(fault => fault.Place.Source == SettingSource.Flag) ? "usage" : "configuration";
+        var code = faults.All(fault => fault.Place.Source == SettingSource.Flag)
+            ? ErrorCode.Usage : ErrorCode.Configuration;
         return faults.Count == 1
             ? new CliException(ExitCode.Usage, code, $"{faults[0]}")
             : new CliException(ExitCode.Usage, code, $"{faults.Count} settings are invalid")
@@ -111,11 +112,11 @@ internal static class DaemonCommand
             };
     }
 
-    private static string? GetErrorCode(Exception e) => e switch
+    private static ErrorCode? GetErrorCode(Exception e) => e switch
     {
-        DaemonSetupException => "setup",
-        DatabaseCorruptException => "store-damaged",
-        NodeStoreException => "store",
+        DaemonSetupException => ErrorCode.Setup,
+        DatabaseCorruptException => ErrorCode.StoreDamaged,
+        NodeStoreException => ErrorCode.Store,
         _ => null,
     };
 

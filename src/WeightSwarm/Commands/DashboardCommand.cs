@@ -1,5 +1,6 @@
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Settings;
 using WeightSwarm.V1;
 
@@ -72,10 +73,10 @@ internal static class DashboardCommand
         var settings = await daemon.Client.ShowSettingsAsync(new(), daemon.Unary());
         var listen = settings.Settings.FirstOrDefault(info => info.Name == SettingTable.DashboardListen.Name)
             ?? throw new CliException(
-                ExitCode.Refused, "old-daemon",
+                ExitCode.Refused, ErrorCode.OldDaemon,
                 "the running daemon has no remote dashboard: upgrade and restart it");
         return listen.Source is "flag" or "environment" ? throw new CliException(
-                ExitCode.Refused, "overridden",
+                ExitCode.Refused, ErrorCode.Overridden,
                 $"nothing was changed: the daemon was started with {listen.Place}={listen.Value}. Restart it without " +
                 "that, or lock everyone out now with `weightswarm dashboard password --remove`")
             : ConfigFileEdit.Prepare(

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using WeightSwarm.Node.Import.Adopt;
 using WeightSwarm.Node.Networking.HuggingFace;
+using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Cli.Commands;
 
@@ -43,7 +44,7 @@ internal sealed class DiscoveredModelSelection
             .Select(model => model.Select(HuggingFaceReferenceDetector.GetPath(argument))).ToList();
         if (matches.Count == 0)
             throw new CliException(
-                ExitCode.NotFound, "no-such-model",
+                ExitCode.NotFound, ErrorCode.NoSuchModel,
                 (Path.IsPathRooted(argument) ? $"'{argument}' does not exist, or you may not read it"
                     : $"no model '{argument}' was found on this machine")
                 + ": 'weightswarm adopt --scan' lists the local models");

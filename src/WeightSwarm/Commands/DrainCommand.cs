@@ -1,4 +1,5 @@
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -57,7 +58,7 @@ internal static class DrainCommand
         text.Notes(drain.Advice);
         text.Line("You can stop at any time with: weightswarm drain cancel");
         if (!session.Confirm("Start draining?"))
-            throw new CliException(ExitCode.Failure, "not-confirmed", "nothing was changed");
+            throw new CliException(ExitCode.Failure, ErrorCode.NotConfirmed, "nothing was changed");
     }
 
     private static Command CreateSubcommand(

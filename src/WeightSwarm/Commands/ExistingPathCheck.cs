@@ -1,6 +1,7 @@
 using Grpc.Core;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Service;
+using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Cli.Commands;
 
@@ -15,10 +16,10 @@ internal static class ExistingPathCheck
         {
             return await call;
         }
-        catch (RpcException e) when (DaemonErrorMapper.From(e).Code is "unreadable" or "not-writable"
+        catch (RpcException e) when (DaemonErrorMapper.From(e).Code is ErrorCode.Unreadable or ErrorCode.NotWritable
             && path.Length > 0 && IsMissing(machine.ResolvePath(path)))
         {
-            throw new CliException(ExitCode.NotFound, "no-such-path", $"'{path}' does not exist; check the path");
+            throw new CliException(ExitCode.NotFound, ErrorCode.NoSuchPath, $"'{path}' does not exist; check the path");
         }
     }
 

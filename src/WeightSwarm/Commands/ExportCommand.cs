@@ -5,6 +5,7 @@ using WeightSwarm.Cli.Output;
 using WeightSwarm.Node.Export.ToolCaches;
 using WeightSwarm.Node.Import.Adopt;
 using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -85,9 +86,9 @@ internal static class ExportCommand
             Print(session, options.To, folder, model, layout, counts, target.FormatUsage);
             return ExitCode.Ok;
         }
-        catch (CliException e) when (e.Code == ExportFileVerifier.Corrupt)
+        catch (CliException e) when (e.Code == ErrorCode.Corrupt)
         {
-            throw new CliException(e.ExitCode, e.Code, $"{e.Message}; {await ReportDamageAsync(daemon, model.Model)}");
+            throw new CliException(e, $"{e.Message}; {await ReportDamageAsync(daemon, model.Model)}");
         }
     }
 
@@ -96,7 +97,7 @@ internal static class ExportCommand
         var environment = session.CallerEnvironment;
         return KnownToolCaches.FindActive(tool, environment, environment("HOME") ?? "")
             ?? throw new CliException(
-                ExitCode.Usage, "no-home",
+                ExitCode.Usage, ErrorCode.NoHome,
                 $"cannot find the model folder of {tool} because HOME is not set: specify the folder");
     }
 

@@ -1,5 +1,6 @@
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Node.Api.Control;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.V1;
 
@@ -125,7 +126,7 @@ internal static class FindCommand
         !found.Watched ? "this node does not know how many copies exist"
         : found.Copies == 0 ? "no complete copy is left"
         : $"{(found.Copies == 1 ? "1 copy" : $"{found.Copies} copies")}, {found.Online} online now"
-            + (found.Model.State == "withdrawn" ? "; withdrawn, so restore it while copies remain" : "");
+            + (found.Model.GetState() == ModelState.Withdrawn ? "; withdrawn, so restore it while copies remain" : "");
 
     private static string FormatRestoreCommand(FoundInfo found)
     {

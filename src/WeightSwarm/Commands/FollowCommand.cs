@@ -2,7 +2,9 @@ using Grpc.Core;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Node.Api.Control;
+using WeightSwarm.Node.Import.Follow;
 using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -118,7 +120,7 @@ internal static class FollowCommand
             FollowReport.Write(session.Terminal.CreateErrorOutput(), preview);
             session.PrintMessage(PrePublishNotices.DescribeAudience(preview.Preview.PrivateNetwork));
             if (!session.Confirm(request.Once ? "Publish them?" : "Follow and publish?"))
-                throw new CliException(ExitCode.Failure, "not-confirmed", "nothing was published");
+                throw new CliException(ExitCode.Failure, ErrorCode.NotConfirmed, "nothing was published");
         }
         if (!request.DryRun)
             session.AfterInterrupt = "the daemon may still be adding models: `weightswarm follow` shows them, and " +
@@ -128,7 +130,7 @@ internal static class FollowCommand
         if (asks && !request.Once) reply.Rules[0].Models.Clear();
         session.Print(reply, text => FollowReport.Write(text, reply));
         return request is { Once: true, DryRun: false } && reply.Rules.SelectMany(rule => rule.Models).Any(
-            model => model.State == "queued" || model.Code is "failed" or "cancelled" or "no-room" or "curator-budget")
+            model => model.GetState() == FollowStatus.Queued || model.Code is FollowCodes.Failed or FollowCodes.Cancelled or FollowCodes.NoRoom or FollowCodes.CuratorBudget)
             ? ExitCode.Incomplete : ExitCode.Ok;
     }
 

@@ -1,4 +1,6 @@
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Node.Api.Control;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -22,6 +24,8 @@ internal static class HealthCommand
         for (var i = 0; i < reply.Troubles.Count; i++)
             reply.Troubles[i] = DiagnosticReport.CompleteCommands(session, reply.Troubles[i]);
         session.Print(reply, text => new ModelHealthTextReport(reply, text.Clock).Write(text));
-        return reply.Models.Any(model => model.Risk is not ("safe" or "thin")) ? ExitCode.ModelAtRisk : ExitCode.Ok;
+        // A rating that only a newer daemon knows must not pass for safe.
+        var hasRisk = reply.Models.Any(model => model.GetRisk() is null || model.GetRisk().IsAtRisk());
+        return hasRisk ? ExitCode.ModelAtRisk : ExitCode.Ok;
     }
 }

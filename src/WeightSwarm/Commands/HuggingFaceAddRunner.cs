@@ -94,7 +94,7 @@ internal static class HuggingFaceAddRunner
                 failures.Add((error, AddModelPreviewReport.FormatProblem(request.Path, error.Message)));
             }
         if (failures is not [var (first, text), .. var others]) return preview;
-        throw new CliException(first.ExitCode, first.Code, text) { Details = others.ConvertAll(other => other.Text) };
+        throw new CliException(first, text) { Details = others.ConvertAll(other => other.Text) };
     }
 
     /// <summary>Creates a request to add a dependency, with all files of its latest revision.</summary>
@@ -143,7 +143,7 @@ internal static class HuggingFaceAddRunner
     }
 
     private static CliException CreateInterruptError(JobInfo[] unfinished) => new(
-        ExitCode.Interrupted, "interrupted", unfinished switch
+        ExitCode.Interrupted, ErrorCode.Interrupted, unfinished switch
         {
             [] => "interrupted: if a download has started, the daemon finishes it and publishes the model; check " +
                 "with 'weightswarm jobs'",

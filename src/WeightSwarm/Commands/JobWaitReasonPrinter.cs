@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Grpc.Core;
 using WeightSwarm.Cli.Connection;
+using WeightSwarm.Node.Api.Control;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -45,7 +46,7 @@ internal sealed class JobWaitReasonPrinter(CliSession session)
     public void Observe(JobInfo job)
     {
         if (session.Json) return;
-        var reason = job.State == "waiting" ? job.Reason : "";
+        var reason = job.GetState() == JobState.Waiting ? job.Reason : "";
         lock (_lock)
         {
             if (!_waits.TryGetValue(job.Number, out var wait) || wait.Reason != reason)

@@ -1,4 +1,5 @@
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Node.Api.Control;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -45,11 +46,11 @@ internal static class JobsCommand
     {
         var share = job.BytesTotal == 0 ? ""
             : FormattableString.Invariant($", {100 * job.BytesDone / job.BytesTotal} %");
-        return job.State switch
+        return job.GetState() switch
         {
-            "running" => job.Phase + share,
-            "waiting" => $"waits{share}: {job.Reason}",
-            "failed" => $"failed: {job.Reason}",
+            JobState.Running => job.Phase + share,
+            JobState.Waiting => $"waits{share}: {job.Reason}",
+            JobState.Failed => $"failed: {job.Reason}",
             _ => job.State,
         };
     }

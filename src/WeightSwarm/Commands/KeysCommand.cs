@@ -42,7 +42,7 @@ internal static class KeysCommand
         catch (DaemonSetupException e)
         {
             var remedy = replace is null ? "" : ". Stop the daemon first; for the system service, use sudo";
-            throw new CliException(ExitCode.Refused, "keys", e.Message.TrimEnd('.') + remedy);
+            throw new CliException(ExitCode.Refused, ErrorCode.Keys, e.Message.TrimEnd('.') + remedy);
         }
         var output = new KeysOutput { File = path, NodeId = $"{ids[0]}", FounderKeys = (uint)ids.Count - 1 };
         var keys = $"the key of node {ids[0].ShortId}" +

@@ -1,6 +1,7 @@
 using Grpc.Core;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Node.Api.Control;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -18,7 +19,7 @@ internal static class MissingModelDependencies
         var seen = preview.Models.Select(model => model.Name).ToHashSet(StringComparer.OrdinalIgnoreCase);
         var pending = new Queue<PreviewInfo>(preview.Models);
         while (pending.TryDequeue(out var model))
-            foreach (var needed in model.Needed.Where(ModelDependencyFormatter.IsMissing))
+            foreach (var needed in model.Needed.Where(ReplyStateReader.IsMissing))
             {
                 if (found.Count == MaxModels || !seen.Add(needed.Model)) continue;
                 if (await TryPreviewAsync(daemon, session, model, needed, createRequest) is not { } dependency)

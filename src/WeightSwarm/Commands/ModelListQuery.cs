@@ -1,3 +1,5 @@
+using WeightSwarm.Core.Replication.Planning.Counting;
+
 namespace WeightSwarm.Cli.Commands;
 
 /// <summary>The order and filters of <c>ls</c>, whichever source it lists.</summary>
@@ -7,9 +9,6 @@ namespace WeightSwarm.Cli.Commands;
 /// <param name="MinBytes">The smallest size to list.</param>
 internal sealed record ModelListQuery(string? Sort, bool Here, bool AtRisk, ulong MinBytes)
 {
-    // Highest first. An unknown level is not in the list.
-    private static readonly string[] _risks = ["lost", "unreachable", "critical", "endangered", "thin", "safe"];
-
     public static string[] Orders => ["name", "size", "here", "risk"];
 
     public bool NeedsRisk => AtRisk || Sort == "risk";
@@ -18,19 +17,17 @@ internal sealed record ModelListQuery(string? Sort, bool Here, bool AtRisk, ulon
         IEnumerable<T> models, Func<T, (string Name, ulong Bytes, ulong BytesHere, string? Risk)> describe)
     {
         var rows = models.Select(model => (Model: model, Facts: describe(model)))
+            .Select(row => (row.Model, row.Facts, Risk: EnumNames.Parse<ModelLossRisk>(row.Facts.Risk)))
             .Where(row => row.Facts.Bytes >= MinBytes && (!Here || row.Facts.BytesHere > 0))
-            .Where(row => !AtRisk || GetRank(row.Facts.Risk) < GetRank("thin")
-                || row.Facts is { Risk: null, BytesHere: > 0 });
+            .Where(row => !AtRisk || row.Risk.IsAtRisk() || row.Facts is { Risk: null, BytesHere: > 0 });
         rows = Sort switch
         {
             "name" => rows.OrderBy(row => row.Facts.Name, StringComparer.OrdinalIgnoreCase),
             "size" => rows.OrderByDescending(row => row.Facts.Bytes),
             "here" => rows.OrderByDescending(row => row.Facts.BytesHere),
-            "risk" => rows.OrderBy(row => GetRank(row.Facts.Risk)),
+            "risk" => rows.OrderByRisk(row => row.Risk),
             _ => rows,
         };
         return [.. rows.Select(row => row.Model)];
     }
-
-    private static int GetRank(string? risk) => _risks.TakeWhile(level => level != risk).Count();
 }

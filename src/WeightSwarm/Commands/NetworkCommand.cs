@@ -1,6 +1,7 @@
 using Grpc.Core;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -46,7 +47,7 @@ internal static class NetworkCommand
         {
             reply = await daemon.Client.JoinNetworkAsync(request, daemon.Streaming());
         }
-        catch (RpcException e) when ((yes || session.CanAsk) && DaemonErrorMapper.From(e).Code == "has-network")
+        catch (RpcException e) when ((yes || session.CanAsk) && DaemonErrorMapper.From(e).Code == ErrorCode.HasNetwork)
         {
             left = await NetworkLeaveCommand.ConfirmAsync(daemon, session, yes, GetJoinWarnings);
             request.LeaveCurrent = true;
@@ -115,7 +116,7 @@ internal static class NetworkCommand
         {
             reply = await daemon.Client.ShowNetworkAsync(new ShowNetworkRequest(), daemon.Unary());
         }
-        catch (RpcException e) when (DaemonErrorMapper.From(e).Code == "no-network")
+        catch (RpcException e) when (DaemonErrorMapper.From(e).Code == ErrorCode.NoNetwork)
         {
         }
         Print(session, reply);

@@ -1,4 +1,5 @@
 using WeightSwarm.Cli.Connection;
+using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -32,7 +33,7 @@ internal static class NetworkLeaveCommand
         foreach (var line in lines) session.PrintHint(line);
         if (yes || session.CanAsk && session.Confirm("Leave it?")) return preview;
         throw new CliException(
-            ExitCode.Failure, "not-confirmed", "nothing was changed" + (session.CanAsk ? "" : "; add --yes to confirm"))
+            ExitCode.Failure, ErrorCode.NotConfirmed, "nothing was changed" + (session.CanAsk ? "" : "; add --yes to confirm"))
         {
             Details = session.Json ? lines : [],
         };

@@ -1,4 +1,5 @@
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -40,7 +41,7 @@ internal static class NotifyCommand
         var reply = await daemon.Client.TestReceiversAsync(request, daemon.Unary());
         if (reply.Receivers.Count == 0)
             throw new CliException(
-                ExitCode.NotFound, "no-receiver",
+                ExitCode.NotFound, ErrorCode.NoReceiver,
                 "no recipients are configured: add one with `weightswarm notify add ADDRESS`");
         PrintTest(session, reply);
         return reply.Receivers.All(receiver => receiver.Problem.Length == 0) ? ExitCode.Ok : ExitCode.Failure;

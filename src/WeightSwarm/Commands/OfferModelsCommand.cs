@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Node.Api.Control;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -67,7 +68,7 @@ internal static class OfferModelsCommand
             "catalogue";
         var reply = mayAsk && session.CanAsk ? await AskAsync(daemon, session) : await ListAsync(daemon);
         if (reply.Models.Count == 0) return;
-        if (reply.CaughtUp || reply.Models.Any(model => model.State == "offered"))
+        if (reply.CaughtUp || reply.Models.Any(model => model.GetState() == OfferState.Offered))
             WriteSummary(
                 session.Terminal.CreateErrorOutput(), reply, await GetNetworkAsync(daemon));
         else session.PrintHint("To offer this node's models to the catalogue: weightswarm network offer");
@@ -92,7 +93,7 @@ internal static class OfferModelsCommand
     {
         var reply = await WaitForCatalogueAsync(daemon, session);
         var network = await GetNetworkAsync(daemon);
-        var choices = reply.Models.Where(m => m is { State: "not-offered", SlicesHeld: > 0 }).ToImmutableArray();
+        var choices = reply.Models.Where(m => m.GetState() == OfferState.NotOffered && m.SlicesHeld > 0).ToImmutableArray();
         if (choices.IsEmpty || !network.CharterKnown) return reply;
         WriteTable(session.Terminal.CreateErrorOutput(), choices);
         session.PrintMessage(DescribeAudience(network));
@@ -147,18 +148,18 @@ internal static class OfferModelsCommand
 
     private static void WriteSummary(TextOutput text, OffersReply reply, NetworkInfo network)
     {
-        var byState = reply.Models.ToLookup(model => model.State);
+        var byState = reply.Models.ToLookup(model => model.GetState());
         if (reply.Models.Count == 0) text.Line("This node has no models to offer to the catalogue.");
-        Write("catalogued", "now in the catalogue.");
-        Write("offered", "offered to the catalogue. To check the status: weightswarm proposals");
-        Write("refused", "refused by a curator. To ask again: weightswarm network offer MODEL");
-        Write("not-offered", "not offered. To offer: weightswarm network offer MODEL, or --all");
-        if (byState["not-offered"].Any(model => model.Restriction == "private"))
+        Write(OfferState.Catalogued, "now in the catalogue.");
+        Write(OfferState.Offered, "offered to the catalogue. To check the status: weightswarm proposals");
+        Write(OfferState.Refused, "refused by a curator. To ask again: weightswarm network offer MODEL");
+        Write(OfferState.NotOffered, "not offered. To offer: weightswarm network offer MODEL, or --all");
+        if (byState[OfferState.NotOffered].Any(model => model.Restriction == "private"))
             text.Line("Models from a private or unknown network are offered only if you name them or use --all " +
                 "--include-private.");
         if (reply.Models.Count > 0) text.Line(DescribeAudience(network));
 
-        void Write(string state, string message)
+        void Write(OfferState state, string message)
         {
             if (byState.Contains(state))
                 text.Line($"{Plural.Format((ulong)byState[state].Count(), "model")} {message}");

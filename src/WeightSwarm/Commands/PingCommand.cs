@@ -1,5 +1,6 @@
 using Grpc.Core;
 using WeightSwarm.Cli.Connection;
+using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Cli.Commands;
 
@@ -43,10 +44,10 @@ internal static class PingCommand
         {
             throw e.StatusCode != StatusCode.DeadlineExceeded ? ToFailure(DaemonErrorMapper.From(e))
                 : new CliException(
-                    ExitCode.Failure, "timed-out",
+                    ExitCode.Failure, ErrorCode.TimedOut,
                     $"the daemon did not respond within {seconds} s: run `weightswarm doctor`");
         }
     }
 
-    private static CliException ToFailure(CliException error) => new(ExitCode.Failure, error.Code, error.Message);
+    private static CliException ToFailure(CliException error) => new(error, error.Message) { ExitCode = ExitCode.Failure };
 }

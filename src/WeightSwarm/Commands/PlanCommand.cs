@@ -1,4 +1,5 @@
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Core.Replication.Planning.Selection;
 using WeightSwarm.Node.Api.Control;
 using WeightSwarm.V1;
 
@@ -53,7 +54,7 @@ internal static class PlanCommand
             table.Add(
                 names.Format(line.Model, line.Revision), FormatParts(line), ByteSize.FormatCompact(line.Bytes),
                 FormatUrgency(line.Urgency, text.IsTerminal),
-                text.IsTerminal && line.Action == "take" ? "copy" : line.Action, FormatDue(line), line.Reason);
+                text.IsTerminal && line.GetAction() == ReplicationPlanAction.Take ? "copy" : line.Action, FormatDue(line), line.Reason);
         }
         text.Table(table);
     }

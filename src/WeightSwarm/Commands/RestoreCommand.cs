@@ -53,7 +53,7 @@ internal static class RestoreCommand
         {
             using var daemon = await session.ConnectAsync();
             var models = (await daemon.Client.ListAsync(new(), daemon.Unary())).Models
-                .Where(model => model.State == "active" || model.State == "local" && model.SlicesHeld == model.Slices);
+                .Where(model => model.GetState() == ModelState.Active || model.GetState() == ModelState.Local && model.SlicesHeld == model.Slices);
             return await RunHereAsync(models, job => StreamAsync(daemon, job, session));
         }
         if (request.Drill || !MagnetLink.IsMagnetLink(request.Model)) return await RunAsync(request, session);
@@ -67,11 +67,11 @@ internal static class RestoreCommand
             if (options.Peers.Count == 0) return await RunAsync(request, session);
         }
         catch (CliException e) when (e.ExitCode == ExitCode.DaemonUnreachable
-            || e.Code is "no-state-folder" or "state-folder-path-too-long")
+            || e.Code is ErrorCode.NoStateFolder or ErrorCode.StateFolderPathTooLong)
         {
             // A magnet link needs no daemon, but one that cannot be asked may be in a private network.
-            if (e.Code == DaemonConnection.NotPermitted
-                || e.Code == "daemon-unreachable" && File.Exists(Path.Combine(session.DaemonFolder, "node.key")))
+            if (e.Code == ErrorCode.DaemonNotPermitted
+                || e.Code == ErrorCode.DaemonUnreachable && File.Exists(Path.Combine(session.DaemonFolder, "node.key")))
             {
                 options = options with { IsPrivate = true };
                 session.PrintHint(
@@ -79,8 +79,8 @@ internal static class RestoreCommand
                     "If the model is public, add --state /nonexistent to ignore the node.");
             }
         }
-        catch (RpcException e) when (DaemonErrorMapper.From(e).Code is "no-such-model" or "no-network" or "no-charter"
-            || !options.IsPrivate && DaemonErrorMapper.From(e).Code is "incomplete" or "no-metainfo")
+        catch (RpcException e) when (DaemonErrorMapper.From(e).Code is ErrorCode.NoSuchModel or ErrorCode.NoNetwork or ErrorCode.NoCharter
+            || !options.IsPrivate && DaemonErrorMapper.From(e).Code is ErrorCode.Incomplete or ErrorCode.NoMetainfo)
         {
             // The daemon's network lacks the model, or has lost it.
         }
@@ -190,7 +190,7 @@ internal static class RestoreCommand
             created?.TransferOwnership(restored.Result.Made, daemonUser, session.SudoUser?.Id ?? 0);
             return restored;
         }
-        catch (RpcException e) when (writer.IsDenied && DaemonErrorMapper.From(e).Code == "not-writable")
+        catch (RpcException e) when (writer.IsDenied && DaemonErrorMapper.From(e).Code == ErrorCode.NotWritable)
         {
             throw writer.CreateDeniedError();
         }
@@ -210,7 +210,7 @@ internal static class RestoreCommand
             var client = await StreamingRestoreClient.OpenAsync(call, request, session.Cancellation);
             var isOverCap = client.IsOverCap && !request.Verify;
             var restore = new ClientRestore(request, user, at => report(
-                    FormatPhase(at.Phase, at.Sources, at.File, isOverCap), (ulong)at.Bytes, (ulong)at.TotalBytes),
+                    FormatPhase(at.Phase.ToName(), at.Sources, at.File, isOverCap), (ulong)at.Bytes, (ulong)at.TotalBytes),
                 session.Cancellation);
             var result = await client.RunAsync(restore, clock);
             result.Milliseconds = (ulong)clock.GetElapsedTime(started).TotalMilliseconds;
@@ -239,7 +239,7 @@ internal static class RestoreCommand
         await foreach (var step in call.ResponseStream.ReadAllAsync())
         {
             if (step.KindCase == RestoreEvent.KindOneofCase.Result) result = step.Result;
-            if (step.Progress is { Phase: TrafficFormatter.OverCapPhase }) isOverCap = true;
+            if (step.Progress?.GetPhase() == RestorePhase.OverCap) isOverCap = true;
             else if (step.Progress is { } at)
                 report(FormatPhase(at.Phase, (int)at.Sources, at.File, isOverCap), at.BytesDone, at.BytesTotal);
         }
@@ -247,7 +247,7 @@ internal static class RestoreCommand
     }
 
     private static string FormatPhase(string phase, int sources, string file, bool isOverCap) =>
-        (phase == "fetching" ? $"fetching from {Plural.Format(sources, "node")}"
+        (phase == RestorePhase.Fetching.ToName() ? $"fetching from {Plural.Format(sources, "node")}"
             : $"{phase} {Path.GetFileName(file)}".TrimEnd()) + (isOverCap ? " (over the monthly cap)" : "");
 
     /// <summary>The arguments and options of <c>restore</c>, and their valid combinations.</summary>

@@ -1,4 +1,5 @@
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -73,7 +74,7 @@ internal static class SetNetworkRulesCommand
             : request.Rescue && !reply.Network.Rescue ? "--rescue"
             : request.Approval && !reply.Network.Approval ? "--approval" : null;
         return ignored is null ? NetworkCommand.Print(session, reply)
-            : throw new CliException(ExitCode.Failure, "old-daemon",
+            : throw new CliException(ExitCode.Failure, ErrorCode.OldDaemon,
                 $"the running daemon is too old for {ignored}. Restart it with this version, then repeat the command");
     }
 

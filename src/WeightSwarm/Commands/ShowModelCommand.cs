@@ -4,6 +4,7 @@ using WeightSwarm.Cli.Output;
 using WeightSwarm.Core.Common.Names;
 using WeightSwarm.Node.Api.Control;
 using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -97,7 +98,7 @@ internal static class ShowModelCommand
     {
         if (reply.Metainfo.IsEmpty)
         {
-            throw new CliException(ExitCode.Incomplete, "metainfo-not-here",
+            throw new CliException(ExitCode.Incomplete, ErrorCode.MetainfoNotHere,
                 $"this node has not fetched the .torrent of {reply.Model.Name} yet: try again later, or use --magnet");
         }
         await File.WriteAllBytesAsync(file, reply.Metainfo.ToByteArray(), session.Cancellation);
@@ -123,13 +124,13 @@ internal static class ShowModelCommand
         text.WriteWeightMetadata(model, reply.Facts);
         foreach (var needed in reply.Needed)
             text.Field("Needs", $"{ModelDependencyFormatter.FormatName(needed)}: "
-                + (ModelDependencyFormatter.IsMissing(needed)
+                + (ReplyStateReader.IsMissing(needed)
                     ? ModelDependencyFormatter.FormatRemedy(needed) : ModelDependencyFormatter.FormatState(needed)));
         text.Field("Licence", DisplayFormatter.OrDash(model.Licence));
         text.Field("Source", DisplayFormatter.OrDash(model.Source));
         if (model.Origin.Length > 0) text.Field("Origin", $"{model.Origin} (not counted as a copy)");
         text.Notes(reply.Notes);
-        if (model.State == "proposed" && reply.Proposal is not null)
+        if (model.GetState() == ModelState.Proposed && reply.Proposal is not null)
         {
             WriteReview(text, reply);
             return;
@@ -217,7 +218,7 @@ internal static class ShowModelCommand
     {
         if (Directory.Exists(folder) && Directory.EnumerateFileSystemEntries(folder).Any())
             throw new CliException(
-                ExitCode.Refused, "exists", $"{folder} is not empty: specify a new or empty folder");
+                ExitCode.Refused, ErrorCode.Exists, $"{folder} is not empty: specify a new or empty folder");
         foreach (var item in proof.Objects)
         {
             // Git's layout: the first two digits of the id name the folder.

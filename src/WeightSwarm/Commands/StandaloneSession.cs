@@ -1,6 +1,7 @@
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Node.Api.Control;
+using WeightSwarm.Node.Export.Restore;
 using WeightSwarm.Node.Lifecycle.Recovery;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
@@ -57,7 +58,7 @@ internal sealed class StandaloneSession(CliSession session, string[] sources) : 
     /// <exception cref="CliException">The operation failed.</exception>
     public async Task<RestoreResult> RestoreAsync(RestoreRequest request, Func<ClientRestore, Task<RestoreResult>> run)
     {
-        if (request.Folder.Length == 0) throw new CliException(ExitCode.Usage, "bad-path", "DIR must not be empty");
+        if (request.Folder.Length == 0) throw new CliException(ExitCode.Usage, ErrorCode.BadPath, "DIR must not be empty");
         if (!request.Verify) session.AfterInterrupt = "run the same command to resume";
         var started = session.Terminal.Clock.GetTimestamp();
         var writer = CliSession.IsRoot && !request.Verify
@@ -95,7 +96,7 @@ internal sealed class StandaloneSession(CliSession session, string[] sources) : 
             return await ProgressDisplay.ShowAsync(session.Terminal, report => Task.Run(() => work(at =>
             {
                 report(FormatPhase(at), (ulong)at.Bytes, (ulong)at.TotalBytes);
-                if (at.Phase != "waiting" || isWaitShown) return;
+                if (at.Phase != RestorePhase.Waiting || isWaitShown) return;
                 isWaitShown = true;
                 session.PrintHint($"Warning: {Waiting}");
             })));
@@ -114,8 +115,8 @@ internal sealed class StandaloneSession(CliSession session, string[] sources) : 
 
     private static string FormatPhase(RestoreProgress at) => at.Phase switch
     {
-        "waiting" => Waiting,
-        "fetching" => $"fetching from {Plural.Format(at.Sources, "seeder")}",
-        _ => $"{at.Phase} {Path.GetFileName(at.File)}",
+        RestorePhase.Waiting => Waiting,
+        RestorePhase.Fetching => $"fetching from {Plural.Format(at.Sources, "seeder")}",
+        _ => $"{at.Phase.ToName()} {Path.GetFileName(at.File)}",
     };
 }

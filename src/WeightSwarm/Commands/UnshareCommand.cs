@@ -1,6 +1,7 @@
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Node.Api.Control;
+using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -64,7 +65,7 @@ internal static class UnshareCommand
             new UnshareRequest { Model = shown.InfoHashV2, Now = true, Preview = true }, daemon.Unary());
         if (now is { InDonation: true, OtherCopies: 0 } && shown.OtherCopies > 0)
             throw new CliException(
-                ExitCode.Failure, "not-confirmed",
+                ExitCode.Failure, ErrorCode.NotConfirmed,
                 $"{shown.Name} may now be the last copy, so it and the later models were kept; run the command again");
     }
 
@@ -79,7 +80,7 @@ internal static class UnshareCommand
             var preview = await daemon.Client.UnshareAsync(
                 new UnshareRequest { Model = name, Now = true, Preview = true }, daemon.Unary());
             if (!preview.Deletes)
-                throw new CliException(ExitCode.Failure, "old-daemon",
+                throw new CliException(ExitCode.Failure, ErrorCode.OldDaemon,
                     $"the running daemon is too old for this command: it has stopped sharing {preview.Name}, but " +
                     "deletes it only after other nodes have copied it. Restart it with this version, then try again");
             if (!previews.Exists(other => other.InfoHashV2 == preview.InfoHashV2)) previews.Add(preview);
@@ -93,7 +94,7 @@ internal static class UnshareCommand
         var question = deleted.Count == 1 ? "Delete it?" : $"Delete these {deleted.Count} models?";
         return deleted.Count == 0 || options.Yes || !session.CanAsk || session.Confirm(question)
             ? previews
-            : throw new CliException(ExitCode.Failure, "not-confirmed", "nothing was changed");
+            : throw new CliException(ExitCode.Failure, ErrorCode.NotConfirmed, "nothing was changed");
     }
 
     private static void WriteText(TextOutput text, UnshareReply reply)

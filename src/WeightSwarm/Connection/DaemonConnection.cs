@@ -12,9 +12,6 @@ namespace WeightSwarm.Cli.Connection;
 internal sealed class DaemonConnection(
     GrpcChannel channel, string socketPath, TimeProvider clock, CancellationToken cancellation) : IDisposable
 {
-    /// <summary>Error code for a socket that this user may not access.</summary>
-    public const string NotPermitted = "daemon-not-permitted";
-
     // Unary calls are served from the daemon's current state; long operations use streaming calls.
     private static readonly TimeSpan _timeout = TimeSpan.FromMinutes(2);
 
@@ -93,7 +90,7 @@ internal sealed class DaemonConnection(
         }
         catch (DaemonSetupException e)
         {
-            throw new CliException(ExitCode.Usage, "state-folder-path-too-long", e.Message);
+            throw new CliException(ExitCode.Usage, ErrorCode.StateFolderPathTooLong, e.Message);
         }
     }
 
@@ -102,13 +99,13 @@ internal sealed class DaemonConnection(
     {
         if (ContainerEnvironment.IsCurrent)
             return new CliException(
-                ExitCode.DaemonUnreachable, error == SocketError.AccessDenied ? NotPermitted : "daemon-unreachable",
+                ExitCode.DaemonUnreachable, error == SocketError.AccessDenied ? ErrorCode.DaemonNotPermitted : ErrorCode.DaemonUnreachable,
                 $"cannot connect to the daemon at '{path}' ({DescribeError(error)}). " +
                 (error == SocketError.AccessDenied
                     ? ContainerEnvironment.UserAdvice : ContainerEnvironment.StartAdvice));
         var isSystem = stateFolder == StateFolder.SystemPath;
         if (error == SocketError.AccessDenied)
-            return new CliException(ExitCode.DaemonUnreachable, NotPermitted,
+            return new CliException(ExitCode.DaemonUnreachable, ErrorCode.DaemonNotPermitted,
                 $"you do not have permission to control the daemon for '{stateFolder}': use sudo, or "
                 + (isSystem
                     ? "get access with `sudo weightswarm setup`. To just join the daemon's group, run " +
@@ -118,7 +115,7 @@ internal sealed class DaemonConnection(
             ? startService()
             : $"'weightswarm --state {ShellQuoting.Quote(stateFolder)} daemon', or use the system service with " +
                 $"--state {StateFolder.SystemPath}";
-        return new CliException(ExitCode.DaemonUnreachable, "daemon-unreachable",
+        return new CliException(ExitCode.DaemonUnreachable, ErrorCode.DaemonUnreachable,
             $"cannot connect to the daemon at '{path}' ({DescribeError(error)}): start it with {start}");
     }
 

@@ -1,4 +1,5 @@
 using Grpc.Core;
+using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Cli.Connection;
 
@@ -13,14 +14,15 @@ internal static class DaemonErrorMapper
         var (exitCode, code) = FromStatus(error.StatusCode);
         if (error.Trailers.GetValue("weightswarm-exit") is { } number && TryParseExitCode(number, out var reported))
             exitCode = reported;
-        return new CliException(exitCode, error.Trailers.GetValue("weightswarm-code") ?? code, GetMessage(error));
+        return CliException.FromDaemon(
+            exitCode, error.Trailers.GetValue("weightswarm-code") ?? code.ToName(), GetMessage(error));
     }
 
     /// <summary>Returns an RPC or CLI error as a <see cref="CliException"/>; null for any other exception.</summary>
     public static CliException? TryFrom(Exception e) => e is RpcException failed ? From(failed) : e as CliException;
 
     /// <summary>Creates the error for a command's stream that ended normally without a result.</summary>
-    public static CliException NoResult(string command) => new(ExitCode.Failure, "no-result",
+    public static CliException NoResult(string command) => new(ExitCode.Failure, ErrorCode.NoResult,
         $"the daemon finished '{command}' without a result; see its log for details");
 
     private static string GetMessage(RpcException error) => error.Status switch
@@ -43,15 +45,15 @@ internal static class DaemonErrorMapper
         return value != 0 && Enum.IsDefined(exitCode);
     }
 
-    private static (ExitCode Exit, string Code) FromStatus(StatusCode status) => status switch
+    private static (ExitCode Exit, ErrorCode Code) FromStatus(StatusCode status) => status switch
     {
-        StatusCode.Unavailable => (ExitCode.DaemonUnreachable, "daemon-unreachable"),
-        StatusCode.InvalidArgument => (ExitCode.Usage, "invalid-argument"),
-        StatusCode.NotFound => (ExitCode.NotFound, "not-found"),
-        StatusCode.PermissionDenied or StatusCode.FailedPrecondition => (ExitCode.Refused, "refused"),
-        StatusCode.DataLoss => (ExitCode.VerificationFailed, "verification-failed"),
-        StatusCode.DeadlineExceeded => (ExitCode.Incomplete, "timed-out"),
-        StatusCode.Cancelled => (ExitCode.Interrupted, "interrupted"),
-        _ => (ExitCode.Failure, "failure"),
+        StatusCode.Unavailable => (ExitCode.DaemonUnreachable, ErrorCode.DaemonUnreachable),
+        StatusCode.InvalidArgument => (ExitCode.Usage, ErrorCode.InvalidArgument),
+        StatusCode.NotFound => (ExitCode.NotFound, ErrorCode.NotFound),
+        StatusCode.PermissionDenied or StatusCode.FailedPrecondition => (ExitCode.Refused, ErrorCode.Refused),
+        StatusCode.DataLoss => (ExitCode.VerificationFailed, ErrorCode.VerificationFailed),
+        StatusCode.DeadlineExceeded => (ExitCode.Incomplete, ErrorCode.TimedOut),
+        StatusCode.Cancelled => (ExitCode.Interrupted, ErrorCode.Interrupted),
+        _ => (ExitCode.Failure, ErrorCode.Failure),
     };
 }

@@ -1,5 +1,6 @@
 using WeightSwarm.Node.Api.Control;
 using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Cli.Connection;
 
@@ -49,7 +50,7 @@ internal sealed record RestoreTargetPermissions(UnixUser? User, string Folder, b
         var name = User?.Name ?? Environment.UserName;
         var owner = name.Length > 0 ? name : $"{User?.Id ?? FileOwner.CurrentUserId}";
         var own = ShellQuoting.Quote(Path.Exists(Folder) ? Path.Combine(Folder, "restored") : Folder);
-        return new CliException(ExitCode.Failure, "not-writable",
+        return new CliException(ExitCode.Failure, ErrorCode.NotWritable,
             $"the user '{owner}' cannot write to '{Folder}': choose another folder" + (HasUserLink ? ""
                 : $", or create a folder for that user with `sudo install -d -o {ShellQuoting.Quote(owner)} {own}` " +
                     "and restore into it"));

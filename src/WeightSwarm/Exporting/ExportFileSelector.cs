@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Content.Formats;
 using WeightSwarm.Node.Export.ToolCaches;
 using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Exporting;
@@ -34,12 +35,12 @@ internal static class ExportFileSelector
         weights.RemoveAll(IsShard);
         if (weights.Count == 0)
             throw new CliException(
-                ExitCode.Refused, "no-gguf",
+                ExitCode.Refused, ErrorCode.NoGguf,
                 $"{model.Model.Name} has no {(globs.Length > 0 ? "matching " : "")}GGUF file, and Ollama loads only " +
                 "GGUF; use --to hf-cache for programs that load other formats");
         if (weights.Count > 1)
             throw new CliException(
-                ExitCode.Usage, "several-files",
+                ExitCode.Usage, ErrorCode.SeveralFiles,
                 $"Ollama needs a single GGUF file, but there are {weights.Count}: choose one, for example with --files "
                     + ShellQuoting.Quote(weights[0].Path))
             { Details = [.. weights.Select(file => file.Path)] };
@@ -77,7 +78,7 @@ internal static class ExportFileSelector
             ? [.. model.Files] : ToolCacheLayoutBuilder.FilterByGlobs(model.Files, globs).ToList();
         if (chosen.Count > 0) return chosen;
         throw new CliException(
-            ExitCode.NotFound, "no-such-file",
+            ExitCode.NotFound, ErrorCode.NoSuchFile,
             $"{model.Model.Name} has no file that matches {string.Join(" or ", globs.Select(glob => $"'{glob}'"))}; "
                 + $"'weightswarm show {ShellQuoting.Quote(model.Model.Name)}' lists its files");
     }
@@ -92,7 +93,7 @@ internal static class ExportFileSelector
         var shards = files.Where(IsShard).Select(file => ShardFileName.Parse(file.Path)!).DistinctBy(set => set.SetKey)
             .SelectMany(set => Enumerable.Range(1, set.Total).Select(set.GetSiblingPath))
             .Select(path => all.GetValueOrDefault(path) ?? throw new CliException(
-                ExitCode.Incomplete, "not-here",
+                ExitCode.Incomplete, ErrorCode.NotHere,
                 $"{model.Model.Name} was added without '{path}', and a split GGUF needs every shard: add the whole " +
                 $"model with `weightswarm add {ShellQuoting.Quote(model.Model.Name)}`"));
         return [.. files.Union(shards)];
@@ -102,7 +103,7 @@ internal static class ExportFileSelector
     {
         var first = ShardFileName.Parse(shard.Path)!.GetSiblingPath(1);
         return new CliException(
-            ExitCode.Refused, "split-gguf",
+            ExitCode.Refused, ErrorCode.SplitGguf,
             $"'{shard.Path}' is one shard of a split GGUF, and Ollama loads only whole files; use --to hf-cache for " +
             $"llama.cpp, or run `weightswarm restore {ShellQuoting.Quote(model.Model.InfoHashV2)} DIR` and join the " +
             $"shards for 'ollama create' with `llama-gguf-split --merge {ShellQuoting.Quote($"DIR/{first}")} " +
@@ -118,7 +119,7 @@ internal static class ExportFileSelector
         if (missing.Count == 0) return;
         var more = missing.Count > MaxListed ? $" and {missing.Count - MaxListed} more" : "";
         throw new CliException(
-            ExitCode.Incomplete, "not-here",
+            ExitCode.Incomplete, ErrorCode.NotHere,
             $"{missing.Count} of {files.Count} files cannot be exported, because this node does not have them as " +
             $"complete files: {string.Join(", ", missing.Take(MaxListed))}{more}; use 'weightswarm restore " +
             $"{ShellQuoting.Quote(model.Model.Name)} DIR' to download the model, or --files to select the complete " +

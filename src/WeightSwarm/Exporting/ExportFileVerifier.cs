@@ -1,6 +1,7 @@
 using Microsoft.Win32.SafeHandles;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Exporting;
@@ -8,9 +9,6 @@ namespace WeightSwarm.Cli.Exporting;
 /// <summary>Compares open files with the SHA-256 in the model's manifest.</summary>
 internal sealed class ExportFileVerifier(ProgressDisplay.ProgressCallback report, CancellationToken cancellation)
 {
-    /// <summary>Error code for a stored file whose hash does not match the manifest.</summary>
-    public const string Corrupt = "corrupt";
-
     /// <summary>Returns whether an open file matches the model's file, optionally copying it while reading.</summary>
     public bool Matches(LocatedFileInfo file, SafeFileHandle source, SafeFileHandle? copy = null)
     {
@@ -28,7 +26,7 @@ internal sealed class ExportFileVerifier(ProgressDisplay.ProgressCallback report
     {
         if (!Matches(file, source, copy))
             throw new CliException(
-                ExitCode.VerificationFailed, Corrupt,
+                ExitCode.VerificationFailed, ErrorCode.Corrupt,
                 $"'{file.Place}' is damaged and was not exported: its SHA-256 is not {file.Sha256}");
     }
 }

@@ -1,5 +1,6 @@
 using Microsoft.Win32.SafeHandles;
 using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Exporting;
@@ -121,7 +122,7 @@ internal sealed class FileExporter(uint daemon, bool alwaysCopy, ExportFolderTre
         var free = (ulong)Math.Max(0, volume.AvailableFreeSpace - reserve);
         if (free < file.Bytes)
             throw new CliException(
-                ExitCode.NoSpace, "no-space",
+                ExitCode.NoSpace, ErrorCode.NoSpace,
                 $"'{file.Path}' needs {ByteSize.FormatCompact(file.Bytes)}, but '{folder.Path}' has only " +
                 $"{ByteSize.FormatCompact(free)} available"
                     + (reserve == 0 ? "" : "; to link your own file instead of copying it, make it read-only: " +
@@ -147,15 +148,15 @@ internal sealed class FileExporter(uint daemon, bool alwaysCopy, ExportFolderTre
         HardLinkResult outcome, LocatedFileInfo file, SymlinkSafeFolder folder, string reason) => outcome switch
         {
             HardLinkResult.OtherVolume => new CliException(
-                ExitCode.Refused, "other-volume",
+                ExitCode.Refused, ErrorCode.OtherVolume,
                 $"'{folder.Path}' is on a different file system from '{file.Place}', so the file cannot be linked; "
                     + Alternatives),
             HardLinkResult.NotPermitted when !CliSession.IsRoot => new CliException(
-                ExitCode.Refused, "not-permitted",
+                ExitCode.Refused, ErrorCode.NotPermitted,
                 $"cannot link '{file.Place}', which belongs to another user ({reason}): run the same command with " +
                 "sudo; the exported files will still be yours"),
             _ => new CliException(
-                ExitCode.Refused, "no-link",
+                ExitCode.Refused, ErrorCode.NoLink,
                 $"'{file.Place}' cannot be linked into '{folder.Path}' ({reason}); {Alternatives}"),
         };
 }

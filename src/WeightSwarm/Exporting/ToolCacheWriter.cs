@@ -1,5 +1,6 @@
 using WeightSwarm.Node.Export.ToolCaches;
 using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Cli.Exporting;
 
@@ -47,7 +48,7 @@ internal sealed class ToolCacheWriter(string root, ExportFolderTree tree, FileEx
 
     // A version 0.1 daemon passes on names from peers without validating them.
     private string ResolvePath(string path) => path.Split('/').Any(segment => segment is "" or "." or "..")
-        ? throw new CliException(ExitCode.Refused, "bad-name", $"'{path}' would be outside '{root}'")
+        ? throw new CliException(ExitCode.Refused, ErrorCode.BadName, $"'{path}' would be outside '{root}'")
         : Path.Combine(root, path);
 
     /// <exception cref="CliException">A different file already has this name.</exception>
@@ -112,6 +113,6 @@ internal sealed class ToolCacheWriter(string root, ExportFolderTree tree, FileEx
     }
 
     private static CliException CreateConflictError(string path) => new(
-        ExitCode.Refused, "exists",
+        ExitCode.Refused, ErrorCode.Exists,
         $"'{path}' already exists with different content; move it away, or specify another folder");
 }

@@ -1,3 +1,4 @@
+using WeightSwarm.Node.Api.Control;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.V1;
 
@@ -22,7 +23,7 @@ internal static class AddedModelsReport
     {
         if (ModelListSummary.Applies(text, results.Count)) WriteRows(text, results);
         else foreach (var result in results) Write(text, result);
-        foreach (var needed in results.SelectMany(result => result.Needed).Where(ModelDependencyFormatter.IsMissing)
+        foreach (var needed in results.SelectMany(result => result.Needed).Where(ReplyStateReader.IsMissing)
             .Where(needed => !results.Any(result => IsSameName(result.Model.Name, needed.Model)))
             .DistinctBy(needed => needed.Model))
             text.Line($"It also needs {ModelDependencyFormatter.FormatName(needed)}: " +

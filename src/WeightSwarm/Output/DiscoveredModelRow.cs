@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using WeightSwarm.Node.Api.Control;
 using WeightSwarm.Node.Import.Adopt;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.V1;
@@ -10,13 +11,13 @@ internal sealed record DiscoveredModelRow(DiscoveredModel Model, StandingInfo St
 {
     public string Title => Model.Title;
 
-    public bool IsShared => Status.Standing is "shared" or "proposed";
+    public bool IsShared => Status.GetStanding() is SharingStatus.Shared or SharingStatus.Proposed;
 
     /// <summary>Whether the model is complete and not yet shared.</summary>
     public bool CanBeShared => !IsShared && Reason.Length == 0;
 
     /// <summary>Whether the network has fewer copies of the model than it wants, or none.</summary>
-    public bool NeedsCopy => Status.Standing is "missing" or "few";
+    public bool NeedsCopy => Status.GetStanding() is SharingStatus.Missing or SharingStatus.Few;
 
     /// <summary>Whether the model has no name, either in the catalogue or locally.</summary>
     public bool HasNoName => Status.Model.Length == 0 && Model.Name.Length == 0;
@@ -64,13 +65,13 @@ internal sealed record DiscoveredModelRow(DiscoveredModel Model, StandingInfo St
 
     public string StatusText =>
         Reason.Length > 0 && !IsShared ? Model.Problem.Length > 0 ? "cannot be shared" : "incomplete"
-        : Status.Standing switch
+        : Status.GetStanding() switch
         {
-            "missing" => "nobody has it",
-            "few" => $"{Status.Copies} of {Status.TargetCopies} copies",
-            "safe" => "safe",
-            "shared" => "already shared by this node",
-            "proposed" => "shared, waits for a curator",
+            SharingStatus.Missing => "nobody has it",
+            SharingStatus.Few => $"{Status.Copies} of {Status.TargetCopies} copies",
+            SharingStatus.Safe => "safe",
+            SharingStatus.Shared => "already shared by this node",
+            SharingStatus.Proposed => "shared, waits for a curator",
             _ => "watched by others",
         };
 

@@ -1,4 +1,5 @@
 using WeightSwarm.Node.Api.Control;
+using WeightSwarm.Node.Import.Follow;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
@@ -26,7 +27,7 @@ internal static class FollowReport
 
     private static void WriteModels(TextOutput text, FollowRuleInfo rule, int maxShown)
     {
-        var models = rule.Models.OrderBy(model => model.State == "preserved").ThenBy(model => model.State != "queued");
+        var models = rule.Models.OrderBy(model => model.GetState() == FollowStatus.Preserved).ThenBy(model => model.GetState() != FollowStatus.Queued);
         var (table, shown) = (new Table("MODEL", ">SIZE", "STATE"), text.GetShownCount(rule.Models.Count, maxShown));
         foreach (var (model, state) in models.Take(shown).Select(one => (one, FollowFormatter.FormatState(one))))
             table.Add(

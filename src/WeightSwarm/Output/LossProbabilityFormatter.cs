@@ -1,3 +1,4 @@
+using WeightSwarm.Node.Api.Control;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
@@ -16,7 +17,7 @@ internal static class LossProbabilityFormatter
     /// </summary>
     public static string Format(ModelHealth model, LifetimeInfo? lifetime) =>
         !model.HasLossWithinAYear ? "-"
-        : model.Risk == "lost" ? "lost now"
+        : model.GetRisk() == ModelLossRisk.Lost ? "lost now"
         : lifetime is { Measured: true } ? Format(model.LossWithinAYear)
         : !IsHigh(model) ? "unlikely"
         : model.LossWithinAYear < 0.5 ? "possible" : "likely";

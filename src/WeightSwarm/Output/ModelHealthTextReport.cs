@@ -15,9 +15,6 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
     // Limits on a terminal: the rows of the table, and the lines of each list below it.
     private const int MaxRows = 20, MaxNotes = 5;
 
-    private static readonly string[] _worstFirst =
-        ["lost", "critical", UnreachableNodeFormatter.Risk, "endangered", "thin", "safe"];
-
     private readonly ModelNameFormatter _names = new(reply.Models.Select(model => (model.Name, model.Revision)));
     private readonly ILookup<string, string> _fullCommits =
         reply.Models.Where(model => model.Extent == "commit").ToLookup(model => model.Name, model => model.Revision);
@@ -34,7 +31,7 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
                 "This node cannot reach any peers, so the following may be out of date. Run `weightswarm doctor`.");
         List<ModelHealth> models = [.. text.IsTerminal ? SortWorstFirst(reply.Models) : reply.Models];
         text.Line(Summarise());
-        if (text.IsTerminal && models.Count > MaxRows && models[0].Risk != "safe")
+        if (text.IsTerminal && models.Count > MaxRows && models[0].GetRisk() != ModelLossRisk.Safe)
             text.Line($"By risk: {string.Join(", ", models.CountBy(m => m.Risk).Select(r => $"{r.Value} {r.Key}"))}.");
         if (reply.ModelsUnlisted > 0) text.Line(UncataloguedModelHints.Summarise(reply.ModelsUnlisted));
         WriteOrigins(text, now);
@@ -65,7 +62,7 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
     }
 
     private static IEnumerable<ModelHealth> SortWorstFirst(IEnumerable<ModelHealth> models) => models
-        .OrderBy(model => Array.IndexOf(_worstFirst, model.Risk))
+        .OrderByRisk(model => model.GetRisk())
         .ThenByDescending(HasOriginChanged).ThenBy(model => model.Missing is null)
         .ThenBy(model => model.Counted).ThenByDescending(model => model.LossWithinAYear)
         .ThenBy(model => model.Name, StringComparer.Ordinal);
@@ -123,7 +120,7 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
 
     private string Summarise()
     {
-        var (all, unsafeCount) = (reply.Models.Count, reply.Models.Count(model => model.Risk != "safe"));
+        var (all, unsafeCount) = (reply.Models.Count, reply.Models.Count(model => model.GetRisk() != ModelLossRisk.Safe));
         var incomplete = reply.Models.Count(model => model.Missing is not null);
         var missingNote = incomplete == 0 ? "" : all == 1
             ? " Some of its files are missing." : $" {incomplete} {(incomplete == 1 ? "is" : "are")} missing files.";
@@ -184,7 +181,7 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
             yield return $"{model.Online} of its {Plural.Format(model.Counted, "copy", "copies")} online"
                 + (model.Fetching > 0 && model.NextCopy is null ? ", and another copy is in progress" : "");
         if (model.Counted < model.TargetCopies + model.Leaving
-            || model.Risk == "safe" && LossProbabilityFormatter.IsHigh(model))
+            || model.GetRisk() == ModelLossRisk.Safe && LossProbabilityFormatter.IsHigh(model))
             yield return DescribeShortfall(model);
         if (model.HasWhole && model.Whole < model.Counted) yield return WholeCopyFormatter.Describe(model);
         // In a long list, one remark with a placeholder stands for all such models.
@@ -194,7 +191,7 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
         if (MissingFilesFormatter.DescribeExtent(model.Extent, repository, revision) is { Length: > 0 } extent
             && !HasFullCommit(model))
             yield return extent;
-        foreach (var needed in model.Needed.Where(ModelDependencyFormatter.IsMissing))
+        foreach (var needed in model.Needed.Where(ReplyStateReader.IsMissing))
             yield return $"cannot run without {ModelDependencyFormatter.FormatName(needed)}: " +
                 $"{ModelDependencyFormatter.FormatRemedy(needed)}";
     }
@@ -207,7 +204,7 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
         const string Invite = "invite one with `weightswarm invite`";
         var copies = $"{model.Counted} of {model.TargetCopies} copies";
         if (model.Leaving > 0) copies += $", {model.Leaving} about to be deleted";
-        if (model.Risk == "lost")
+        if (model.GetRisk() == ModelLossRisk.Lost)
             return $"at least one part is lost. {LostModelRemedy.Format(model.InfoHashV2)}";
         if (model.Counted == 0 && model.NextCopy is null)
             return $"a copy exists, but does not count; `weightswarm why {ShellQuoting.Quote(model.Name)}` shows why";

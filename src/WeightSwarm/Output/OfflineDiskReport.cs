@@ -1,4 +1,5 @@
 using WeightSwarm.Node.Lifecycle.Recovery;
+using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
@@ -28,7 +29,7 @@ internal static class OfflineDiskReport
     /// <summary>Creates the error for an incomplete restore, with one line per missing range.</summary>
     public static CliException ExplainMissing(
         string problem, string folder, IReadOnlyList<MissingFileRange> missing, IEnumerable<string> warnings) => new(
-        ExitCode.Incomplete, "incomplete",
+        ExitCode.Incomplete, ErrorCode.Incomplete,
         $"{problem}: " +
         $"{ByteSize.FormatCompact((ulong)missing.Sum(r => r.Bytes))} in " +
         $"{Plural.Format((ulong)missing.DistinctBy(r => r.Path).Count(), "file")} is missing or damaged. The rest is " +

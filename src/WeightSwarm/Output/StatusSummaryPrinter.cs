@@ -1,4 +1,5 @@
 using WeightSwarm.Node.Api.Control;
+using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
@@ -59,7 +60,7 @@ internal static class StatusSummaryPrinter
                 : "nothing donated; only your own files are shared";
         var donated = Sum(donation => donation.QuotaBytes);
         var used = Sum(donation => donation.UsedBytes);
-        var unavailable = reply.Donations.Count(donation => donation.State != "present");
+        var unavailable = reply.Donations.Count(donation => donation.GetState() != DonationState.Present);
         if (unavailable == reply.Donations.Count)
             return $"{ByteSize.FormatCompact(donated)} donated, currently not accepting new data";
         // An empty donation still contains a few metadata files.
@@ -76,7 +77,7 @@ internal static class StatusSummaryPrinter
     /// Returns how many more bytes a donated folder can take. Both its quota and its volume's free space limit this;
     /// space reserved for the owner does not count as free.
     /// </summary>
-    private static ulong GetFreeBytes(DonationInfo donation) => donation.State != "present" ? 0 : Math.Min(
+    private static ulong GetFreeBytes(DonationInfo donation) => donation.GetState() != DonationState.Present ? 0 : Math.Min(
         donation.QuotaBytes - Math.Min(donation.QuotaBytes, donation.UsedBytes),
         donation.VolumeFreeBytes - Math.Min(donation.VolumeFreeBytes, donation.ReserveBytes));
 

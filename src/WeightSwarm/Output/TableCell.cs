@@ -1,4 +1,5 @@
 using Spectre.Console;
+using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
@@ -11,10 +12,10 @@ internal readonly record struct TableCell(string Text, Style? Style = null)
 
     /// <summary>Formats a risk level in its colour. A model with missing files is never green.</summary>
     public static TableCell FromRisk(string risk, MissingFiles? missing = null) => new(
-        MissingFilesFormatter.AppendLabel(risk, missing), risk switch
+        MissingFilesFormatter.AppendLabel(risk, missing), EnumNames.Parse<ModelLossRisk>(risk) switch
         {
-            "safe" when missing is null => new Style(Color.Green),
-            "safe" or "thin" => new Style(Color.Yellow),
+            ModelLossRisk.Safe when missing is null => new Style(Color.Green),
+            ModelLossRisk.Safe or ModelLossRisk.Thin => new Style(Color.Yellow),
             _ => new Style(Color.Red),
         });
 }

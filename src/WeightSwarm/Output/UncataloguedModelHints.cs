@@ -19,7 +19,7 @@ internal static class UncataloguedModelHints
         text.Line();
         foreach (var state in states) text.Line(state);
         text.Line("The network does not preserve models outside the catalogue, so yours may be the last copy.");
-        if (models.Any(model => model.State == "withdrawn"))
+        if (models.Any(model => model.GetState() == ModelState.Withdrawn))
             text.Line("To free the space of a withdrawn model: `weightswarm unshare MODEL --now`");
     }
 }

@@ -1,4 +1,5 @@
 using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Cli.Service;
 
@@ -82,13 +83,13 @@ internal sealed class FatOrNtfsVolume(HostMachine machine, CancellationToken can
         var table = File.Exists(fstab) ? await File.ReadAllTextAsync(fstab, cancellation) : "";
         CheckCanRemount(table, shared);
         if (await RunAsync("umount", MountPoint) is { Code: not 0 } busy)
-            throw new CliException(ExitCode.Refused, "volume-busy",
+            throw new CliException(ExitCode.Refused, ErrorCode.VolumeBusy,
                 $"cannot remount '{MountPoint}' ({busy.Output}): close the programs and shells that use it, and " +
                 "repeat this command");
         if (await MountAsync(shared) is { Code: not 0 } failed)
         {
             var isBack = (await MountAsync(FormatOptions(Owner.Group, Owner.Mode, fileMode))).Code == 0;
-            throw new CliException(ExitCode.Failure, "mount-failed",
+            throw new CliException(ExitCode.Failure, ErrorCode.MountFailed,
                 $"cannot mount '{MountPoint}' for the service ({failed.Output})" +
                 (isBack ? "; its previous mount was restored" : "; unplug the disk and plug it in again"));
         }
@@ -103,14 +104,14 @@ internal sealed class FatOrNtfsVolume(HostMachine machine, CancellationToken can
     {
         var point = ShellQuoting.Quote(MountPoint);
         if (Options.Contains("ro"))
-            throw new CliException(ExitCode.Refused, "read-only",
+            throw new CliException(ExitCode.Refused, ErrorCode.ReadOnly,
                 $"'{MountPoint}' is mounted read-only: repair its file system if `sudo dmesg` shows errors, and " +
                 "mount it again");
         var isListed = table.Split('\n').Select(line => line.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries))
             .Any(fields => fields is [[not '#', ..] source, var target, ..]
                 && (source == $"UUID={Uuid}" || source == Device || target.TrimEnd('/') == Escape(MountPoint)));
         if (isListed || Uuid.Length == 0)
-            throw new CliException(ExitCode.Refused, "mount-options",
+            throw new CliException(ExitCode.Refused, ErrorCode.MountOptions,
                 $"the service cannot write to '{MountPoint}', and its file system ({Type}) has no file owners: " +
                 $"give it the options {shared} in {Fstab}, run `sudo umount {point} && sudo mount {point}`, and " +
                 "repeat this command");

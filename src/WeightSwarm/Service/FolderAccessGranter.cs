@@ -3,6 +3,7 @@ using WeightSwarm.Cli.Connection;
 using WeightSwarm.Core.Content.Metadata;
 using WeightSwarm.Node.Import.Add;
 using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Cli.Service;
@@ -43,7 +44,7 @@ internal sealed class FolderAccessGranter(CliSession session, HostMachine machin
         {
             return await work(path);
         }
-        catch (Exception e) when (DaemonErrorMapper.TryFrom(e) is { Code: "not-writable" } error && CanGrant
+        catch (Exception e) when (DaemonErrorMapper.TryFrom(e) is { Code: ErrorCode.NotWritable } error && CanGrant
             && path.Length > 0 && ServicePathRules.GetWriteRejection(Path.TrimEndingDirectorySeparator(path)) is null)
         {
             if (!CanOffer) throw AddHint(error);
@@ -64,7 +65,7 @@ internal sealed class FolderAccessGranter(CliSession session, HostMachine machin
         {
             return await work();
         }
-        catch (Exception e) when (DaemonErrorMapper.TryFrom(e) is { Code: "unreadable" } error && CanGrant
+        catch (Exception e) when (DaemonErrorMapper.TryFrom(e) is { Code: ErrorCode.Unreadable } error && CanGrant
             && machine.FindRealPath(path) is { } real && !ServicePathRules.IsSystem(real))
         {
             if (!CanOffer) throw AddHint(error);
@@ -112,10 +113,10 @@ internal sealed class FolderAccessGranter(CliSession session, HostMachine machin
             folder);
         var links = new ModelLinkPolicy(machine.ResolvePath(model), filter);
         if (links.GetRejection(Path.GetRelativePath(model, file)) is { } reason)
-            throw new CliException(ExitCode.Refused, ModelLinkPolicy.ErrorCode, reason);
+            throw new CliException(ExitCode.Refused, ErrorCode.OutsideLink, reason);
     }
 
-    private static CliException AddHint(CliException error) => new(error.ExitCode, error.Code, error.Message)
+    private static CliException AddHint(CliException error) => new(error, error.Message)
     {
         Details = ["Repeat this command with --yes to give the service access to the folder."],
     };
@@ -145,7 +146,7 @@ internal sealed class FolderAccessGranter(CliSession session, HostMachine machin
         session.PrintHint($"{problem} This command will:");
         foreach (var change in changes.Append("restart the service")) session.PrintHint($"  - {change}");
         if (!yes && !session.Confirm("Continue?", byDefault: true))
-            throw new CliException(ExitCode.Failure, "not-confirmed", "nothing was changed");
+            throw new CliException(ExitCode.Failure, ErrorCode.NotConfirmed, "nothing was changed");
     }
 
     private async Task GrantAsync(

@@ -1,3 +1,5 @@
+using WeightSwarm.Node.Platform.Runtime;
+
 namespace WeightSwarm.Cli.Service;
 
 /// <summary>
@@ -23,7 +25,7 @@ internal static class ProgramFileList
     {
         if (_required.FirstOrDefault(name => !Exists(name)) is { } missing)
             throw new CliException(
-                ExitCode.Failure, "setup",
+                ExitCode.Failure, ErrorCode.Setup,
                 $"{Path.Combine(folder, missing)} is missing: unpack the whole archive, and run the program there");
         var managed = Exists(Dependencies) ? ReadManagedFiles(Path.Combine(folder, Dependencies)) : [];
         return [.. _required.Union(_optional).Union(managed).Where(Exists)];

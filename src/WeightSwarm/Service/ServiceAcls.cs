@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Content.Metadata;
 using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Cli.Service;
 
@@ -66,7 +67,7 @@ internal sealed class ServiceAcls(HostMachine machine)
             catch (IOException e)
             {
                 var mode = rights == PosixAcl.Search ? "o+x" : "-R o+rX";
-                throw new CliException(ExitCode.Refused, "folder-out-of-reach",
+                throw new CliException(ExitCode.Refused, ErrorCode.FolderOutOfReach,
                     $"cannot give the service's user access to {e.Message}. To give it to all users instead, run " +
                     $"`sudo chmod {mode} {ShellQuoting.Quote(path)}`, and then repeat this command");
             }

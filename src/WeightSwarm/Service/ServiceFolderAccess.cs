@@ -1,4 +1,5 @@
 using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Cli.Service;
@@ -38,11 +39,11 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
     {
         // The rules apply to where a link leads, and the daemon records a donation by its real path.
         path = machine.FindRealPath(path) ?? throw new CliException(
-            ExitCode.Usage, "not-a-folder", $"'{path}' contains a dangling symbolic link: specify a folder");
+            ExitCode.Usage, ErrorCode.NotAFolder, $"'{path}' contains a dangling symbolic link: specify a folder");
         if (ServicePathRules.GetWriteRejection(path) is { } reason)
-            throw new CliException(ExitCode.Refused, "system-folder", reason);
+            throw new CliException(ExitCode.Refused, ErrorCode.SystemFolder, reason);
         if (File.Exists(machine.ResolvePath(path)))
-            throw new CliException(ExitCode.Usage, "not-a-folder", $"'{path}' is a file: specify a folder");
+            throw new CliException(ExitCode.Usage, ErrorCode.NotAFolder, $"'{path}' is a file: specify a folder");
         var folder = path;
         if (await GetOwnerAsync(folder) is not (null or ServiceInstaller.User) && !IsDonation(folder))
             folder = Path.Combine(path, ServiceSandbox.Subfolder);
@@ -51,11 +52,11 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
         if (owner is not (null or ServiceInstaller.User) && volume is null)
         {
             if (IsDonation(folder))
-                throw new CliException(ExitCode.Refused, "folder-taken",
+                throw new CliException(ExitCode.Refused, ErrorCode.FolderTaken,
                     $"'{folder}' is a donated folder that belongs to '{owner}'. If its node is gone, run `sudo chown "
                     + $"-R {ServiceInstaller.User}: {ShellQuoting.Quote(folder)}`, repeat this command, and adopt it " +
                     $"with `sudo weightswarm donate SIZE {ShellQuoting.Quote(folder)} --take-over`");
-            throw new CliException(ExitCode.Refused, "folder-taken",
+            throw new CliException(ExitCode.Refused, ErrorCode.FolderTaken,
                 $"the service needs '{folder}', but it belongs to '{owner}': move it away, or specify another folder");
         }
         return new FolderWriteGrant(
@@ -81,7 +82,7 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
         if (!ServicePathRules.IsHome(folder.Path) && !await TestAccessAsync("-w", folder.Path))
         {
             if (!folder.Exists) await machine.Run("rmdir", [machine.ResolvePath(folder.Path)], cancellation);
-            throw new CliException(ExitCode.Refused, "folder-out-of-reach",
+            throw new CliException(ExitCode.Refused, ErrorCode.FolderOutOfReach,
                 $"the service's user '{ServiceInstaller.User}' cannot reach '{folder.Path}' because a parent folder " +
                 "denies access: mount the volume elsewhere, such as at /mnt/disk2, or 'chmod o+x' that folder");
         }
@@ -140,7 +141,7 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
     {
         AddAcls(folder.Acls);
         if (folder.Binds.Count == 0 && !await TestAccessAsync("-r", folder.Path))
-            throw new CliException(ExitCode.Refused, "not-readable",
+            throw new CliException(ExitCode.Refused, ErrorCode.NotReadable,
                 $"the service's user '{ServiceInstaller.User}' cannot read '{folder.Path}': grant access with `sudo " +
                 $"chmod -R o+rX {ShellQuoting.Quote(folder.Path)}`, and 'chmod o+x' any parent folder that denies it");
         foreach (var path in folder.Binds) log($"gave the service read access to {path}");
@@ -161,7 +162,7 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
 
     private string GetExistingRealPath(string path) =>
         Path.Exists(machine.ResolvePath(path)) && machine.FindRealPath(path) is { } real ? real
-        : throw new CliException(ExitCode.NotFound, "no-such-path", $"'{path}' does not exist: check the path");
+        : throw new CliException(ExitCode.NotFound, ErrorCode.NoSuchPath, $"'{path}' does not exist: check the path");
 
     private void CheckCanOffer(string real, UnixUser? caller)
     {
@@ -170,11 +171,11 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
         if (real == "/" || ServicePathRules.IsWholeHome(real)
             || Paths.IsWithin(UnixUser.Find(FileOwner.GetUserId(path)).Home, real)
             || Paths.IsWithin(caller?.Home ?? "", real))
-            throw new CliException(ExitCode.Refused, "whole-home",
+            throw new CliException(ExitCode.Refused, ErrorCode.WholeHome,
                 $"this would let the service read all of {real}: specify a model's own folder");
         if (caller is not null
             && !(caller.CanRead(path) && SymlinkPathResolver.ListParents(path).All(caller.CanSearch)))
-            throw new CliException(ExitCode.Refused, "not-readable",
+            throw new CliException(ExitCode.Refused, ErrorCode.NotReadable,
                 $"you cannot read '{real}' without sudo, so you cannot give the service access to it: copy the model " +
                 "to a folder of your own");
     }
@@ -184,7 +185,7 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
         var path = machine.ResolvePath(folder.Path);
         // The path may have changed while the user was being asked.
         if (Path.Exists(path) || machine.FindRealPath(folder.Path) != folder.Path)
-            throw new CliException(ExitCode.Refused, "folder-taken",
+            throw new CliException(ExitCode.Refused, ErrorCode.FolderTaken,
                 $"'{folder.Path}' changed while this command was running: repeat this command");
         try
         {
@@ -192,7 +193,7 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new CliException(ExitCode.Failure, "folder-not-made",
+            throw new CliException(ExitCode.Failure, ErrorCode.FolderNotMade,
                 $"cannot create '{folder.Path}' for the service ({e.Message}): the volume must be writable and use " +
                 "a file system that supports ownership, such as ext4");
         }

@@ -1,5 +1,6 @@
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Settings;
 using WeightSwarm.Node.State.Store;
 
@@ -178,7 +179,7 @@ internal sealed class ServiceInstaller(HostMachine machine, Action<string> log, 
     private void RequireRoot(string command)
     {
         if (machine.IsRoot) return;
-        throw new CliException(ExitCode.Refused, "needs-root",
+        throw new CliException(ExitCode.Refused, ErrorCode.NeedsRoot,
             $"'service {command}' requires root: run 'sudo weightswarm service {command}'");
     }
 
@@ -204,7 +205,7 @@ internal sealed class ServiceInstaller(HostMachine machine, Action<string> log, 
     {
         var result = await machine.Run(program, arguments, cancellation);
         if (result.Code == 0) return;
-        throw new CliException(ExitCode.Failure, "program-failed",
+        throw new CliException(ExitCode.Failure, ErrorCode.ProgramFailed,
             $"'{program} {string.Join(' ', arguments)}' exited with code {result.Code}: {result.Output}");
     }
 }

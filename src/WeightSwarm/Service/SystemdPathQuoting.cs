@@ -1,3 +1,5 @@
+using WeightSwarm.Node.Platform.Runtime;
+
 namespace WeightSwarm.Cli.Service;
 
 /// <summary>Quotes paths for systemd units (see systemd.syntax(7)); '%' starts a specifier anywhere.</summary>
@@ -9,7 +11,7 @@ internal static class SystemdPathQuoting
     {
         if (value.Any(char.IsControl))
         {
-            throw new CliException(ExitCode.Usage, "path-not-representable",
+            throw new CliException(ExitCode.Usage, ErrorCode.PathNotRepresentable,
                 $"the path '{value}' contains a control character, which a systemd unit cannot represent: rename the " +
                 "folder");
         }

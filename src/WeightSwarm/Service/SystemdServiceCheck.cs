@@ -1,6 +1,6 @@
-using WeightSwarm.Cli.Connection;
 using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 
@@ -35,7 +35,7 @@ internal sealed class SystemdServiceCheck(HostMachine machine, string folder, Ca
     public async Task<Diagnostic> DiagnoseUnreachableAsync(CliException error)
     {
         if (ContainerEnvironment.IsCurrent) return DiagnoseContainer(error);
-        if (error.Code == DaemonConnection.NotPermitted)
+        if (error.Code == ErrorCode.DaemonNotPermitted)
             return new Diagnostic(
                 DiagnosticKinds.NotPermitted, folder, $"You do not have permission to control the daemon for {folder}",
                 folder == StateFolder.SystemPath
@@ -65,7 +65,7 @@ internal sealed class SystemdServiceCheck(HostMachine machine, string folder, Ca
         }
     }
 
-    private Diagnostic DiagnoseContainer(CliException error) => error.Code == DaemonConnection.NotPermitted
+    private Diagnostic DiagnoseContainer(CliException error) => error.Code == ErrorCode.DaemonNotPermitted
         ? new Diagnostic(
             DiagnosticKinds.NotPermitted, folder, $"You do not have permission to control the daemon for {folder}",
             ContainerEnvironment.UserAdvice)

@@ -1,5 +1,6 @@
 using WeightSwarm.Cli.Service;
 using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Cli.Setup;
@@ -19,10 +20,10 @@ internal sealed class GroupMembershipStep(CliSession session, HostMachine machin
             throw CliException.Usage(
                 $"--user applies only to the system service, not to the daemon for {session.DaemonFolder}");
         var groups = await ListGroupsAsync(user) ?? throw new CliException(
-            ExitCode.NotFound, "no-such-user", $"there is no user '{user}' on this machine: check --user");
+            ExitCode.NotFound, ErrorCode.NoSuchUser, $"there is no user '{user}' on this machine: check --user");
         if (!machine.IsRoot && !groups.Contains(Group))
             throw new CliException(
-                ExitCode.Refused, "needs-root",
+                ExitCode.Refused, ErrorCode.NeedsRoot,
                 $"giving a user access requires root: run `sudo weightswarm setup --user {ShellQuoting.Quote(user)}`");
     }
 
@@ -40,7 +41,7 @@ internal sealed class GroupMembershipStep(CliSession session, HostMachine machin
         // Unlike usermod, gpasswd also takes accounts from a directory service.
         var result = await machine.Run("gpasswd", ["--add", user, Group], session.Cancellation);
         return result.Code == 0 ? user : throw new CliException(
-            ExitCode.Failure, "program-failed", $"cannot add '{user}' to the group '{Group}': {result.Output}");
+            ExitCode.Failure, ErrorCode.ProgramFailed, $"cannot add '{user}' to the group '{Group}': {result.Output}");
     }
 
     private async Task<bool> ConfirmAsync(string user)

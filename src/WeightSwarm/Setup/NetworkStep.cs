@@ -1,6 +1,7 @@
 using WeightSwarm.Cli.Commands;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Setup;
@@ -46,7 +47,7 @@ internal sealed class NetworkStep(CliSession session, SetupPrompt prompt)
     private async Task<JoinOutcome?> JoinAsync(string text, IReadOnlyList<string> at, NetworkInfo? current)
     {
         var invite = NetworkInvite.Parse(text, out var problem)
-            ?? throw new CliException(ExitCode.Usage, "bad-invite", problem);
+            ?? throw new CliException(ExitCode.Usage, ErrorCode.BadInvite, problem);
         if (current is not null && current.NetworkId != invite.Network.ToString())
             throw CreateHasNetworkError(current, $"to switch, run `weightswarm network join {invite}`");
         using var daemon = await session.ConnectAsync();
@@ -83,7 +84,7 @@ internal sealed class NetworkStep(CliSession session, SetupPrompt prompt)
     }
 
     private static CliException CreateHasNetworkError(NetworkInfo current, string remedy) => new(
-        ExitCode.Refused, "has-network",
+        ExitCode.Refused, ErrorCode.HasNetwork,
         "this node already belongs to the " + (current.CharterKnown
             ? $"{(current.Private ? "private" : "public")} network '{current.Name}'" : $"network {current.NetworkId}") +
         $", so nothing was changed; {remedy}");

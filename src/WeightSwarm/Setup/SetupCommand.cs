@@ -2,6 +2,7 @@ using Grpc.Core;
 using WeightSwarm.Cli.Service;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Node.Api.Control;
+using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Setup;
@@ -122,7 +123,7 @@ internal static class SetupCommand
             missing.Add("--donate SIZE or --donate none");
         if (missing.Count == 0) return;
         throw new CliException(
-            ExitCode.Usage, "usage",
+            ExitCode.Usage, ErrorCode.Usage,
             "setup can ask questions only on a terminal and without --json, so nothing was changed; add --yes to " +
             "take the defaults, or specify:")
         {

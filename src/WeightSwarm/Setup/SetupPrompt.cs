@@ -1,4 +1,5 @@
 using WeightSwarm.Cli.Connection;
+using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Cli.Setup;
 
@@ -71,6 +72,6 @@ internal sealed class SetupPrompt(CliSession session, bool yes)
         if (await Task.Run(session.Terminal.In.ReadLine).WaitAsync(session.Cancellation) is { } line)
             return line.Trim();
         await session.Terminal.Error.WriteLineAsync();
-        throw new CliException(ExitCode.Interrupted, "interrupted", $"interrupted: {AfterInterrupt}");
+        throw new CliException(ExitCode.Interrupted, ErrorCode.Interrupted, $"interrupted: {AfterInterrupt}");
     }
 }

@@ -1,6 +1,8 @@
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Node.Api.Control;
 using WeightSwarm.Node.State.Diagnostics;
+using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Setup;
@@ -13,7 +15,7 @@ internal static class SetupReport
 
     public static string FormatDonations(IEnumerable<DonationInfo> donations) => string.Join(", ", donations.Select(
         donation => $"{ByteSize.FormatCompact(donation.QuotaBytes)} in {donation.Path}" +
-            (donation.State == "present" ? "" : $" ({donation.State})")));
+            (donation.GetState() == DonationState.Present ? "" : $" ({donation.State})")));
 
     /// <summary>
     /// Prints the result of <c>setup</c>. <paramref name="user"/> is the account that can control the daemon without

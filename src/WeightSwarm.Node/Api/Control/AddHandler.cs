@@ -53,7 +53,7 @@ internal sealed class AddHandler(
     private static AddModelRequest Map(AddRequest request, UnixUser caller)
     {
         if (!Path.IsPathRooted(request.Path))
-            throw CommandException.Usage("bad-path", $"{request.Path} is not an absolute path");
+            throw CommandException.Usage(ErrorCode.BadPath, $"{request.Path} is not an absolute path");
         if (ServiceSandbox.Detect().ExplainNotReadable(request.Path) is { } reason)
             throw CommandException.NotReadable(reason);
         return new AddModelRequest(request.Path, ModelDownloadHandler.ToOptions(request))

@@ -74,7 +74,7 @@ internal static class AddModelPreviewMapper
     }
 
     private static PreviewProblem? MapProblem(CommandException? error) =>
-        error is null ? null : new() { Code = error.Code, Message = error.Message, ExitCode = (uint)error.Exit };
+        error is null ? null : new() { Code = error.Code.ToName(), Message = error.Message, ExitCode = (uint)error.Exit };
 
     private static void Fill(PreviewInfo info, AddModelPlan plan)
     {

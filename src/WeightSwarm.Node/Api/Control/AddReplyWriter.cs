@@ -105,9 +105,9 @@ internal sealed class AddReplyWriter(SwarmHandle swarm, ModelLookup lookup, Down
         return reply;
     }
 
-    private static AddProgress Map(string phase, FileHashProgress hashed) => new()
+    private static AddProgress Map(AddPhase phase, FileHashProgress hashed) => new()
     {
-        Phase = phase,
+        Phase = phase.ToName(),
         File = hashed.File,
         BytesDone = (ulong)hashed.Bytes,
         BytesTotal = (ulong)hashed.TotalBytes,

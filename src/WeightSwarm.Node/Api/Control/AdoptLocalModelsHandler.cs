@@ -82,10 +82,10 @@ internal sealed class AdoptLocalModelsHandler(
     {
         foreach (var path in model.Files.Select(file => file.Place).Append(model.Path))
             if (!Path.IsPathRooted(path))
-                throw CommandException.Usage("bad-path", $"'{path}' is not an absolute path");
+                throw CommandException.Usage(ErrorCode.BadPath, $"'{path}' is not an absolute path");
         foreach (var file in model.Files)
             if (ModelPath.Validate(file.Path) is { } fault)
-                throw CommandException.Usage("bad-path", $"the file '{file.Path}' of {model.Path} {fault}");
+                throw CommandException.Usage(ErrorCode.BadPath, $"the file '{file.Path}' of {model.Path} {fault}");
         return new DiscoveredModel
         {
             Store = new ToolCacheFolder("", model.Store),
@@ -114,7 +114,7 @@ internal sealed class AdoptLocalModelsHandler(
             PrivateReason = access.PrivateReason,
             Licence = access.Licence,
             NameConfirmed = access.Exists,
-            Standing = status.Sharing.ToString().ToLowerInvariant(),
+            Standing = status.Sharing.ToName(),
             Copies = (uint)status.Copies,
             TargetCopies = (uint)status.Target,
             Model = status.Entry?.Model ?? "",

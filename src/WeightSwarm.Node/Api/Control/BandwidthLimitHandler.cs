@@ -28,7 +28,7 @@ internal sealed class BandwidthLimitHandler(
         var hasRate = request.HasUp || request.HasDown;
         if (!hasRate && !request.HasMonthly)
             throw CommandException.Usage(
-                "no-rate", "no rate given: use --up RATE, --down RATE, or both, or --monthly SIZE");
+                ErrorCode.NoRate, "no rate given: use --up RATE, --down RATE, or both, or --monthly SIZE");
         if (request.HasMonthly) ValidateMonthly(request, hasRate);
         var rule = new RateLimitRule(
             [.. request.When.Select(ParseWindow).Distinct()],
@@ -37,7 +37,7 @@ internal sealed class BandwidthLimitHandler(
         var schedule = hasRate ? bandwidth.CliRules.With(rule) : bandwidth.CliRules;
         if (schedule.Rules.Length > MaxRules)
             throw CommandException.Usage(
-                "too-many-rules", $"there are already {MaxRules} rules: remove some with `limits clear`");
+                ErrorCode.TooManyRules, $"there are already {MaxRules} rules: remove some with `limits clear`");
         if (request.HasMonthly) monthly.SetCliCap((long)request.Monthly);
         return await ApplyAsync(schedule, cancellation);
     }
@@ -52,7 +52,7 @@ internal sealed class BandwidthLimitHandler(
             kept = rules.RemoveAll(r => r.When == when);
             if (kept.Length == rules.Length)
                 throw new CommandException(
-                    CommandExitCode.NotFound, "no-such-rule",
+                    CommandExitCode.NotFound, ErrorCode.NoSuchRule,
                     bandwidth.Configured.Rules.Any(r => r.When == when)
                         ? $"the rule for '{when}' comes from the configuration: change it there, or set another rule " +
                             "for these times; `weightswarm config show` shows where it is defined"
@@ -120,24 +120,24 @@ internal sealed class BandwidthLimitHandler(
 
     private static WeeklyTimeWindow ParseWindow(string text) => WeeklyTimeWindow.Parse(text)
         ?? throw CommandException.Usage(
-            "bad-when",
+            ErrorCode.BadWhen,
             $"'{text}' is not a valid time window; examples: 'mon-fri 08:00-18:00', 'sat,sun' or '22:00-06:00'");
 
     private static void ValidateMonthly(SetLimitsRequest request, bool hasRate)
     {
         if (request.Monthly > long.MaxValue)
             throw CommandException.Usage(
-                "bad-size", $"--monthly {request.Monthly} bytes is out of range: use a size such as 1TB, or unlimited");
+                ErrorCode.BadSize, $"--monthly {request.Monthly} bytes is out of range: use a size such as 1TB, or unlimited");
         if (request.When.Count > 0 && !hasRate)
             throw CommandException.Usage(
-                "bad-when", $"--when '{request.When[0]}' applies only to --up and --down: use --monthly without it");
+                ErrorCode.BadWhen, $"--when '{request.When[0]}' applies only to --up and --down: use --monthly without it");
     }
 
     private static int ValidateRate(ulong rate, string direction)
     {
         if (rate == 0 || rate is >= MinRate and <= int.MaxValue) return (int)rate;
         throw CommandException.Usage(
-            "bad-rate",
+            ErrorCode.BadRate,
             $"--{direction} {rate} bytes per second is out of range: use {ByteSize.Format((long)MinRate)} to " +
             $"{ByteSize.Format(int.MaxValue)}, or unlimited");
     }

@@ -2,6 +2,7 @@ using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Replication.Holdings;
 using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas;
 using WeightSwarm.V1;
 
@@ -44,7 +45,7 @@ internal static class BlockedDrainExplainer
 
     private static string? FormatSetDeadline(DonationInfo donation)
     {
-        var size = donation.State is "returning" or "draining" ? "0"
+        var size = donation.GetState() is DonationState.Returning or DonationState.Draining ? "0"
             : donation.UsedBytes > donation.QuotaBytes + donation.TrashBytes ? $"{donation.QuotaBytes}B" : null;
         return size is null || donation.DeadlineMs > 0 ? null
             : $"`weightswarm donate {size} {ShellQuoting.Quote(donation.Path)} --deadline 1h`";

@@ -57,7 +57,7 @@ public sealed record ClientRestore(
         catch (IOException e) when (Disk.Classify(e) == DiskError.Full)
         {
             throw new CommandException(
-                CommandExitCode.NoSpace, "no-space",
+                CommandExitCode.NoSpace, ErrorCode.NoSpace,
                 $"the volume of {Request.Folder} is full; free some space and run the same command to resume");
         }
     }
@@ -77,7 +77,7 @@ public sealed record ClientRestore(
         };
         var outcome = shelf is null ? await pipeline.RunAsync(Request.Verify)
             : await shelf.WriteAsync(() => pipeline.RunAsync(onlyVerifies: false));
-        return RestoreReplyMapper.Map(folder, outcome, inspects: source.Model?.State == ModelReplyMapper.Proposed);
+        return RestoreReplyMapper.Map(folder, outcome, inspects: source.Model?.GetState() == ModelState.Proposed);
     }
 
     private CommitProofResult? CheckProof(RestoreSource source, IEnumerable<ManifestFile> files, string folder)

@@ -29,15 +29,15 @@ internal sealed class CommitProofMapper(SwarmHandle swarm, CommitProofProvider p
         var found = await proofs.VerifyAsync(content, holders, getPath, isHashed: false, cancellation);
         if (found.IsRejected)
             throw new CommandException(
-                CommandExitCode.VerificationFailed, "proof-refused",
+                CommandExitCode.VerificationFailed, ErrorCode.ProofRefused,
                 $"{entry.Model} could not be proven to match its Git commit: {found.Problem}. Only its origin " +
                 "is in doubt: the model has not changed since it was catalogued");
         if (found.Problem.Length > 0)
             throw new CommandException(
-                CommandExitCode.Incomplete, "proof-not-here", $"{entry.Model}: {found.Problem}; try again later");
+                CommandExitCode.Incomplete, ErrorCode.ProofNotHere, $"{entry.Model}: {found.Problem}; try again later");
         if (found.Proof is not { } proof)
             throw new CommandException(
-                CommandExitCode.NotFound, "no-proof",
+                CommandExitCode.NotFound, ErrorCode.NoProof,
                 $"{entry.Model}@{entry.Revision} was added without proof that it matches a Git commit: its files " +
                 "match the catalogue, but there is no record of where they came from");
         var info = Map(found);

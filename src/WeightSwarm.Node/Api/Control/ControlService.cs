@@ -100,9 +100,9 @@ internal sealed class ControlService(IEnumerable<IControlHandler> handlers, Star
     {
         CommandException expected => expected,
         IOException when Disk.Classify(e) == DiskError.Full =>
-            new CommandException(CommandExitCode.NoSpace, "no-space", $"{e.Message}; free some space"),
+            new CommandException(CommandExitCode.NoSpace, ErrorCode.NoSpace, $"{e.Message}; free some space"),
         IOException or UnauthorizedAccessException or TorrentEngineException =>
-            new CommandException(CommandExitCode.Failure, "failure", e.Message),
+            new CommandException(CommandExitCode.Failure, ErrorCode.Failure, e.Message),
         _ => null,
     };
 
@@ -111,7 +111,7 @@ internal sealed class ControlService(IEnumerable<IControlHandler> handlers, Star
         new Metadata
         {
             { "weightswarm-exit", ((int)e.Exit).ToString(CultureInfo.InvariantCulture) },
-            { "weightswarm-code", e.Code },
+            { "weightswarm-code", e.Code.ToName() },
         });
 
     private static StatusCode ToStatusCode(CommandExitCode exit) => exit switch

@@ -29,10 +29,10 @@ internal sealed class CuratorCommandHandler(
     {
         if (request.Scope.Length > 256 || request.Scope.Any(char.IsControl))
             throw CommandException.Usage(
-                "bad-scope",
+                ErrorCode.BadScope,
                 $"--scope must be printable text of at most 256 characters (it has {request.Scope.Length})");
         if (request.BudgetBytes > 1UL << 60 || request.TermS > 100UL * 366 * 86_400)
-            throw CommandException.Usage("bad-limit", "--budget must be at most 1 EiB, and --for at most 100 years");
+            throw CommandException.Usage(ErrorCode.BadLimit, "--budget must be at most 1 EiB, and --for at most 100 years");
         await curators.AddAsync(
             request.Node, request.Scope, (long)request.BudgetBytes, (long)request.TermS * 1000,
             cancellation);

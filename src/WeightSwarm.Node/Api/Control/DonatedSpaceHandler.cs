@@ -31,7 +31,7 @@ internal sealed class DonatedSpaceHandler(
             throw CommandException.NotWritable(notPersistent);
         if (request.TakeOver && (bytes == 0 || request.DeadlineS > 0))
             throw CommandException.Usage(
-                "bad-take-over", "--take-over reuses another node's donated folder and keeps all its models, so it " +
+                ErrorCode.BadTakeOver, "--take-over reuses another node's donated folder and keeps all its models, so it " +
                 "requires a size above 0 and cannot be used with --deadline, which is for taking space back");
 
         List<string> warnings = [];
@@ -84,7 +84,7 @@ internal sealed class DonatedSpaceHandler(
     {
         if (request.Share > FullShare)
             throw CommandException.Usage(
-                "bad-share",
+                ErrorCode.BadShare,
                 $"cannot donate {request.Share / 100}.{request.Share % 100:00} % of the free space: use at most 100 %");
         var free = ledger.GetMaxQuota(request.Path);
         var bytes = (long)((Int128)free * request.Share / FullShare) / Megabyte * Megabyte;
@@ -102,7 +102,7 @@ internal sealed class DonatedSpaceHandler(
             throw CommandException.NotWritable(notWritable);
         var folder = request.Path.Length == 0 ? "the default folder" : request.Path;
         throw new CommandException(
-            CommandExitCode.NoSpace, "no-room",
+            CommandExitCode.NoSpace, ErrorCode.NoRoom,
             $"nothing can be donated in {folder}: all free space on its volume is " +
             "reserved or already donated. Free some space there, or choose another disk");
     }
@@ -112,19 +112,19 @@ internal sealed class DonatedSpaceHandler(
     {
         if (seconds > MaxDeadlineS)
             throw CommandException.Usage(
-                "bad-deadline", $"a deadline of {seconds} seconds exceeds the limit of ten years");
+                ErrorCode.BadDeadline, $"a deadline of {seconds} seconds exceeds the limit of ten years");
         return seconds == 0 ? null : store.Deadlines.StartTimer() + (long)seconds * 1000;
     }
 
     private static CommandException ToError(DonateResult result) => result.Outcome switch
     {
-        DonateOutcome.NotFound => new CommandException(CommandExitCode.NotFound, "no-such-donation", result.Message),
-        DonateOutcome.BadPath => new CommandException(CommandExitCode.Usage, "bad-path", result.Message),
-        DonateOutcome.TooLargeForVolume => new CommandException(CommandExitCode.NoSpace, "too-large", result.Message),
-        DonateOutcome.SmallerThanContents => new CommandException(CommandExitCode.Refused, "too-small", result.Message),
-        DonateOutcome.NotOnVolume => new CommandException(CommandExitCode.Refused, "not-on-volume", result.Message),
+        DonateOutcome.NotFound => new CommandException(CommandExitCode.NotFound, ErrorCode.NoSuchDonation, result.Message),
+        DonateOutcome.BadPath => new CommandException(CommandExitCode.Usage, ErrorCode.BadPath, result.Message),
+        DonateOutcome.TooLargeForVolume => new CommandException(CommandExitCode.NoSpace, ErrorCode.TooLarge, result.Message),
+        DonateOutcome.SmallerThanContents => new CommandException(CommandExitCode.Refused, ErrorCode.TooSmall, result.Message),
+        DonateOutcome.NotOnVolume => new CommandException(CommandExitCode.Refused, ErrorCode.NotOnVolume, result.Message),
         DonateOutcome.NotWritable or DonateOutcome.Unavailable =>
-            new CommandException(CommandExitCode.Failure, "not-writable", result.Message),
-        _ => new CommandException(CommandExitCode.Refused, "refused", result.Message),
+            new CommandException(CommandExitCode.Failure, ErrorCode.NotWritable, result.Message),
+        _ => new CommandException(CommandExitCode.Refused, ErrorCode.Refused, result.Message),
     };
 }

@@ -124,7 +124,7 @@ internal sealed partial class DonationConfigApplier(
             {
                 if (path.Length > 0 && !Directory.Exists(path) && !MayCreate(path))
                     throw CommandException.Usage(
-                        "no-folder", $"the folder {path} does not exist: create it, or mount its disk");
+                        ErrorCode.NoFolder, $"the folder {path} does not exist: create it, or mount its disk");
                 await donations.DonateAsync(new DonateRequest { Bytes = (ulong)bytes, Path = path }, stopping);
             }
             SaveAppliedSize(path, bytes, isFromEnvironment);

@@ -83,13 +83,7 @@ internal sealed class DonationReporter(
             ReserveBytes = (ulong)status.Donation.ReserveBytes,
             UsedBytes = (ulong)status.UsedBytes,
             VolumeFreeBytes = (ulong)status.VolumeFreeBytes,
-            State = status.State switch
-            {
-                DonationState.Present => "present",
-                DonationState.Away => "away",
-                DonationState.Draining => "draining",
-                _ => "returning",
-            },
+            State = status.State.ToName(),
             Reason = status.Reason,
             DeadlineMs = (ulong)(store.Deadlines.ToUnixMs(status.Donation.DeadlineMs) ?? 0),
             SlicesCached = (uint)cached.Count,

@@ -17,16 +17,22 @@ internal static class DownloadJobMapper
             Bytes = (ulong)stored.Bytes,
             StartedMs = (ulong)stored.StartedMs,
             EndedMs = (ulong)stored.EndedMs,
-            Code = stored.Code,
+            Code = stored.CodeName,
             Preview = job.IsPreview,
-            State = stored.Exit != 0 ? "failed" : job.IsFinished ? "done" : progress.WaitReason.Length > 0
-                ? "waiting" : "running",
+            State = GetState(job, progress).ToName(),
             Reason = job.IsFinished ? stored.Problem : progress.WaitReason,
         };
         if (job.IsFinished) return info;
-        info.Phase = progress.Phase;
+        info.Phase = progress.Phase.ToName();
         info.BytesDone = (ulong)Math.Max(0, progress.Done);
         info.BytesTotal = (ulong)progress.Total;
         return info;
+    }
+
+    private static JobState GetState(DownloadJob job, DownloadProgressSnapshot progress)
+    {
+        if (job.Stored.Exit != 0) return JobState.Failed;
+        if (job.IsFinished) return JobState.Done;
+        return progress.WaitReason.Length > 0 ? JobState.Waiting : JobState.Running;
     }
 }

@@ -164,7 +164,7 @@ internal sealed class FollowHandler(
     private static FollowedModelInfo Map(FollowDecision decision) => new()
     {
         Name = decision.Repository.Name,
-        State = decision.Status.ToString().ToLowerInvariant(),
+        State = decision.Status.ToName(),
         Code = decision.Code,
         Reason = decision.Reason,
         Bytes = (ulong)decision.Bytes,

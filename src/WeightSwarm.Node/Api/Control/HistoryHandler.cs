@@ -35,7 +35,7 @@ internal sealed class HistoryHandler(HistoryRecorder recorder, NodeStore store, 
     {
         if (request.Kind.Length > 0 && !HistoryFormatter.Kinds.Contains(request.Kind))
             throw CommandException.Usage(
-                "bad-kind",
+                ErrorCode.BadKind,
                 $"'{request.Kind}' is not a kind of event: use {string.Join(", ", HistoryFormatter.Kinds)}");
         await recorder.RefreshAsync(cancellation);
         var events = store.History.List();
@@ -67,7 +67,7 @@ internal sealed class HistoryHandler(HistoryRecorder recorder, NodeStore store, 
         found = events.FindAll(item => item.Model.Length > 0
             && (name.Contains('@', AnyCase) ? $"{item.Model}@{item.Revision}" : item.Model).Contains(name, AnyCase));
         return found.Count > 0 ? found : throw new CommandException(
-            CommandExitCode.NotFound, "no-such-model",
+            CommandExitCode.NotFound, ErrorCode.NoSuchModel,
             $"no model '{name}' in the catalogue or the history; `weightswarm ls` lists the models");
     }
 }

@@ -17,7 +17,7 @@ internal sealed class JoinNetworkHandler(
     public async Task<NetworkReply> CreateNetworkAsync(CreateNetworkRequest request, CancellationToken cancellation)
     {
         if (request.Name.Length is 0 or > 64 || request.Name.Any(char.IsControl))
-            throw CommandException.Usage("bad-name",
+            throw CommandException.Usage(ErrorCode.BadName,
                 $"the network's name has {request.Name.Length} characters; it must have 1 to 64");
         var predecessor = store.Membership.Get()?.Network;
         await membership.CreateAsync(request.Name, request.FromCurrent, basis => Apply(request, basis), cancellation);
@@ -40,10 +40,10 @@ internal sealed class JoinNetworkHandler(
     {
         var timings = request.Pace.Length == 0 ? defaults.Timings : TimingProfile.FindByName(request.Pace)
             ?? throw CommandException.Usage(
-                "bad-pace", $"--pace must be real (normal timers) or drill (short test timers), not '{request.Pace}'");
+                ErrorCode.BadPace, $"--pace must be real (normal timers) or drill (short test timers), not '{request.Pace}'");
         var slice = request.SliceBytes == 0 ? defaults.SliceBytes : (long)request.SliceBytes;
         if (slice is < 1 << 20 or > 1L << 40)
-            throw CommandException.Usage("bad-slice", $"--slice {request.SliceBytes} is outside 1 MiB to 1 TiB");
+            throw CommandException.Usage(ErrorCode.BadSlice, $"--slice {request.SliceBytes} is outside 1 MiB to 1 TiB");
         return NetworkCommandHandler.Apply(request.Copies, request.Domains, defaults) with
         {
             Timings = timings,

@@ -39,7 +39,7 @@ internal sealed class LocateModelFilesHandler(
         reply.OllamaLayers.AddRange(entry.OllamaLayers);
         reply.Architecture = entry.WeightMetadata?.Architecture ?? "";
         var content = table.GetContent(entry.ModelId) ?? throw new CommandException(
-            CommandExitCode.Incomplete, "not-here",
+            CommandExitCode.Incomplete, ErrorCode.NotHere,
             $"this node has no part of {entry.Model}: `weightswarm restore {ShellQuoting.Quote(entry.Model)} DIR` " +
             "downloads it to a folder that programs can load it from");
         var getPath = LocalModelFileLocator.CreatePathResolver(models, entry.ModelId);

@@ -45,12 +45,12 @@ internal sealed class MemberHandler(
         // The remedy gives full ids, because a prefix only resolves for a known node.
         if (!network.IsFounder)
             throw new CommandException(
-                CommandExitCode.Refused, "no-founder",
+                CommandExitCode.Refused, ErrorCode.NoFounder,
                 "only the founder can change the blocks of the whole network. For this node alone, run " +
                 $"`weightswarm peers {(request.Undo ? "unblock" : "block")} {string.Join(' ', nodes)}`");
         if (!request.Undo && swarm.RequireCharter().Curators.FirstOrDefault(c => nodes.Contains(c.Key)) is { } curator)
             throw new CommandException(
-                CommandExitCode.Refused, "is-curator",
+                CommandExitCode.Refused, ErrorCode.IsCurator,
                 $"{swarm.Current!.Describe(curator.Key)} is a curator, and could still change the catalogue: " +
                 $"first run `weightswarm network curator remove {curator.Key.ShortId}`");
         using var key = keys.LoadFounder();
@@ -65,7 +65,7 @@ internal sealed class MemberHandler(
         var (nodes, charter) = (Resolve(request, isBlock: false), swarm.RequireCharter());
         // A scope limits a curator's models, not its approvals.
         using var key = keys.FindForModel(charter.FindCurator(network.Self)?.Scope ?? "") ?? throw new CommandException(
-            CommandExitCode.Refused, "no-curator",
+            CommandExitCode.Refused, ErrorCode.NoCurator,
             "only the founder and curators can approve members; `weightswarm network curator list` shows them");
         await catalogue.ChangeMembersAsync(
             key, list => list with { Approved = Apply(list.Approved, nodes, request.Undo) }, cancellation);
@@ -84,16 +84,17 @@ internal sealed class MemberHandler(
     public static string FormatStanding(SwarmView? view, MemberRoster roster, NodeId id, bool isMember)
     {
         var node = view?.FindMember(id);
-        return (node?.Standing ?? roster.GetStanding(id)) switch
+        var standing = (node?.Standing ?? roster.GetStanding(id)) switch
         {
-            MemberStanding.Blocked => "blocked",
-            MemberStanding.BlockedHere => "blocked-here",
-            _ when !isMember => "absent",
-            MemberStanding.OverLimit => "over-limit",
-            MemberStanding.Unapproved => "unapproved",
-            MemberStanding.Counted when view is not null => "counted",
-            _ => "unconfirmed",
+            MemberStanding.Blocked => ReportedStanding.Blocked,
+            MemberStanding.BlockedHere => ReportedStanding.BlockedHere,
+            _ when !isMember => ReportedStanding.Absent,
+            MemberStanding.OverLimit => ReportedStanding.OverLimit,
+            MemberStanding.Unapproved => ReportedStanding.Unapproved,
+            MemberStanding.Counted when view is not null => ReportedStanding.Counted,
+            _ => ReportedStanding.Unconfirmed,
         };
+        return standing.ToName();
     }
 
     private async Task<MembersReply> ReportBlockAsync(List<NodeId> nodes, bool undo, CancellationToken cancellation)
@@ -121,7 +122,7 @@ internal sealed class MemberHandler(
             ? id : NodeIdPrefixResolver.Find(text, known, swarm.Current!.Nodes, "node", "network members"))
             .Distinct().ToList();
         return !isBlock || request.Undo || !nodes.Contains(network.Self) ? nodes : throw CommandException.Usage(
-            "own-node", $"{network.Self.ShortId} is this node; `weightswarm peers` lists the others");
+            ErrorCode.OwnNode, $"{network.Self.ShortId} is this node; `weightswarm peers` lists the others");
     }
 
     private static ImmutableSortedSet<NodeId> Apply(ImmutableSortedSet<NodeId> set, List<NodeId> nodes, bool undo) =>

@@ -27,7 +27,7 @@ internal sealed class ModelCommandHandler(
         reply.Facts = ModelMetadataReplyMapper.Map(entry, content?.Manifest.Files.Select(f => f.Path) ?? []);
         if (content is null)
             return request.WithMetainfo || request.WithProof
-                ? throw new CommandException(CommandExitCode.Incomplete, "no-metainfo", problem)
+                ? throw new CommandException(CommandExitCode.Incomplete, ErrorCode.NoMetainfo, problem)
                 : reply;
         reply.Files.AddRange(content.Manifest.Files.Select(ModelReplyMapper.Map));
         var hints = await links.GetHintsAsync(content, cancellation);

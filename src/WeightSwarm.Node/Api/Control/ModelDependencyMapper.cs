@@ -22,18 +22,18 @@ internal sealed class ModelDependencyMapper
     {
         _states = relatedModels.SelectMany(GetNeeded).Select(needed => needed.Model)
             .Distinct(StringComparer.OrdinalIgnoreCase)
-            .ToDictionary(name => name, _ => "none", StringComparer.OrdinalIgnoreCase);
+            .ToDictionary(name => name, _ => DependencyState.None.ToName(), StringComparer.OrdinalIgnoreCase);
         if (_states.Count == 0) return;
         // Later states override earlier ones, since other revisions of a model may be proposed or downloading.
         foreach (var proposal in proposals.Where(proposal => proposal.RejectionReason is null))
-            Set(proposal.Entry.Model, "proposed");
-        foreach (var name in fetching) Set(name, "fetching");
+            Set(proposal.Entry.Model, DependencyState.Proposed.ToName());
+        foreach (var name in fetching) Set(name, DependencyState.Fetching.ToName());
         if (view is null) return;
         var known = view with { Models = [.. view.Models.Where(model => _states.ContainsKey(model.Entry.Model))] };
-        foreach (var model in known.Models.Where(model => !model.IsWatched)) Set(model.Entry.Model, "unwatched");
+        foreach (var model in known.Models.Where(model => !model.IsWatched)) Set(model.Entry.Model, DependencyState.Unwatched.ToName());
         foreach (var health in ModelHealthReport.FromView(known, now).Models.OrderByDescending(GetRank))
-            if (health.Risk != ModelLossRisk.Lost || _states[health.Entry.Model] == "none")
-                Set(health.Entry.Model, IsPartial(health) ? "partial" : ModelHealthReport.FormatRisk(health.Risk));
+            if (health.Risk != ModelLossRisk.Lost || _states[health.Entry.Model] == DependencyState.None.ToName())
+                Set(health.Entry.Model, IsPartial(health) ? DependencyState.Partial.ToName() : health.Risk.ToName());
     }
 
     /// <summary>

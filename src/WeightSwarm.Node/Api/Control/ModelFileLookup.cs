@@ -42,7 +42,7 @@ internal sealed class ModelFileLookup(
             var (entry, globs) = await FindAsync(name, patterns, cancellation);
             return (entry, globs, null);
         }
-        catch (CommandException e) when (e.Code == "no-such-model")
+        catch (CommandException e) when (e.Code == ErrorCode.NoSuchModel)
         {
             if (!await reviews.MayResolveAsync(name, cancellation)) throw;
         }
@@ -52,7 +52,7 @@ internal sealed class ModelFileLookup(
         var snapshot = await swarm.GetSnapshotAsync(cancellation);
         if (!ModelLookup.FindAll(snapshot, store, ModelReference.Parse(name).Name).IsEmpty)
             throw new CommandException(
-                CommandExitCode.NotFound, "no-such-model",
+                CommandExitCode.NotFound, ErrorCode.NoSuchModel,
                 $"'{name}' is only proposed; to review it, use its ID instead: {proposal.Entry.ModelId}");
         // Only `show` displays a change, so only it replaces an earlier review.
         if (!reviews.HasChanged(proposal.Entry)) reviews.SetReviewed(proposal.Entry, isReviewed: true);

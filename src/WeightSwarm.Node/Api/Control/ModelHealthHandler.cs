@@ -42,8 +42,8 @@ internal sealed class ModelHealthHandler(
     {
         var entry = await lookup.FindForCheckAsync(name, cancellation);
         var state = (await lookup.DescribeAsync(entry, cancellation)).State;
-        return state == ModelReplyMapper.Catalogued ? entry.ModelId : throw new CommandException(
-            CommandExitCode.NotFound, "no-such-model",
+        return state == ModelState.Active.ToName() ? entry.ModelId : throw new CommandException(
+            CommandExitCode.NotFound, ErrorCode.NoSuchModel,
             $"{entry.Model} is not in the catalogue ({state}), so its copies are " +
             $"neither tracked nor repaired; `weightswarm show {ShellQuoting.Quote(name)}` shows what this node has " +
             "of it");
@@ -122,7 +122,7 @@ internal sealed class ModelHealthHandler(
         Whole = (uint)health.Whole,
         Fetching = (uint)health.Fetching,
         Online = (uint)health.Online,
-        Risk = ModelHealthReport.FormatRisk(health.Risk),
+        Risk = health.Risk.ToName(),
         UnreachableHolders = { health.Unreachable.Holders.Select(each => UnreachableNodeFormatter.Map(each, view)) },
         SlicesUnreachable = (uint)health.Unreachable.Slices,
         SlicesBelowTarget = (uint)health.SlicesBelowTarget,

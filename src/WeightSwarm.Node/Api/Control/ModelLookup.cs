@@ -136,7 +136,7 @@ internal sealed class ModelLookup(SwarmHandle swarm, NodeStore store, IReadOnlyR
         if (found.Length == 1) return found[0];
         if (found.IsEmpty)
             throw new CommandException(
-                CommandExitCode.NotFound, "no-such-model",
+                CommandExitCode.NotFound, ErrorCode.NoSuchModel,
                 $"no model '{name}' in the catalogue; " +
                 $"{NameSuggestions.FormatQuestion(ModelReferenceResolver.Suggest(name, entries))}`weightswarm ls` " +
                 "lists the models");
@@ -148,7 +148,7 @@ internal sealed class ModelLookup(SwarmHandle swarm, NodeStore store, IReadOnlyR
     {
         if (snapshot is null) throw SwarmHandle.NoNetwork();
         return snapshot.View?.Models ?? throw new CommandException(
-            CommandExitCode.Incomplete, "no-charter",
+            CommandExitCode.Incomplete, ErrorCode.NoCharter,
             "this node has not received the network rules yet, so it knows no models: check `weightswarm peers`, and " +
             "try again once it has connected to another node");
     }
@@ -156,7 +156,7 @@ internal sealed class ModelLookup(SwarmHandle swarm, NodeStore store, IReadOnlyR
     // The core tracks only the slices of catalogued models.
     private V1.ModelInfo AddLocalSlices(CatalogueEntry entry, V1.ModelInfo info)
     {
-        if (info.State == ModelReplyMapper.Catalogued) return info;
+        if (info.GetState() == ModelState.Active) return info;
         info.TargetCopies = 0;
         if (table.Find(entry.ModelId) is not { } replica) return info;
         var held = replica.Held;

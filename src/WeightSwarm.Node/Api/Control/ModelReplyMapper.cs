@@ -10,18 +10,12 @@ namespace WeightSwarm.Node.Api.Control;
 
 internal static class ModelReplyMapper
 {
-    /// <summary>The <c>State</c> of a model in the catalogue.</summary>
-    public const string Catalogued = "active";
-
-    /// <summary>The <c>State</c> of a model that waits for a curator.</summary>
-    public const string Proposed = "proposed";
-
-    public static string FormatState(ListingState state) => state switch
+    public static ModelState MapState(ListingState state) => state switch
     {
-        ListingState.Catalogued => Catalogued,
-        ListingState.Proposed => Proposed,
-        ListingState.Local => "local",
-        _ => "withdrawn",
+        ListingState.Catalogued => ModelState.Active,
+        ListingState.Proposed => ModelState.Proposed,
+        ListingState.Local => ModelState.Local,
+        _ => ModelState.Withdrawn,
     };
 
     public static string FormatExtent(CatalogueEntry entry) => entry.Completeness switch
@@ -72,7 +66,7 @@ internal static class ModelReplyMapper
             Origin = entry.Origin,
             TargetCopies = (uint)(view?.GetTarget(snapshot!.View!.Policy)
                 ?? (entry.Copies > 0 ? entry.Copies : snapshot?.View?.Policy.Copies ?? 0)),
-            State = FormatState(listing.State),
+            State = MapState(listing.State).ToName(),
             Seeded = listing.IsSeeded,
             SlicesHeld = (uint)held.Count,
             BytesHeld = (ulong)held.Slices.Sum(entry.GetSliceBytes),

@@ -24,7 +24,7 @@ internal sealed class NodeLabelHandler(SwarmHandle swarm, NodeStore store, NodeD
             request.HasAsn ? request.Asn : current.Asn,
             request.HasCountry ? ReadCountry(request.Country) : current.Country);
         var name = request.Name.Trim();
-        if (NodeName.Validate(name) is { } problem) throw CommandException.Usage("bad-label", problem);
+        if (NodeName.Validate(name) is { } problem) throw CommandException.Usage(ErrorCode.BadLabel, problem);
         if (request.HasName) store.Values.Name.Save(name.Length == 0 ? null : name);
         description.SetLabels(labels);
         return await ShowLabelsAsync(cancellation);
@@ -61,7 +61,7 @@ internal sealed class NodeLabelHandler(SwarmHandle swarm, NodeStore store, NodeD
     {
         var country = text.Trim().ToUpperInvariant();
         return country.Length == 0 || RecordBodyCodec.IsCountry(country) ? country
-            : throw CommandException.Usage("bad-label", "--country takes a two-letter ISO 3166-1 code, such as DE");
+            : throw CommandException.Usage(ErrorCode.BadLabel, "--country takes a two-letter ISO 3166-1 code, such as DE");
     }
 
     private static string ReadLabel(string text, string name)
@@ -69,10 +69,10 @@ internal sealed class NodeLabelHandler(SwarmHandle swarm, NodeStore store, NodeD
         var label = text.Trim();
         if (label.Length > MaxLabelLength)
             throw CommandException.Usage(
-                "bad-label", $"--{name} has {label.Length} characters; at most {MaxLabelLength} are accepted");
+                ErrorCode.BadLabel, $"--{name} has {label.Length} characters; at most {MaxLabelLength} are accepted");
         if (label.Any(c => char.IsControl(c) || char.GetUnicodeCategory(c) is UnicodeCategory.Format))
             throw CommandException.Usage(
-                "bad-label", $"--{name} contains unprintable characters; remove them");
+                ErrorCode.BadLabel, $"--{name} contains unprintable characters; remove them");
         return label;
     }
 }

@@ -30,21 +30,21 @@ internal sealed class NotificationCommandHandler(
     public ReceiversReply Add(AddReceiverRequest request, uint? user)
     {
         var receiver = NotificationRecipient.Parse(request.Address, request.ForLife) ?? throw CommandException.Usage(
-            "bad-receiver",
+            ErrorCode.BadReceiver,
             $"cannot send notifications to '{UrlPasswordRedactor.Mask(request.Address)}': give a mail address, a " +
             "webhook that starts with https://, or the absolute path of a program");
         if (request.ForLife && receiver.Kind != NotificationChannel.Webhook)
             throw CommandException.Usage(
-                "bad-receiver", "heartbeats can only be sent to webhooks: give a URL that starts with https://");
+                ErrorCode.BadReceiver, "heartbeats can only be sent to webhooks: give a URL that starts with https://");
         if (receiver.Kind == NotificationChannel.Command && user is not 0 && user != FileOwner.CurrentUserId)
             throw new CommandException(
-                CommandExitCode.Refused, "not-permitted",
+                CommandExitCode.Refused, ErrorCode.NotPermitted,
                 $"the program would run as '{Environment.UserName}', so only that user and root may add it: use sudo");
-        if (sender.GetFault(receiver) is { } fault) throw CommandException.Usage("bad-receiver", fault);
+        if (sender.GetFault(receiver) is { } fault) throw CommandException.Usage(ErrorCode.BadReceiver, fault);
         var existing = store.Notifications.ListRecipients().ToLookup(r => r.MaskedAddress == receiver.MaskedAddress);
         if (existing[false].Count() >= MaxReceivers)
             throw new CommandException(
-                CommandExitCode.Refused, "too-many-receivers",
+                CommandExitCode.Refused, ErrorCode.TooManyReceivers,
                 $"there are already {MaxReceivers} recipients: remove one with `weightswarm notify remove ADDRESS`");
         store.Notifications.Add(receiver);
         // A new password replaces the old one, since the two would be listed alike.
@@ -57,7 +57,7 @@ internal sealed class NotificationCommandHandler(
         var receiver = Find(request.Address);
         if (receivers.GetConfigured().Any(r => r.Address == receiver.Address))
             throw new CommandException(
-                CommandExitCode.Refused, "is-configured",
+                CommandExitCode.Refused, ErrorCode.IsConfigured,
                 $"{receiver.MaskedAddress} comes from the configuration: remove it with `{Setting.ConfigCommand} " +
                 $"unset {(receiver.IsHeartbeat ? SettingTable.NotifyAlive : SettingTable.NotifyTo).Name} ADDRESS`; " +
                 "`weightswarm config` shows where it is defined");
@@ -97,7 +97,7 @@ internal sealed class NotificationCommandHandler(
         if (found.Count == 0)
             found = [.. all.Where(r => r.MaskedAddress.Contains(text, StringComparison.OrdinalIgnoreCase))];
         return found.Count == 1 ? found[0] : throw new CommandException(
-            CommandExitCode.NotFound, "no-such-receiver",
+            CommandExitCode.NotFound, ErrorCode.NoSuchReceiver,
             $"{(found.Count == 0 ? "no" : "more than one")} recipient matches " +
             $"'{UrlPasswordRedactor.Mask(text)}': `weightswarm notify` lists the addresses");
     }

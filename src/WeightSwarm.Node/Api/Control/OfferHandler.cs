@@ -46,7 +46,7 @@ internal sealed class OfferHandler(
     {
         if (named.FirstOrDefault(entry => core.FindWithdrawal(entry.ModelId) is not null) is { } withdrawn)
             throw new CommandException(
-                CommandExitCode.Refused, "withdrawn",
+                CommandExitCode.Refused, ErrorCode.Withdrawn,
                 $"{withdrawn.Model} was withdrawn from this network; to bring it back, get its files with "
                     + "`weightswarm restore MODEL DIR`, then 'add' that folder");
         var nowMs = clock.Now.UnixMs;

@@ -48,8 +48,13 @@ internal sealed class OfferReporter(
             Bytes = (ulong)model.Entry.Bytes,
             Slices = (uint)model.Entry.Slices,
             SlicesHeld = (uint)model.Slices,
-            State = state == ListingState.Catalogued ? "catalogued"
-            : offer is null ? "not-offered" : offer.RejectionReason is null ? "offered" : "refused",
+            State = (offer switch
+            {
+                _ when state == ListingState.Catalogued => OfferState.Catalogued,
+                null => OfferState.NotOffered,
+                { RejectionReason: null } => OfferState.Offered,
+                _ => OfferState.Refused,
+            }).ToName(),
             Restriction = model.Restriction switch
             {
                 OfferRestriction.Private => "private",

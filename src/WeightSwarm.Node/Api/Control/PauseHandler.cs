@@ -20,7 +20,7 @@ internal sealed class PauseHandler(
     {
         if (request.Seconds > MaxSeconds)
             throw CommandException.Usage(
-                "bad-duration",
+                ErrorCode.BadDuration,
                 "a timed pause can last at most 366 days; without a duration it lasts until `weightswarm resume`");
         long? until = request.Seconds == 0 ? null : clock.Now.UnixMs + (long)request.Seconds * 1000;
         return SetAsync(new NodePauseRequest(until), cancellation);

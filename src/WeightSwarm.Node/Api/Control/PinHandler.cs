@@ -80,13 +80,13 @@ internal sealed class PinHandler(
         var entry = model.Entry;
         if (store.Values.Drain.Get() is not null)
             throw CreateError(
-                "draining", entry, "this node is moving its copies away; to cancel, run `weightswarm drain cancel`");
+                ErrorCode.Draining, entry, "this node is moving its copies away; to cancel, run `weightswarm drain cancel`");
         if (core.Declines.FindMatchingRule(entry) is not null || store.Unshared.List().Contains(entry.ModelId))
             throw CreateError(
-                "declined", entry, "a rule on this node declines the model. " +
+                ErrorCode.Declined, entry, "a rule on this node declines the model. " +
                 "`weightswarm declined` shows the rule and how to remove it");
         if (GetMissingBytes(core, entry) > 0 && model.Holders.Any(holder => holder.Node == core.Self && holder.InPlace))
-            throw CreateError("in-place", entry, "the folder that you added has only part of the model, and " +
+            throw CreateError(ErrorCode.InPlace, entry, "the folder that you added has only part of the model, and " +
                 $"this node never writes there. Run `weightswarm restore {ShellQuoting.Quote(name)} DIR` to get a " +
                 "complete copy, and add DIR instead");
     }
@@ -110,7 +110,7 @@ internal sealed class PinHandler(
         var available = Math.Max(0, freeBytes - promised);
         var subject = entries.Count == 1 ? $"{first.Model}: it needs" : $"these {entries.Count} models: they need";
         return missing <= available ? entries : throw new CommandException(
-            CommandExitCode.NoSpace, "no-room",
+            CommandExitCode.NoSpace, ErrorCode.NoRoom,
             $"cannot pin {subject} {ByteSize.Format(missing)} more, and donated folders have " +
             $"{ByteSize.Format(available)} free. Donate more with " +
             $"`{FormatDonateCommand(missing + promised - freeBytes)}`");
@@ -132,6 +132,6 @@ internal sealed class PinHandler(
         return FormattableString.Invariant($"weightswarm donate {megabytes}MB{path}");
     }
 
-    private static CommandException CreateError(string code, CatalogueEntry entry, string reason) =>
+    private static CommandException CreateError(ErrorCode code, CatalogueEntry entry, string reason) =>
         new(CommandExitCode.Refused, code, $"cannot pin {entry.Model}: {reason}");
 }

@@ -59,7 +59,7 @@ internal sealed class ProposalHandler(
         var entry = found[0].Entry;
         if (reviews.HasChanged(entry) || seenDigest is not null && seenDigest != ProposalReviews.GetDigest(entry))
             throw new CommandException(
-                CommandExitCode.Refused, "proposal-changed",
+                CommandExitCode.Refused, ErrorCode.ProposalChanged,
                 $"the proposal for {entry.Model} is not the one that you last saw: review it with " +
                 $"`weightswarm proposals show {ShellQuoting.Quote(request.Model)}`");
         await proposals.AcceptAsync(found, (int)Math.Min(request.Copies, 64), cancellation);
@@ -76,7 +76,7 @@ internal sealed class ProposalHandler(
     {
         if (request.Reason.Length is 0 or > 256)
             throw CommandException.Usage(
-                "bad-reason", $"the reason has {request.Reason.Length} characters; it must have 1 to 256");
+                ErrorCode.BadReason, $"the reason has {request.Reason.Length} characters; it must have 1 to 256");
         var found = await reviews.FindAsync(request.Model, cancellation);
         await proposals.RejectAsync(found, request.Reason, cancellation);
         reviews.SetReviewed(found[0].Entry, isReviewed: false);

@@ -82,7 +82,7 @@ public sealed class PublishedSitesHandler : IDisposable
         }
         output.Found.Add(found.OrderByDescending(one => one.Copies)
             .ThenBy(one => $"{one.Model.Name} {one.Model.InfoHashV2} {one.Site}", StringComparer.Ordinal));
-        return !found.IsEmpty ? output : throw CreateNotFoundError("not-found", request.Text + request.Sha256);
+        return !found.IsEmpty ? output : throw CreateNotFoundError(ErrorCode.NotFound, request.Text + request.Sha256);
     }
 
     /// <summary>Restores a model from its seeders into a folder, or only verifies that folder.</summary>
@@ -137,7 +137,7 @@ public sealed class PublishedSitesHandler : IDisposable
                 if (await site.CreateResolver().ResolveAsync(name, globs, cancellation) is var (entry, files))
                     matches.Add((site, entry, files));
             }
-            catch (CommandException e) when (!IsForgery(e) && e.Code != "ambiguous")
+            catch (CommandException e) when (!IsForgery(e) && e.Code != ErrorCode.Ambiguous)
             {
                 failures.Add((site, e));
             }
@@ -150,7 +150,7 @@ public sealed class PublishedSitesHandler : IDisposable
             if (models.IsEmpty || !site.Entries.Any(entry => entry.ModelId == models[0].ModelId)) throw error;
             _warn(error.Message);
         }
-        if (models.IsEmpty) throw CreateNotFoundError("no-such-model", name);
+        if (models.IsEmpty) throw CreateNotFoundError(ErrorCode.NoSuchModel, name);
         matches = [.. matches.OrderBy(match => (match.Entry.ProofHash is null, match.Site.Address.Key is null))];
         return (matches.ConvertAll(match => (match.Site, match.Entry)), matches[0].Globs);
     }
@@ -179,7 +179,7 @@ public sealed class PublishedSitesHandler : IDisposable
         if (entries.FirstOrDefault(entry => !entry.Revision.StartsWith(commit, StringComparison.OrdinalIgnoreCase)
             && !$"{entry.ModelId}".StartsWith(commit, StringComparison.OrdinalIgnoreCase)) is { } other)
             throw new CommandException(
-                CommandExitCode.VerificationFailed, "verification-failed",
+                CommandExitCode.VerificationFailed, ErrorCode.VerificationFailed,
                 $"the site offers revision {other.Revision} for the commit {commit}, without proof that their files " +
                 $"are the same; to accept it, restore {ShellQuoting.Quote($"{other.Model}@{other.Revision}")}");
     }
@@ -192,7 +192,7 @@ public sealed class PublishedSitesHandler : IDisposable
         ImmutableArray<byte>[] own = [content.Metainfo.InfoHashV1, content.Metainfo.GetVersion1InfoHash()];
         if (!own.Any(one => Convert.ToHexString(one.AsSpan()).Equals(hash, StringComparison.OrdinalIgnoreCase)))
             throw new CommandException(
-                CommandExitCode.VerificationFailed, "verification-failed",
+                CommandExitCode.VerificationFailed, ErrorCode.VerificationFailed,
                 $"{site.Address.Root} lists the torrent {hash} as {content.Entry.Model}, which has another " +
                 "info-hash; restore that model by name, or the link without --from");
     }
@@ -221,14 +221,14 @@ public sealed class PublishedSitesHandler : IDisposable
             catch (CommandException e) when (!IsForgery(e))
             {
                 errors.Enqueue(e.Message);
-                if (e.Code == SiteReader.Unreachable) Interlocked.Increment(ref unanswered);
+                if (e.Code == ErrorCode.SiteUnreachable) Interlocked.Increment(ref unanswered);
             }
         });
         if (errors.TryPeek(out var first)) _warn($"{Plural.Format(unread, "model")} could not be searched: {first}");
         return unread;
     }
 
-    private CommandException CreateNotFoundError(string code, string name) => new(
+    private CommandException CreateNotFoundError(ErrorCode code, string name) => new(
         CommandExitCode.NotFound, code,
         $"'{name}' is not listed at {string.Join(" or ", _sites.Select(site => site.Address.Root))}; " +
         NameSuggestions.FormatQuestion(ModelReferenceResolver.Suggest(name, [.. _sites.SelectMany(s => s.Entries)])) +
@@ -239,7 +239,7 @@ public sealed class PublishedSitesHandler : IDisposable
     {
         Model = new ModelInfo(ModelReplyMapper.Map(null, [model.Entry])[0])
         {
-            State = ModelReplyMapper.Catalogued,
+            State = ModelState.Active.ToName(),
             TargetCopies = (uint)model.Target,
             AddedMs = (ulong)model.AddedMs,
         },

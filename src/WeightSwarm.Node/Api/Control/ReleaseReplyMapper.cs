@@ -79,13 +79,7 @@ internal static class ReleaseReplyMapper
         LastSlice = (uint)report.Slice,
         Bytes = (ulong)(entry?.GetSliceBytes(report.Slice) ?? 0),
         Reason = FormatReason(report.Reason),
-        Phase = report.Phase switch
-        {
-            ReleasePhase.Waiting => "waiting",
-            ReleasePhase.Announced => "announced",
-            ReleasePhase.Collecting => "collecting",
-            _ => "backing-off",
-        },
+        Phase = report.Phase.ToName(),
         Copies = (uint)report.Copies,
         Needed = (uint)report.Needed,
         DueInMs = (ulong)report.DueInMs,

@@ -76,7 +76,7 @@ internal sealed class ReplicationPlanHandler(
 
     private static V1.PlanLine MapLine(CatalogueEntry? entry, PlannedSliceRange range) => new()
     {
-        Action = Format(range.Action),
+        Action = range.Action.ToName(),
         Model = entry?.Model ?? range.Model.ToString(),
         Revision = entry?.Revision ?? "",
         FirstSlice = (uint)range.First,
@@ -131,16 +131,6 @@ internal sealed class ReplicationPlanHandler(
         return reason;
     }
 
-    private static string Format(ReplicationPlanAction action) => action switch
-    {
-        ReplicationPlanAction.Take => "take",
-        ReplicationPlanAction.Fetch => "fetch",
-        ReplicationPlanAction.Cancel => "cancel",
-        ReplicationPlanAction.Wait => "wait",
-        ReplicationPlanAction.Blocked => "blocked",
-        _ => "keep",
-    };
-
     private static string Format(RepairUrgency urgency) => urgency == RepairUrgency.None ? "none" : $"U{(int)urgency}";
 
     private static string DescribeNextStep(ReplicationPlanStep? step, bool isHeld, SliceReplicaCount count)
@@ -148,7 +138,7 @@ internal sealed class ReplicationPlanHandler(
         // A node that already holds the slice has nothing to do.
         var hasNothingToDo = step?.Action == ReplicationPlanAction.Keep
             || step?.Action == ReplicationPlanAction.Blocked && isHeld;
-        if (step is not null && !hasNothingToDo) return $"here: {Format(step.Action)}: {step.Reason}";
+        if (step is not null && !hasNothingToDo) return $"here: {step.Action.ToName()}: {step.Reason}";
         if (count.Need == 0 && count.Claims == 0)
             return count.Durable >= count.Target ? "nothing to do: all copies exist"
                 : "wait: the offline copies may still come back";

@@ -31,7 +31,7 @@ public static class RestoreFromMagnetHandler
     {
         var (request, globs, cancellation) = (restore.Request, restore.Globs, restore.Cancellation);
         var link = MagnetLink.Parse(request.Model) ?? throw CommandException.Usage(
-            "bad-magnet",
+            ErrorCode.BadMagnet,
             $"'{request.Model}' does not identify a torrent: a magnet link needs xt=urn:btih:… or xt=urn:btmh:…");
         using var rights = UnixUserImpersonation.Become(restore.User);
         var named = link.PeerTexts.Concat(options.Peers).Concat(options.DhtNodes)
@@ -43,7 +43,7 @@ public static class RestoreFromMagnetHandler
         await downloader.AddSeedersAsync(options.Peers.Concat(link.PeerTexts), _ => true, cancellation);
         var metainfo = await downloader.FetchMetadataAsync(link, cancellation);
         var torrent = Version1Layout.Parse(metainfo) ?? throw new CommandException(
-            CommandExitCode.Refused, "bad-torrent",
+            CommandExitCode.Refused, ErrorCode.BadTorrent,
             $"the torrent {link.Hashes[0]} was not made by WeightSwarm; download it with a BitTorrent client, or " +
             "preserve it with `weightswarm add`");
 
@@ -61,7 +61,7 @@ public static class RestoreFromMagnetHandler
             Bytes = (ulong)torrent.Files.Sum(file => file.Bytes),
             Files = (uint)torrent.Files.Length,
             PieceLength = (ulong)torrent.PieceLength,
-            State = "local",
+            State = ModelState.Local.ToName(),
         };
         return result;
 

@@ -29,7 +29,7 @@ internal sealed class RestoreHandler(
         CheckRestore(request);
         if (!request.Verify && traffic.GetUsage().IsCapReached)
             await responseStream.WriteAsync(
-                new RestoreEvent { Progress = new V1.RestoreProgress { Phase = TrafficFormatter.OverCapPhase } },
+                new RestoreEvent { Progress = new V1.RestoreProgress { Phase = RestorePhase.OverCap.ToName() } },
                 cancellation);
         var stream = new ThrottledProgressStream<RestoreEvent>(responseStream, clock.Time);
         void Report(Export.Restore.RestoreProgress p) => stream.Offer(new RestoreEvent { Progress = MapProgress(p) });
@@ -46,7 +46,7 @@ internal sealed class RestoreHandler(
         }
         result.Milliseconds = (ulong)clock.Now.Since(started);
         result.Model = await lookup.DescribeAsync(entry, cancellation);
-        if (proposal is not null) result.Model.State = ModelReplyMapper.Proposed;
+        if (proposal is not null) result.Model.State = ModelState.Proposed.ToName();
         await stream.FinishAsync(new RestoreEvent { Result = result });
     }
 
@@ -64,7 +64,7 @@ internal sealed class RestoreHandler(
             await files.FindOrProposedAsync(requests.Current.Model, requests.Current.Files, cancellation);
         var (content, proof) = await restorer.DescribeAsync(entry, cancellation);
         var model = await lookup.DescribeAsync(entry, cancellation);
-        if (proposal is not null) model.State = ModelReplyMapper.Proposed;
+        if (proposal is not null) model.State = ModelState.Proposed.ToName();
         await responseStream.WriteAsync(new TransferEvent
         {
             Offer = new TransferOffer
@@ -77,7 +77,7 @@ internal sealed class RestoreHandler(
                 Proof = UnsafeByteOperations.UnsafeWrap(proof?.Proof?.Proof.ToBytes() ?? []),
                 ProofProblem = proof?.Problem ?? "",
                 ProofRejected = proof?.IsRejected ?? false,
-                Catalogued = model.State == ModelReplyMapper.Catalogued || proposal is not null,
+                Catalogued = model.GetState() == ModelState.Active || proposal is not null,
                 OverCap = traffic.GetUsage().IsCapReached,
             },
         }, cancellation);
@@ -87,7 +87,7 @@ internal sealed class RestoreHandler(
             var bits = requests.Current.Pieces.ToByteArray();
             if (bits.Length != (entry.Pieces + 7) / 8)
                 throw CommandException.Usage(
-                    "bad-pieces",
+                    ErrorCode.BadPieces,
                     $"{entry.Model} has {entry.Pieces} pieces, but the request's piece bitmap has {bits.Length} bytes");
             var wanted = new BitArray(bits);
             var sender = new PieceSender(content, Enumerable.Range(0, entry.Pieces).Where(wanted.Get), responseStream);
@@ -101,9 +101,9 @@ internal sealed class RestoreHandler(
     {
         if (request.Drill && (request.Verify || request.Files.Count > 0))
             throw CommandException.Usage(
-                "bad-drill", "--drill restores a complete model, so it cannot be combined with --verify or --files");
+                ErrorCode.BadDrill, "--drill restores a complete model, so it cannot be combined with --verify or --files");
         if (!(request.Drill && request.Folder.Length == 0) && !Path.IsPathRooted(request.Folder))
-            throw CommandException.Usage("bad-path", $"{request.Folder} is not an absolute path");
+            throw CommandException.Usage(ErrorCode.BadPath, $"{request.Folder} is not an absolute path");
         if (request.Folder.Length > 0) CheckSandbox(request.Folder, request.Verify);
         CheckGlobs(request.Files);
     }
@@ -112,7 +112,7 @@ internal sealed class RestoreHandler(
     {
         if (globs.Count > MaxGlobs)
             throw CommandException.Usage(
-                "too-many-globs", $"--files is given {globs.Count} times; the limit is {MaxGlobs}");
+                ErrorCode.TooManyGlobs, $"--files is given {globs.Count} times; the limit is {MaxGlobs}");
         foreach (var pattern in globs) _ = ParseGlob(pattern);
     }
 
@@ -144,7 +144,7 @@ internal sealed class RestoreHandler(
 
     private static V1.RestoreProgress MapProgress(Export.Restore.RestoreProgress p) => new()
     {
-        Phase = p.Phase,
+        Phase = p.Phase.ToName(),
         BytesDone = (ulong)p.Bytes,
         BytesTotal = (ulong)p.TotalBytes,
         Sources = (uint)p.Sources,
@@ -155,5 +155,5 @@ internal sealed class RestoreHandler(
     internal static FileGlob ParseGlob(string pattern) => pattern.Length is > 0 and <= ModelPath.MaxPathBytes
         ? new FileGlob(pattern)
         : throw CommandException.Usage(
-            "bad-glob", $"a glob must have 1 to {ModelPath.MaxPathBytes} characters, but one has {pattern.Length}");
+            ErrorCode.BadGlob, $"a glob must have 1 to {ModelPath.MaxPathBytes} characters, but one has {pattern.Length}");
 }

@@ -21,7 +21,7 @@ internal sealed class ShowHandler(
         {
             if (!request.Proposal) return await ShowModelAsync(request, cancellation);
         }
-        catch (CommandException e) when (e.Code == "no-such-model")
+        catch (CommandException e) when (e.Code == ErrorCode.NoSuchModel)
         {
             if (!await reviews.MayResolveAsync(request.Model, cancellation)) throw;
         }
@@ -33,7 +33,7 @@ internal sealed class ShowHandler(
     {
         var reply = await models.ShowAsync(request, cancellation);
         var name = reply.Model.Name;
-        if (reply.Model.State != ModelReplyMapper.Proposed && await reviews.MayResolveAsync(name, cancellation))
+        if (reply.Model.GetState() != ModelState.Proposed && await reviews.MayResolveAsync(name, cancellation))
             reply.Notes.Add("warning: this is not the open proposal of the same name; " +
                 $"`weightswarm proposals show {ShellQuoting.Quote(name)}` shows that");
         return reply;
@@ -45,12 +45,12 @@ internal sealed class ShowHandler(
         var (content, problem) = await files.GetMetadataAsync(proposal.Entry, cancellation);
         if (content is null)
             throw new CommandException(
-                CommandExitCode.Incomplete, "no-metainfo",
+                CommandExitCode.Incomplete, ErrorCode.NoMetainfo,
                 $"cannot show the proposal for {proposal.Entry.Model}: {problem}; is its proposer online?");
         var now = (await swarm.RequireSnapshotAsync(cancellation)).Now;
         var entry = proposal.ToAcceptedEntry(now.UnixMs, content.Manifest);
         var reply = await models.ShowAsync(request, entry, cancellation);
-        reply.Model.State = ModelReplyMapper.Proposed;
+        reply.Model.State = ModelState.Proposed.ToName();
         reply.Model.TargetCopies = (uint)(entry.Copies > 0 ? entry.Copies : swarm.RequireCharter().Policy.Copies);
         reply.Proposal = (await proposals.DescribeAsync([proposal with { Entry = entry }], cancellation))[0];
         if (reviews.HasChanged(proposal.Entry)) reply.Notes.Add("warning: this differs from the proposal you last saw");

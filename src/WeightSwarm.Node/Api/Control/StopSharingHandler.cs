@@ -20,7 +20,7 @@ internal sealed class StopSharingHandler(
         var reply = await previewer.PreviewAsync(entry, request.Now, cancellation);
         if (request.Preview) return reply;
         // The rule comes first, so that the planner does not fetch the model again.
-        reply.Rule = (uint)AddRule(entry, reply.State == ModelReplyMapper.Catalogued);
+        reply.Rule = (uint)AddRule(entry, reply.GetState() == ModelState.Active);
         reply.RuleCoversName = reply.Rule < UnsharedModelStore.FirstLocalRule;
         pins.Set(entry.ModelId, isPinned: false);
         await replicas.UnshareAsync(entry.ModelId, reply.Deletes);

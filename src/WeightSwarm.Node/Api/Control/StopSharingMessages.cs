@@ -32,7 +32,7 @@ public static class StopSharingMessages
         if (reply is { Deletes: false, SlicesLeft: > 0 })
             yield return $"{Plural.Format(reply.SlicesLeft, "part")} in donated folders, " +
                 $"{ByteSize.FormatCompact(reply.BytesLeft)}, "
-                + (reply.State is "local" or "proposed"
+                + (reply.GetState() is ModelState.Local or ModelState.Proposed
                     ? "will stay: no node copies a model that is not in the catalogue, and this may be the last copy"
                     : "will be deleted once other nodes' copies are audited: `weightswarm donations` shows the " +
                         "progress");

@@ -32,7 +32,7 @@ internal sealed class StopSharingPreviewer(
             Name = entry.Model,
             Revision = entry.Revision,
             InfoHashV2 = entry.ModelId.ToString(),
-            State = ModelReplyMapper.FormatState(listing.State),
+            State = ModelReplyMapper.MapState(listing.State).ToName(),
             Folders =
                 { localModels.Where(m => m.InPlace)
                     .Select(m => ModelSymlinkFolders.GetOwnerFolder(state, m.Key.Folder)) },

@@ -27,7 +27,7 @@ public sealed class StreamingRestoreClient
             : (null, "the daemon sent an invalid catalogue entry");
         (_call, _offer) = (call, offer);
         _selection = RestoreFileSelection.Create(
-            content ?? throw new CommandException(CommandExitCode.Incomplete, "no-metainfo", problem),
+            content ?? throw new CommandException(CommandExitCode.Incomplete, ErrorCode.NoMetainfo, problem),
             [.. offer.Files.Select(pattern => new FileGlob(pattern))]);
     }
 
@@ -81,7 +81,7 @@ public sealed class StreamingRestoreClient
                     .ReceiveAsync(restore.Cancellation);
             }
             catch (RpcException e) when (
-                !_offer.Catalogued && wasEmpty && e.Trailers.GetValue("weightswarm-code") == "incomplete")
+                !_offer.Catalogued && wasEmpty && e.Trailers.GetValue("weightswarm-code") == ErrorCode.Incomplete.ToName())
             {
                 // No other node will supply the rest.
                 staging.Delete();

@@ -5,11 +5,6 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>Formats monthly and relayed traffic for the CLI and the dashboard.</summary>
 public static class TrafficFormatter
 {
-    /// <summary>
-    /// The <c>Phase</c> of a restore's first progress event if the monthly traffic cap has been reached.
-    /// </summary>
-    public const string OverCapPhase = "over-cap";
-
     /// <summary>Formats this month's total: "12 GB transferred, cap 1 TB".</summary>
     public static string FormatMonth(MonthlyTrafficInfo month) =>
         $"{ByteSize.FormatCompact(month.Bytes)} transferred, "

@@ -1,3 +1,4 @@
+using WeightSwarm.Node.Import.Add;
 using WeightSwarm.Node.Import.Downloads;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.Networking.Tunnels;
@@ -19,7 +20,7 @@ internal sealed class TransferStatusMapper(
     {
         var current = await ListAsync(cancellation);
         reply.Fetches.AddRange(current.Copies);
-        reply.Fetches.AddRange(current.Jobs.Where(job => job.State is "running" or "waiting").Select(MapJob));
+        reply.Fetches.AddRange(current.Jobs.Where(job => job.GetState() is JobState.Running or JobState.Waiting).Select(MapJob));
         // The pause and the rates come from sources that are registered earlier.
         if (reply.Paused.Count == 0) limits.Explain(reply.Traffic, reply.Fetches.Any(fetch => fetch.Path.Length > 0));
     }
@@ -73,6 +74,7 @@ internal sealed class TransferStatusMapper(
         Bytes = job.BytesTotal,
         BytesDone = job.BytesDone,
         WaitsFor = job.Reason,
-        Path = job is { State: "running", Phase: "downloading" } ? $"from {GetHost(job.Hub)}" : "",
+        Path = job.GetState() == JobState.Running && job.GetPhase() == AddPhase.Downloading
+            ? $"from {GetHost(job.Hub)}" : "",
     };
 }

@@ -11,9 +11,6 @@ namespace WeightSwarm.Node.Api.Control;
 /// </summary>
 public static class UnreachableNodeFormatter
 {
-    /// <summary>The <c>Risk</c> value for <see cref="ModelLossRisk.Unreachable"/>.</summary>
-    public const string Risk = "unreachable";
-
     /// <summary>Reason code for a holder that is online but cannot be reached directly or through a relay.</summary>
     public const string NoPath = "no-path";
 

@@ -31,7 +31,7 @@ internal sealed class VerifyHandler(
             .Where(folder => folder.UnreadablePath is not null && (only is null || folder.Key.Model == only)).ToList();
         if (only is not null && models.Count + unreadable.Count == 0)
             throw new CommandException(
-                CommandExitCode.NotFound, "not-held",
+                CommandExitCode.NotFound, ErrorCode.NotHeld,
                 $"this node has no part of {request.Model} to verify; `weightswarm show " +
                 $"{ShellQuoting.Quote(request.Model)}` lists its holders");
         var result = new VerifyResult { Milliseconds = (ulong)clock.Now.Since(started) };

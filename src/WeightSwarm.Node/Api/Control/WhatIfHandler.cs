@@ -1,5 +1,4 @@
 using WeightSwarm.Core.Cluster.Views;
-using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Replication.Planning.Forecasts;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Platform.Runtime;
@@ -16,7 +15,7 @@ internal sealed class WhatIfHandler(SwarmHandle swarm, Clock clock) : IControlHa
     public async Task<WhatIfReply> WhatIfAsync(WhatIfRequest request, CancellationToken cancellation)
     {
         var question = WhatIfScenario.Parse(request.Question) ?? throw CommandException.Usage(
-            "bad-what-if", $"'{request.Question}' is not a supported scenario: use {WhatIfScenario.Forms}");
+            ErrorCode.BadWhatIf, $"'{request.Question}' is not a supported scenario: use {WhatIfScenario.Forms}");
         var snapshot = await swarm.GetSnapshotAsync(cancellation);
         _ = ModelLookup.RequireModels(snapshot);
         // Views are immutable, so the core keeps running during the computation.
@@ -76,7 +75,7 @@ internal sealed class WhatIfHandler(SwarmHandle swarm, Clock clock) : IControlHa
         TargetCopies = (uint)outlook.Target,
         Copies = (uint)outlook.Copies,
         CopiesRepaired = (uint)outlook.Repaired,
-        Risk = ModelHealthReport.FormatRisk(outlook.Risk),
+        Risk = outlook.Risk.ToName(),
         BytesToCopy = (ulong)outlook.BytesToCopy,
         BytesUnplaced = (ulong)outlook.BytesUnplaced,
     };

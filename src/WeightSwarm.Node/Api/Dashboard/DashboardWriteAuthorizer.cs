@@ -52,9 +52,9 @@ internal sealed class DashboardWriteAuthorizer(DashboardAuthenticator authentica
 
     private static CommandException? FindError(HttpRequest request) =>
         HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method) ? null
-        : !IsOwnForm(request) ? new CommandException(CommandExitCode.Refused, "not-this-page",
+        : !IsOwnForm(request) ? new CommandException(CommandExitCode.Refused, ErrorCode.NotThisPage,
             "the request did not come from this dashboard: make changes with its own buttons")
-        : !IsOwner(request.HttpContext) ? new CommandException(CommandExitCode.Refused, "not-let-in",
+        : !IsOwner(request.HttpContext) ? new CommandException(CommandExitCode.Refused, ErrorCode.NotLetIn,
             "you are not signed in, or your 12-hour session has expired: run `weightswarm open` to sign in")
         : null;
 }

@@ -53,11 +53,11 @@ internal sealed partial class DashboardCredentials(
     public void SetPassword(string? password)
     {
         if (PasswordFile is { Length: > 0 } file)
-            throw new CommandException(CommandExitCode.Refused, "password-from-file",
+            throw new CommandException(CommandExitCode.Refused, ErrorCode.PasswordFromFile,
                 $"the password comes from {file} ({SettingTable.DashboardPasswordFile.Name}): edit that file and run "
                 + "`weightswarm config reload`");
         if (password is not null && Validate(password) is { } problem)
-            throw CommandException.Usage("bad-password", $"the password {problem}; nothing was changed");
+            throw CommandException.Usage(ErrorCode.BadPassword, $"the password {problem}; nothing was changed");
         var hash = password is null ? null : PasswordHash.Create(password);
         lock (_lock)
         {

@@ -30,7 +30,7 @@ internal sealed class RiskMetrics(DiagnosticResultCache diagnostics, WorkPauseGa
     {
         var report = ModelHealthReport.Compute(reach);
         text.Add(MetricDefinitions.Models, Enum.GetValues<ModelLossRisk>()
-            .Select(risk => (new[] { ModelHealthReport.FormatRisk(risk) }, (long)report.Count(risk))));
+            .Select(risk => (new[] { risk.ToName() }, (long)report.Count(risk))));
         var models = report.Models.Where(model => model.Entry.Slices > 0).ToList();
         if (models.Count > 0)
         {

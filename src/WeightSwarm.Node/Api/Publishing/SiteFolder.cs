@@ -62,7 +62,7 @@ internal sealed class SiteFolder : IDisposable
         var (total, free) = Posix.GetSpace(folder);
         if (free - bytes < Math.Min(1L << 30, total / 50))
             throw new CommandException(
-                CommandExitCode.NoSpace, "no-space",
+                CommandExitCode.NoSpace, ErrorCode.NoSpace,
                 $"the disk of '{folder}' has only {ByteSize.Format(free)} free for the site's files; free some space");
     }
 
@@ -197,7 +197,7 @@ internal sealed class SiteFolder : IDisposable
         $"{LinuxFileSyscalls.GetProcPath(folder)}/{name}";
 
     private CommandException CreateTakenError(string path) => new(
-        CommandExitCode.Refused, "exists",
+        CommandExitCode.Refused, ErrorCode.Exists,
         $"'{Path.Combine(_path, path)}' is not part of this site, and will not be overwritten or followed; move it " +
         "away, or publish to another folder");
 }

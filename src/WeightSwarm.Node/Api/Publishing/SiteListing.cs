@@ -61,7 +61,7 @@ internal static class SiteListing
             var site = new SiteModel(redactor.Redact(entry))
             {
                 AddedMs = model.AddedMs,
-                Health = health is null ? Unknown : ModelHealthReport.FormatRisk(health.Risk),
+                Health = health is null ? Unknown : health.Risk.ToName(),
                 Copies = health?.Counted ?? 0,
                 Target = model.GetTarget(view.Policy),
                 OriginState = OriginStatusMapper.Map(model, view.Policy)?.State ?? "",

@@ -1,6 +1,5 @@
 using WeightSwarm.Core.Content.Formats;
 using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Node.Api.Control;
 using WeightSwarm.Node.Api.Dashboard.Markup;
 using WeightSwarm.Node.Networking.Sites;
@@ -68,7 +67,7 @@ internal static class SiteModelPage
 
     private static IEnumerable<string> ListWarnings(ListedModel model)
     {
-        if (model.Site.Health == ModelHealthReport.FormatRisk(ModelLossRisk.Lost))
+        if (model.Site.IsLost)
             yield return "This network has no complete copy. If you have one, please seed it";
         if (!model.HasMetadata)
             yield return "No online member could supply this model's file list and .torrent. Try the magnet link";

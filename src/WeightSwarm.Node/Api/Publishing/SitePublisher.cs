@@ -119,13 +119,13 @@ internal sealed class SitePublisher(
         var snapshot = await swarm.GetSnapshotAsync(cancellation);
         if (snapshot is null || $"{snapshot.Network}" != network)
             throw new CommandException(
-                CommandExitCode.Refused, "other-network", "this node has left the network that the site lists");
+                CommandExitCode.Refused, ErrorCode.OtherNetwork, "this node has left the network that the site lists");
         if (snapshot.View is null)
             throw new CommandException(
-                CommandExitCode.Incomplete, "no-rules",
+                CommandExitCode.Incomplete, ErrorCode.NoRules,
                 "this node has not received the network's rules yet; try again when `weightswarm peers` lists a peer");
         return !snapshot.View.Policy.IsPrivate ? snapshot : throw new CommandException(
-            CommandExitCode.Refused, "private-network",
+            CommandExitCode.Refused, ErrorCode.PrivateNetwork,
             $"the network '{snapshot.Charter!.Name}' is private, so its catalogue cannot be published; members can " +
             "list it with `weightswarm ls`");
     }

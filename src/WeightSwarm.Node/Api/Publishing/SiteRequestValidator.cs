@@ -20,12 +20,12 @@ internal sealed class SiteRequestValidator(StateFolder state)
         var valid = request.Clone();
         if (request.Url.Length > 0)
             valid.Url = OriginUrl.Parse(SiteAddress.Parse(request.Url).Root.AbsoluteUri, out var error)?.ToString()
-                ?? throw CommandException.Usage("usage", $"--url {error}");
+                ?? throw CommandException.Usage(ErrorCode.Usage, $"--url {error}");
         if (valid.Seeders.Count > SiteCatalogueCodec.MaxSeeders)
-            throw CommandException.Usage("usage", $"give --seeder at most {SiteCatalogueCodec.MaxSeeders} times");
+            throw CommandException.Usage(ErrorCode.Usage, $"give --seeder at most {SiteCatalogueCodec.MaxSeeders} times");
         for (var i = 0; i < valid.Seeders.Count; i++)
             valid.Seeders[i] = HostAndPort.Parse(valid.Seeders[i])?.ToString() ?? throw CommandException.Usage(
-                "usage", $"--seeder '{valid.Seeders[i]}' is not HOST:PORT; give a member's BitTorrent address");
+                ErrorCode.Usage, $"--seeder '{valid.Seeders[i]}' is not HOST:PORT; give a member's BitTorrent address");
         var path = Path.TrimEndingDirectorySeparator(Path.GetFullPath(request.Folder));
         valid.Folder = Resolve(ServiceSandbox.ResolveServiceFolder(path), caller);
         return valid;
@@ -36,7 +36,7 @@ internal sealed class SiteRequestValidator(StateFolder state)
         if (ServiceSandbox.Detect().ExplainNotWritable(path) is { } denied) throw CommandException.NotWritable(denied);
         var (nearest, daemon) = (SymlinkPathResolver.FindNearestExisting(path), FileOwner.CurrentUserId);
         if (!Directory.Exists(nearest))
-            throw CommandException.Usage("not-a-folder", $"'{nearest}' is not a folder; specify a folder for the site");
+            throw CommandException.Usage(ErrorCode.NotAFolder, $"'{nearest}' is not a folder; specify a folder for the site");
         var existing = SymlinkPathResolver.Resolve(nearest);
         var real = Path.GetFullPath(Path.GetRelativePath(nearest, path), existing);
         if (SymlinkPathResolver.ListParents(nearest).Prepend(nearest).Any(IsOtherUsersLink))
@@ -57,6 +57,6 @@ internal sealed class SiteRequestValidator(StateFolder state)
             && FileOwner.GetUserId(at) is var owner and not 0 && owner != daemon;
 
         CommandException Refuse(string reason) =>
-            new(CommandExitCode.Refused, "unsafe-folder", $"'{path}' {reason}; publish to another folder");
+            new(CommandExitCode.Refused, ErrorCode.UnsafeFolder, $"'{path}' {reason}; publish to another folder");
     }
 }

@@ -96,14 +96,14 @@ internal sealed class SiteWriter(
         const string Override = $"delete its {SiteLayout.Catalogue} to replace the site anyway";
         if (old.Key != key)
             throw new CommandException(
-                CommandExitCode.Refused, "other-site",
+                CommandExitCode.Refused, ErrorCode.OtherSite,
                 $"'{folder}' holds the site of another network or node; publish to another folder, or {Override}");
         var dropped = old.Models.Select(one => one.Entry.ModelId).Where(id => snapshot.View!.Find(id) is null).ToList();
         // A withdrawn model still has an entry.
         if (!snapshot.IsCaughtUp
             && await swarm.QueryNetworkAsync(core => dropped.Exists(id => !core.GetEntries(id).Any()), cancellation))
             throw new CommandException(
-                CommandExitCode.Incomplete, "not-synchronised",
+                CommandExitCode.Incomplete, ErrorCode.NotSynchronised,
                 $"'{folder}' lists models that this node has no record of; try again a few minutes after " +
                 $"`weightswarm peers` lists a peer, or {Override}");
     }

@@ -122,7 +122,7 @@ internal sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swar
                 var after = change(before);
                 if (pages.Max(after.Count) > MemberList.MaxPerPage)
                     throw new CommandException(
-                        CommandExitCode.Refused, "too-many-members",
+                        CommandExitCode.Refused, ErrorCode.TooManyMembers,
                         $"this key's list of {before.Approved.Count + before.Blocked.Count} members is full: " +
                         "unblock or unapprove some that have left; `weightswarm network members` lists them");
                 return after.Write(page).Equals(before.Write(page)) ? null : after.Write(page);
@@ -218,7 +218,7 @@ internal sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swar
         var isFounder = key.Curator is null;
         if (!isFounder && !authors.ContainsKey(key.Author.Id))
             throw new CommandException(
-                CommandExitCode.Refused, "not-yours",
+                CommandExitCode.Refused, ErrorCode.NotYours,
                 $"{entry.Model} was catalogued by another node: only that node or the founder can withdraw it");
         await WriteAsync(key, entry with { Active = false }, cancellation);
         return (entry, isFounder ? 0 : authors.Count - 1);
@@ -233,7 +233,7 @@ internal sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swar
         var used = budgets.Accounts.GetValueOrDefault(curator.Key)?.Bytes ?? 0;
         if (bytes <= curator.BudgetBytes - used) return;
         throw new CommandException(
-            CommandExitCode.Refused, "over-budget",
+            CommandExitCode.Refused, ErrorCode.OverBudget,
             $"{model} is {ByteSize.Format(bytes)}, and this node has already used " +
             $"{ByteSize.Format((ulong)used)} of its {ByteSize.Format(curator.BudgetBytes)} budget: ask the founder " +
             "for a larger budget, or withdraw a model");
@@ -246,7 +246,7 @@ internal sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swar
         if ((await swarm.ListWithdrawnAsync(cancellation)).Any(withdrawn => withdrawn.ModelId == entry.ModelId
             || withdrawn.Model.Equals(entry.Model, StringComparison.OrdinalIgnoreCase)))
             throw new CommandException(
-                CommandExitCode.Refused, "withdrawn", $"{entry.Model} was withdrawn from the catalogue");
+                CommandExitCode.Refused, ErrorCode.Withdrawn, $"{entry.Model} was withdrawn from the catalogue");
     }
 
     /// <summary>Whether the key that this node would sign with has an entry that lists the model.</summary>
@@ -288,7 +288,7 @@ internal sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swar
         var open = await CountOpenProposalsAsync(cancellation);
         if (open >= CatalogueProposal.MaxPerProposer)
             throw new CommandException(
-                CommandExitCode.Refused, "too-many-proposals",
+                CommandExitCode.Refused, ErrorCode.TooManyProposals,
                 $"this node has {open} models awaiting approval for the catalogue, and the limit is " +
                 $"{CatalogueProposal.MaxPerProposer}: wait until some are accepted " +
                 "(`weightswarm proposals` lists them)");
@@ -309,7 +309,7 @@ internal sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swar
             .Count(proposal => proposal.Proposer == swarm.Current?.Self && proposal.RejectionReason is null);
 
     public static CommandException CreateNoLicenceError(string name, string cardProblem) => new(
-        CommandExitCode.Usage, "no-licence",
+        CommandExitCode.Usage, ErrorCode.NoLicence,
         $"{name} is not catalogued yet: look up its licence in its model card or licence file, and give it with " +
             "--licence SPDX-ID, or --licence LicenseRef-NAME for custom terms"
             + (cardProblem.Length == 0 ? "" : $"; the licence in its model card cannot be used: {cardProblem}"));

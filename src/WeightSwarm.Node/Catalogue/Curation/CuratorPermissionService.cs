@@ -43,7 +43,7 @@ internal sealed class CuratorPermissionService(
         var others = charter.Curators.Where(c => c.Key != curator.Key).ToList();
         if (others.Count >= RecordBodyCodec.MaxCurators)
             throw new CommandException(
-                CommandExitCode.Refused, "too-many-curators",
+                CommandExitCode.Refused, ErrorCode.TooManyCurators,
                 $"the network already has {others.Count} curators, and the limit is {RecordBodyCodec.MaxCurators}: " +
                 "remove one with `weightswarm network curator remove NODE`");
         return charter with { Curators = [.. others, curator] };

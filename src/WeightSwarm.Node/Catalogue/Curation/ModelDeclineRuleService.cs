@@ -33,7 +33,7 @@ internal sealed class ModelDeclineRuleService(
     /// <exception cref="CommandException">The rule is empty, can never match, or exceeds the limit on
     /// rules.</exception>
     public int Decline(ModelDeclineRule rule) => TryDecline(rule) ?? throw new CommandException(
-        CommandExitCode.Refused, "too-many-rules",
+        CommandExitCode.Refused, ErrorCode.TooManyRules,
         $"there are already {Rules.Count(stored => stored.Hash is null)} rules for declining models; " +
         $"the limit is {ModelDeclineRule.MaxRules} rules " +
         $"and {ModelDeclineRule.MaxBytes} bytes in total: remove rule N with `weightswarm accept N`");
@@ -59,12 +59,12 @@ internal sealed class ModelDeclineRuleService(
     {
         var (hex, isFile) = (hash.InfoHash + hash.FileHash, hash.FileHash.Length > 0);
         if (!rule.IsEmpty || isFile && hash.InfoHash.Length > 0)
-            throw CommandException.Usage("bad-hash", "a hash must be a rule's only condition: add separate rules");
+            throw CommandException.Usage(ErrorCode.BadHash, "a hash must be a rule's only condition: add separate rules");
         if (!hex.All(char.IsAsciiHexDigitLower) || hex.Length != 64 && (isFile || hex.Length != 40))
-            throw CommandException.Usage("bad-hash", isFile
+            throw CommandException.Usage(ErrorCode.BadHash, isFile
                 ? $"--file-hash '{hex}' is not a SHA-256 of 64 hex digits; `sha256sum FILE` prints one"
                 : $"--info-hash '{hex}' does not have 40 or 64 hex digits; `weightswarm show MODEL` prints it as ID");
-        CheckText("reason", rule.Reason, ModelDeclineRule.MaxReasonLength);
+        CheckText("reason", ErrorCode.BadReason, rule.Reason, ModelDeclineRule.MaxReasonLength);
         lock (_lock)
         {
             var number = Rules.FirstOrDefault(stored => stored.Hash == hash)?.Number
@@ -82,7 +82,7 @@ internal sealed class ModelDeclineRuleService(
         {
             if (!store.Declines.Remove(number))
                 throw new CommandException(
-                    CommandExitCode.NotFound, "no-such-rule",
+                    CommandExitCode.NotFound, ErrorCode.NoSuchRule,
                     $"there is no rule {number}; `weightswarm declined` lists them");
             hashes.Reload();
             description.Refresh();
@@ -109,20 +109,20 @@ internal sealed class ModelDeclineRuleService(
     private static void Check(ModelDeclineRule rule)
     {
         if (rule.IsEmpty)
-            throw CommandException.Usage("no-criterion",
+            throw CommandException.Usage(ErrorCode.NoCriterion,
                 "specify which models to decline with --licence, --larger-than, --name, --hazard or a hash");
-        CheckText("licence", rule.Licence, ModelDeclineRule.MaxLicenceLength);
-        CheckText("name", rule.Name, ModelDeclineRule.MaxNameLength);
-        CheckText("reason", rule.Reason, ModelDeclineRule.MaxReasonLength);
+        CheckText("licence", ErrorCode.BadLicence, rule.Licence, ModelDeclineRule.MaxLicenceLength);
+        CheckText("name", ErrorCode.BadName, rule.Name, ModelDeclineRule.MaxNameLength);
+        CheckText("reason", ErrorCode.BadReason, rule.Reason, ModelDeclineRule.MaxReasonLength);
         if (rule.LargerThan is < 0 or > 1L << 60)
             throw CommandException.Usage(
-                "bad-size", $"--larger-than {rule.LargerThan} is out of range: the maximum is 1 EiB");
+                ErrorCode.BadSize, $"--larger-than {rule.LargerThan} is out of range: the maximum is 1 EiB");
         if (rule.Name.Length > 0 && !rule.Name.Contains('/', StringComparison.Ordinal) && rule.Name != "**")
-            throw CommandException.Usage("bad-name",
+            throw CommandException.Usage(ErrorCode.BadName,
                 $"--name '{rule.Name}' cannot match any model: use ORG/MODEL, such as 'acme/*' or '*/*-instruct'");
         if (rule.Hazard.Length > 0 && !_hazards.Contains(rule.Hazard))
             throw CommandException.Usage(
-                "bad-hazard", $"--hazard '{rule.Hazard}' is unknown: use one of {string.Join(", ", _hazards)}");
+                ErrorCode.BadHazard, $"--hazard '{rule.Hazard}' is unknown: use one of {string.Join(", ", _hazards)}");
         CheckLicence(rule.Licence);
     }
 
@@ -132,17 +132,17 @@ internal sealed class ModelDeclineRuleService(
         if (licence.Length == 0 || licence.AsSpan().ContainsAny('*', '?')) return;
         var known = SpdxLicenceValidator.Check(licence);
         if (known.Licence is null)
-            throw CommandException.Usage("bad-licence", $"{known.Reason}; for a pattern, use '*', as in CC-BY-NC-*");
+            throw CommandException.Usage(ErrorCode.BadLicence, $"{known.Reason}; for a pattern, use '*', as in CC-BY-NC-*");
         if (licence.Contains(" AND ", StringComparison.OrdinalIgnoreCase) ||
             licence.Contains(" OR ", StringComparison.OrdinalIgnoreCase))
             throw CommandException.Usage(
-                "bad-licence", $"'{licence}' combines several licences: decline each one separately");
+                ErrorCode.BadLicence, $"'{licence}' combines several licences: decline each one separately");
     }
 
-    private static void CheckText(string option, string text, int maxLength)
+    private static void CheckText(string option, ErrorCode code, string text, int maxLength)
     {
         if (text.Length > maxLength || text.Any(char.IsControl))
-            throw CommandException.Usage($"bad-{option}",
+            throw CommandException.Usage(code,
                 $"--{option} must be at most {maxLength} printable characters (it has {text.Length})");
     }
 }

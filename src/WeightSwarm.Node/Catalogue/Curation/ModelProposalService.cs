@@ -27,7 +27,7 @@ internal sealed class ModelProposalService(
         var (content, problem) = await contents.GetAsync(entry, proposers, cancellation);
         if (content is null)
             throw new CommandException(
-                CommandExitCode.Incomplete, "no-content",
+                CommandExitCode.Incomplete, ErrorCode.NoContent,
                 $"cannot accept the proposal for {entry.Model}: {problem}; is the node that proposed it online?");
         entry = proposals[0].ToAcceptedEntry(clock.Now.UnixMs, content.Manifest);
         if (copies > 0) entry = entry with { Copies = copies };

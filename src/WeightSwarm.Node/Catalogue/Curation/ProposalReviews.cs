@@ -26,7 +26,7 @@ internal sealed class ProposalReviews(SwarmHandle swarm, NodeStore store, Signin
         var near = ModelReferenceResolver.Suggest(model, entries);
         if (found.Count == 0)
             throw new CommandException(
-                CommandExitCode.NotFound, "no-such-proposal",
+                CommandExitCode.NotFound, ErrorCode.NoSuchProposal,
                 $"there is no proposal for '{model}'; {NameSuggestions.FormatQuestion(near)}`weightswarm proposals` " +
                 "lists the proposed models");
 
@@ -34,7 +34,7 @@ internal sealed class ProposalReviews(SwarmHandle swarm, NodeStore store, Signin
         if (distinct.Count == 1)
             return [.. found.OrderBy(p => (p.RejectionReason is not null, GetReviewed(p.Entry) != GetDigest(p.Entry)))];
         throw new CommandException(
-            CommandExitCode.Usage, "ambiguous",
+            CommandExitCode.Usage, ErrorCode.Ambiguous,
             $"'{model}' is ambiguous; specify one of " +
             $"{string.Join(", ", ModelReferenceResolver.FormatDistinctNames(distinct))}");
     }

@@ -38,7 +38,7 @@ internal sealed class SigningKeySelector(
 
     /// <exception cref="CommandException">This node has no key that may sign the model's catalogue entry.</exception>
     public CatalogueSigningKey RequireForModel(string model) => FindForModel(model) ?? throw new CommandException(
-        CommandExitCode.Refused, "no-curator",
+        CommandExitCode.Refused, ErrorCode.NoCurator,
         $"this node is not authorised to catalogue {model}; `weightswarm network curator list` shows who can");
 
     /// <summary>Returns this node's own key, with its permissions to add models.</summary>
@@ -59,7 +59,7 @@ internal sealed class SigningKeySelector(
     {
         if (network.Network is not { } id) throw SwarmHandle.NoNetwork();
         if (!network.IsFounder) throw new CommandException(
-            CommandExitCode.Refused, "no-founder",
+            CommandExitCode.Refused, ErrorCode.NoFounder,
             "only the network's founder can change its rules and curators, and this node does not hold the founder's " +
             "key. If that key is lost, create a successor network: `weightswarm network create NAME --from-current`");
         var founder = NodeKey.Load(state.GetFounderKeyPath(id));

@@ -14,7 +14,7 @@ internal static class LocalModelFileLocator
         foreach (var local in storedModels.List().Where(one => one.Key.Model == model))
         {
             // Callers open the files without a timeout, so first make sure that the disk responds.
-            local.Disk.TryRun(() => new LinuxVolumeInspector().GetVolume(local.Disk));
+            local.Disk.TryRun(() => new LinuxVolumeInspector().GetVolume(local.Disk.Folder));
             if (local.Disk.IsHung) continue;
             bool IsHeld(int piece) => local.Held.Contains(local.Content.Entry.GetSliceIndex(piece));
             foreach (var file in local.Files.All)

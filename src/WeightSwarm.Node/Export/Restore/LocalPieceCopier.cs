@@ -56,7 +56,7 @@ internal sealed class LocalPieceCopier(
             if (!staged[piece]) _missing.Add(piece);
             else
                 report(new RestoreProgress(
-                    "copying", _doneBytes += _metainfo.GetPieceBytes(piece), _totalBytes, 0, 0, file.Path));
+                    RestorePhase.Copying, _doneBytes += _metainfo.GetPieceBytes(piece), _totalBytes, 0, 0, file.Path));
         }
     }
 }

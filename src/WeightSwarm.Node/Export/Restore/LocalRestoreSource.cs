@@ -40,7 +40,7 @@ internal sealed class LocalRestoreSource(NodeStore store, DonationLedger ledger,
             .Select(ledger.GetStatus)
             .FirstOrDefault(status => status?.State == DonationState.Away);
         return new CommandException(
-            CommandExitCode.Incomplete, "incomplete",
+            CommandExitCode.Incomplete, ErrorCode.Incomplete,
             $"{entry.Model} is not in the catalogue, so only this node's files are used, and these are incomplete, " +
             $"damaged or unreadable: {names}. " + (away is not null
                 ? $"The donated folder {away.Donation.Path} is unavailable: reconnect its disk and try again"

@@ -4,7 +4,7 @@ using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Export.Restore;
 
-internal enum FileVerificationStatus
+public enum FileVerificationStatus
 {
     /// <summary>The SHA-256 matches the manifest.</summary>
     Intact,

@@ -53,7 +53,7 @@ internal abstract class ModelFileResolver
     {
         var candidates = string.Join(", ", ModelReferenceResolver.FormatDistinctNames(found));
         return CommandException.Usage(
-            "ambiguous", $"'{name}' is ambiguous and matches {candidates}; specify one of these");
+            ErrorCode.Ambiguous, $"'{name}' is ambiguous and matches {candidates}; specify one of these");
     }
 
     /// <summary>Returns the entries that match a name, one for each model, including superseded ones.</summary>
@@ -137,7 +137,7 @@ internal abstract class ModelFileResolver
             var matched = globs.Where(glob => all.Exists(path => glob.Matches(path))).ToArray();
             if (tag.Length > 0 ? !GgufQuantisationSelector.Select(all, tag).IsEmpty : matched.Length == globs.Length)
                 return (entries, paths);
-            if (problem.Length > 0) throw new CommandException(CommandExitCode.Incomplete, "no-metainfo", problem);
+            if (problem.Length > 0) throw new CommandException(CommandExitCode.Incomplete, ErrorCode.NoMetainfo, problem);
             if (tag.Length == 0 && matched.Length > 0) partial.Add((entries, paths, matched));
         }
 
@@ -186,7 +186,7 @@ internal abstract class ModelFileResolver
 
     private CommandException CreateNoFileError(
         CatalogueEntry entry, string tag, ImmutableArray<FileGlob> globs) => new(
-        CommandExitCode.NotFound, "no-such-file",
+        CommandExitCode.NotFound, ErrorCode.NoSuchFile,
         (tag.Length > 0 ? $"the catalogue has no tag or quantisation '{tag}' of {entry.Model}"
             : $"no file of {entry.Model} matches {string.Join(" or ", globs.Select(glob => $"'{glob.Pattern}'"))}")
         + $"; {SuggestFileList(entry)}");

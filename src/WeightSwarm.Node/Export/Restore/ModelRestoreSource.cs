@@ -32,7 +32,7 @@ internal sealed class ModelRestoreSource(
         CancellationToken cancellation) => ManifestFileVerifier.VerifyAsync(folder, files, progress, cancellation);
 
     public CommandException CreateMismatchError(FileVerificationResult bad, RestoreStagingFolder staging) => new(
-        CommandExitCode.VerificationFailed, "verification-failed",
+        CommandExitCode.VerificationFailed, ErrorCode.VerificationFailed,
         $"{Name}: {bad.Detail}, although every piece matches its hash in the .torrent; no files were restored, and " +
         $"the downloaded data is in {staging.Folder}");
 

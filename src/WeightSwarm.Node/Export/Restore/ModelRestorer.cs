@@ -9,15 +9,14 @@ using WeightSwarm.Node.Storage.Donations;
 namespace WeightSwarm.Node.Export.Restore;
 
 /// <summary>Progress of a restore.</summary>
-/// <param name="Phase">locating, comparing, checking, copying, fetching, verifying or publishing (moving the files
-/// into place).</param>
+/// <param name="Phase">The current step.</param>
 /// <param name="Bytes">Bytes done in this phase.</param>
 /// <param name="TotalBytes">Total bytes in this phase.</param>
 /// <param name="Sources">The number of connected peers.</param>
 /// <param name="BytesPerSecond">The download rate.</param>
 /// <param name="File">The current file; may be empty.</param>
 public sealed record RestoreProgress(
-    string Phase, long Bytes, long TotalBytes, int Sources, long BytesPerSecond, string File);
+    RestorePhase Phase, long Bytes, long TotalBytes, int Sources, long BytesPerSecond, string File);
 
 /// <summary>
 /// A request to restore a model into a folder, given as an absolute path. Empty <c>Files</c> selects all files.
@@ -109,7 +108,7 @@ internal sealed class ModelRestorer(
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
             throw new CommandException(
-                CommandExitCode.Incomplete, "stopping",
+                CommandExitCode.Incomplete, ErrorCode.Stopping,
                 $"the daemon is stopping; once it is running again, run the same command to resume {entry.Model}");
         }
     }

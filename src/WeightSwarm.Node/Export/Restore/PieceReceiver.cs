@@ -87,9 +87,9 @@ internal sealed class PieceReceiver(
     }
 
     private void Report(string file) => report(_download is null
-        ? new RestoreProgress("copying", _doneBytes, _totalBytes, 0, 0, file)
+        ? new RestoreProgress(RestorePhase.Copying, _doneBytes, _totalBytes, 0, 0, file)
         : new RestoreProgress(
-            "fetching", _doneBytes, _totalBytes, (int)_download.Sources, (long)_download.BytesPerSecond, ""));
+            RestorePhase.Fetching, _doneBytes, _totalBytes, (int)_download.Sources, (long)_download.BytesPerSecond, ""));
 
     private void Save(bool[] staged)
     {

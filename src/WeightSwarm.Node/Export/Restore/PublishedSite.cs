@@ -40,7 +40,7 @@ internal sealed record PublishedSite(
         catch (Exception e) when (e is SocketException or ArgumentException)
         {
             throw new CommandException(
-                CommandExitCode.Incomplete, "site-unreachable", $"cannot reach {url}: {e.Message}; check the URL");
+                CommandExitCode.Incomplete, ErrorCode.SiteUnreachable, $"cannot reach {url}: {e.Message}; check the URL");
         }
         var policy = ChoosePolicy(addresses);
         if (policy == _internet) addresses = [.. addresses.Where(one => !_lan.Allows(one) && !_loopback.Allows(one))];

@@ -67,8 +67,8 @@ internal sealed class RestoreDownloader(
     protected override async Task<bool> OnStatusAsync(string key, TorrentStatus status, CancellationToken cancellation)
     {
         var isChecked = status.State != TorrentState.Checking;
-        var phase = isChecked ? "fetching" : "checking";
-        if (IdleMs >= WarnAfterMs) phase = "waiting";
+        var phase = isChecked ? RestorePhase.Fetching : RestorePhase.Checking;
+        if (IdleMs >= WarnAfterMs) phase = RestorePhase.Waiting;
         report(new RestoreProgress(
             phase, status.TotalWantedDoneBytes, status.TotalWantedBytes, status.Peers, status.DownloadBytesPerSecond,
             ""));

@@ -25,7 +25,7 @@ internal sealed record RestoreFileSelection(ModelContent Content, ImmutableArray
         var selection = new RestoreFileSelection(content, [.. chosen]);
         if (selection.Indexes.Length > 0) return selection;
         throw new CommandException(
-            CommandExitCode.NotFound, "no-such-file",
+            CommandExitCode.NotFound, ErrorCode.NoSuchFile,
             $"no file of {content.Entry.Model} matches {string.Join(" or ", globs.Select(g => $"'{g.Pattern}'"))}; " +
             $"`weightswarm show {ShellQuoting.Quote(content.Entry.Model)}` lists its files");
     }

@@ -17,7 +17,7 @@ internal sealed class RestoreMetadataSource(
     public async Task<ModelContent> LocateAsync(
         CatalogueEntry entry, Action<RestoreProgress> report, CancellationToken cancellation)
     {
-        report(new RestoreProgress("locating", 0, entry.Bytes, 0, 0, ""));
+        report(new RestoreProgress(RestorePhase.Locating, 0, entry.Bytes, 0, 0, ""));
         var until = clock.Now.MonotonicMs + swarm.Timings.RestoreTimeoutMs;
         using var timer = new PeriodicTimer(_retryInterval, clock.Time);
         while (true)
@@ -26,7 +26,7 @@ internal sealed class RestoreMetadataSource(
             if (content is not null) return content;
             if (clock.Now.MonotonicMs >= until)
                 throw new CommandException(
-                    CommandExitCode.Incomplete, "no-metainfo",
+                    CommandExitCode.Incomplete, ErrorCode.NoMetainfo,
                     $"{entry.Model}: {problem}; `weightswarm why {ShellQuoting.Quote(entry.Model)}` shows which " +
                     "nodes hold it");
             await timer.WaitForNextTickAsync(cancellation);

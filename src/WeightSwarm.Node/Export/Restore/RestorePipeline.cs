@@ -34,7 +34,7 @@ internal sealed class RestorePipeline(
         var outcome = new RestoreOutcome(files.Length, files.Sum(file => file.Bytes));
         if (onlyVerifies)
         {
-            var verdicts = await VerifyAsync(files, folder, "verifying");
+            var verdicts = await VerifyAsync(files, folder, RestorePhase.Verifying);
             return outcome with { Verdicts = verdicts, Proof = await CheckProofAsync(SelectIntact(verdicts), folder) };
         }
 
@@ -55,11 +55,11 @@ internal sealed class RestorePipeline(
 
     private async Task<ImmutableArray<ManifestFile>> FindIntactAsync(ImmutableArray<ManifestFile> files)
     {
-        if (Repairs) return SelectIntact(await VerifyAsync(files, folder, "verifying"));
+        if (Repairs) return SelectIntact(await VerifyAsync(files, folder, RestorePhase.Verifying));
         if (File.Exists(folder))
-            throw CommandException.Usage("not-a-folder", $"{folder} is a file; specify a folder to restore into");
+            throw CommandException.Usage(ErrorCode.NotAFolder, $"{folder} is a file; specify a folder to restore into");
         var present = files.RemoveAll(file => !RestoreTargetFolderCheck.IsPresent(folder, file));
-        if (FindFault(await VerifyAsync(present, folder, "comparing")) is { } other)
+        if (FindFault(await VerifyAsync(present, folder, RestorePhase.Comparing)) is { } other)
             throw RestoreTargetFolderCheck.CreateExistsError(
                 Path.Combine(folder, other.File.Path), "exists with contents that differ from the model's");
         return present;
@@ -78,7 +78,7 @@ internal sealed class RestorePipeline(
         {
             if (bytes > 0) fetchedBytes += await source.FetchAsync(files, staging);
             CreateEmptyFiles(files, root);
-            var results = await VerifyAsync([.. files.Except(staging.HashedFiles)], root, "verifying");
+            var results = await VerifyAsync([.. files.Except(staging.HashedFiles)], root, RestorePhase.Verifying);
             if (FindFault(results) is not { } bad) break;
             if (isRetry) throw source.CreateMismatchError(bad, staging);
             // After a system crash, the saved progress may include data that never reached the disk.
@@ -87,7 +87,7 @@ internal sealed class RestorePipeline(
         }
         if (EnforcesProof) await CheckProofAsync(files, root);
 
-        report(new RestoreProgress("publishing", bytes, bytes, 0, 0, ""));
+        report(new RestoreProgress(RestorePhase.Publishing, bytes, bytes, 0, 0, ""));
         foreach (var file in damaged)
         {
             FileFlusher.FlushFile(Path.Combine(root, file.Path));
@@ -99,7 +99,7 @@ internal sealed class RestorePipeline(
     }
 
     private Task<ImmutableArray<FileVerificationResult>> VerifyAsync(
-        ImmutableArray<ManifestFile> files, string root, string phase)
+        ImmutableArray<ManifestFile> files, string root, RestorePhase phase)
     {
         var progress = new SynchronousHashProgress(
             hashed => report(new RestoreProgress(phase, hashed.Bytes, hashed.TotalBytes, 0, 0, hashed.File)));
@@ -112,7 +112,7 @@ internal sealed class RestorePipeline(
         var result = await source.CheckProofAsync(files, root);
         if (EnforcesProof && result is { IsRejected: true })
             throw new CommandException(
-                CommandExitCode.VerificationFailed, "verification-failed",
+                CommandExitCode.VerificationFailed, ErrorCode.VerificationFailed,
                 $"{source.Name}: {result.Problem}; no file was restored. Do not use the data in {root}, and try " +
                 "another site");
         return result;

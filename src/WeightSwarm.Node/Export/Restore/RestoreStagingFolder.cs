@@ -69,13 +69,13 @@ internal sealed class RestoreStagingFolder : IDisposable
         catch (IOException e) when (Disk.Classify(e) == DiskError.Locked)
         {
             throw new CommandException(
-                CommandExitCode.Refused, "busy",
+                CommandExitCode.Refused, ErrorCode.Busy,
                 $"another restore of {name} into {target} is running; wait for it, or choose another folder");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException && Disk.Classify(e) != DiskError.Full)
         {
             throw new CommandException(
-                CommandExitCode.Failure, "not-writable",
+                CommandExitCode.Failure, ErrorCode.NotWritable,
                 $"cannot write to {target}: {e.Message}; choose another folder");
         }
     }
@@ -98,13 +98,13 @@ internal sealed class RestoreStagingFolder : IDisposable
         var (bytes, free) = (files.Sum(file => file.Bytes), volumes.GetVolume(Folder)?.FreeBytes ?? long.MaxValue);
         if (free >= bytes - GetAllocatedBytes()) return;
         throw new CommandException(
-            CommandExitCode.NoSpace, "no-space",
+            CommandExitCode.NoSpace, ErrorCode.NoSpace,
             $"{_name} needs {ByteSize.Format(bytes)}, but {_target} has {ByteSize.Format(free)} free; free some " +
             "space or restore to another volume");
     }
 
     public CommandException CreateTooLargeError(string path, long bytes) => new(
-        CommandExitCode.NoSpace, "file-too-large",
+        CommandExitCode.NoSpace, ErrorCode.FileTooLarge,
         $"{_name}: {path} has {ByteSize.Format(bytes)}, which is too large for the file system of {_target} (FAT " +
         "allows less than 4 GiB per file); use a volume with exFAT or ext4");
 
@@ -133,7 +133,7 @@ internal sealed class RestoreStagingFolder : IDisposable
 
     /// <summary>Creates the error for a failed write to a staged file; <c>cause</c> is the system's message.</summary>
     public CommandException CreateWriteError(string path, string cause, bool isNoSpace) => new(
-        isNoSpace ? CommandExitCode.NoSpace : CommandExitCode.Failure, isNoSpace ? "no-space" : "disk",
+        isNoSpace ? CommandExitCode.NoSpace : CommandExitCode.Failure, isNoSpace ? ErrorCode.NoSpace : ErrorCode.Disk,
         $"{_name}: cannot write {path}: {cause}; {(isNoSpace ? "free some space" : "check the volume")} and " +
         $"run the same command again: the partial download is kept in {Folder}");
 

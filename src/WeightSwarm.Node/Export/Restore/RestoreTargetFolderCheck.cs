@@ -29,11 +29,11 @@ internal static class RestoreTargetFolderCheck
         }
         if (error == LinuxFileSyscalls.NotFound) return false;
         throw new CommandException(
-            CommandExitCode.Refused, "exists",
+            CommandExitCode.Refused, ErrorCode.Exists,
             $"cannot create {path}: {LinuxFileSyscalls.Describe(error)}; restore into another folder");
     }
 
     public static CommandException CreateExistsError(string path, string problem) => new(
-        CommandExitCode.Refused, "exists",
+        CommandExitCode.Refused, ErrorCode.Exists,
         $"{path} {problem}, and will not be overwritten; move it away, or restore into another folder");
 }

@@ -59,7 +59,7 @@ internal sealed class StagedPieceWriter(
                 cancellation.ThrowIfCancellationRequested();
                 var bytes = buffer.AsMemory(0, (int)_metainfo.GetPieceBytes(piece));
                 staged[piece] = folder.TryRead(_metainfo, piece, bytes);
-                report(new RestoreProgress("checking", done += bytes.Length, total, 0, 0, file.Path));
+                report(new RestoreProgress(RestorePhase.Checking, done += bytes.Length, total, 0, 0, file.Path));
             }
     }
 }

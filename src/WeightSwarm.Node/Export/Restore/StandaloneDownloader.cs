@@ -49,7 +49,7 @@ internal sealed class StandaloneDownloader
         var named = options.Peers.Concat(options.DhtNodes).ToList();
         if (named.Find(text => HostAndPort.Parse(text) is null) is { } invalid)
             throw CommandException.Usage(
-                "bad-address", $"'{invalid}' is not an address: write HOST:PORT, such as seed.example.org:6891");
+                ErrorCode.BadAddress, $"'{invalid}' is not an address: write HOST:PORT, such as seed.example.org:6891");
         (_options, _report, _clock) = (options, report, new Clock(options.Time));
         var listen = isLocal && named.TrueForAll(IsLoopback) ? $"{IPAddress.Loopback}" : options.Listen;
         _network = new DaemonOptions
@@ -86,9 +86,9 @@ internal sealed class StandaloneDownloader
     /// <exception cref="CommandException">No seeder sent it in time.</exception>
     public async Task<byte[]> FetchMetadataAsync(MagnetLink link, CancellationToken cancellation)
     {
-        _report(new RestoreProgress("locating", 0, 0, 0, 0, ""));
+        _report(new RestoreProgress(RestorePhase.Locating, 0, 0, 0, 0, ""));
         await using var warning = _clock.Time.CreateTimer(
-            _ => _report(new RestoreProgress("waiting", 0, 0, 0, 0, "")), null, TimeSpan.FromMilliseconds(WarnAfterMs),
+            _ => _report(new RestoreProgress(RestorePhase.Waiting, 0, 0, 0, 0, "")), null, TimeSpan.FromMilliseconds(WarnAfterMs),
             System.Threading.Timeout.InfiniteTimeSpan);
         return await MagnetMetadataFetcher
             .FindAsync(CreateEngineOptions(), link.ToString(), [.. _seeders], Timeout, cancellation)
@@ -194,7 +194,7 @@ internal sealed class StandaloneDownloader
         var tried = _seeders.Count == 0 ? "No seeder's address is known"
             : $"Tried {SentenceFormatter.JoinFirst([.. _seeders.Select(seeder => $"{seeder}")], 3)}";
         return new CommandException(
-            CommandExitCode.Incomplete, "no-seeder",
+            CommandExitCode.Incomplete, ErrorCode.NoSeeder,
             $"{name}: no data arrived for {Timeout.TotalSeconds:0} s: {reason}. {tried}; " +
             (_options.IsPrivate
                 ? "the DHT was not searched, because the link may belong to this node's private network"

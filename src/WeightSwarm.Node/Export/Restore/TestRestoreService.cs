@@ -25,13 +25,13 @@ internal sealed class TestRestoreService(
     {
         if (entries.Count == 0)
             throw new CommandException(
-                CommandExitCode.NotFound, "no-such-model", "no models are catalogued yet, so there is nothing to test");
+                CommandExitCode.NotFound, ErrorCode.NoSuchModel, "no models are catalogued yet, so there is nothing to test");
         var folder = into.Length > 0 ? into : state.FolderPath;
         var free = volumes.GetVolume(folder)?.FreeBytes ?? long.MaxValue;
         var fitting = entries.Where(e => e.Bytes <= free).ToArray();
         if (fitting.Length == 0)
             throw new CommandException(
-                CommandExitCode.NoSpace, "no-space",
+                CommandExitCode.NoSpace, ErrorCode.NoSpace,
                 $"no catalogued model fits in the {ByteSize.Format(free)} free in {folder}; choose a " +
                 "folder on another volume with --into DIR");
         return fitting[Random.Shared.Next(fitting.Length)];
@@ -47,7 +47,7 @@ internal sealed class TestRestoreService(
     {
         if (!_running.Wait(0, CancellationToken.None))
             throw new CommandException(
-                CommandExitCode.Refused, "busy", "another test restore is running; wait for it to finish");
+                CommandExitCode.Refused, ErrorCode.Busy, "another test restore is running; wait for it to finish");
         try
         {
             RemoveLeftovers();
@@ -98,14 +98,14 @@ internal sealed class TestRestoreService(
             var outcome = await restorer.RestoreAsync(request, report, cancellation);
             return Record(entry, started, outcome.Bytes, ok: true, "ok");
         }
-        catch (CommandException e) when (e.Code != "stopping")
+        catch (CommandException e) when (e.Code != ErrorCode.Stopping)
         {
-            Record(entry, started, 0, ok: false, e.Code);
+            Record(entry, started, 0, ok: false, e.Code.ToName());
             throw;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or TorrentEngineException)
         {
-            Record(entry, started, 0, ok: false, Disk.Classify(e) == DiskError.Full ? "no-space" : "failure");
+            Record(entry, started, 0, ok: false, Disk.Classify(e) == DiskError.Full ? ErrorCode.NoSpace.ToName() : ErrorCode.Failure.ToName());
             throw;
         }
         finally

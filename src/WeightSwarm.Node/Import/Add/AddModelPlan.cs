@@ -123,7 +123,7 @@ internal sealed record AddModelPlan(
         ModelFolderScanner.Run(Path, Filter, cancellation);
 
     public CommandException CreateNoNameError() => CommandException.Usage(
-        "no-name",
+        ErrorCode.NoName,
         IsNameGuessed ? GuessedNameMessages.Reject(PartialName, Revision, Path)
         : PartialName.Length == 0
             ? $"cannot tell which model '{Path}' is: give its name with --name ORG/MODEL"
@@ -186,13 +186,13 @@ internal sealed record AddModelPlan(
         }
         catch (ArgumentException e)
         {
-            throw CommandException.Usage("bad-pattern", e.Message);
+            throw CommandException.Usage(ErrorCode.BadPattern, e.Message);
         }
     }
 
     private static CommandException CreateSeveralModelsError(string path, IReadOnlyCollection<ModelLocation> sources) =>
         CommandException.Usage(
-        "several-models",
+        ErrorCode.SeveralModels,
         $"'{path}' contains {sources.Count} models: " +
         $"{string.Join(", ", sources.Take(20).Select(source => source.Name))}; specify one model's folder, or omit " +
         $"--name to add them all");

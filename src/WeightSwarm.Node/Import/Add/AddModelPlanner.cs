@@ -27,7 +27,7 @@ internal sealed class AddModelPlanner(
         // The replica manager also sets this, but only in its next round.
         origins.Timings = swarm.Timings;
         request = request with { Origin = ParseOrigin(request) };
-        progress.Start("scanning");
+        progress.Start(AddPhase.Scanning);
         return new PendingModelAdd(request, await PlanAsync(request, cancellation), policy, network);
     }
 
@@ -134,7 +134,7 @@ internal sealed class AddModelPlanner(
         var origin = OriginUrl.Parse(request.Origin, out var fault);
         return origin is not null && (fault = origins.GetRejectionReason(origin) ?? "").Length == 0 ? origin.ToString()
             : throw CommandException.Usage(
-                "bad-origin",
+                ErrorCode.BadOrigin,
                 $"the origin '{request.Origin}' {fault}; give the base URL of the files, such as " +
                 "https://huggingface.co/ORG/MODEL/resolve/COMMIT/");
     }

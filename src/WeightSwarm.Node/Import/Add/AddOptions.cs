@@ -47,13 +47,13 @@ internal sealed record AddOptions
         _ = ParseName();
         _ = ParseLicence();
         if (Revision.Length > 0 && ModelName.ValidateRevision(Revision) is { } fault)
-            throw CommandException.Usage("bad-revision", fault);
+            throw CommandException.Usage(ErrorCode.BadRevision, fault);
     }
 
     /// <summary>Returns null if no name was given.</summary>
     /// <exception cref="CommandException">The name is invalid.</exception>
     public ModelName? ParseName() => Name.Length == 0
-        ? null : ModelName.Parse(Name, out var fault) ?? throw CommandException.Usage("bad-name", fault);
+        ? null : ModelName.Parse(Name, out var fault) ?? throw CommandException.Usage(ErrorCode.BadName, fault);
 
     /// <summary>Returns the SPDX identifier; empty if no licence was given.</summary>
     /// <exception cref="CommandException">The licence is unknown.</exception>
@@ -61,6 +61,6 @@ internal sealed record AddOptions
     {
         if (Licence.Length == 0) return "";
         var parsed = LicenceNameParser.Parse(Licence);
-        return parsed.Licence ?? throw CommandException.Usage("unknown-licence", parsed.Reason);
+        return parsed.Licence ?? throw CommandException.Usage(ErrorCode.UnknownLicence, parsed.Reason);
     }
 }

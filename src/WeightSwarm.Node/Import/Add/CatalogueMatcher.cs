@@ -150,7 +150,7 @@ internal sealed class CatalogueMatcher(SwarmHandle swarm, NodeStore store, Model
         var difference = await DescribeClosestAsync(named, add.Scan, hashed, cancellation)
             ?? $"{add.Name} (no reachable node has its file list)";
         return new CommandException(
-            CommandExitCode.VerificationFailed, "differs",
+            CommandExitCode.VerificationFailed, ErrorCode.Differs,
             $"'{add.Request.Path}' does not match the catalogued model {difference}; fix the files so that they " +
             "match, or add them as a new revision with --revision and --licence");
     }

@@ -32,17 +32,17 @@ internal sealed class FilePublishPermissionCheck(StateFolder state, NodeStore st
             if (FileChangeStamp.Read(real) is not { } now
                 || (now.Device, now.Inode) != (file.Stamp.Device, file.Stamp.Inode))
                 throw new CommandException(
-                    CommandExitCode.VerificationFailed, "changed",
+                    CommandExitCode.VerificationFailed, ErrorCode.Changed,
                     $"'{file.FullPath}' changed while it was being checked; nothing was catalogued: add it again");
             if (file.Bytes == 0) continue;
             if (secrets.Contains((now.Device, now.Inode)) || Paths.IsWithin(real, stateFolder)
                 && !donations.Exists(donation => Paths.IsWithin(real, ModelLocation.Resolve(donation))))
                 throw CreateRejection(
-                    "daemon-file", file, real, "belongs to the daemon's state or configuration, which hold its secrets",
+                    ErrorCode.DaemonFile, file, real, "belongs to the daemon's state or configuration, which hold its secrets",
                     "move the file elsewhere if it is part of your model");
             if (caller is not null && caller.Id != FileOwner.CurrentUserId && !MayRead(caller, real, searchable))
                 throw CreateRejection(
-                    "not-yours", file, real, $"is not readable by user {caller.Id}, who ran the command",
+                    ErrorCode.NotYours, file, real, $"is not readable by user {caller.Id}, who ran the command",
                     "run the command as a user who can read it");
         }
     }
@@ -58,7 +58,7 @@ internal sealed class FilePublishPermissionCheck(StateFolder state, NodeStore st
     }
 
     private static CommandException CreateRejection(
-        string code, ScannedFile file, string real, string problem, string remedy) =>
+        ErrorCode code, ScannedFile file, string real, string problem, string remedy) =>
         new(CommandExitCode.Refused, code,
             $"'{file.FullPath}'{(real == file.FullPath ? "" : $" points to '{real}', which")} {problem}. Nothing was " +
             $"published: leave it out with --exclude {ShellQuoting.Quote(file.Path)}, or {remedy}");

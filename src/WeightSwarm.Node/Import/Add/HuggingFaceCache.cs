@@ -149,7 +149,7 @@ internal static class HuggingFaceCache
     {
         if (ListUnfinished(path).FirstOrDefault() is { } unfinished)
             throw new CommandException(
-                CommandExitCode.VerificationFailed, "unfinished",
+                CommandExitCode.VerificationFailed, ErrorCode.Unfinished,
                 $"'{unfinished}' is an unfinished download, so '{path}' may be missing a file; download the model " +
                 "again, or delete that file if you do not need it");
     }
@@ -193,9 +193,9 @@ internal static class HuggingFaceCache
         if (matches is [var one]) return one;
         throw commits.Count == 0
             ? new CommandException(
-                CommandExitCode.Usage, "empty", $"'{repository}' has no snapshot: no download of it has completed")
+                CommandExitCode.Usage, ErrorCode.Empty, $"'{repository}' has no snapshot: no download of it has completed")
             : new CommandException(
-                CommandExitCode.Usage, "several-revisions",
+                CommandExitCode.Usage, ErrorCode.SeveralRevisions,
                 $"'{repository}' has the revisions {string.Join(", ", commits)}; choose one with --revision, or give " +
                 $"its folder, such as {Path.Combine(repository, Snapshots, commits[0])}");
     }

@@ -98,11 +98,11 @@ internal sealed class ModelAdder(
         // Nobody else writes to a donated folder, and the torrent engine may have a hard-linked file open.
         var mayChange = add.Request.Donation is null;
         if (mayChange) WriteInProgressCheck.CheckWriters(add.Scan);
-        progress.Start("inspecting");
+        progress.Start(AddPhase.Inspecting);
         var inspection = await Task.Run(() => add.Plan.Inspect(add.Options.Force, cancellation), cancellation);
         var metadata = inspection.WeightMetadata with { Related = add.Plan.ReadRelated() };
         var model = await HashAsync(add.Scan, add.TorrentName, progress, cancellation);
-        progress.Start("cataloguing");
+        progress.Start(AddPhase.Cataloguing);
         if (mayChange)
             await new WriteInProgressCheck(clock)
                 .CheckAsync(add.Scan, () => add.Plan.Rescan(cancellation), cancellation);
@@ -149,7 +149,7 @@ internal sealed class ModelAdder(
     private Task<HashedModel> HashAsync(
         FolderScanResult scan, string torrent, AddModelProgress progress, CancellationToken cancellation)
     {
-        progress.Start("hashing");
+        progress.Start(AddPhase.Hashing);
         return new ModelHasher().HashAsync(
             scan, torrent, progress, hashCache: store.ImportHashes, cancellation: cancellation);
     }

@@ -11,9 +11,6 @@ namespace WeightSwarm.Node.Import.Add;
 /// <param name="filter">Selects the model's files.</param>
 public sealed class ModelLinkPolicy(string root, ModelFileFilter filter)
 {
-    /// <summary>The error code for a link that is not followed.</summary>
-    public const string ErrorCode = "outside-link";
-
     private readonly string _root = ModelLocation.Resolve(root);
 
     /// <summary>Returns the error message for a relative path that must not be followed; otherwise null.</summary>

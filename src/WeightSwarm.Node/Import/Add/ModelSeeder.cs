@@ -24,7 +24,7 @@ internal sealed class ModelSeeder(
             model = model.WithTorrentName(name.GetTorrentName(entry.Revision));
         StoreMetadata(model);
         var (content, problem) = await contents.GetAsync(entry, cancellation);
-        if (content is null) throw new CommandException(CommandExitCode.Incomplete, "no-metainfo", problem);
+        if (content is null) throw new CommandException(CommandExitCode.Incomplete, ErrorCode.NoMetainfo, problem);
         await HoldAsync(add, content, model, cancellation);
         store.ImportHashes.Delete(add.TorrentName);
     }

@@ -23,11 +23,11 @@ internal sealed record PendingModelAdd(
 }
 
 /// <summary>Reports the phase of an <c>add</c>, with the bytes hashed so far, or null when a phase starts.</summary>
-internal sealed class AddModelProgress(Action<string, FileHashProgress?> report) : IProgress<FileHashProgress>
+internal sealed class AddModelProgress(Action<AddPhase, FileHashProgress?> report) : IProgress<FileHashProgress>
 {
-    private string _phase = "scanning";
+    private AddPhase _phase;
 
-    public void Start(string phase) => report(_phase = phase, null);
+    public void Start(AddPhase phase) => report(_phase = phase, null);
 
     public void Report(FileHashProgress value) => report(_phase, value);
 }

@@ -65,6 +65,6 @@ internal sealed class WriteInProgressCheck(Clock clock)
     }
 
     private static CommandException CreateChangedError(string reason) => new(
-        CommandExitCode.VerificationFailed, "changed",
+        CommandExitCode.VerificationFailed, ErrorCode.Changed,
         $"{reason}; nothing was catalogued: wait for the writing to finish, then add it again");
 }

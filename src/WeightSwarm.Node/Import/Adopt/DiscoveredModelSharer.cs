@@ -56,7 +56,7 @@ internal sealed class DiscoveredModelSharer(
                 progress, cancellation);
         if (model.Name.Length == 0)
             throw CommandException.Usage(
-                "no-name",
+                ErrorCode.NoName,
                 $"cannot tell which model '{model.Path}' is: add it with 'weightswarm add PATH --name ORG/MODEL'");
         var revision = model.Revision;
         // Ollama's revision names the weights only, and a tag can get another template for the same weights.

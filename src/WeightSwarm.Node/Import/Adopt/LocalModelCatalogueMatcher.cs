@@ -187,7 +187,7 @@ internal sealed class LocalModelCatalogueMatcher(
 }
 
 /// <summary>How well the network has replicated a model found on this machine.</summary>
-internal enum SharingStatus
+public enum SharingStatus
 {
     /// <summary>The network has no complete replica.</summary>
     Missing,

@@ -105,7 +105,7 @@ internal sealed class ModelVisibilityChecker(
         }
         catch (CommandException e)
         {
-            return e.Code == "private"
+            return e.Code == ErrorCode.Private
                 ? new ModelVisibilityAndLicence("is a private repository on Hugging Face") : access;
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)

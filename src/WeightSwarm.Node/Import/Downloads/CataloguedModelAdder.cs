@@ -23,9 +23,6 @@ internal sealed class CataloguedModelAdder(
     NodeStore store, ModelSeeder seeder, CatalogueService catalogue, NetworkMembershipService network,
     SwarmHandle swarm, DeclinedHashMatcher declinedHashes)
 {
-    /// <summary>The error for files that do not match their entry or proof, or that the owner declines.</summary>
-    public const string RejectedCode = "rejected";
-
     /// <summary>Verifies and seeds the files, and catalogues them if necessary.</summary>
     /// <exception cref="CommandException">The files are rejected, or this node may not catalogue them.</exception>
     public async Task<AddModelResult> AddAsync(
@@ -36,10 +33,10 @@ internal sealed class CataloguedModelAdder(
         var (saved, torrent) = (download.Catalogued!, ThirdPartyTorrent.Parse(download.Metainfo, out _)!);
         var claimed = saved.ReadEntry();
         var scan = new FolderScanResult(request.Path, [.. torrent.Files.Select(file => Scan(request.Path, file))], []);
-        progress.Start("hashing");
+        progress.Start(AddPhase.Hashing);
         var model = await new ModelHasher()
             .HashAsync(scan, torrent.Name, progress, claimed.PieceLength, cancellation: cancellation);
-        progress.Start("inspecting");
+        progress.Start(AddPhase.Inspecting);
         await Task.Run(() => Verify(claimed, saved.Proof, model, scan.Root, cancellation), cancellation);
         var plan = new AddModelPlan(request.Options.ParseName(), claimed.Revision, claimed.Licence, scan, [])
         {
@@ -110,5 +107,5 @@ internal sealed class CataloguedModelAdder(
         return new(file.Path, path, FileChangeStamp.Read(path) ?? throw new IOException($"'{path}' no longer exists"));
     }
 
-    private static CommandException Reject(string reason) => new(CommandExitCode.Refused, RejectedCode, reason);
+    private static CommandException Reject(string reason) => new(CommandExitCode.Refused, ErrorCode.Rejected, reason);
 }

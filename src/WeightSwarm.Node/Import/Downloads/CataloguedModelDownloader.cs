@@ -12,9 +12,6 @@ internal sealed class CataloguedModelDownloader(
     TorrentDownloader torrents, CataloguedModelAdder adder, OriginRegistry origins, SwarmHandle swarm, Clock clock)
     : IDownloadSource
 {
-    /// <summary>The errors of a rule's download that timed out, before and after some data arrived.</summary>
-    public const string NoSeederCode = "no-seeder", StalledCode = "seeder-left";
-
     /// <summary>Long enough for a new engine to search the DHT. The rule then tries its next model.</summary>
     private long TimeoutMs => Math.Clamp(swarm.Timings.FollowMs, 15_000, 120_000);
 
@@ -38,7 +35,7 @@ internal sealed class CataloguedModelDownloader(
         {
             if (idleMs > TimeoutMs && attempt.Job.Stored.IsFollowed)
                 throw new CommandException(
-                    CommandExitCode.Incomplete, attempt.Folder.GetAllocatedBytes() == 0 ? NoSeederCode : StalledCode,
+                    CommandExitCode.Incomplete, attempt.Folder.GetAllocatedBytes() == 0 ? ErrorCode.NoSeeder : ErrorCode.SeederLeft,
                     "no seeder can be reached, so it will be retried"
                     + (swarm.IsPrivate ? "; a private network uses only the seeders that the site lists" : ""));
         }

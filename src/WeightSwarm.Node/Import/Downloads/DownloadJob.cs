@@ -73,7 +73,7 @@ internal sealed class DownloadJob(StoredDownloadJob stored, HuggingFaceConnectio
         if (stored is HubJob hub)
             access = new(hub.Source, Token: "", hub.Proxy ?? ProxyEnvironmentVariables.None) { IsRestored = true };
         var job = new DownloadJob(stored, access);
-        if (stored.Exit != 0) job.Fail(new CommandException((CommandExitCode)stored.Exit, stored.Code, stored.Problem));
+        if (stored.Exit != 0) job.Fail(stored.GetError());
         return job;
     }
 
@@ -81,7 +81,7 @@ internal sealed class DownloadJob(StoredDownloadJob stored, HuggingFaceConnectio
     public Diagnostic? Diagnose()
     {
         // Seeders sleep. The rule retries, and reports the model if it keeps failing.
-        if (Stored.Code is CataloguedModelDownloader.NoSeederCode or CataloguedModelDownloader.StalledCode) return null;
+        if (Stored.Code is ErrorCode.NoSeeder or ErrorCode.SeederLeft) return null;
         var problem = Stored.Exit != 0 && !IsPreview ? $"was not added: {Stored.Problem}"
             : !IsFinished && NeedsToken ? $"cannot be downloaded: {Progress.Current.WaitReason}" : null;
         var files = Stored.IsFollowed ? " and delete its files" : "";
@@ -132,7 +132,7 @@ internal sealed class DownloadJob(StoredDownloadJob stored, HuggingFaceConnectio
 internal sealed class DownloadJobProgress
 {
     private readonly Lock _lock = new();
-    private DownloadProgressSnapshot _current = new("waiting", "", 0, 0);
+    private DownloadProgressSnapshot _current = new(AddPhase.Waiting, "", 0, 0);
 
     public DownloadProgressSnapshot Current
     {
@@ -152,7 +152,7 @@ internal sealed class DownloadJobProgress
             _current with { Done = _current.Done + bytes, WaitReason = isFetched ? "" : _current.WaitReason };
     }
 
-    public void Set(string phase, long bytes, long totalBytes)
+    public void Set(AddPhase phase, long bytes, long totalBytes)
     {
         lock (_lock) _current = new DownloadProgressSnapshot(phase, "", bytes, totalBytes);
     }
@@ -171,4 +171,4 @@ internal sealed class DownloadJobProgress
 /// A job's progress in its current phase, in bytes. The total is 0 if not applicable, and the wait reason is empty if
 /// the job is not waiting.
 /// </summary>
-internal sealed record DownloadProgressSnapshot(string Phase, string WaitReason, long Done, long Total);
+internal sealed record DownloadProgressSnapshot(AddPhase Phase, string WaitReason, long Done, long Total);

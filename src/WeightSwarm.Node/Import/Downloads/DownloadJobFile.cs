@@ -16,7 +16,7 @@ internal sealed record DownloadJobFile(
 {
     public static DownloadJobFile From(StoredDownloadJob job) => new(
         job.Number, job.Model, job.Revision, job.Source, job.Licence, job.Copies, job.Force, job.Donation, job.Bytes,
-        job.StartedMs, job.EndedMs, job.Problem, job.Code, job.Exit, (job as HubJob)?.Proxy,
+        job.StartedMs, job.EndedMs, job.Problem, job.CodeName, job.Exit, (job as HubJob)?.Proxy,
         (job as HubLookupJob)?.Lookup, job.Trigger, (job as CataloguedTorrentJob)?.ModelId);
 
     /// <exception cref="JsonException">A required field is missing.</exception>
@@ -34,7 +34,7 @@ internal sealed record DownloadJobFile(
         StartedMs = StartedMs,
         EndedMs = EndedMs,
         Problem = Problem ?? "",
-        Code = Code ?? "",
+        CodeName = Code ?? "",
         Exit = Exit,
     };
 

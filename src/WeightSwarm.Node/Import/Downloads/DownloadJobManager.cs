@@ -48,7 +48,7 @@ internal sealed partial class DownloadJobManager(
                 || DatasetName.ToCatalogueName(ModelReference.Parse(name).Name)
                     .Equals(DatasetName.ToCatalogueName(job.Stored.Model), StringComparison.OrdinalIgnoreCase))
             ?? throw new CommandException(
-                CommandExitCode.NotFound, "no-such-job", $"there is no job '{name}'; `weightswarm jobs` lists them");
+                CommandExitCode.NotFound, ErrorCode.NoSuchJob, $"there is no job '{name}'; `weightswarm jobs` lists them");
         await job.StopAsync(reason: null);
         // A lookup may have started its download just before it was cancelled.
         if (job.Download is { } download) await (job = download).StopAsync(reason: null);
@@ -228,17 +228,17 @@ internal sealed partial class DownloadJobManager(
         {
             // The job resumes at the next start.
             job.Fail(new CommandException(
-                CommandExitCode.Incomplete, "stopped",
+                CommandExitCode.Incomplete, ErrorCode.Stopped,
                 $"the daemon is stopping; the download of {job.Stored.Model} resumes when it starts again"));
         }
         catch (OperationCanceledException)
         {
-            job.Fail(new CommandException(CommandExitCode.Failure, "cancelled", $"{job.Stored.Model} was cancelled"));
+            job.Fail(new CommandException(CommandExitCode.Failure, ErrorCode.Cancelled, $"{job.Stored.Model} was cancelled"));
         }
         catch (Exception e) when (e is CommandException or IOException or UnauthorizedAccessException)
         {
             Fail(job, e as CommandException ?? new CommandException(
-                Disk.Classify(e) == DiskError.Full ? CommandExitCode.NoSpace : CommandExitCode.Failure, "disk",
+                Disk.Classify(e) == DiskError.Full ? CommandExitCode.NoSpace : CommandExitCode.Failure, ErrorCode.Disk,
                 e.Message));
         }
         catch (Exception e)
@@ -246,7 +246,7 @@ internal sealed partial class DownloadJobManager(
             // A job processes untrusted input. If it crashed the daemon, it would do so again after every restart.
             LogUnexpected(job.Stored.Model, e);
             Fail(job, new CommandException(
-                CommandExitCode.Failure, "failure",
+                CommandExitCode.Failure, ErrorCode.Failure,
                 $"the download of {job.Stored.Model} failed unexpectedly: {e.Message}; the daemon's log has details"));
         }
     }
@@ -256,9 +256,7 @@ internal sealed partial class DownloadJobManager(
         if (!job.IsPreview) LogFailed(job.Stored.Model, problem.Message);
         try
         {
-            SaveResult(
-                job,
-                stored => stored with { Problem = problem.Message, Code = problem.Code, Exit = (int)problem.Exit });
+            SaveResult(job, stored => stored.WithError(problem));
         }
         finally
         {

@@ -89,8 +89,8 @@ internal sealed class DownloadJobRunner(
             await space.CleanUpAsync(job.Stored, result.Entry.ModelId);
             return result;
         }
-        catch (CommandException e) when (e.Code is DownloadSpace.DonationReturnedCode
-            or CataloguedModelDownloader.NoSeederCode or CataloguedModelAdder.RejectedCode)
+        catch (CommandException e) when (e.Code is ErrorCode.DonationReturned
+            or ErrorCode.NoSeeder or ErrorCode.Rejected)
         {
             await space.DiscardAsync(job.Stored);
             throw;
@@ -125,11 +125,11 @@ internal sealed class DownloadJobRunner(
                 return await (source.TryAddAsync(attempt, request, progress, cancellation)
                     ?? adder.AddAsync(request, progress, cancellation));
             }
-            catch (CommandException e) when (e.Code == "changed" && ++changes <= MaxChangedRetries)
+            catch (CommandException e) when (e.Code == ErrorCode.Changed && ++changes <= MaxChangedRetries)
             {
                 // A file shared with another model looks changed when it gains or loses a hard link.
             }
-            catch (CommandException e) when (e.Code == "no-charter")
+            catch (CommandException e) when (e.Code == ErrorCode.NoCharter)
             {
                 // After a start, it takes a while to receive the network rules from another node.
                 job.Progress.SetWaiting(e.Message);

@@ -37,7 +37,7 @@ internal sealed class DownloadScheduler(DownloadSpace space, DonationLedger ledg
         while (true)
         {
             var status = ledger.GetStatus(job.Stored.Donation)
-                ?? throw DownloadSpace.CreateNotDonatedError(job, CommandExitCode.Failure, "donation-gone");
+                ?? throw DownloadSpace.CreateNotDonatedError(job, CommandExitCode.Failure, ErrorCode.DonationGone);
             if (status.IsWritable) return status.Donation;
             job.Progress.SetWaiting(status.Reason);
             await Task.Delay(space.RetryInterval, clock.Time, cancellation);

@@ -20,8 +20,6 @@ internal sealed class DownloadSpace(
     DonationLedger ledger, IdenticalFileFinder identical, NodeStore store, SwarmHandle swarm, IReadOnlyReplicaTable table,
     DownloadedModelImporter importer)
 {
-    public const string DonationReturnedCode = "donation-returned";
-
     /// <summary>Left free for folders and recovery metadata by downloads that would fill a donated folder.</summary>
     public const long SlackBytes = 256 << 10;
 
@@ -56,7 +54,7 @@ internal sealed class DownloadSpace(
                     return donation;
         var free = ListRoom(wanted).Last().Values.DefaultIfEmpty(0).ToList();
         throw new CommandException(
-            CommandExitCode.NoSpace, "no-room",
+            CommandExitCode.NoSpace, ErrorCode.NoRoom,
             $"{wanted.Model} needs {ByteSize.Format(wanted.Bytes)}, but " + (present.Count == 0
                 ? "this node has no donated folder to store it in"
                 : $"no donated folder on this node has more than {ByteSize.Format(free.Max())} free")
@@ -136,7 +134,7 @@ internal sealed class DownloadSpace(
     public void CheckDonation(DownloadJob job, Guid donation)
     {
         if (ledger.GetStatus(donation) is null or { State: DonationState.Returning })
-            throw CreateNotDonatedError(job, CommandExitCode.Refused, DonationReturnedCode);
+            throw CreateNotDonatedError(job, CommandExitCode.Refused, ErrorCode.DonationReturned);
     }
 
     /// <summary>Deletes a job's downloaded files, unless the model was added to the network.</summary>
@@ -170,7 +168,7 @@ internal sealed class DownloadSpace(
     /// <summary>Returns the paths of other models' files in a donated folder, by SHA-256.</summary>
     public ILookup<string, string> GetHeldFiles(Guid donation) => identical.GetHeldFiles(donation);
 
-    public static CommandException CreateNotDonatedError(DownloadJob job, CommandExitCode exit, string code) => new(
+    public static CommandException CreateNotDonatedError(DownloadJob job, CommandExitCode exit, ErrorCode code) => new(
         exit, code,
         $"{job.Stored.Model} was being downloaded to a folder that is no longer donated: add the model again " +
         "to download it elsewhere");

@@ -88,7 +88,7 @@ internal sealed class GitCommitCatalogueMatcher(
         if (snapshot.View?.Models.FirstOrDefault(model => model.Entry.IsDataset != plan.Choice.IsDataset
             && model.Entry.Model.Equals(name, StringComparison.OrdinalIgnoreCase)) is { Entry: var other })
             throw new CommandException(
-                CommandExitCode.Refused, "name-taken",
+                CommandExitCode.Refused, ErrorCode.NameTaken,
                 $"the catalogue uses the name {name} for the {(other.IsDataset ? "dataset" : "model")} " +
                 $"{other.Repository}; download the {plan.Choice.Kind}, and add its folder with another --name");
     }

@@ -27,7 +27,7 @@ internal sealed record HuggingFaceAddPlan(
     /// <summary>The catalogue name. It can be invalid only because a dataset's suffix makes it too long.</summary>
     public ModelName Name { get; } = ModelName.Parse(DatasetName.ToCatalogueName(Model.Name), out _)
         ?? throw CommandException.Usage(
-            "bad-name",
+            ErrorCode.BadName,
             $"the name of {Model.Name} exceeds the limit of {ModelName.MaxPartLength - DatasetName.Suffix.Length} " +
             "characters; download it, and add its folder with a shorter --name");
 
@@ -75,10 +75,10 @@ internal sealed record HuggingFaceAddPlan(
         foreach (var file in wanted.OrderBy(file => file.Path, Comparer<string>.Create(ModelPath.Compare)))
             if (paths.Add(file.Path) is { } collision)
                 throw CommandException.Usage(
-                    "unsuitable", $"{model.Name} has conflicting paths: {collision}; choose one with --files");
+                    ErrorCode.Unsuitable, $"{model.Name} has conflicting paths: {collision}; choose one with --files");
         if (wanted.Sum(file => file.Bytes) == 0)
             throw CommandException.Usage(
-                "empty", string.Join("; ", notes.Prepend($"{model.Name} has no data to preserve")));
+                ErrorCode.Empty, string.Join("; ", notes.Prepend($"{model.Name} has no data to preserve")));
         var (listed, licenceProblem) = GetLicence(model);
         var given = request.Options.ParseLicence();
         if (given.Length > 0 && listed.Length > 0 && !AddModelPlan.IsSameLicence(given, listed))
@@ -121,7 +121,7 @@ internal sealed record HuggingFaceAddPlan(
             selected.UnionWith(CompanionFileFinder.SelectPath(paths, choice.Path).Concat(required));
         return selected.Count > 0 || choice.Path.Length == 0 ? files.RemoveAll(file => !selected.Contains(file.Path))
             : throw CommandException.Usage(
-                "no-such-file",
+                ErrorCode.NoSuchFile,
                 $"the URL points at '{choice.Path}', which is not in {choice.Model}; it has {FormatNames(files)}");
     }
 
@@ -130,7 +130,7 @@ internal sealed record HuggingFaceAddPlan(
         if (CompanionFileFinder.SelectQuantisation(paths, choice.Tag) is { IsEmpty: false } selected) return selected;
         var tags = GgufQuantisationSelector.ListTags(paths);
         throw CommandException.Usage(
-            "no-such-file",
+            ErrorCode.NoSuchFile,
             $"{choice.Model} has no quantisation '{choice.Tag}'; " + (tags.IsEmpty
                 ? $"it has no GGUF files, so add {choice.Model}, or {choice.Model}@NAME for a branch or tag"
                 : $"it has {string.Join(", ", tags.Take(MaxListedTags))}"));
@@ -144,7 +144,7 @@ internal sealed record HuggingFaceAddPlan(
         var globs = request.Files.Except(literal).Select(ParseGlob).ToList();
         if (globs.Find(glob => !files.Any(file => glob.Matches(file.Path))) is { } unmatched)
             throw CommandException.Usage(
-                "no-such-file",
+                ErrorCode.NoSuchFile,
                 $"--files '{unmatched.Pattern}' matches no file of {request.Model}, which has {FormatNames(files)}");
         return files.RemoveAll(
             file => !literal.Contains($"/{file.Path}") && !globs.Exists(glob => glob.Matches(file.Path)));
@@ -158,7 +158,7 @@ internal sealed record HuggingFaceAddPlan(
         }
         catch (ArgumentException e)
         {
-            throw CommandException.Usage("bad-pattern", e.Message);
+            throw CommandException.Usage(ErrorCode.BadPattern, e.Message);
         }
     }
 

@@ -40,7 +40,7 @@ internal sealed class HuggingFaceAddPlanner(
     public async Task<HuggingFaceLookupResult> LookUpAsync(
         DownloadJob job, HuggingFaceAddRequest request, TimeSpan firstWait, CancellationToken cancellation)
     {
-        job.Progress.Set("resolving", 0, 0);
+        job.Progress.Set(AddPhase.Resolving, 0, 0);
         if (firstWait > TimeSpan.Zero) await WaitAsync(firstWait, cancellation);
         // After a start, it takes a while to receive the network rules from another node.
         while (job.Access.IsRestored && swarm.Charter is null)
@@ -127,7 +127,7 @@ internal sealed class HuggingFaceAddPlanner(
             await client.CheckAccessAsync(
                 origin.GetFileUrl(plan.Model.Files.MaxBy(file => file.Bytes)!.Path), cancellation);
         }
-        catch (CommandException e) when (e.Code != "gated")
+        catch (CommandException e) when (e.Code != ErrorCode.Gated)
         {
             // The download retries other failures, and reports them.
         }

@@ -61,11 +61,11 @@ internal sealed class HuggingFaceModelInspector(
             if (!HasWeights(await other.ReadCommitAsync(cancellation))) continue;
             var hub = choice.Hub == HuggingFaceServerUrl.Public ? "" : $" --hub {ShellQuoting.Quote($"{choice.Hub}")}";
             throw CommandException.Usage(
-                "no-weights",
+                ErrorCode.NoWeights,
                 $"{message}: add one, as in `weightswarm add {ShellQuoting.Quote(model.Name + '@' + branch)}{hub}`");
         }
         if (!model.Files.Any(file => IsUsedByOtherModels(file.Path)))
-            throw CommandException.Usage("no-weights", $"{message}; use --force to preserve it as it is");
+            throw CommandException.Usage(ErrorCode.NoWeights, $"{message}; use --force to preserve it as it is");
     }
 
     private static bool HasWeights(HuggingFaceModel commit) =>

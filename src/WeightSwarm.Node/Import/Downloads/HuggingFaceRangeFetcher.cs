@@ -100,7 +100,7 @@ internal sealed class HuggingFaceRangeFetcher(
 
     private CommandException CreateRejectedError(string path, OriginError error) => new(
         error.Kind == OriginErrorKind.Gone ? CommandExitCode.NotFound : CommandExitCode.Refused,
-        error.Kind == OriginErrorKind.Gone ? "gone" : "refused",
+        error.Kind == OriginErrorKind.Gone ? ErrorCode.Gone : ErrorCode.Refused,
         $"{_target.Hub} does not serve '{path}': {error.Detail}" + (job.Stored.IsFollowed ? ""
             : "; the partial download is kept; run the same 'add' to resume, or add --hub with another mirror"));
 }

@@ -85,7 +85,7 @@ internal sealed class DownloadAttempt(
     }
 
     public CommandException CreateFolderGoneError() => new(
-        CommandExitCode.Failure, "download-gone",
+        CommandExitCode.Failure, ErrorCode.DownloadGone,
         $"the partial download of {Job.Stored.Model} has disappeared from '{Folder.Path}': add it again");
 
     /// <summary>Creates the request that adds the files at <paramref name="path"/> with the job's options.</summary>

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Threading.Channels;
 using Microsoft.Win32.SafeHandles;
+using WeightSwarm.Node.Import.Add;
 using WeightSwarm.Node.Networking.HuggingFace;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.Platform.Disks;
@@ -42,7 +43,7 @@ internal sealed class ModelDownload(
             if (held[file.Sha256].FirstOrDefault() is { } same)
                 DiskFiles.TryHardLink(same, Path.Combine(attempt.Folder.Files, file.Path), file.Bytes);
         _reservations = await attempt.ReserveAsync(model.Files, cancellation);
-        Job.Progress.Set("downloading", 0, model.Bytes);
+        Job.Progress.Set(AddPhase.Downloading, 0, model.Bytes);
         for (var file = 0; file < model.Files.Length; file++) StartFile(file);
     }
 
@@ -110,7 +111,7 @@ internal sealed class ModelDownload(
                 if (!_rejected.ContainsKey(file) && await FetchRangeAsync(file, range, cancellation))
                     _complete.Writer.TryWrite(file);
             }
-            catch (CommandException e) when (Job.Stored.IsFollowed && e.Code != DownloadSpace.DonationReturnedCode)
+            catch (CommandException e) when (Job.Stored.IsFollowed && e.Code != ErrorCode.DonationReturned)
             {
                 // The repository may be disappearing, so this is the last chance to get its other files.
                 if (_rejected.TryAdd(file, e)) _complete.Writer.TryWrite(file);
@@ -183,7 +184,7 @@ internal sealed class ModelDownload(
             log.Forget(file);
             if (_hashFailures.AddOrUpdate(file, 1, (_, times) => times + 1) == MaxHashFailures)
                 throw new CommandException(
-                    CommandExitCode.VerificationFailed, "wrong-bytes",
+                    CommandExitCode.VerificationFailed, ErrorCode.WrongBytes,
                     $"the data that the server sent for '{model.Files[file].Path}' does not match its listed " +
                     $"hash: {fault}");
             Job.Progress.Add(-model.Files[file].Bytes, isFetched: false);

@@ -44,7 +44,10 @@ internal abstract record StoredDownloadJob(string Source)
     public string Problem { get; init; } = "";
 
     /// <summary>The stable error code, for scripts.</summary>
-    public string Code { get; init; } = "";
+    public string CodeName { get; init; } = "";
+
+    /// <summary>The error code; null unless the job failed with one that this version knows.</summary>
+    internal ErrorCode? Code => EnumNames.Parse<ErrorCode>(CodeName);
 
     /// <summary>The exit code; 0 unless the job failed.</summary>
     public int Exit { get; init; }
@@ -60,6 +63,12 @@ internal abstract record StoredDownloadJob(string Source)
 
     /// <summary>Whether two jobs download the same model revision or torrent, regardless of the server.</summary>
     internal abstract bool IsSame(StoredDownloadJob other);
+
+    /// <summary>Recreates the error of a failed job.</summary>
+    internal CommandException GetError() => new((CommandExitCode)Exit, Code ?? ErrorCode.Failure, Problem);
+
+    internal StoredDownloadJob WithError(CommandException error) =>
+        this with { Problem = error.Message, CodeName = error.Code.ToName(), Exit = (int)error.Exit };
 
     internal StoredDownloadJob WithOptions(AddOptions options) => this with
     {
@@ -82,7 +91,7 @@ internal abstract record StoredDownloadJob(string Source)
     };
 
     public ModelName ParseName() => ModelName.Parse(Model, out var fault)
-        ?? throw new CommandException(CommandExitCode.Failure, "bad-job", fault);
+        ?? throw new CommandException(CommandExitCode.Failure, ErrorCode.BadJob, fault);
 
     /// <summary>Returns the job's download folder within a donated folder.</summary>
     public ModelDownloadFolder GetDownloadFolder(string donation) =>

@@ -53,7 +53,7 @@ internal sealed record TorrentAddPlan(
     {
         if (request.Options.Name.Length == 0)
             throw CommandException.Usage(
-                "no-name",
+                ErrorCode.NoName,
                 "a torrent does not give the model's full " +
                 $"name{(torrentName.Length > 0 ? $", only '{torrentName}'" : "")}: " +
                 "add it with --name ORG/MODEL");
@@ -70,7 +70,7 @@ internal sealed record TorrentAddPlan(
         DaemonOptions options)
     {
         var torrent = ThirdPartyTorrent.Parse(metainfo, out var reason)
-            ?? throw CommandException.Usage("bad-torrent", $"this torrent cannot be downloaded: {reason}");
+            ?? throw CommandException.Usage(ErrorCode.BadTorrent, $"this torrent cannot be downloaded: {reason}");
         Validate(request, torrent.Name);
         ModelSizeLimits.Check(
             "this torrent", [.. torrent.Files.Select(file => (file.Path, file.Bytes))],
@@ -103,7 +103,7 @@ internal sealed record TorrentAddPlan(
         }
         catch (TorrentEngineException e)
         {
-            throw CommandException.Usage("bad-torrent", $"this torrent cannot be downloaded: {e.Message}");
+            throw CommandException.Usage(ErrorCode.BadTorrent, $"this torrent cannot be downloaded: {e.Message}");
         }
     }
 }

@@ -54,7 +54,7 @@ internal sealed class TorrentAddPlanner(
         var plan = CataloguedDownload.Create(entry, content?.Manifest, listed?.Proof)
             .CreatePlan(metainfo, link.Peers, link.Trackers);
         if (plan.Bytes != entry.Bytes)
-            throw CommandException.Usage("bad-torrent", $"the torrent of {entry.Model} does not match the catalogue");
+            throw CommandException.Usage(ErrorCode.BadTorrent, $"the torrent of {entry.Model} does not match the catalogue");
         if (ModelSourceFinder.GetSlicesWithoutSource(snapshot, entry.ModelId).IsEmpty)
             return plan with { Preserved = entry };
         space.Choose(plan.ToDownload(request.Options));
@@ -76,7 +76,7 @@ internal sealed class TorrentAddPlanner(
     {
         if (request.Magnet.Length == 0) return TorrentAddPlan.Create(request, request.Metainfo, [], [], options);
         var link = MagnetLink.Parse(request.Magnet) ?? throw CommandException.Usage(
-            "bad-magnet",
+            ErrorCode.BadMagnet,
             $"'{request.Magnet}' does not identify a torrent: a magnet link needs xt=urn:btih:… or xt=urn:btmh:…");
         TorrentAddPlan.Validate(request, torrentName: "");
         link = FilterAllowed(link);
@@ -96,7 +96,7 @@ internal sealed class TorrentAddPlanner(
             TorrentDownloader.CreateEngineOptions(options, isPrivate) with { DialsTcp = false }, $"{link}", link.Peers,
             _timeout, cancellation)
             ?? throw new CommandException(
-                CommandExitCode.Incomplete, "no-peer",
+                CommandExitCode.Incomplete, ErrorCode.NoPeer,
                 $"no peer sent the metadata of {link.Hashes[0]} within {_timeout.TotalMinutes:0} minutes: try again " +
                 "later, name a seeder by appending &x.pe=ADDRESS:PORT to the link, or give the .torrent file");
 }

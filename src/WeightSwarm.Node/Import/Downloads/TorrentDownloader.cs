@@ -124,7 +124,7 @@ internal sealed class TorrentDownloader(
             attempt.CheckCanContinue();
             rules?.CheckIdle(IdleMs);
             reservation.ReportWritten(reservation.Bytes - (job.Stored.Bytes - status.TotalWantedDoneBytes));
-            var phase = status.State == TorrentState.Checking ? "checking" : "downloading";
+            var phase = status.State == TorrentState.Checking ? AddPhase.Checking : AddPhase.Downloading;
             job.Progress.Set(phase, status.TotalWantedDoneBytes, status.TotalWantedBytes);
             if (status is { State: TorrentState.Downloading, Peers: 0 })
                 job.Progress.SetWaiting("no peer has responded");

@@ -39,7 +39,7 @@ internal sealed class CommitInspector(ModelContentProvider contents, SwarmHandle
         {
             var (content, problem) = await contents.GetAsync(revision.Entry, cancellation);
             var known = content?.Manifest.Files.ToDictionary(file => file.Path) ?? throw new CommandException(
-                CommandExitCode.Incomplete, "no-peer", $"cannot compare it with its catalogued revision: {problem}");
+                CommandExitCode.Incomplete, ErrorCode.NoPeer, $"cannot compare it with its catalogued revision: {problem}");
             if (await CompareAsync(client, target, model, known, revision.AddedMs, cancellation) is { } unchanged)
                 return (model.Bytes, unchanged);
             if (IsPartlyReplaced(model, known)) awaited = "other new shards";
@@ -66,7 +66,7 @@ internal sealed class CommitInspector(ModelContentProvider contents, SwarmHandle
         Dictionary<string, ManifestFile> known, long addedMs, CancellationToken cancellation)
     {
         var origin = OriginUrl.Parse(target.Hub.GetFilesUrl(model.Name, model.Commit), out var fault)
-            ?? throw CommandException.Usage("bad-hub", $"the URL of its files {fault}");
+            ?? throw CommandException.Usage(ErrorCode.BadHub, $"the URL of its files {fault}");
         var verdict = new FollowVerdict(FollowCodes.Unchanged, "only its documentation has changed");
         foreach (var file in model.Files)
         {

@@ -60,7 +60,8 @@ internal sealed class FollowContext(
 
     /// <summary>Whether a job's revision is catalogued and, if it comes from a site, can be restored.</summary>
     public bool IsPreserved(StoredDownloadJob job) => Models[job.FollowKey].Any(
-        model => model.Entry.Revision == job.Revision && (job.ModelId is null || HasSources(model.Entry.ModelId)));
+        model => model.Entry.Revision == job.Revision
+            && (job is not CataloguedTorrentJob || HasSources(model.Entry.ModelId)));
 
     private static IEnumerable<string> ListNames(CatalogueEntry entry) =>
         entry.Aliases.Commits.Select(alias => alias.Model).Union(entry.Aliases.Names.Add(entry.Repository))

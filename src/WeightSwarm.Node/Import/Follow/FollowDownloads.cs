@@ -73,7 +73,7 @@ internal sealed class FollowDownloads(
         using var planning = await planner.Lock.EnterAsync(cancellation);
         var old = jobs.List().Where(job => job is { IsFinished: true, Stored: { IsFollowed: true, Exit: 0 } })
             .SkipLast(MaxListedSuccesses)
-            .Concat(jobs.List().Where(job => job.Stored.Code == FollowCodes.NoSeeder)).ToList();
+            .Concat(jobs.List().Where(job => job.Stored.Code == ErrorCode.NoSeeder)).ToList();
         await planner.PlanAsync(store.All, cancellation);
         store.Flush();
         old.ForEach(jobs.Forget);
@@ -86,7 +86,7 @@ internal sealed class FollowDownloads(
     /// <summary>Lists the running or stalled jobs that no rule wants any more, going by the latest plans.</summary>
     public List<DownloadJob> ListUnwanted(FollowContext context) =>
     [
-        .. jobs.List().Where(job => job.Stored is { IsFollowed: true, Code: CataloguedModelDownloader.StalledCode }
+        .. jobs.List().Where(job => job.Stored is { IsFollowed: true, Code: ErrorCode.SeederLeft }
                 or { IsFollowed: true, EndedMs: 0 }
             && !context.IsPreserved(job.Stored)
             && !store.All.Any(follower => follower.Plan?.Wants(job.Stored.FollowKey) ?? true)),
@@ -98,14 +98,14 @@ internal sealed class FollowDownloads(
         .. jobs.List().Where(job => job.Stored is { IsFollowed: true } stored
             && FollowPlanner.IsFaultOfCommit((CommandExitCode)stored.Exit, stored.Code)
             && context.Models[stored.Model].Any(model => model.AddedMs > stored.EndedMs)
-            || job.Stored.Code == CataloguedModelDownloader.StalledCode && context.IsPreserved(job.Stored)),
+            || job.Stored.Code == ErrorCode.SeederLeft && context.IsPreserved(job.Stored)),
     ];
 
     /// <summary>Keeps a job from publishing its model.</summary>
     public Task StopAsync(DownloadJob job, bool deleteFiles) => deleteFiles
         ? jobs.CancelAsync(FormattableString.Invariant($"{job.Number}"))
         : job.StopAsync(new CommandException(
-            CommandExitCode.Refused, "unwanted", "no rule accepts it any more; see `weightswarm follow`"));
+            CommandExitCode.Refused, ErrorCode.Unwanted, "no rule accepts it any more; see `weightswarm follow`"));
 
     /// <summary>
     /// Applies the owner's change to the rules, and cancels the downloads that no rule wants any more, because they

@@ -42,7 +42,7 @@ internal sealed class FollowHubReader(
         if ((model.Name, model.Commit, found.Plan.Licence) != (listed.Name, listed.Commit, listed.Licence))
         {
             await listAgain();
-            throw new CommandException(CommandExitCode.Incomplete, "changed", "it has changed since it was listed");
+            throw new CommandException(CommandExitCode.Incomplete, ErrorCode.Changed, "it has changed since it was listed");
         }
         clients.GetQuota(found.Access).CountFiles(model.Files.Length);
         return found.Download;

@@ -1,11 +1,11 @@
 using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Node.Import.Downloads;
 using WeightSwarm.Node.Networking.HuggingFace;
 using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Import.Follow;
 
-internal enum FollowStatus
+public enum FollowStatus
 {
     Preserved,
     Queued,
@@ -187,5 +187,5 @@ internal sealed class FollowPlan
     }
 
     /// <summary>Whether a download's seeder left. Its files stay, so it still uses space and budget.</summary>
-    private static bool IsStalled(FollowJob job) => job.Stored.Code == CataloguedModelDownloader.StalledCode;
+    private static bool IsStalled(FollowJob job) => job.Stored.Code == ErrorCode.SeederLeft;
 }

@@ -49,8 +49,8 @@ internal sealed class FollowPlanner(
     }
 
     /// <summary>Whether an error is about the commit's files, so that only another commit can fix it.</summary>
-    public static bool IsFaultOfCommit(CommandExitCode exit, string code) =>
-        exit == CommandExitCode.Usage || code is WeightFileValidator.IncompleteCode or "broken-weights";
+    public static bool IsFaultOfCommit(CommandExitCode exit, ErrorCode? code) =>
+        exit == CommandExitCode.Usage || code is ErrorCode.IncompleteUpload or ErrorCode.BrokenWeights;
 
     /// <summary>Records a failure. A fault in the files lasts until the next commit; others are retried.</summary>
     public FollowedRepository Fail(FollowedRepository repository, CommandException error)
@@ -62,11 +62,11 @@ internal sealed class FollowPlanner(
         return repository with
         {
             Failures = repository.Failures + 1,
-            Verdict = error.Code == "network-changed" ? null
-                : error.Code == CataloguedModelAdder.RejectedCode ? new(error.Code, reason)
-                : error.Code is FollowCodes.NoSeeder or CataloguedModelDownloader.StalledCode or SiteReader.NotFound
+            Verdict = error.Code == ErrorCode.NetworkChanged ? null
+                : error.Code == ErrorCode.Rejected ? new(FollowCodes.Rejected, reason)
+                : error.Code is ErrorCode.NoSeeder or ErrorCode.SeederLeft or ErrorCode.NotOnSite
                     && repository.Failures < MaxSeederWaits ? new(FollowCodes.NoSeeder, reason, retryMs)
-                : error.Code == WeightFileValidator.IncompleteCode ? new(FollowCodes.Incomplete, reason)
+                : error.Code == ErrorCode.IncompleteUpload ? new(FollowCodes.Incomplete, reason)
                 : IsFaultOfCommit(error.Exit, error.Code) ? new("unsuitable", reason)
                 : new(FollowCodes.Failed, reason, retryMs),
         };
@@ -102,7 +102,7 @@ internal sealed class FollowPlanner(
                 Verdict = new(FollowCodes.Unchanged, UntilMs: context.NowMs + swarm.Timings.FollowMs),
             };
         return job.Exit == 0 ? updated with { Verdict = new(FollowCodes.Unchanged, "its files are catalogued") }
-            : Fail(updated, new((CommandExitCode)job.Exit, job.Code, job.Problem));
+            : Fail(updated, job.GetError());
     }
 
     private async Task<FollowContext> ReadContextAsync(CancellationToken cancellation)

@@ -17,9 +17,9 @@ internal sealed partial class FollowReader(
             () => rule.Site is null ? hub.ListAsync(follower, cancellation) : site.ListAsync(follower, cancellation));
         if (error?.Exit == CommandExitCode.NotFound && rule.Site is null)
             error = new CommandException(
-                error.Exit, "no-such-source", $"{rule.Hub} does not list {rule.Source}: check the name and --hub");
+                error.Exit, ErrorCode.NoSuchSource, $"{rule.Hub} does not list {rule.Source}: check the name and --hub");
         (follower.Failures, follower.Error) = error is null ? (0, "")
-            : (follower.Failures + 1, error.Code == SitePin.Code ? error.Message : PlainText.Sanitise(error.Message));
+            : (follower.Failures + 1, error.Code == ErrorCode.SiteChanged ? error.Message : PlainText.Sanitise(error.Message));
         return error;
     }
 
@@ -57,7 +57,7 @@ internal sealed partial class FollowReader(
         {
             // The input is untrusted. If it crashed the daemon, it would do so again after every restart.
             if (e is not (CommandException or IOException)) LogUnexpected(subject, e);
-            return e as CommandException ?? new CommandException(CommandExitCode.Failure, "failure", e.Message);
+            return e as CommandException ?? new CommandException(CommandExitCode.Failure, ErrorCode.Failure, e.Message);
         }
     }
 

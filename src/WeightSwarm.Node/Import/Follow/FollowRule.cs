@@ -73,9 +73,9 @@ internal sealed record FollowRule(string Source, string Hub, bool IsOnce)
         BudgetBytes = options.HasBudgetBytes ? long.CreateSaturating(options.BudgetBytes) : BudgetBytes,
         MaxModelBytes = options.HasMaxModelBytes ? long.CreateSaturating(options.MaxModelBytes) : MaxModelBytes,
         MinLikes = !options.HasMinLikes ? MinLikes : Site is null || options.MinLikes == 0 ? options.MinLikes
-            : throw CommandException.Usage("bad-number", $"{Source} lists no likes: leave out --min-likes"),
+            : throw CommandException.Usage(ErrorCode.BadNumber, $"{Source} lists no likes: leave out --min-likes"),
         Copies = options.Copies == 0 ? Copies : options.Copies <= 64 ? options.Copies
-            : throw CommandException.Usage("bad-copies", $"--copies takes a number from 1 to 64, not {options.Copies}"),
+            : throw CommandException.Usage(ErrorCode.BadCopies, $"--copies takes a number from 1 to 64, not {options.Copies}"),
         Licences = SplitList(options.Licences) is [_, ..] licences ? [.. licences.Select(ParseLicence)] : Licences,
         Exclude = [.. Exclude.Union(SplitList(options.Exclude).Select(ParseExclusion))],
     };
@@ -101,28 +101,25 @@ internal sealed record FollowRule(string Source, string Hub, bool IsOnce)
         && parts.All(part => part.Length is > 0 and <= ModelName.MaxPartLength
             && part.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-' or '*' or '?'))
         ? pattern : throw CommandException.Usage(
-            "bad-pattern",
+            ErrorCode.BadPattern,
             $"--exclude '{pattern}' cannot match a repository's name: use a pattern such as '*-GGUF', with * and ?");
 }
 
 /// <summary>A site's key fingerprint, or null before first use, and its last catalogue's Unix milliseconds.</summary>
 internal sealed record SitePin(string? Key, long UpdatedMs)
 {
-    /// <summary>The code of this type's errors, which contain none of the site's text.</summary>
-    public const string Code = "site-changed";
-
     /// <summary>Returns the pin for a catalogue that was read from <paramref name="url"/>.</summary>
     /// <exception cref="CommandException">The catalogue has another key, or is older than the last one.</exception>
     public SitePin Accept(string url, SiteCatalogue catalogue, long nowMs)
     {
         if (Key is not null && Key != catalogue.Key)
             throw new CommandException(
-                CommandExitCode.VerificationFailed, Code,
+                CommandExitCode.VerificationFailed, ErrorCode.SiteChanged,
                 $"{url} is signed with the key {catalogue.Key} instead of {Key}. Only if its publisher confirms that " +
                 $"key, accept it with `weightswarm follow {ShellQuoting.Quote($"{url}#key={catalogue.Key}")}`");
         if (catalogue.UpdatedMs < UpdatedMs)
             throw new CommandException(
-                CommandExitCode.VerificationFailed, Code,
+                CommandExitCode.VerificationFailed, ErrorCode.SiteChanged,
                 $"{url} serves an older catalogue than before: ask its publisher to update the site, or accept it " +
                 $"with `weightswarm follow {ShellQuoting.Quote($"{url}#key={Key}")}`");
         // A wrong clock at the site must not make every later catalogue look old.

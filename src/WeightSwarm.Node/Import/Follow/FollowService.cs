@@ -80,7 +80,7 @@ internal sealed class FollowService(
         var context = await planner.RefreshAsync([], cancellation);
         if (context.Scope is null)
             throw new CommandException(
-                CommandExitCode.Refused, "no-curator",
+                CommandExitCode.Refused, ErrorCode.NoCurator,
                 $"only the founder and curators can add all of {name}; `weightswarm network curator list` shows " +
                 "them. To propose one model, run `weightswarm add ORG/MODEL`");
         var previewed = _draft?.State is { } last && last.Network == context.Network
@@ -117,7 +117,7 @@ internal sealed class FollowService(
             if (await reader.CheckAsync(draft, cancellation) is { } error) throw error;
         if (draft.Rule.IsOnce && draft.State.Repositories.IsEmpty)
             throw new CommandException(
-                CommandExitCode.NotFound, "no-such-model",
+                CommandExitCode.NotFound, ErrorCode.NoSuchModel,
                 $"{draft.Rule.Hub} lists no public model for {draft.Rule.Source}: check the name");
         var follower = draft;
         var cancelled = await downloads.ChangeRulesAsync(
@@ -147,11 +147,11 @@ internal sealed class FollowService(
         _draft = null;
         return named.Count > 0 ? downloads.ChangeRulesAsync(() => named.ForEach(store.Remove), cancellation)
             : throw new CommandException(
-                CommandExitCode.NotFound, "no-such-rule",
+                CommandExitCode.NotFound, ErrorCode.NoSuchRule,
                 $"{source} is not followed; `weightswarm follow` lists the rules");
     }
 
     private static FollowedRepository Retry(FollowedRepository repository) =>
         repository.Verdict?.Code is FollowCodes.Failed or FollowCodes.Cancelled or FollowCodes.NoSeeder
-            or CataloguedModelAdder.RejectedCode ? repository with { Verdict = null } : repository;
+            or FollowCodes.Rejected ? repository with { Verdict = null } : repository;
 }

@@ -51,7 +51,7 @@ internal sealed class FollowSiteReader(
     {
         var models = follower.Site?.Models;
         var model = models?.GetValueOrDefault(repository.Key)
-            ?? throw new CommandException(CommandExitCode.Incomplete, "changed", "the site no longer lists it");
+            ?? throw new CommandException(CommandExitCode.Incomplete, ErrorCode.Changed, "the site no longer lists it");
         var (content, _, proof) = await ReadModelAsync(follower, model.Entry, cancellation);
         var entries = (await swarm.ListEntriesAsync(cancellation)).ToList();
         var own = entries.FindAll(
@@ -96,7 +96,7 @@ internal sealed class FollowSiteReader(
             (model, label) => new ListedRepository(
                 model.Entry.Model, $"{model.Entry.ModelId}", model.Entry.Licence, IsGated: false, 0, 0, 0)
             {
-                Site = new ListedModel(label, model.Entry.Bytes, model.Health == "lost" ? ListedModel.LostRank
+                Site = new ListedModel(label, model.Entry.Bytes, model.IsLost ? ListedModel.LostRank
                     : (model.IsVanished ? 0 : 3) + (model.Copies <= 1 ? 0 : model.Copies < model.Target ? 1 : 2)),
             })),
     ];

@@ -22,7 +22,7 @@ public static partial class FollowSource
         var (source, server) = Split(text, hub);
         if (!SourceRegex().IsMatch(source))
             throw CommandException.Usage(
-                "bad-name",
+                ErrorCode.BadName,
                 $"'{UrlPasswordRedactor.Mask(text)}' cannot be followed: give ORG, 'ORG/GLOB', or the URL of a " +
                 "collection or a published catalogue. Datasets are added one at a time, with `weightswarm add URL`");
         return (source.EndsWith("/*", StringComparison.Ordinal) ? source[..^2] : source, server);

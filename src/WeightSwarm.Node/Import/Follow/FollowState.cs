@@ -1,5 +1,3 @@
-using WeightSwarm.Node.Import.Downloads;
-
 namespace WeightSwarm.Node.Import.Follow;
 
 /// <summary>A rule, and what it has learnt about each repository. The JSON names are a stored format.</summary>
@@ -146,10 +144,10 @@ internal sealed record FollowedRepository(ListedRepository Listed, long SeenMs, 
 internal sealed record FollowVerdict(string Code, string Reason = "", long UntilMs = long.MaxValue);
 
 /// <summary>The codes that affect scheduling. They are stored, and appear in JSON output.</summary>
-internal static class FollowCodes
+public static class FollowCodes
 {
     public const string Unchecked = "unchecked", Ready = "ready", Downloading = "downloading", Unchanged = "unchanged",
         Incomplete = "incomplete", Failed = "failed", Cancelled = "cancelled", Budget = "budget",
         CuratorBudget = "curator-budget", NoRoom = "no-room", Missing = "missing",
-        NoSeeder = CataloguedModelDownloader.NoSeederCode;
+        NoSeeder = "no-seeder", Rejected = "rejected";
 }

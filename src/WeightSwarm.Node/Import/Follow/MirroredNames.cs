@@ -1,5 +1,4 @@
 using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Node.Import.Downloads;
 using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Import.Follow;
@@ -20,7 +19,7 @@ internal static class MirroredNames
         if (named.Any(other => other.Repository != entry.Repository) || isSubset
             || isSameRevision && entry.ProofHash is null)
             throw new CommandException(
-                CommandExitCode.Refused, CataloguedModelAdder.RejectedCode,
+                CommandExitCode.Refused, ErrorCode.Rejected,
                 $"this network uses the name {ModelReferenceResolver.FormatShortName(entry)} for another entry");
         return entry with
         {

@@ -35,7 +35,7 @@ internal sealed class RepositoryLister(HuggingFaceClient client, HuggingFaceMode
                         listing.Add(complete);
             if (listing.Count > MaxRepositories || pages > MaxPages)
                 throw CommandException.Usage(
-                    "too-many-models",
+                    ErrorCode.TooManyModels,
                     $"{rule.Source} has more than {MaxRepositories} repositories or {MaxPages} pages of them: " +
                     "follow a part, as in 'ORG/NAME*'");
         }

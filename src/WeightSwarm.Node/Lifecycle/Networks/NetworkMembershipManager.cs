@@ -57,7 +57,7 @@ internal sealed class NetworkMembershipManager(
     public async Task<(bool Changed, BootstrapTargets Targets)> JoinAsync(
         string text, IReadOnlyList<string> at, bool leaveCurrent, OfferSelection? offer, CancellationToken cancellation)
     {
-        var invite = NetworkInvite.Parse(text, out var problem) ?? throw CommandException.Usage("bad-invite", problem);
+        var invite = NetworkInvite.Parse(text, out var problem) ?? throw CommandException.Usage(ErrorCode.BadInvite, problem);
         var hosts = ParseHosts(at);
         var targets = new BootstrapTargets(
             invite.Network, [.. hosts.Select(host => host.EndPoint).OfType<IPEndPoint>().Union(invite.Addresses)],
@@ -110,11 +110,11 @@ internal sealed class NetworkMembershipManager(
     {
         if (texts.Count > HostNameResolver.MaxNames)
             throw CommandException.Usage(
-                "bad-address", $"--at is given {texts.Count} times; give it at most {HostNameResolver.MaxNames} times");
+                ErrorCode.BadAddress, $"--at is given {texts.Count} times; give it at most {HostNameResolver.MaxNames} times");
         return [.. texts.Select(text => HostAndPort.Parse(text)
             ?? (HostAndPort.ParseHost(text) is { } host ? new HostAndPort(host, DaemonOptions.DefaultGossipPort) : null)
             ?? throw CommandException.Usage(
-                "bad-address",
+                ErrorCode.BadAddress,
                 $"--at '{text}' is not a member's address: write HOST:PORT with a port from 1 to 65535, such as " +
                 "nas.example.org:6890, 203.0.113.7:6890 or [2001:db8::7]:6890")).Distinct()];
     }
@@ -125,14 +125,14 @@ internal sealed class NetworkMembershipManager(
         // An entry's dates cannot be later than its signature, so a clock that is behind would change them.
         if (core.PeersAheadMs != 0 || core.ClockBehindStoreMs > 0)
             throw new CommandException(
-                CommandExitCode.Refused, "clock-wrong",
+                CommandExitCode.Refused, ErrorCode.ClockWrong,
                 "this machine's clock differs from its peers', so the new network's catalogue would get wrong dates; "
                     + "set the clock and try again");
         return (view.Policy, CrossNetworkCatalogueCopier.Draft(core));
     }
 
     private static CommandException CreateHasNetworkError(NetworkId current, string remedy) => new(
-        CommandExitCode.Refused, "has-network",
+        CommandExitCode.Refused, ErrorCode.HasNetwork,
         $"this node already belongs to the network {current}; {remedy}, or run a second daemon with a different " +
         "--state to be in both");
 }

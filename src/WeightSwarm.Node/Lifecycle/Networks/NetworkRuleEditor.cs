@@ -49,7 +49,7 @@ internal sealed class NetworkRuleEditor(
         var entries = await swarm.GetEntriesByAuthorAsync(model.Entry.ModelId, cancellation);
         if (entries.TryGetValue(author, out var own) && !model.IsFounderEntry) return own;
         throw new CommandException(
-            CommandExitCode.Refused, "not-yours",
+            CommandExitCode.Refused, ErrorCode.NotYours,
             model.IsFounderEntry
                 ? $"the founder signed the entry for {model.Entry.Model}: ask the founder to change its number of " +
                     "copies"

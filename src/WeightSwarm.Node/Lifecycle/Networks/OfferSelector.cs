@@ -74,23 +74,23 @@ internal static class OfferSelector
         var found = ModelReferenceResolver.Find(name, entries);
         if (found.IsEmpty)
             throw new CommandException(
-                CommandExitCode.NotFound, "no-such-model",
+                CommandExitCode.NotFound, ErrorCode.NoSuchModel,
                 $"this node holds no model '{name}'; " +
                 $"{NameSuggestions.FormatQuestion(ModelReferenceResolver.Suggest(name, entries))}"
                     + "`weightswarm ls` lists its models");
         if (found.Length > 1)
             throw CommandException.Usage(
-                "ambiguous",
+                ErrorCode.Ambiguous,
                 $"'{name}' is ambiguous and matches " +
                 $"{string.Join(", ", ModelReferenceResolver.FormatDistinctNames(found))}; name one of these");
         return models.First(model => model.Entry.ModelId == found[0].ModelId) switch
         {
             { IsUnshared: true } => throw new CommandException(
-                CommandExitCode.Refused, "unshared",
+                CommandExitCode.Refused, ErrorCode.Unshared,
                 $"{found[0].Model} was unshared, so a rule now declines it; find the rule's number with "
                     + "`weightswarm declined`, and remove the rule with `weightswarm accept N`"),
             { Slices: 0 } => throw new CommandException(
-                CommandExitCode.Incomplete, "not-held",
+                CommandExitCode.Incomplete, ErrorCode.NotHeld,
                 $"this node has no verified part of {found[0].Model}; try again once `weightswarm ls` shows one"),
             var model => model,
         };

@@ -58,7 +58,7 @@ internal sealed partial class StartupNetworkJoiner(
             // A newer invite to the same network may have new addresses.
             else swarm.Post(new CoreInput.BootstrapRequested(targets.Addresses));
         }
-        catch (CommandException e) when (e.Code == "bad-address")
+        catch (CommandException e) when (e.Code == ErrorCode.BadAddress)
         {
             Reject(InviteEnvironmentVariables.JoinAt, e.Message);
         }

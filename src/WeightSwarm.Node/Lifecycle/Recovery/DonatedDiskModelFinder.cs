@@ -41,10 +41,10 @@ internal sealed class DonatedDiskModelFinder
     {
         { Kind: FileKind.Folder } => SymlinkPathResolver.Resolve(disk),
         not null => throw CommandException.Usage(
-            "not-a-folder",
+            ErrorCode.NotAFolder,
             $"{disk} is not a folder; mount the disk, and specify its mount point or the donated folder"),
         null when error == LinuxFileSyscalls.NotFound => throw new CommandException(
-            CommandExitCode.NotFound, "no-such-path", $"there is no folder {disk}; check the path, or mount the disk"),
+            CommandExitCode.NotFound, ErrorCode.NoSuchPath, $"there is no folder {disk}; check the path, or mount the disk"),
         null => throw CommandException.NotReadable(
             $"{disk} cannot be read: {LinuxFileSyscalls.Describe(error)}; try with sudo"),
     };
@@ -98,7 +98,7 @@ internal sealed class DonatedDiskModelFinder
     private CommandException ExplainEmpty(string disk) => _unreadable.Count > 0
         ? CommandException.NotReadable(DescribeUnreadable())
         : new CommandException(
-            CommandExitCode.NotFound, "no-such-donation",
+            CommandExitCode.NotFound, ErrorCode.NoSuchDonation,
             $"no donated folder was found in {disk} or {MaxDepth} levels below it; check that the disk is mounted, " +
             "or specify the folder that contains models/");
 

@@ -58,7 +58,7 @@ public sealed record ModelCompletenessReport(
             cancellation.ThrowIfCancellationRequested();
             if (verify ? reader.Read(piece).IsEmpty : !reader.HasData(piece)) missing.Add(piece);
             done += content.Metainfo.GetPieceBytes(piece);
-            if (verify) report(new RestoreProgress("verifying", done, entry.Bytes, 0, 0, entry.Model));
+            if (verify) report(new RestoreProgress(RestorePhase.Verifying, done, entry.Bytes, 0, 0, entry.Model));
         }
         foreach (var warning in reader.Warnings) warn(warning);
         return new ModelCompletenessReport(

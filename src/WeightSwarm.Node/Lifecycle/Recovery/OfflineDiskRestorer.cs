@@ -35,7 +35,7 @@ internal sealed class OfflineDiskRestorer(
         if (content is not null)
             return (new(model, content, report, warn), RestoreFileSelection.Create(content, found?.Globs ?? globs));
         throw new CommandException(
-            CommandExitCode.Incomplete, "no-metainfo",
+            CommandExitCode.Incomplete, ErrorCode.NoMetainfo,
             $"{name} is in {model.Folders[0]}, but cannot be verified: {problem}. If another disk has parts of " +
             "this model, add that disk to --from; or run `weightswarm donate SIZE PATH --take-over` " +
             "on a node whose network lists the model");
@@ -49,7 +49,7 @@ internal sealed class OfflineDiskRestorer(
         var unnamed = models.Where(m => m.Entries.Count == 0).ToList();
         return unnamed.Find(m => name.Length >= ModelReferenceResolver.MinPrefixLength
             && m.Id.ToString().StartsWith(name, StringComparison.OrdinalIgnoreCase)) ?? throw new CommandException(
-            CommandExitCode.NotFound, "no-such-model",
+            CommandExitCode.NotFound, ErrorCode.NoSuchModel,
             $"no model named '{name}' was found" +
             (unnamed.Count == 0 ? "" : $", but it may be among the {unnamed.Count} whose names are not on the disks") +
             $"; {NameSuggestions.FormatQuestion(ModelReferenceResolver.Suggest(name, entries))}" +
@@ -62,7 +62,7 @@ internal sealed class OfflineDiskRestorer(
         var resolved = SymlinkPathResolver.Resolve(target);
         if (model.Folders.FirstOrDefault(folder => Paths.IsWithin(resolved, folder)) is { } source)
             throw CommandException.Usage(
-                "bad-path",
+                ErrorCode.BadPath,
                 $"{target} is inside {source}, which is a source for this restore; restore into another folder");
     }
 
@@ -87,7 +87,7 @@ internal sealed class OfflineDiskRestorer(
             {
                 cancellation.ThrowIfCancellationRequested();
                 done += metainfo.GetPieceBytes(piece);
-                report(new RestoreProgress("reading", done, total, 0, 0, file.Path));
+                report(new RestoreProgress(RestorePhase.Reading, done, total, 0, 0, file.Path));
                 if (reader.IsIntactIn(staged, piece)) continue;
                 var bytes = ReadFromDisks(reader, piece);
                 if (bytes.IsEmpty) missing.Add(piece);

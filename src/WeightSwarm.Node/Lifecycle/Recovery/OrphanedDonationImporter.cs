@@ -49,7 +49,7 @@ internal sealed class OrphanedDonationImporter(
         if (await DonationInUseCheck.IsAnsweredAsync(folder.Path, clock.Time, cancellation)
             || streams.Peers.Any(peer => peer.ToString() == marker.Node))
             throw new CommandException(
-                CommandExitCode.Refused, "in-use",
+                CommandExitCode.Refused, ErrorCode.InUse,
                 $"{folder.Path} belongs to the node {marker.Node}, which is still running; stop that daemon, and " +
                 "run this command again");
     }

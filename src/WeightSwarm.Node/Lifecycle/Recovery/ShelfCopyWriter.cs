@@ -26,7 +26,7 @@ internal sealed class ShelfCopyWriter(string shelf, ModelContent content, byte[]
     {
         if (File.Exists(DonationMarkerFile.GetPath(shelf)))
             throw CommandException.Usage(
-                "bad-path", $"{shelf} is a donated folder, whose node may delete models there; choose another folder");
+                ErrorCode.BadPath, $"{shelf} is a donated folder, whose node may delete models there; choose another folder");
         var isNew = !Directory.Exists(_folder);
         try
         {

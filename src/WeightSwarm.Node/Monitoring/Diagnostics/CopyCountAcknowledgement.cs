@@ -58,7 +58,7 @@ internal sealed class CopyCountAcknowledgement(NodeStore store, SwarmHandle swar
         var (id, reach) = await ReadAsync(cancellation);
         if (reach?.Others.Any() != false)
             throw Refuse(
-                "not-alone",
+                ErrorCode.NotAlone,
                 "this network has other nodes, which could hold more copies: `weightswarm doctor` shows why they do " +
                 $"not, and `{FewCopiesCommand}` accepts the copies that they can hold");
         if (_singleCopy.Get() == id.ToString()) return;
@@ -72,14 +72,14 @@ internal sealed class CopyCountAcknowledgement(NodeStore store, SwarmHandle swar
     {
         var (id, reach) = await ReadAsync(cancellation);
         if (reach is null)
-            throw Refuse("not-joined", "this node has not reached its network yet: `weightswarm doctor` shows why");
+            throw Refuse(ErrorCode.NotJoined, "this node has not reached its network yet: `weightswarm doctor` shows why");
         if (NetworkDiagnostics.HasSpareNode(reach.View, reach.Now))
             throw Refuse(
-                "has-spare-node",
+                ErrorCode.HasSpareNode,
                 "this network has more nodes than copies, so there is nothing to acknowledge: `weightswarm health` " +
                 "shows what a model lacks");
         if (DescribeFailedCopy(reach) is { } failure)
-            throw Refuse("copy-failed", char.ToLowerInvariant(failure[0]) + failure[1..]);
+            throw Refuse(ErrorCode.CopyFailed, char.ToLowerInvariant(failure[0]) + failure[1..]);
         lock (_lock)
         {
             if (Find(reach) is not { IsLapsed: false }) ForgetNotifications();
@@ -140,7 +140,7 @@ internal sealed class CopyCountAcknowledgement(NodeStore store, SwarmHandle swar
     private static int CountSingleCopyModels(PeerReachability reach) =>
         ModelHealthReport.Compute(reach).Models.Count(model => model.Counted < model.Needed);
 
-    private static CommandException Refuse(string code, string message) => new(CommandExitCode.Refused, code, message);
+    private static CommandException Refuse(ErrorCode code, string message) => new(CommandExitCode.Refused, code, message);
 
     private static void TryWrite(Action write)
     {

@@ -35,7 +35,7 @@ internal sealed class HuggingFaceOriginProbe(OriginRegistry origins, Clock clock
                 result = Compare(location.Model, entry.Licence, metadata.Manifest.Files, preserved, preserved);
             return current.IsGated && result.State == OriginStatus.There ? GetGatedResult(model) : result;
         }
-        catch (CommandException e) when (e.Code == "gated")
+        catch (CommandException e) when (e.Code == ErrorCode.Gated)
         {
             return GetGatedResult(model);
         }
@@ -43,9 +43,9 @@ internal sealed class HuggingFaceOriginProbe(OriginRegistry origins, Clock clock
         {
             return new OriginProbeResult(e.Code switch
             {
-                "disabled" => OriginStatus.Disabled,
-                "gone" or "no-such-model" or "private" => OriginStatus.Gone,
-                "address-refused" => OriginStatus.Unknown,
+                ErrorCode.Disabled => OriginStatus.Disabled,
+                ErrorCode.Gone or ErrorCode.NoSuchModel or ErrorCode.Private => OriginStatus.Gone,
+                ErrorCode.AddressRefused => OriginStatus.Unknown,
                 _ => OriginStatus.Unreachable,
             });
         }
@@ -138,7 +138,7 @@ internal sealed class HuggingFaceOriginProbe(OriginRegistry origins, Clock clock
         {
             return await ReadAsync(location, revision, reader => reader.ReadCommitAsync(cancellation));
         }
-        catch (CommandException e) when (e.Code == "no-such-revision")
+        catch (CommandException e) when (e.Code == ErrorCode.NoSuchRevision)
         {
             return null;
         }

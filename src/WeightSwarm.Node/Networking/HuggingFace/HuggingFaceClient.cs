@@ -121,7 +121,7 @@ internal sealed class HuggingFaceClient(
         }
         catch (ForbiddenAddressException e)
         {
-            throw new CommandException(CommandExitCode.Refused, "address-refused", e.Message);
+            throw new CommandException(CommandExitCode.Refused, ErrorCode.AddressRefused, e.Message);
         }
         catch (ConnectionSetupException e)
         {
@@ -216,5 +216,5 @@ internal sealed class HuggingFaceClient(
     }
 
     private CommandException Unreachable(string reason) => new(
-        CommandExitCode.Incomplete, "hub-unreachable", $"could not get {target.Model} from {target.Hub}: {reason}");
+        CommandExitCode.Incomplete, ErrorCode.HubUnreachable, $"could not get {target.Model} from {target.Hub}: {reason}");
 }

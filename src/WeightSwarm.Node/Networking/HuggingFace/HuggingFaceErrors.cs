@@ -21,21 +21,21 @@ internal static class HuggingFaceErrors
             HttpStatusCode.Forbidden when message.Contains("disabled", StringComparison.OrdinalIgnoreCase) =>
                 Disabled(target),
             HttpStatusCode.NotFound when code == "RevisionNotFound" => new CommandException(
-                CommandExitCode.NotFound, "no-such-revision",
+                CommandExitCode.NotFound, ErrorCode.NoSuchRevision,
                 $"{target.Model} has no revision '{target.Revision}': see {target.Hub.GetPageUrl(target.Model)}"),
             HttpStatusCode.Gone => new CommandException(
-                CommandExitCode.NotFound, "gone", $"{target.Model} was removed from {target.Hub}"),
+                CommandExitCode.NotFound, ErrorCode.Gone, $"{target.Model} was removed from {target.Hub}"),
             HttpStatusCode.NotFound or HttpStatusCode.Unauthorized when isTokenRejected => new CommandException(
-                CommandExitCode.NotFound, "no-such-model",
+                CommandExitCode.NotFound, ErrorCode.NoSuchModel,
                 $"{target.Hub} rejected your token, which may have expired, and does not offer {target.Model} " +
                 $"without one: check the name, and {RenewToken}"),
             // Hubs do not reveal to outsiders whether a private model exists.
             HttpStatusCode.NotFound or HttpStatusCode.Unauthorized => new CommandException(
-                CommandExitCode.NotFound, "no-such-model",
+                CommandExitCode.NotFound, ErrorCode.NoSuchModel,
                 $"{target.Hub} has no {target.Kind} {target.Model} that is public: it never existed, or was removed " +
                 "or made private; check the name" + (hasToken ? " and your token" : "")),
             HttpStatusCode.Forbidden or HttpStatusCode.UnavailableForLegalReasons => new CommandException(
-                CommandExitCode.Refused, "refused",
+                CommandExitCode.Refused, ErrorCode.Refused,
                 $"{target.Hub} denied access to {target.Model} with status {(int)response.StatusCode}"
                     + (message.Length > 0 ? $": {message}" : "")),
             _ => null,
@@ -43,7 +43,7 @@ internal static class HuggingFaceErrors
     }
 
     public static CommandException Gated(HuggingFaceModelReference target, bool hasToken) => new(
-        CommandExitCode.Refused, "gated",
+        CommandExitCode.Refused, ErrorCode.Gated,
         $"{target.Model} is a gated {target.Kind}: accept its terms on {target.Hub.GetPageUrl(target.Model)}"
             + (hasToken ? " with the account that your token belongs to"
                 : target.IsTrusted ? ", set HF_TOKEN to your token (with HF_HUB_DISABLE_IMPLICIT_TOKEN unset)"
@@ -53,7 +53,7 @@ internal static class HuggingFaceErrors
 
     /// <summary>The error for a gated model if the hub does not recognise the user's token.</summary>
     public static CommandException GatedWithRejectedToken(HuggingFaceModelReference target) => new(
-        CommandExitCode.Refused, "gated",
+        CommandExitCode.Refused, ErrorCode.Gated,
         $"{target.Model} is a gated {target.Kind}, and {target.Hub} rejected your token, which may have expired: " +
         $"{RenewToken}, accept its terms on {target.Hub.GetPageUrl(target.Model)}, and add it again");
 
@@ -63,7 +63,7 @@ internal static class HuggingFaceErrors
         $"it; {RenewToken}";
 
     public static CommandException Disabled(HuggingFaceModelReference target) => new(
-        CommandExitCode.Refused, "disabled",
+        CommandExitCode.Refused, ErrorCode.Disabled,
         $"{target.Hub} has disabled {target.Model}; its files cannot be downloaded");
 
     private static string GetHeader(HttpResponseMessage response, string name) =>

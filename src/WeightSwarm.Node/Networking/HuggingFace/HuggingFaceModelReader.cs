@@ -69,11 +69,11 @@ internal sealed class HuggingFaceModelReader(HuggingFaceClient client, HuggingFa
             return (await client.GetJsonAsync(target.Hub.GetInfoUrl(target.Model, target.Revision), cancellation)).Json;
         }
         catch (CommandException e) when (
-            target.MayBePath && e.Code is "no-such-model" or "hub-unreachable" or "address-refused")
+            target.MayBePath && e.Code is ErrorCode.NoSuchModel or ErrorCode.HubUnreachable or ErrorCode.AddressRefused)
         {
             throw HuggingFaceModelReference.CreateNoPathError(
                 target.Model,
-                e.Code == "no-such-model" ? $"{target.Hub} has no such model"
+                e.Code == ErrorCode.NoSuchModel ? $"{target.Hub} has no such model"
                     : $"the search for a model of that name failed ({e.Message})");
         }
     }
@@ -142,7 +142,7 @@ internal sealed class HuggingFaceModelReader(HuggingFaceClient client, HuggingFa
     {
         if (files > Metainfo.MaxFiles)
             throw CommandException.Usage(
-                "too-many-files",
+                ErrorCode.TooManyFiles,
                 $"{name} exceeds the limit of {Metainfo.MaxFiles} files; download it, and add its folders separately");
     }
 }

@@ -33,7 +33,7 @@ internal sealed partial record SiteAddress(Uri Root, string? Key)
             : throw Invalid($"has an invalid key; copy the whole link, which ends with {KeyPrefix} and 52 characters");
 
         CommandException Invalid(string reason) =>
-            CommandException.Usage("bad-url", $"'{UrlPasswordRedactor.Mask(text)}' {reason}");
+            CommandException.Usage(ErrorCode.BadUrl, $"'{UrlPasswordRedactor.Mask(text)}' {reason}");
     }
 
     public override string ToString() => Key is null ? Root.AbsoluteUri : Root.AbsoluteUri + KeyPrefix + Key;

@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.Planning.Counting;
 
 namespace WeightSwarm.Node.Networking.Sites;
 
@@ -23,6 +24,9 @@ internal sealed record SiteModel(CatalogueEntry Entry)
 
     /// <summary>The model's state, as <c>ls</c> names it.</summary>
     public string Health { get; init; } = "";
+
+    /// <summary>Whether the site reports that its network cannot restore the model.</summary>
+    public bool IsLost => EnumNames.Parse<ModelLossRisk>(Health) == ModelLossRisk.Lost;
 
     public int Copies { get; init; }
 

@@ -18,10 +18,6 @@ internal sealed record SiteModelMetadata(ModelContent Content, byte[] Torrent, b
 /// </summary>
 internal sealed class SiteReader(RestrictedHttpClient http, SiteAddress site, TimeProvider time)
 {
-    /// <summary>Error codes.</summary>
-    public const string Unreachable = "site-unreachable", NotFound = "not-on-site", WrongKey = "wrong-site-key",
-        Invalid = "site-invalid";
-
     private const int MaxAttempts = 3, ChunkBytes = 64 << 10;
     private static readonly TimeSpan _chunkTimeout = TimeSpan.FromSeconds(30), _retryDelay = TimeSpan.FromSeconds(1);
 
@@ -32,7 +28,7 @@ internal sealed class SiteReader(RestrictedHttpClient http, SiteAddress site, Ti
         var bytes = await GetAsync(SiteLayout.Catalogue, SiteCatalogueCodec.MaxBytes, cancellation);
         var catalogue = SiteCatalogueCodec.Read(bytes, out var problem) ?? throw Refuse(SiteLayout.Catalogue, problem);
         return site.Key is null || site.Key == catalogue.Key ? catalogue : throw new CommandException(
-            CommandExitCode.VerificationFailed, WrongKey,
+            CommandExitCode.VerificationFailed, ErrorCode.WrongSiteKey,
             $"{site.Root.AbsoluteUri} is signed with the key {catalogue.Key}, but {site.Key} was expected. Someone " +
             "else may have replaced the site; ask its publisher for the current link");
     }
@@ -79,7 +75,7 @@ internal sealed class SiteReader(RestrictedHttpClient http, SiteAddress site, Ti
             }
             catch (ForbiddenAddressException e)
             {
-                throw new CommandException(CommandExitCode.Refused, "address-refused", e.Message);
+                throw new CommandException(CommandExitCode.Refused, ErrorCode.AddressRefused, e.Message);
             }
             catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
             {
@@ -94,7 +90,7 @@ internal sealed class SiteReader(RestrictedHttpClient http, SiteAddress site, Ti
         }
 
         CommandException Fail(string reason) => new(
-            CommandExitCode.Incomplete, Unreachable,
+            CommandExitCode.Incomplete, ErrorCode.SiteUnreachable,
             $"could not get {site.Root.AbsoluteUri}{path}: {reason}; check the URL, or try again later");
     }
 
@@ -108,7 +104,7 @@ internal sealed class SiteReader(RestrictedHttpClient http, SiteAddress site, Ti
         using var response = await FollowRedirectsAsync(new Uri(site.Root, path), linked.Token);
         if (response.StatusCode is HttpStatusCode.NotFound or HttpStatusCode.Gone)
             throw new CommandException(
-                CommandExitCode.NotFound, NotFound,
+                CommandExitCode.NotFound, ErrorCode.NotOnSite,
                 $"{site.Root.AbsoluteUri}{path} does not exist; " + (path == SiteLayout.Catalogue
                     ? "use the URL of a site that `weightswarm publish` wrote"
                     : "try again after the site's next update, or tell its publisher"));
@@ -143,6 +139,6 @@ internal sealed class SiteReader(RestrictedHttpClient http, SiteAddress site, Ti
     }
 
     private CommandException Refuse(string path, string problem) => new(
-        CommandExitCode.VerificationFailed, Invalid,
+        CommandExitCode.VerificationFailed, ErrorCode.SiteInvalid,
         $"{site.Root.AbsoluteUri}{path} {problem}; use another copy of the site, or tell its publisher");
 }

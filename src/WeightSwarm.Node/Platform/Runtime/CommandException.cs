@@ -20,20 +20,20 @@ public enum CommandExitCode
 }
 
 /// <summary>An expected command failure, with an exit code, a stable error code for scripts and a message.</summary>
-public sealed class CommandException(CommandExitCode exit, string code, string message) : Exception(message)
+public sealed class CommandException(CommandExitCode exit, ErrorCode code, string message) : Exception(message)
 {
     /// <summary>The CLI's exit code.</summary>
     public CommandExitCode Exit => exit;
 
     /// <summary>A stable error code for scripts.</summary>
-    public string Code => code;
+    public ErrorCode Code => code;
 
     /// <summary>Creates an error for an invalid command line.</summary>
-    public static CommandException Usage(string code, string message) => new(CommandExitCode.Usage, code, message);
+    public static CommandException Usage(ErrorCode code, string message) => new(CommandExitCode.Usage, code, message);
 
     /// <summary>Creates an error for a path that the sandbox or the system does not let the daemon write.</summary>
-    public static CommandException NotWritable(string reason) => new(CommandExitCode.Failure, "not-writable", reason);
+    public static CommandException NotWritable(string reason) => new(CommandExitCode.Failure, ErrorCode.NotWritable, reason);
 
     /// <summary>Creates an error for a path that the sandbox or the system does not let the daemon read.</summary>
-    public static CommandException NotReadable(string reason) => new(CommandExitCode.Failure, "unreadable", reason);
+    public static CommandException NotReadable(string reason) => new(CommandExitCode.Failure, ErrorCode.Unreadable, reason);
 }

@@ -26,7 +26,7 @@ internal static class NodeIdPrefixResolver
         if (prefix.Length >= NodeId.MinPrefixLength && found.Count == 1) return ids[found[0]];
         if (prefix.Length >= NodeId.MinPrefixLength && found.Count > 1)
             throw CommandException.Usage(
-                "ambiguous",
+                ErrorCode.Ambiguous,
                 $"'{text}' is ambiguous and matches {FormatCandidates(found)}; give more characters of the id");
         var named = ids.Keys
             .Where(id => NodeName.Matches(text.Trim(), members.GetValueOrDefault(ids[id])?.Name ?? "")).ToList();
@@ -35,14 +35,14 @@ internal static class NodeIdPrefixResolver
             && id.StartsWith(prefix, StringComparison.OrdinalIgnoreCase))).ToList();
         if (named.Count > 0)
             return meant.Count == 1 ? ids[named[0]] : throw CommandException.Usage(
-                "ambiguous",
+                ErrorCode.Ambiguous,
                 $"'{text}' is ambiguous and matches {FormatCandidates(meant)}; anyone can choose any name, so ask " +
                 "the node's owner for its id");
         IEnumerable<string> near = found.Count > 0 ? found.Where(_ => found.Count <= MaxCandidates)
             : NameSuggestions.Find(prefix, ids.Keys,
                 id => NameSuggestions.ComputeDistance(prefix, id[..Math.Min(prefix.Length, id.Length)]));
         throw new CommandException(
-            CommandExitCode.NotFound, "no-such-node",
+            CommandExitCode.NotFound, ErrorCode.NoSuchNode,
             $"'{text}' does not match the name or id of a known {kind} (give at least the first " +
             $"{NodeId.MinPrefixLength} characters of an id); " +
             $"{NameSuggestions.FormatQuestion([.. near.Select(id => ids[id].ShortId)])}`weightswarm {command}` " +

@@ -44,7 +44,7 @@ public sealed class ConfigFileEdit : IDisposable
         string path, Setting setting, Func<IReadOnlyList<string>, IEnumerable<string>> change)
     {
         if (path.Length == 0)
-            throw CommandException.Usage("configuration", "there is no configuration file: name one with --config");
+            throw CommandException.Usage(ErrorCode.Configuration, "there is no configuration file: name one with --config");
         if (FileOwner.CurrentUserId == 0 && SymlinkPathResolver.ListParents(path).Prepend(path)
             .Any(at => FileMetadata.Read(at) is { Kind: FileKind.Link } && FileOwner.GetUserId(at) != 0))
             throw CommandException.NotWritable(
@@ -100,7 +100,7 @@ public sealed class ConfigFileEdit : IDisposable
     private static void Reject(IEnumerable<string> problems)
     {
         if (problems.FirstOrDefault() is { } problem)
-            throw CommandException.Usage("configuration", $"nothing was changed: {problem}");
+            throw CommandException.Usage(ErrorCode.Configuration, $"nothing was changed: {problem}");
     }
 
     private void Write(string text, Func<UnixFileMode, UnixFileMode> changeMode)

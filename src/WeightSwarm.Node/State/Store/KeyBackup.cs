@@ -22,11 +22,11 @@ public static class KeyBackup
     public static IReadOnlyList<NodeId> Write(string stateFolder, string file, uint? owner = null)
     {
         if (FileMetadata.Read(file) is not null)
-            throw new CommandException(CommandExitCode.Refused, "exists", $"{file} exists: choose another name");
+            throw new CommandException(CommandExitCode.Refused, ErrorCode.Exists, $"{file} exists: choose another name");
         var own = Path.Combine(stateFolder, NodeKeyName);
         if (FileAccessCheck.IsReadDenied(own))
             throw new CommandException(
-                CommandExitCode.Refused, "permission-denied",
+                CommandExitCode.Refused, ErrorCode.PermissionDenied,
                 $"only the daemon's user can read its keys: `sudo weightswarm keys backup {ShellQuoting.Quote(file)}`");
         List<(NodeId Id, string Pem)> keys =
             [Read(own), .. Directory.GetFiles(stateFolder, "founder-*.key").Select(Read)];
@@ -45,7 +45,7 @@ public static class KeyBackup
         var keys = Parse(BoundedFileReader.ReadText(file, MaxChars, mayWait: true) ?? "");
         if (keys.Count == 0)
             throw CommandException.Usage(
-                "bad-backup", $"{file} is damaged, or is not a file from `weightswarm keys backup`: use another copy");
+                ErrorCode.BadBackup, $"{file} is damaged, or is not a file from `weightswarm keys backup`: use another copy");
         var own = Path.Combine(stateFolder, NodeKeyName);
         var writer = FileOwner.FindWriter(SymlinkPathResolver.FindNearestExisting(stateFolder));
         return UnixUserImpersonation.Run(writer, () =>
@@ -53,7 +53,7 @@ public static class KeyBackup
             using var state = StateFolder.Acquire(stateFolder);
             if (!replace && File.Exists(own) && !IsInstalled(own, keys[0].Pem))
                 throw new CommandException(
-                    CommandExitCode.Refused, "has-key",
+                    CommandExitCode.Refused, ErrorCode.HasKey,
                     "this node has another key, to which any donated folders belong. If it is a new installation, " +
                     $"run `weightswarm keys restore {ShellQuoting.Quote(file)} --replace`");
             foreach (var (index, (id, pem)) in keys.Index())

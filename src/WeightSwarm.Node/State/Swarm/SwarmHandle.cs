@@ -62,7 +62,7 @@ internal sealed class SwarmHandle(DaemonOptions? options = null)
     internal ChannelReader<WorkItem> Reader => _work.Reader;
 
     public static CommandException NoNetwork() => new(
-        CommandExitCode.Refused, "no-network",
+        CommandExitCode.Refused, ErrorCode.NoNetwork,
         "this node belongs to no network yet: run `weightswarm setup`, `weightswarm network create NAME` or " +
         "`weightswarm network join INVITE`");
 

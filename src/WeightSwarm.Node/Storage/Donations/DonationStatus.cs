@@ -3,7 +3,7 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Storage.Donations;
 
 /// <summary>Whether a donated folder can be used now.</summary>
-internal enum DonationState
+public enum DonationState
 {
     /// <summary>The folder exists and belongs to this node.</summary>
     Present,

@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using WeightSwarm.Node.Api.Control;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output.Json;
@@ -35,12 +36,12 @@ internal static class JsonExtras
 
     private static HealthReplyExtras Compute(HealthReply reply) => new()
     {
-        Safe = reply.Models.Count(model => model.Risk == "safe"),
-        Thin = reply.Models.Count(model => model.Risk == "thin"),
-        Endangered = reply.Models.Count(model => model.Risk == "endangered"),
-        Critical = reply.Models.Count(model => model.Risk == "critical"),
-        Lost = reply.Models.Count(model => model.Risk == "lost"),
-        Unreachable = reply.Models.Count(model => model.Risk == "unreachable"),
+        Safe = reply.Models.Count(model => model.GetRisk() == ModelLossRisk.Safe),
+        Thin = reply.Models.Count(model => model.GetRisk() == ModelLossRisk.Thin),
+        Endangered = reply.Models.Count(model => model.GetRisk() == ModelLossRisk.Endangered),
+        Critical = reply.Models.Count(model => model.GetRisk() == ModelLossRisk.Critical),
+        Lost = reply.Models.Count(model => model.GetRisk() == ModelLossRisk.Lost),
+        Unreachable = reply.Models.Count(model => model.GetRisk() == ModelLossRisk.Unreachable),
     };
 
     private static LimitRuleInfoExtras Compute(LimitRuleInfo rule) =>

@@ -4,26 +4,6 @@ using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Core.Replication.Planning.Counting;
 
-/// <summary>A model's risk of being lost.</summary>
-public enum ModelLossRisk
-{
-    /// <summary>Every model slice has its target number of replicas.</summary>
-    Safe,
-    /// <summary>At least one model slice has fewer replicas than its target.</summary>
-    Thin,
-    /// <summary>At least one model slice has half of its target number of replicas, or fewer.</summary>
-    Endangered,
-    /// <summary>
-    /// There are enough replicas to be safe or thin, but this node can read none of some slice, or for lack of a path
-    /// only one.
-    /// </summary>
-    Unreachable,
-    /// <summary>Some slice has at most one counted replica that is staying, and online or away as usual.</summary>
-    Critical,
-    /// <summary>At least one model slice has no copy to restore from, counted or not.</summary>
-    Lost,
-}
-
 /// <summary>The replication health of one model, determined by its least healthy model slice.</summary>
 /// <param name="Entry">The model.</param>
 /// <param name="Target">Target number of replicas per slice.</param>
@@ -68,17 +48,6 @@ public sealed record ModelHealth(
 /// </summary>
 public sealed record ModelHealthReport(ImmutableArray<ModelHealth> Models)
 {
-    /// <summary>Returns the name of a risk level, as read by users and programs.</summary>
-    public static string FormatRisk(ModelLossRisk risk) => risk switch
-    {
-        ModelLossRisk.Safe => "safe",
-        ModelLossRisk.Thin => "thin",
-        ModelLossRisk.Endangered => "endangered",
-        ModelLossRisk.Unreachable => "unreachable",
-        ModelLossRisk.Critical => "critical",
-        _ => "lost",
-    };
-
     /// <summary>Counts the models at a risk level.</summary>
     public int Count(ModelLossRisk risk) => Models.Count(model => model.Risk == risk);
 

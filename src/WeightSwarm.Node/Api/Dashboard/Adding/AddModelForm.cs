@@ -39,7 +39,7 @@ internal static class AddModelForm
                 .Any(root => model.StartsWith(root, StringComparison.OrdinalIgnoreCase))
             || !HuggingFaceReferenceDetector.IsModelReference(model))
             throw CommandException.Usage(
-                "bad-name",
+                ErrorCode.BadName,
                 $"'{UrlPasswordRedactor.Mask(model)}' is not a model on {hub.Host}: write ORG/MODEL, or paste " +
                 "the address of its page. Folders, torrents and other servers can be added only with " +
                 "`weightswarm add`");

@@ -64,7 +64,7 @@ internal sealed class AddModelPage(
             return DashboardActionResult.Show(page with
             {
                 Problem = new CommandException(
-                    CommandExitCode.Failure, "changed",
+                    CommandExitCode.Failure, ErrorCode.Changed,
                     "nothing was added, because the model has changed since you looked it up, or the network has "
                         + "changed between public and private: check again"),
             });
@@ -83,13 +83,13 @@ internal sealed class AddModelPage(
     {
         // Job numbers are reused, and the page may be old.
         if (downloads.List().Jobs.Any(
-            job => job.State != "done" && $"{job.Number}" == form["job"] && job.Model == form["model"]))
+            job => job.GetState() != JobState.Done && $"{job.Number}" == form["job"] && job.Model == form["model"]))
         {
             await downloads.CancelAsync(new CancelJobRequest { Job = form["job"] });
             return DashboardActionResult.Redirect(Path);
         }
         throw new CommandException(
-            CommandExitCode.NotFound, "no-such-job", $"the download of {form["model"]} has already ended");
+            CommandExitCode.NotFound, ErrorCode.NoSuchJob, $"the download of {form["model"]} has already ended");
     }
 
     private sealed class FirstEventCapturingWriter : IServerStreamWriter<AddEvent>

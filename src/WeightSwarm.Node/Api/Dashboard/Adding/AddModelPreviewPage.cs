@@ -64,7 +64,7 @@ internal static class AddModelPreviewPage
             <div><dt>Source</dt><dd><bdi>{model.Path}</bdi></dd></div>
             {Html.Each(model.Needed, needed => Html.Of($"""
                 <div><dt>Needs</dt><dd><bdi>{needed.Model}</bdi>{(
-                    needed.State is "none" or "lost" ? ", which the network lacks: add it as well" : "")}</dd></div>
+                    needed.IsMissing() ? ", which the network lacks: add it as well" : "")}</dd></div>
                 """))}
             </dl>
             {ShellCommandMarkup.Notes(model.Notes)}

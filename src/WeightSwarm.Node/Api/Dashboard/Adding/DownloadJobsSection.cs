@@ -1,3 +1,4 @@
+using WeightSwarm.Node.Api.Control;
 using WeightSwarm.Node.Api.Dashboard.Listing;
 using WeightSwarm.Node.Api.Dashboard.Markup;
 using WeightSwarm.Node.State.Diagnostics;
@@ -23,7 +24,7 @@ internal static class DownloadJobsSection
     private static Html RenderList(
         IReadOnlyList<JobWithTransferRate> jobs, int max, DashboardActionControls controls, Html all)
     {
-        var shown = jobs.OrderBy(timed => timed.Job.EndedMs > 0).ThenBy(timed => timed.Job.State == "done")
+        var shown = jobs.OrderBy(timed => timed.Job.EndedMs > 0).ThenBy(timed => timed.Job.GetState() == JobState.Done)
             .ThenByDescending(timed => timed.Job.EndedMs).Take(max);
         return jobs.Count == 0 ? Html.None : Html.Of($"""
             <ul class="jobs">{Html.Each(shown, timed => Render(timed, controls))}</ul>
@@ -38,13 +39,13 @@ internal static class DownloadJobsSection
             "cancel", label, $"weightswarm jobs cancel {job.Number}", Html.Of($"""
             {DashboardActionControls.Hidden("job", $"{job.Number}")}{DashboardActionControls.Hidden("model", job.Model)}
             """));
-        var details = job.State switch
+        var details = job.GetState() switch
         {
-            "done" => Html.Of($"""
+            JobState.Done => Html.Of($"""
                 <p class="small">Downloaded, {ByteSize.Format(job.Bytes)}.
                 <a href="{new CatalogueQuery(job.Model).ToUrl()}">Show in the catalogue</a></p>
                 """),
-            "failed" => Html.Of($"""
+            JobState.Failed => Html.Of($"""
                 <p class="why">Failed: {ShellCommandMarkup.Inline(job.Reason)}</p>
                 <p class="small">Add it again to continue where it stopped.</p>
                 {RenderButton("Discard the download")}

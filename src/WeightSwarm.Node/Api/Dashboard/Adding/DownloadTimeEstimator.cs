@@ -1,3 +1,4 @@
+using WeightSwarm.Node.Api.Control;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Dashboard.Adding;
@@ -29,7 +30,7 @@ internal sealed class DownloadTimeEstimator(TimeProvider time)
             foreach (var job in jobs.Where(job => !job.Preview))
             {
                 var key = (job.Number, job.StartedMs, job.Phase);
-                timed.Add(new JobWithTransferRate(job, job.State != "running" ? 0
+                timed.Add(new JobWithTransferRate(job, job.GetState() != JobState.Running ? 0
                     : AddSample(_samples[key] = earlier.GetValueOrDefault(key) ?? [], job.BytesDone)));
             }
         }

@@ -127,16 +127,16 @@ internal sealed class FollowPage(FollowHandler handler, LiveSettings settings, S
         catch (OperationCanceledException) when (timeout.IsCancellationRequested)
         {
             throw new CommandException(
-                CommandExitCode.Incomplete, "timeout", $"still {progress}: press Preview again to continue");
+                CommandExitCode.Incomplete, ErrorCode.Timeout, $"still {progress}: press Preview again to continue");
         }
     }
 
     private FollowRequest ToRequest(FormValues form, bool isPreview)
     {
         ulong ReadSize(string name) => ByteSize.TryParseUnsigned(form[name], out var bytes) ? bytes
-            : throw CommandException.Usage("bad-size", $"'{form[name]}' is not a size: write one such as 500GB");
+            : throw CommandException.Usage(ErrorCode.BadSize, $"'{form[name]}' is not a size: write one such as 500GB");
         uint ReadCount(string name) => uint.TryParse(form[name], CultureInfo.InvariantCulture, out var count) ? count
-            : throw CommandException.Usage("bad-number", $"'{form[name]}' is not a whole number: write one such as 3");
+            : throw CommandException.Usage(ErrorCode.BadNumber, $"'{form[name]}' is not a whole number: write one such as 3");
 
         var options = new FollowOptions { Licences = { form["licence"] }, Exclude = { form["exclude"] } };
         if (form["budget"].Length > 0) options.BudgetBytes = ReadSize("budget");

@@ -42,10 +42,10 @@ internal sealed class RepositoryLookup(
         catch (OperationCanceledException) when (timeout.IsCancellationRequested)
         {
             throw new CommandException(
-                CommandExitCode.Incomplete, "timeout",
+                CommandExitCode.Incomplete, ErrorCode.Timeout,
                 $"{Hub.Host} is not responding, or its rate limit was reached: try again in a few minutes");
         }
-        catch (CommandException e) when (e.Code == "gated")
+        catch (CommandException e) when (e.Code == ErrorCode.Gated)
         {
             // The message ends with "and add it again".
             throw new CommandException(
@@ -72,7 +72,7 @@ internal sealed class RepositoryLookup(
                 Preview = await replies.MapAsync([(AddModelPreviewMapper.Map(plan), related)], cancellation),
             };
         }
-        catch (CommandException e) when (e.Code != "gated")
+        catch (CommandException e) when (e.Code != ErrorCode.Gated)
         {
             return selection with { Problem = e };
         }
@@ -84,7 +84,7 @@ internal sealed class RepositoryLookup(
     {
         var (model, ticked, request) = selection;
         ticked.UnionWith(model.Files.Where((_, index) => positions.Contains($"{index}")).Select(file => file.Path));
-        if (ticked.Count == 0) throw CommandException.Usage("empty", "no file is selected: tick at least one");
+        if (ticked.Count == 0) throw CommandException.Usage(ErrorCode.Empty, "no file is selected: tick at least one");
         (request.FromHub.Model, request.Revision) = (choice.Model, Uri.EscapeDataString(choice.Revision));
         request.FromHub.Files.Clear();
         if (ticked.Count < model.Files.Length) request.FromHub.Files.Add(ticked.Select(path => $"/{path}"));

@@ -54,7 +54,7 @@ internal sealed class DonatePage(
         ByteSize.TryParseUnsigned(form["size"], out var bytes) && bytes > 0
             ? ChangeAsync(form, form.IsFromLocalScript ? form["path"] : form.GetExact("path"), bytes, cancellation)
             : throw CommandException.Usage(
-                "bad-size", $"'{form["size"]}' is not a valid size: use a value such as 500 GB or 1.5 TB");
+                ErrorCode.BadSize, $"'{form["size"]}' is not a valid size: use a value such as 500 GB or 1.5 TB");
 
     /// <summary>
     /// Browsers and remote users may choose only folders from <see cref="DonatableFolderFinder"/>. A local script may
@@ -68,7 +68,7 @@ internal sealed class DonatePage(
             || (await folders.ListAsync()).Any(folder => folder.Path == path);
         if (!isPermitted)
             throw new CommandException(
-                CommandExitCode.Refused, "not-permitted",
+                CommandExitCode.Refused, ErrorCode.NotPermitted,
                 $"'{path}' is not one of the folders that the dashboard may donate: choose a listed one, or run " +
                 "`weightswarm donate SIZE FOLDER` on the node");
         var reply = await donations.DonateAsync(new DonateRequest { Bytes = bytes, Path = path }, cancellation);

@@ -119,7 +119,7 @@ internal sealed class LimitsPage(BandwidthLimitHandler limits, Clock clock) : IH
         if (form["up"].Length > 0) request.Up = Parse(SettingValueType.Rate, form["up"]);
         if (form["down"].Length > 0) request.Down = Parse(SettingValueType.Rate, form["down"]);
         if (!request.HasUp && !request.HasDown)
-            throw CommandException.Usage("no-rate", "a schedule rule needs an upload rate, a download rate or both");
+            throw CommandException.Usage(ErrorCode.NoRate, "a schedule rule needs an upload rate, a download rate or both");
         await limits.SetLimitsAsync(request, cancellation);
         return _done;
     }
@@ -136,6 +136,6 @@ internal sealed class LimitsPage(BandwidthLimitHandler limits, Clock clock) : IH
     private static ulong Parse(SettingValueType type, string text) =>
         text.Length == 0 || text.Equals(Unlimited, StringComparison.OrdinalIgnoreCase) ? 0
         : Convert.ToUInt64(
-            type.Read(text) ?? throw CommandException.Usage("bad-limit", type.FormatError(text)),
+            type.Read(text) ?? throw CommandException.Usage(ErrorCode.BadLimit, type.FormatError(text)),
             CultureInfo.InvariantCulture);
 }

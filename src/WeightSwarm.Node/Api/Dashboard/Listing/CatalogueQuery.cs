@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Http;
+using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Node.Api.Dashboard.Sections;
 
 namespace WeightSwarm.Node.Api.Dashboard.Listing;
@@ -48,7 +49,7 @@ internal sealed record CatalogueQuery(string Text = "", string Show = "all", str
     public bool MatchesFilter(ModelRow row) => Show switch
     {
         "here" => row.Read is not null || row.Model.BytesHeld > 0,
-        "risk" => row.Risk is not ("" or "safe"),
+        "risk" => row.Risk.IsAtRisk(),
         "pinned" => row.Model.Pinned,
         _ => true,
     };

@@ -19,7 +19,7 @@ internal sealed class MembersPage(MemberHandler members, SwarmStatusHandler peer
     {
         var byId = others.Peers.ToDictionary(peer => peer.NodeId);
         // Identities are free, so those that do not count must not crowd out the others.
-        var shown = all.Members.OrderBy(one => (!one.Self, !one.Approved, one.Standing != "counted"))
+        var shown = all.Members.OrderBy(one => (!one.Self, !one.Approved, one.GetStanding() != ReportedStanding.Counted))
             .ThenBy(one => NodeName.Format(one.NodeName, one.NodeId), StringComparer.OrdinalIgnoreCase).Take(MaxShown);
         return new DashboardPage("Members", Html.Of($"""
             <h1 class="title">Members</h1>
@@ -45,7 +45,7 @@ internal sealed class MembersPage(MemberHandler members, SwarmStatusHandler peer
             <li class="entry" data-key="{member.NodeId}">
             <div><b><bdi>{NodeName.Format(member.NodeName, member.NodeId)}</bdi></b>
             <p class="small">{string.Join(" · ", facts.Where(fact => fact.Length > 0))}</p>
-            {(member.Standing is "counted" or "absent" ? Html.None
+            {(member.GetStanding() is ReportedStanding.Counted or ReportedStanding.Absent ? Html.None
                 : ShellCommandMarkup.Notes([$"Its copies do not count: {DescribeStanding(member.Standing)}."]))}</div>
             <p class="presence {(member.Self ? "online" : peer?.Liveness)}">{state}{(peer is { AbsentS: > 0 }
                 ? $", last seen {DurationFormatter.Format(TimeSpan.FromSeconds(peer.AbsentS))} ago" : "")}</p></li>

@@ -38,7 +38,7 @@ internal sealed class ModelDownloadEndpoint(
         {
             if (!isOwner)
                 throw new CommandException(
-                    CommandExitCode.Refused, "not-let-in", "you must sign in to download: run `weightswarm open`");
+                    CommandExitCode.Refused, ErrorCode.NotLetIn, "you must sign in to download: run `weightswarm open`");
             DashboardPageSender.SetSecurityHeaders(context.Response);
             context.Response.Headers.CacheControl = "no-store";
             var model = $"{context.Request.RouteValues["model"]}";
@@ -59,14 +59,14 @@ internal sealed class ModelDownloadEndpoint(
     }
 
     private static CommandException? ToExpectedError(Exception e) => e is ModelEndpointException
-        ? new CommandException(CommandExitCode.Incomplete, "unavailable", e.Message)
+        ? new CommandException(CommandExitCode.Incomplete, ErrorCode.Unavailable, e.Message)
         : ControlService.ToExpectedError(e);
 
     private async Task<List<ServedModelFile>> ListFilesAsync(string model, CancellationToken cancellation)
     {
         var entry = ModelLookup.Find(await swarm.GetSnapshotAsync(cancellation), model).Entry;
         var (content, problem) = await metadata.GetAsync(entry, cancellation);
-        return content is null ? throw new CommandException(CommandExitCode.Incomplete, "no-metainfo", problem)
+        return content is null ? throw new CommandException(CommandExitCode.Incomplete, ErrorCode.NoMetainfo, problem)
             : [.. content.Manifest.Files.Select((_, index) => ServedModelFile.CreateWithoutProof(content, index))];
     }
 
@@ -74,7 +74,7 @@ internal sealed class ModelDownloadEndpoint(
     {
         var path = context.Request.Query["path"].ToString();
         var file = all.Find(file => file.File.Path == path) ?? throw new CommandException(
-            CommandExitCode.NotFound, "no-such-file", $"this model has no file '{path}': its page lists the files");
+            CommandExitCode.NotFound, ErrorCode.NoSuchFile, $"this model has no file '{path}': its page lists the files");
         SetFileName(context.Response, path.Split('/')[^1]);
         return files.SendAsync(context, file);
     }

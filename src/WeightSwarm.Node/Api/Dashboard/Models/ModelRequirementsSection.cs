@@ -1,3 +1,5 @@
+using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Node.Api.Control;
 using WeightSwarm.Node.Api.Dashboard.Markup;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Diagnostics;
@@ -18,23 +20,23 @@ internal static class ModelRequirementsSection
         ? "This model's files have not been inspected." : "This model does not depend on any other model.";
 
     private static Html Render(NeededInfo needed) => Html.Of($"""
-        <li><bdi>{needed.Model}</bdi> <span class="small">({FormatParts(needed)}): {FormatState(needed.State)}</span>
-        {(needed.State is "none" or "lost"
+        <li><bdi>{needed.Model}</bdi> <span class="small">({FormatParts(needed)}): {FormatState(needed)}</span>
+        {(needed.IsMissing()
             ? ShellCommandMarkup.Line($"weightswarm add {ShellQuoting.Quote(needed.Model)}") : Html.None)}</li>
         """);
 
     private static string FormatParts(NeededInfo needed) =>
         string.Join(", ", needed.Parts.Select(part => part.Replace('-', ' ')));
 
-    private static string FormatState(string state) => state switch
+    private static string FormatState(NeededInfo needed) => needed.GetState() switch
     {
-        "none" => "not in this network's catalogue",
-        "lost" => "all copies are lost",
-        "unwatched" => "in the catalogue; other nodes track its copies",
-        "partial" => "the network stores only some files of that model",
-        "proposed" => "proposed",
-        "fetching" => "being downloaded",
-        "safe" => "preserved",
+        DependencyState.None => "not in this network's catalogue",
+        _ when needed.GetRisk() == ModelLossRisk.Lost => "all copies are lost",
+        DependencyState.Unwatched => "in the catalogue; other nodes track its copies",
+        DependencyState.Partial => "the network stores only some files of that model",
+        DependencyState.Proposed => "proposed",
+        DependencyState.Fetching => "being downloaded",
+        _ when needed.GetRisk() == ModelLossRisk.Safe => "preserved",
         _ => "the network stores too few copies of it",
     };
 

@@ -15,14 +15,14 @@ internal static class ModelStatusHeadline
     {
         var slash = show.Model.Name.IndexOf('/', StringComparison.Ordinal) + 1;
         return Html.Of($"""
-            <section class="answer model-answer {GetCssClass(health?.Risk)}" aria-labelledby="answer">
+            <section class="answer model-answer {GetCssClass(health?.GetRisk())}" aria-labelledby="answer">
             <p class="small"><a href="/models">All models</a></p>
             <h1 id="answer"><bdi><span>{show.Model.Name[..slash]}</span><wbr>{show.Model.Name[slash..]}</bdi></h1>
             {(health is null ? Html.Of($"<p class=\"lead\">Other nodes track this model's copies.</p>") : Html.Of($"""
                 <p class="lead">{DescribeHealth(health)}</p>
                 {ModelReplicaCountDiagram.Render(health, show.Read)}
                 """))}
-            {(health?.Risk != "lost" ? Html.None
+            {(health?.GetRisk() != ModelLossRisk.Lost ? Html.None
                 : Html.Of($"<p>{ShellCommandMarkup.Inline(LostModelRemedy.Format(health.InfoHashV2))}.</p>"))}
             <p class="small">{ByteSize.Format(show.Model.Bytes)}; {DescribeLocalShare(show.Model)}{(
                 health is { Counted: > 0 } ? $"; {WholeCopyFormatter.Describe(health)}" : "")}.</p>
@@ -30,22 +30,22 @@ internal static class ModelStatusHeadline
             """);
     }
 
-    private static string GetCssClass(string? risk) => risk switch
+    private static string GetCssClass(ModelLossRisk? risk) => risk switch
     {
-        "lost" or "critical" => "danger",
-        "endangered" or "thin" or UnreachableNodeFormatter.Risk => "care",
+        ModelLossRisk.Lost or ModelLossRisk.Critical => "danger",
+        ModelLossRisk.Endangered or ModelLossRisk.Thin or ModelLossRisk.Unreachable => "care",
         _ => "well",
     };
 
     private static string DescribeHealth(ModelHealth health)
     {
         var (counted, wanted) = (health.Counted, health.TargetCopies);
-        var state = health.Risk switch
+        var state = health.GetRisk() switch
         {
-            "lost" => "Some parts of this model have no usable copy left.",
-            "critical" when counted == 0 => "A copy exists, but does not count.",
-            "critical" when counted == 1 => "Only one copy is left.",
-            "safe" => wanted == 1 ? "One copy is required, and it exists." : $"All {wanted} required copies exist.",
+            ModelLossRisk.Lost => "Some parts of this model have no usable copy left.",
+            ModelLossRisk.Critical when counted == 0 => "A copy exists, but does not count.",
+            ModelLossRisk.Critical when counted == 1 => "Only one copy is left.",
+            ModelLossRisk.Safe => wanted == 1 ? "One copy is required, and it exists." : $"All {wanted} required copies exist.",
             _ => $"{counted} of {wanted} required copies exist.",
         };
         if (counted > 0)

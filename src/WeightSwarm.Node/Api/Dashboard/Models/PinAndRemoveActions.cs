@@ -37,7 +37,7 @@ internal sealed class PinAndRemoveActions(
         {
             ["/"] => "/",
             ["/models", var query] => CatalogueQuery.Parse(new QueryCollection(QueryHelpers.ParseQuery(query))).ToUrl(),
-            [""] when done is [{ Model: { State: "active" } model }] => $"/models/{model.InfoHashV2}",
+            [""] when done is [{ Model: { } model }] && model.GetState() == ModelState.Active => $"/models/{model.InfoHashV2}",
             _ => "/models",
         });
     }
@@ -65,7 +65,7 @@ internal sealed class PinAndRemoveActions(
             if (accepted.Contains(id) || ids.Count == 1 && accepted is ["yes"]) return null;
             var preview = await PreviewAsync(id, now, cancellation);
             return !RemoveModelPage.MayLoseModel(preview) ? null : new CommandException(
-                CommandExitCode.Failure, "not-confirmed",
+                CommandExitCode.Failure, ErrorCode.NotConfirmed,
                 $"nothing was deleted of {preview.Name}, because this may be the last copy");
         }
     }
@@ -117,8 +117,8 @@ internal sealed class PinAndRemoveActions(
     private static List<string> GetIds(FormValues form)
     {
         var ids = form.GetAll("model");
-        if (ids.Count == 0) throw CommandException.Usage("bad-model", "no model is selected: tick at least one");
+        if (ids.Count == 0) throw CommandException.Usage(ErrorCode.BadModel, "no model is selected: tick at least one");
         return ids.Find(id => !Hash256.TryParseHex(id, out _)) is not { } bad ? ids
-            : throw CommandException.Usage("bad-model", $"'{bad}' is not a model's info-hash: reload the page");
+            : throw CommandException.Usage(ErrorCode.BadModel, $"'{bad}' is not a model's info-hash: reload the page");
     }
 }

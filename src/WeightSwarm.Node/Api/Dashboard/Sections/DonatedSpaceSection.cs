@@ -1,5 +1,7 @@
+using WeightSwarm.Node.Api.Control;
 using WeightSwarm.Node.Api.Dashboard.Markup;
 using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Dashboard.Sections;
@@ -32,7 +34,7 @@ internal static class DonatedSpaceSection
             {RenderBar(used, quota)}
             <p class="path"><bdi>{donation.Path}</bdi></p>
             <p class="small">{DescribeState(donation)}</p>
-            {(donation.State == "returning" ? Html.None : RenderActions(donation, controls))}
+            {(donation.GetState() == DonationState.Returning ? Html.None : RenderActions(donation, controls))}
             </div>
             """);
     }
@@ -52,12 +54,12 @@ internal static class DonatedSpaceSection
         </details>
         """);
 
-    private static string DescribeState(DonationInfo donation) => donation.State switch
+    private static string DescribeState(DonationInfo donation) => donation.GetState() switch
     {
-        "present" => $"This disk has {ByteSize.Format(donation.VolumeFreeBytes)} free; " +
+        DonationState.Present => $"This disk has {ByteSize.Format(donation.VolumeFreeBytes)} free; " +
             $"{ByteSize.Format(donation.ReserveBytes)} is always kept free for you.",
-        "returning" => "You get this space back once the copies in it have moved to other nodes.",
-        "draining" => $"This disk is failing; its copies are moving to other nodes. {donation.Reason}",
+        DonationState.Returning => "You get this space back once the copies in it have moved to other nodes.",
+        DonationState.Draining => $"This disk is failing; its copies are moving to other nodes. {donation.Reason}",
         _ => $"This folder is currently unavailable: {donation.Reason}",
     };
 }

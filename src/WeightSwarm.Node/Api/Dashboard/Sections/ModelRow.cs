@@ -10,16 +10,13 @@ namespace WeightSwarm.Node.Api.Dashboard.Sections;
 /// </summary>
 internal sealed record ModelRow(ModelInfo Model, ModelHealth? Health, ModelReadInfo? Read)
 {
-    private static readonly string[] _risks = ["lost", "critical", "unreachable", "endangered", "thin", "safe", ""];
-
-    /// <summary>The risk level; empty if unknown.</summary>
-    public string Risk => Health?.Risk ?? "";
+    public ModelLossRisk? Risk => Health?.GetRisk();
 
     /// <summary>Whether the owner has accepted the copies that the network can hold, or has just begun.</summary>
     public bool IsSingleCopyAccepted { get; init; }
 
     /// <summary>Whether the model is below its target, but not in a way that the owner wants to be warned of.</summary>
-    public bool IsAccepted => IsSingleCopyAccepted && Risk is ("critical" or "endangered");
+    public bool IsAccepted => IsSingleCopyAccepted && Risk is (ModelLossRisk.Critical or ModelLossRisk.Endangered);
 
     public static bool AcceptsSingleCopy(StatusReply node) =>
         node.Troubles.FirstOrDefault(problem => problem.Name == DiagnosticKinds.ModelAtRisk.Name)?.NextStep
@@ -27,7 +24,7 @@ internal sealed record ModelRow(ModelInfo Model, ModelHealth? Health, ModelReadI
             note => note.Name == DiagnosticKinds.SingleCopy.Name || note.Name == DiagnosticKinds.FewCopies.Name);
 
     public static IOrderedEnumerable<ModelRow> OrderByRisk(IEnumerable<ModelRow> rows) => rows
-        .OrderBy(row => Array.IndexOf(_risks, row.Risk)).ThenByDescending(row => row.Health?.Origin?.ExtraCopies > 0)
+        .OrderByRisk(row => row.Risk).ThenByDescending(row => row.Health?.Origin?.ExtraCopies > 0)
         .ThenBy(row => row.Health?.Counted);
 
     /// <summary>Returns warnings that the copy count does not convey, such as missing files.</summary>

@@ -7,8 +7,6 @@ namespace WeightSwarm.Node.Import.Add.Formats;
 /// <summary>Reads the headers of weight files and rejects those that are structurally broken.</summary>
 internal static class WeightFileValidator
 {
-    public const string IncompleteCode = "incomplete-upload";
-
     private const int MaxListed = 5;
 
     /// <summary>Inspects the scanned files and, unless forced, throws if any is broken.</summary>
@@ -25,7 +23,7 @@ internal static class WeightFileValidator
         var missing = inspection.WeightMetadata.ShardsExpected - inspection.WeightMetadata.ShardsPresent;
         if (missing > 0)
             throw new CommandException(
-                CommandExitCode.Incomplete, IncompleteCode,
+                CommandExitCode.Incomplete, ErrorCode.IncompleteUpload,
                 $"the upload is incomplete: it lacks {Plural.Format(missing, "file")}"
                 + (inspection.MissingShards is [var first, ..] ? $", such as '{first}'" : ""));
     }
@@ -36,7 +34,7 @@ internal static class WeightFileValidator
         var listed = string.Join("; ", inspection.Errors.Take(MaxListed));
         var more = inspection.Errors.Length > MaxListed ? $"; and {inspection.Errors.Length - MaxListed} more" : "";
         throw new CommandException(
-            CommandExitCode.VerificationFailed, "broken-weights",
+            CommandExitCode.VerificationFailed, ErrorCode.BrokenWeights,
             $"{listed}{more}; download it again, or preserve it as is with --force");
     }
 }

@@ -268,7 +268,7 @@ internal sealed class ModelHashPipeline
     }
 
     private static CommandException CreateChangedError(FileHashState file, string change) => new(
-        CommandExitCode.VerificationFailed, "changed",
+        CommandExitCode.VerificationFailed, ErrorCode.Changed,
         $"'{file.File.FullPath}' {change}; wait until it stops changing, then add it again");
 
     private void Stop()

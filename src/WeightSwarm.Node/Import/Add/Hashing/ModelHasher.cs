@@ -73,7 +73,7 @@ internal sealed class ModelHasher
     {
         var hashed = pipeline.GetHashedFiles();
         var built = MetainfoBuilder.Build(torrentName, pieceLength, hashed, pipeline.PiecesV1.Span, out var bytes);
-        if (built.Metainfo is null) throw CommandException.Usage("unsuitable", built.Reason);
+        if (built.Metainfo is null) throw CommandException.Usage(ErrorCode.Unsuitable, built.Reason);
         var manifest = Manifest.Create(built.Metainfo, pipeline.GetSha256Hashes());
         return new HashedModel(bytes, built.Metainfo, manifest, files)
         {

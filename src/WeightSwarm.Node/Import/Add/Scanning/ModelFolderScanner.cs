@@ -121,7 +121,7 @@ internal sealed class ModelFolderScanner(string root, ModelFileFilter filter)
     {
         if (_links.FindForeignTarget(path) is not { } target) return;
         if (_links.GetRejection(path) is { } reason)
-            throw new CommandException(CommandExitCode.Refused, ModelLinkPolicy.ErrorCode, reason);
+            throw new CommandException(CommandExitCode.Refused, ErrorCode.OutsideLink, reason);
         _namedLinks.Add((path, target));
     }
 
@@ -218,9 +218,9 @@ internal sealed class ModelFolderScanner(string root, ModelFileFilter filter)
         _files.Sort((a, b) => ModelPath.Compare(a.Path, b.Path));
         _spare.Sort((a, b) => ModelPath.Compare(a.Path, b.Path));
         _leftOut.Sort((a, b) => ModelPath.Compare(a.Path, b.Path));
-        if (_files.Count == 0) throw CommandException.Usage("empty", DescribeEmpty());
+        if (_files.Count == 0) throw CommandException.Usage(ErrorCode.Empty, DescribeEmpty());
         if (_files.All(file => file.Bytes == 0))
-            throw CommandException.Usage("empty", $"every file in '{root}' is empty");
+            throw CommandException.Usage(ErrorCode.Empty, $"every file in '{root}' is empty");
         var paths = new PathCollisionDetector();
         foreach (var file in _files)
             if (paths.Add(file.Path) is { } collision)
@@ -232,7 +232,7 @@ internal sealed class ModelFolderScanner(string root, ModelFileFilter filter)
         ? $"there are no files in '{root}'"
         : $"there are no model files in '{root}': {string.Join("; ", ExcludedFileMessages.Format(_leftOut))}";
 
-    private static CommandException Unsuitable(string reason) => CommandException.Usage("unsuitable", reason);
+    private static CommandException Unsuitable(string reason) => CommandException.Usage(ErrorCode.Unsuitable, reason);
 
     // In the service's sandbox, a target in a home folder only seems to be missing.
     private static CommandException CreateBrokenLinkError(string full) =>
@@ -243,7 +243,7 @@ internal sealed class ModelFolderScanner(string root, ModelFileFilter filter)
 
     private static CommandException CreateStatError(int error, string full) =>
         error == LinuxFileSyscalls.NotFound
-            ? new(CommandExitCode.NotFound, "no-such-path", $"'{full}' does not exist; check the path")
+            ? new(CommandExitCode.NotFound, ErrorCode.NoSuchPath, $"'{full}' does not exist; check the path")
             : CommandException.NotReadable($"'{full}' cannot be read: {LinuxFileSyscalls.Describe(error)}");
 
     private static string ToPrintable(string path) =>

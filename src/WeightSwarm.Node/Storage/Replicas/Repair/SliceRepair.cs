@@ -1,4 +1,5 @@
 using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;

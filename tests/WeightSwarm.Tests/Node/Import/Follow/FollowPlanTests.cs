@@ -205,7 +205,7 @@ public sealed class FollowPlanTests
         var job = CreateJob("lab/stalled") with
         {
             EndedMs = Now,
-            Code = CataloguedModelDownloader.StalledCode,
+            Code = ErrorCode.SeederLeft,
         };
 
         var plan =

@@ -1,0 +1,32 @@
+namespace WeightSwarm.Core.Common.Values;
+
+/// <summary>A model's risk of being lost.</summary>
+public enum ModelLossRisk
+{
+    /// <summary>Every model slice has its target number of replicas.</summary>
+    Safe,
+    /// <summary>At least one model slice has fewer replicas than its target.</summary>
+    Thin,
+    /// <summary>At least one model slice has half of its target number of replicas, or fewer.</summary>
+    Endangered,
+    /// <summary>
+    /// There are enough replicas to be safe or thin, but this node can read none of some slice, or for lack of a path
+    /// only one.
+    /// </summary>
+    Unreachable,
+    /// <summary>Some slice has at most one counted replica that is staying, and online or away as usual.</summary>
+    Critical,
+    /// <summary>At least one model slice has no copy to restore from, counted or not.</summary>
+    Lost,
+}
+
+/// <summary>What every command and page means by a risk. Null stands for a model without a known rating.</summary>
+public static class ModelLossRisks
+{
+    /// <summary>Whether a model is at risk, which a thin one is not.</summary>
+    public static bool IsAtRisk(this ModelLossRisk? risk) => risk > ModelLossRisk.Thin;
+
+    /// <summary>Sorts from lost to safe, with unrated models last.</summary>
+    public static IOrderedEnumerable<T> OrderByRisk<T>(this IEnumerable<T> models, Func<T, ModelLossRisk?> getRisk) =>
+        models.OrderByDescending(getRisk);
+}
