@@ -1,5 +1,4 @@
 using WeightSwarm.Cli.Output;
-using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Node.Api.Control;
 using WeightSwarm.V1;
 

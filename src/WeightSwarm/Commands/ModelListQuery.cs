@@ -1,5 +1,3 @@
-using WeightSwarm.Core.Replication.Planning.Counting;
-
 namespace WeightSwarm.Cli.Commands;
 
 /// <summary>The order and filters of <c>ls</c>, whichever source it lists.</summary>

@@ -1,4 +1,3 @@
-using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Node.Api.Control;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.V1;

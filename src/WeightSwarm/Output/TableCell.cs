@@ -1,5 +1,4 @@
 using Spectre.Console;
-using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;

@@ -1,4 +1,5 @@
 using WeightSwarm.IntegrationTests.Daemon.Support;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.IntegrationTests.Donations;

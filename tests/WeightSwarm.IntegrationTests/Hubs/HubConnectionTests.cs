@@ -69,7 +69,7 @@ public sealed class HubConnectionTests
         var whileDown = await Assert.ThrowsAsync<CommandException>(
             () => ReadAsync(Hub, options with { ListenInterface = "missing0" }));
 
-        Assert.Equal("address-refused", onLoopback.Code);
+        Assert.Equal("address-refused", onLoopback.Code.ToName());
         Assert.Contains("missing0, which is down", whileDown.Message, StringComparison.Ordinal);
         Assert.Empty(proxy.Log);
     }

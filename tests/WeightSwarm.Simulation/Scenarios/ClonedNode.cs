@@ -1,4 +1,3 @@
-using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Simulation.World;
 
 namespace WeightSwarm.Simulation.Scenarios;

@@ -1,5 +1,5 @@
 using WeightSwarm.Core.Common.Policies;
-using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Simulation.World;
 
 namespace WeightSwarm.Simulation.Scenarios;

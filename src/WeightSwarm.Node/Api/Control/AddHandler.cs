@@ -1,6 +1,9 @@
 using Grpc.Core;
+using WeightSwarm.Core.Content.Formats;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Import.Add;
+using WeightSwarm.Node.Import.Downloads;
+using WeightSwarm.Node.Import.Follow;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.Storage.Donations;
@@ -8,10 +11,11 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>Handles <c>add</c>. A model that must be downloaded goes to <see cref="ModelDownloadHandler"/>.</summary>
+/// <summary>Handles <c>add</c> and its preview, for a folder, a hub or a torrent.</summary>
 internal sealed class AddHandler(
-    ModelAdder adder, AddModelPlanner planner, ModelDownloadHandler downloads, AddReplyWriter replies,
-    CatalogueService catalogue, DonationLedger ledger) : IControlHandler
+    ModelAdder adder, AddModelPlanner planner, HuggingFaceAdder huggingFace, TorrentAddPlanner torrents,
+    FollowSiteReader sites, DownloadJobManager jobs, AddReplyWriter replies, CatalogueService catalogue,
+    DonationLedger ledger) : IControlHandler
 {
     public IEnumerable<Rpc> Rpcs =>
     [
@@ -26,16 +30,39 @@ internal sealed class AddHandler(
         request is { FromHub: null, FromTorrent: null }
             ? replies.RunAsync(
                 client, progress => adder.AddAsync(Map(request, caller), progress, cancellation), cancellation)
-            : downloads.AddAsync(request, client, cancellation);
+            : DownloadAsync(request, client, cancellation);
+
+    /// <summary>
+    /// Downloads a model from Hugging Face or a torrent, and returns once it is added. Cancelling the call does not
+    /// stop the download job.
+    /// </summary>
+    public async Task DownloadAsync(
+        AddRequest request, IServerStreamWriter<AddEvent> client, CancellationToken cancellation)
+    {
+        var options = ToOptions(request);
+        AddResult result;
+        if (request.FromTorrent is null)
+        {
+            var (plan, job) = await huggingFace.AddAsync(
+                ToHubRequest(request), running => replies.WatchAsync(running, client, cancellation), cancellation);
+            result = await replies.MapDownloadAsync(job, plan.Known, options, plan.Notes, cancellation);
+        }
+        else
+        {
+            var plan = await PlanTorrentAsync(request, cancellation);
+            var job = plan.Preserved is null
+                ? await jobs.StartAsync(plan.ToDownload(options), lookup: null, cancellation) : null;
+            if (job is not null) await replies.WatchAsync(job, client, cancellation);
+            result = await replies.MapDownloadAsync(job, plan.Preserved, options, [], cancellation);
+        }
+        await client.WriteAsync(new AddEvent { Result = result }, cancellation);
+    }
 
     public async Task<PreviewReply> PreviewAsync(AddRequest request, UnixUser caller, CancellationToken cancellation)
     {
-        var isLocal = request is { FromHub: null, FromTorrent: null };
-        var reply = await (isLocal
-            ? PreviewPathAsync(Map(request, caller), cancellation) : downloads.PreviewAsync(request, cancellation));
-        if (!isLocal)
-            reply.FreeBytes = (ulong)ledger.GetRecentStatus().Where(status => status.AcceptsSlices)
-                .Sum(status => Math.Max(0, status.AvailableBytes));
+        var reply = request is { FromHub: null, FromTorrent: null }
+            ? await PreviewPathAsync(Map(request, caller), cancellation)
+            : await PreviewDownloadAsync(request, cancellation);
         var (bytes, proposals) = await catalogue.GetAllowanceAsync(
             reply.Models.FirstOrDefault(model => model.Name.Length > 0)?.Name ?? "", cancellation);
         if (bytes is not null) reply.BudgetBytes = (ulong)Math.Max(0, bytes.Value);
@@ -50,13 +77,64 @@ internal sealed class AddHandler(
             [.. previews.Select(preview => (AddModelPreviewMapper.Map(preview), preview.Related))], cancellation);
     }
 
+    private async Task<PreviewReply> PreviewDownloadAsync(AddRequest request, CancellationToken cancellation)
+    {
+        (PreviewInfo, RelatedModels?) preview;
+        if (request.FromTorrent is null)
+        {
+            var (plan, related) = await huggingFace.PreviewAsync(ToHubRequest(request), cancellation);
+            preview = (AddModelPreviewMapper.Map(plan), related);
+        }
+        else preview = (AddModelPreviewMapper.Map(await PlanTorrentAsync(request, cancellation)), null);
+
+        var reply = await replies.MapAsync([preview], cancellation);
+        reply.HubExclude = true;
+        reply.FreeBytes = (ulong)ledger.GetRecentStatus().Where(status => status.AcceptsSlices)
+            .Sum(status => Math.Max(0, status.AvailableBytes));
+        return reply;
+    }
+
+    private static AddOptions ToOptions(AddRequest request) => new()
+    {
+        Name = request.Name,
+        Licence = request.Licence,
+        Revision = request.Revision,
+        Copies = (int)request.Copies,
+        Force = request.Force,
+        Exclude = request.Exclude,
+    };
+
+    private async Task<TorrentAddPlan> PlanTorrentAsync(AddRequest request, CancellationToken cancellation)
+    {
+        var torrent = new TorrentAddRequest(
+            request.FromTorrent.Magnet, request.FromTorrent.Metainfo.ToByteArray(), ToOptions(request));
+        return await torrents.PlanRepairAsync(torrent, sites.FindAsync, cancellation)
+            ?? await torrents.PlanAsync(torrent, cancellation);
+    }
+
+    public static HuggingFaceAddRequest ToHubRequest(AddRequest request)
+    {
+        var source = request.FromHub;
+        // A clone URL may contain a token. It is never used, and must not reach a stored job.
+        return new HuggingFaceAddRequest(UrlPasswordRedactor.Mask(source.Model), ToOptions(request))
+        {
+            Hub = source.Hub,
+            Endpoint = source.Endpoint,
+            Files = source.Files,
+            Token = source.Token,
+            Proxy = source.Proxy is { } proxy
+                ? new ProxyEnvironmentVariables(proxy.Https, proxy.Http, proxy.NoProxy)
+                : ProxyEnvironmentVariables.None,
+        };
+    }
+
     private static AddModelRequest Map(AddRequest request, UnixUser caller)
     {
         if (!Path.IsPathRooted(request.Path))
             throw CommandException.Usage(ErrorCode.BadPath, $"{request.Path} is not an absolute path");
         if (ServiceSandbox.Detect().ExplainNotReadable(request.Path) is { } reason)
             throw CommandException.NotReadable(reason);
-        return new AddModelRequest(request.Path, ModelDownloadHandler.ToOptions(request))
+        return new AddModelRequest(request.Path, ToOptions(request))
         {
             Include = request.Include,
             Origin = request.Origin,

@@ -1,14 +1,17 @@
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Replication.Planning.Alerts;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Replication.Planning.Forecasts;
 using WeightSwarm.Core.Replication.Planning.Selection;
 using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Durability;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.V1;
 using ModelHealth = WeightSwarm.Core.Replication.Planning.Counting.ModelHealth;
 
@@ -16,8 +19,9 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>health</c>: each model's replica count and yearly loss risk, with explanations.</summary>
 internal sealed class ModelHealthHandler(
-    ModelReportReader reports, ModelLookup lookup, HealthCauseFinder causes, DaemonRuntimeInfo daemon, NodeStore store,
-    TestRestoreHistoryStore testRestores) : IControlHandler
+    ModelReportReader reports, ModelLookup lookup, DaemonRuntimeInfo daemon, NodeStore store,
+    TestRestoreHistoryStore testRestores, SwarmHandle swarm, NetworkMembershipService network,
+    PortForwardingAdvice ports) : IControlHandler
 {
     private const string Basis =
         "counted: the holder has hashed every piece and signed a statement that it has the copy, and no audit by " +
@@ -32,8 +36,8 @@ internal sealed class ModelHealthHandler(
     {
         var only = request.Model.Length > 0 ? await FindCataloguedAsync(request.Model, cancellation) : (Hash256?)null;
         var report = await reports.ReadAsync(only, cancellation);
-        var reply = report is not null ? Read(report, only) : new HealthReply { Basis = Basis };
-        causes.AddTo(reply, report?.Reach, only);
+        var reply = report is null ? DescribeNotJoined() : DescribeModels(report, only);
+        if (report is not null) AddNetworkProblems(reply, report.Reach, only);
         if (only is null) reply.ModelsUnlisted = (uint)ModelLookup.ListUnlisted(report?.Swarm, store).Count();
         return reply;
     }
@@ -41,19 +45,28 @@ internal sealed class ModelHealthHandler(
     private async Task<Hash256> FindCataloguedAsync(string name, CancellationToken cancellation)
     {
         var entry = await lookup.FindForCheckAsync(name, cancellation);
-        var state = (await lookup.DescribeAsync(entry, cancellation)).State;
-        return state == ModelState.Active.ToName() ? entry.ModelId : throw new CommandException(
+        var model = await lookup.DescribeAsync(entry, cancellation);
+        if (model.GetState() == ModelState.Active) return entry.ModelId;
+        throw new CommandException(
             CommandExitCode.NotFound, ErrorCode.NoSuchModel,
-            $"{entry.Model} is not in the catalogue ({state}), so its copies are " +
+            $"{entry.Model} is not in the catalogue ({model.State}), so its copies are " +
             $"neither tracked nor repaired; `weightswarm show {ShellQuoting.Quote(name)}` shows what this node has " +
             "of it");
     }
 
     /// <summary>Narrows the view to one model, unless <paramref name="only"/> is null.</summary>
-    public static PeerReachability Select(PeerReachability reach, Hash256? only) => only is null ? reach
+    private static PeerReachability Select(PeerReachability reach, Hash256? only) => only is null ? reach
         : reach.WithView(reach.View with { Models = reach.View.Find(only.Value) is { } one ? [one] : [] });
 
-    private HealthReply Read(ModelReportSnapshot report, Hash256? only)
+    private HealthReply DescribeNotJoined()
+    {
+        var status = swarm.Current ?? throw SwarmHandle.NoNetwork();
+        var reply = new HealthReply { Basis = Basis, CutOff = status.Peers.IsEmpty };
+        if (reply.CutOff) reply.Troubles.Add(DiagnosticMapper.Map(NetworkDiagnostics.CreateNotJoined(ports.Text)));
+        return reply;
+    }
+
+    private HealthReply DescribeModels(ModelReportSnapshot report, Hash256? only)
     {
         var (reach, view, now) = (report.Reach, report.View, report.Reach.Now);
         var lastDrills = testRestores.GetLatest().ToDictionary(d => d.Model);
@@ -84,8 +97,9 @@ internal sealed class ModelHealthHandler(
                 && gettingRoom.Contains(health.Entry.ModelId);
             var failure = unwanted.Find(model);
             info.WantedByNobody = failure?.Text ?? "";
-            info.StalledBy = failure is { LacksPath: true } ? UnreachableNodeFormatter.NoPath
-                : failure is { SharesDomain: true } && sharesSubnet ? DiagnosticKinds.SharedSubnet.Name : "";
+            if (failure is { LacksPath: true }) info.StalledBy = UnreachableNodeFormatter.NoPath;
+            else if (failure is { SharesDomain: true } && sharesSubnet)
+                info.StalledBy = DiagnosticKinds.SharedSubnet.Name;
             info.HasSpareNode = health.Entry.Slices > 0 && unwanted.HasCandidate(model, health.WorstSlice);
             if (health.Risk != ModelLossRisk.Safe && info.WantedByNobody.Length == 0
                 && next.Estimate(model) is { } copy)
@@ -97,6 +111,25 @@ internal sealed class ModelHealthHandler(
             reply.Models.Add(info);
         }
         return reply;
+    }
+
+    /// <summary>Adds the problems of the network that explain poor health.</summary>
+    private void AddNetworkProblems(HealthReply reply, PeerReachability reach, Hash256? only)
+    {
+        var portAdvice = ports.Text;
+        reply.CutOff = !reach.Connectivity.HasPeers && reach.View.Nodes.Keys.Any(node => node != reach.View.Self);
+        if (reply.CutOff || new AlertEvaluator(reach).CheckIsolation() != AlertState.None)
+            Add(NetworkDiagnostics.CreateIsolated(reach, portAdvice));
+        else if (!reach.Others.Any() && portAdvice.Length > 0)
+            Add(NetworkDiagnostics.CreateNoSpareNode(reach, portAdvice));
+        Add(UnreachableHolderDiagnostics.Check(Select(reach, only), portAdvice));
+        if (reply.Models.Count == 0 || reply.Models.Any(model => model.StalledBy == DiagnosticKinds.SharedSubnet.Name))
+            Add(SharedSubnetCheck.Check(reach.View, reach.Now, network.IsFounder));
+
+        void Add(Diagnostic? problem)
+        {
+            if (problem is not null) reply.Troubles.Add(DiagnosticMapper.Map(problem));
+        }
     }
 
     /// <summary>Lists the models for which nodes have announced deletions of hosted models, rescues aside.</summary>

@@ -1,4 +1,3 @@
-using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Replication.Planning.Selection;
 using WeightSwarm.Node.Export.Restore;
 using WeightSwarm.Node.Import.Add;

@@ -5,6 +5,7 @@ using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Node.Import.Add.Formats;
 using WeightSwarm.Node.Import.Add.Hashing;
 using WeightSwarm.Node.Import.Add.Scanning;
+using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Import.Add;
@@ -75,7 +76,7 @@ internal sealed record AddModelPlan(
         var name = request.Options.ParseName()
             ?? (source.IsNameGuessed && request.IsNameUnconfirmed ? null : ModelName.Parse(source.Name, out _));
         List<string> notes =
-            [.. FileFilterPatternCheck.Run(request, scan), .. RelatedModelsScanner.WarnOfMalformedConfigs(scan)];
+            [.. FileFilterPatternCheck.Run(request, scan), .. WarnOfMalformedConfigs(scan)];
         notes.AddRange(ExcludedFileMessages.WarnOfKeptSecrets(scan));
         if (request.HubModel is null) notes.AddRange(ExcludedFileMessages.ListUnexpected(scan));
         // The daemon's own downloads are in a donated folder, and were verified when they finished.
@@ -117,7 +118,28 @@ internal sealed record AddModelPlan(
         if (!force && Match is null) HuggingFaceCache.CheckComplete(Path);
     }
 
-    public RelatedModels ReadRelated() => RelatedModelsScanner.Read(Scan, Name?.ToString() ?? Match?.Model ?? "");
+    public RelatedModels ReadRelated()
+    {
+        var files = Scan.Files.ToDictionary(file => file.Path, StringComparer.Ordinal);
+        var reader = new RelatedModelsReader(Name?.ToString() ?? Match?.Model ?? "", files.Keys);
+        foreach (var path in reader.ConfigPaths)
+            reader.Read(path, BoundedFileReader.ReadStart(files[path].FullPath, RelatedModelsReader.MaxBytes + 1));
+        // If the header is unreadable, hashing, which comes next, reports the error.
+        if (reader.GgufPath is { } gguf && ModelInspector.ReadGgufHeader(files[gguf], default) is { } header)
+            reader.Read(header);
+        return reader.Build(ModelCardReader.Read(Scan.Root));
+    }
+
+    /// <summary>Returns a warning for each configuration file that cannot be parsed.</summary>
+    private static IEnumerable<string> WarnOfMalformedConfigs(FolderScanResult scan)
+    {
+        var files = scan.Files.ToDictionary(file => file.Path, StringComparer.Ordinal);
+        var reader = new RelatedModelsReader("", files.Keys);
+        foreach (var path in reader.ConfigPaths)
+            if (!reader.Read(path, BoundedFileReader.ReadStart(files[path].FullPath, RelatedModelsReader.MaxBytes + 1)))
+                yield return $"warning: '{path}' cannot be parsed as JSON, so the model may not load, and any " +
+                    "other models that it needs cannot be read from that file";
+    }
 
     public FolderScanResult Rescan(CancellationToken cancellation) =>
         ModelFolderScanner.Run(Path, Filter, cancellation);

@@ -132,11 +132,12 @@ internal sealed class AddModelPlanner(
     {
         if (request.Origin.Length == 0) return "";
         var origin = OriginUrl.Parse(request.Origin, out var fault);
-        return origin is not null && (fault = origins.GetRejectionReason(origin) ?? "").Length == 0 ? origin.ToString()
-            : throw CommandException.Usage(
-                ErrorCode.BadOrigin,
-                $"the origin '{request.Origin}' {fault}; give the base URL of the files, such as " +
-                "https://huggingface.co/ORG/MODEL/resolve/COMMIT/");
+        if (origin is not null) fault = origins.GetRejectionReason(origin);
+        if (origin is not null && string.IsNullOrEmpty(fault)) return origin.ToString();
+        throw CommandException.Usage(
+            ErrorCode.BadOrigin,
+            $"the origin '{request.Origin}' {fault}; give the base URL of the files, such as " +
+            "https://huggingface.co/ORG/MODEL/resolve/COMMIT/");
     }
 }
 

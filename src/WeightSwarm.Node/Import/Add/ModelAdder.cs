@@ -1,23 +1,39 @@
 using WeightSwarm.Core.Content.Formats;
+using WeightSwarm.Core.Content.Metadata;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Catalogue.Curation;
+using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Import.Add.Formats;
 using WeightSwarm.Node.Import.Add.Hashing;
 using WeightSwarm.Node.Import.Add.Scanning;
+using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Import.Add;
 
 /// <summary>
-/// Adds a model folder to the network: hashes it, compares it with the catalogue, and passes it to
-/// <see cref="ModelPublisher"/>. Files that match a catalogued model become a replica of it; others become a new model.
-/// The torrent engine does not hash them again.
+/// Adds a model folder to the network: hashes it, compares it with the catalogue, seeds it and publishes its entry.
+/// Files that match a catalogued model become a replica of it; others become a new model. The torrent engine does not
+/// hash them again.
 /// </summary>
 internal sealed class ModelAdder(
-    AddModelPlanner planner, CatalogueMatcher matcher, ModelPublisher publisher, SigningKeySelector keys,
-    NodeStore store, Clock clock)
+    AddModelPlanner planner, CatalogueMatcher matcher, SigningKeySelector keys, NetworkMembershipService network,
+    ModelSeeder seeder, CatalogueService catalogue, OfferQueue submissions, ModelAliasRecorder aliasRecorder,
+    GitCommitProofBuilder proofs, NodeStore store, Clock clock)
 {
+    /// <summary>What becomes of files that turn out to match no catalogued model.</summary>
+    private enum IfUnmatched
+    {
+        Reject,
+
+        /// <summary>They are added if they contain an older entry's files unchanged, and otherwise rejected.</summary>
+        CompleteOlderEntry,
+
+        AddAsNew,
+    }
+
     /// <summary>Adds a model. All changes are on disk on return.</summary>
     /// <exception cref="CommandException">The input is invalid, or this node is not allowed to catalogue the model;
     /// nothing was changed.</exception>
@@ -28,54 +44,75 @@ internal sealed class ModelAdder(
         var plan = add.Plan;
         if (plan.Served is { } served)
         {
-            var (entry, _) = await publisher.RecordSourceAsync(add, served.Entry, cancellation);
+            var (entry, _) = await RecordSourceAsync(add, served.Entry, cancellation);
             return CreateExistingResult(add, entry, served.Scan) with { AlreadyHeld = true };
         }
         if (await TryJoinWithSpareFilesAsync(add, progress, cancellation) is { } joined) return joined;
 
-        var (named, mayBeNew, mayAdd) = await CheckMayAddAsync(add, cancellation);
-        using var key = mayAdd ? keys.FindForModel(add.Name.ToString()) : null;
+        var named = await matcher.FindPossibleOriginalsAsync(add, cancellation);
+        var decision = Decide(add, named);
+        await CheckBeforeHashingAsync(add, decision, named, cancellation);
+        using var key = decision == IfUnmatched.Reject ? null : keys.FindForModel(add.Name.ToString());
+
         var (inspection, model) = await InspectAndHashAsync(add, progress, cancellation);
         if (await matcher.FindExactAsync(model, cancellation) is { } existing)
             return await JoinExistingAsync(add, existing, inspection, model, cancellation);
-        // The files that a completed model shares with its older entry must not have changed.
-        if (!mayBeNew && plan.Completes is { } older)
-            mayAdd &= !older.Files
-                .ExceptBy(model.Manifest.Files.Select(f => (f.Path, f.Sha256)), f => (f.Path, f.Sha256)).Any();
-        if (mayAdd) return await AddNewAsync(add, key, named, inspection, model, cancellation);
-        throw plan.Name is null
-            ? plan.CreateNoNameError() : await matcher.CreateMismatchErrorAsync(add, named, model, cancellation);
+        switch (decision)
+        {
+            case IfUnmatched.AddAsNew:
+            case IfUnmatched.CompleteOlderEntry when ContainsUnchanged(model.Manifest, plan.Completes!):
+                return await AddNewAsync(add, key, named, inspection, model, cancellation);
+            default:
+                if (plan.Name is null) throw plan.CreateNoNameError();
+                throw await matcher.CreateMismatchErrorAsync(add, named, model, cancellation);
+        }
     }
 
     /// <summary>Runs the checks of <see cref="AddAsync"/> that need no hashing. Changes nothing.</summary>
     /// <exception cref="CommandException">The model would be rejected.</exception>
     public async Task CheckAsync(PendingModelAdd add, CancellationToken cancellation)
     {
-        if (add.Plan.Served is not null || add.Plan.Match is null
+        if (add.Plan.Served is not null) return;
+        if (add.Plan.Match is null
             && await matcher.IncludeSpareFilesAsync(add.Name, add.Scan, cancellation) is not null) return;
-        await CheckMayAddAsync(add, cancellation);
+        var named = await matcher.FindPossibleOriginalsAsync(add, cancellation);
+        await CheckBeforeHashingAsync(add, Decide(add, named), named, cancellation);
         WriteInProgressCheck.CheckWriters(add.Scan);
     }
 
-    /// <summary>Rejects a folder that can be neither a copy nor a new model, before hours of hashing.</summary>
-    private async Task<(ImmutableArray<CatalogueEntry> Named, bool MayBeNew, bool MayAdd)> CheckMayAddAsync(
-        PendingModelAdd add, CancellationToken cancellation)
+    /// <param name="add">The scanned folder.</param>
+    /// <param name="named">The entries of the same name, of which the folder may be a damaged copy.</param>
+    private IfUnmatched Decide(PendingModelAdd add, ImmutableArray<CatalogueEntry> named)
     {
         var plan = add.Plan;
-        // A folder that differs from the catalogued model of that name is more likely a damaged copy than a new
-        // revision, unless the user signals a new revision by giving a licence.
-        var named = await matcher.FindPossibleOriginalsAsync(add, cancellation);
-        var mayBeNew = plan.Name is not null && (add.Options.Licence.Length > 0 || named.IsEmpty);
-        var hasLicence = (mayBeNew || plan.Completes is not null) && plan.Licence.Length > 0;
-        using var key = hasLicence ? keys.FindForModel(add.Name.ToString()) : null;
-        var mayAdd = key is not null || hasLicence && named.IsEmpty;
-        if (plan.Match is null)
-        {
-            if (!mayAdd) throw await matcher.CreateMismatchErrorAsync(add, named, hashed: null, cancellation);
-            plan.CheckFinished(add.Options.Force);
-            await publisher.CheckNewAsync(add, cancellation);
-        }
-        return (named, mayBeNew, mayAdd);
+        if (plan.Name is null || plan.Licence.Length == 0) return IfUnmatched.Reject;
+        if (named.IsEmpty) return IfUnmatched.AddAsNew;
+
+        // A differing folder is more likely damaged than new, unless the user signals a revision by giving a licence.
+        var isNewRevision = add.Options.Licence.Length > 0;
+        if (!isNewRevision && plan.Completes is null) return IfUnmatched.Reject;
+
+        // Only a node that may catalogue this name can add a revision to it.
+        using var key = keys.FindForModel(plan.Name.ToString());
+        if (key is null) return IfUnmatched.Reject;
+        return isNewRevision ? IfUnmatched.AddAsNew : IfUnmatched.CompleteOlderEntry;
+    }
+
+    /// <summary>Rejects a folder that can be neither a copy nor a new model, before hours of hashing.</summary>
+    private async Task CheckBeforeHashingAsync(
+        PendingModelAdd add, IfUnmatched decision, ImmutableArray<CatalogueEntry> named, CancellationToken cancellation)
+    {
+        if (add.Plan.Match is not null) return;
+        if (decision == IfUnmatched.Reject)
+            throw await matcher.CreateMismatchErrorAsync(add, named, hashed: null, cancellation);
+        add.Plan.CheckFinished(add.Options.Force);
+        await catalogue.CheckNewAsync(add.Name, add.Scan.Bytes, add.Plan.Licence, add.Plan.CardProblem, cancellation);
+    }
+
+    private static bool ContainsUnchanged(Manifest whole, Manifest part)
+    {
+        var files = whole.Files.Select(file => (file.Path, file.Sha256)).ToHashSet();
+        return part.Files.All(file => files.Contains((file.Path, file.Sha256)));
     }
 
     /// <summary>
@@ -89,7 +126,7 @@ internal sealed class ModelAdder(
             || await matcher.IncludeSpareFilesAsync(add.Name, add.Scan, cancellation) is not { } scan) return null;
         var model = await HashAsync(scan, add.TorrentName, progress, cancellation);
         if (await matcher.FindExactAsync(model, cancellation) is not { } entry) return null;
-        return CreateExistingResult(add, await publisher.JoinAsync(add, entry, model, cancellation), scan);
+        return CreateExistingResult(add, await JoinAsync(add, entry, model, cancellation), scan);
     }
 
     private async Task<(ModelInspectionResult Inspection, HashedModel Model)> InspectAndHashAsync(
@@ -114,7 +151,7 @@ internal sealed class ModelAdder(
         CancellationToken cancellation)
     {
         var notes = BuildNotes(add, RecordedChecksums.Check(inspection, model, force: true), model);
-        entry = await publisher.JoinAsync(add, entry, model, cancellation, notes);
+        entry = await JoinAsync(add, entry, model, cancellation, notes);
         notes.AddRange(add.DescribeIgnoredOptions(entry));
         return new AddModelResult(entry, true, notes, add.Plan.Paths) { Inspection = inspection };
     }
@@ -130,11 +167,119 @@ internal sealed class ModelAdder(
         inspection = RecordedChecksums.Check(inspection, model, force);
         var notes = BuildNotes(add, inspection, model);
         if (add.Request.Donation is null && !force) IncompleteModelFileCheck.CheckHashes(add.Scan.Root, model);
-        var entry = await publisher.PublishAsync(add, key, inspection, model, notes, cancellation);
+        var entry = await PublishAsync(add, key, inspection, model, notes, cancellation);
         if (add.Plan.Completes is null
             && await matcher.DescribeClosestAsync(named, add.Scan, model, cancellation) is { } other)
             notes.Add($"added as a new revision, because it differs from {other}");
         return new(entry, false, notes, add.Plan.Paths) { Inspection = inspection, Proposed = key is null };
+    }
+
+    /// <summary>
+    /// Seeds the files as a replica of the catalogue entry that they match. Returns the entry with any new aliases,
+    /// and tells <paramref name="notes"/> of those that this node may not record.
+    /// </summary>
+    private async Task<CatalogueEntry> JoinAsync(
+        PendingModelAdd add, CatalogueEntry entry, HashedModel model, CancellationToken cancellation,
+        List<string>? notes = null)
+    {
+        await seeder.SeedCopyAsync(add, entry, model, cancellation);
+        (entry, var note) = await RecordSourceAsync(add, entry, cancellation);
+        if (note.Length > 0) notes?.Add(note);
+        return await RecordAliasesAsync(add, entry, cancellation);
+    }
+
+    /// <summary>
+    /// Makes an existing entry findable by the commit or torrent from which its files were added again. Returns the
+    /// entry, and a note if this node may not change it.
+    /// </summary>
+    private Task<(CatalogueEntry Entry, string Note)> RecordSourceAsync(
+        PendingModelAdd add, CatalogueEntry entry, CancellationToken cancellation)
+    {
+        var (request, plan) = (add.Request, add.Plan);
+        var commit = new CommitAlias(plan.Name?.ToString() ?? "", plan.Revision.Split('+')[0], plan.Aliases.IsOffMain);
+        // Only a hub shows that another repository's name is public.
+        var isAlias = (commit.Model, commit.Commit) != CommitEntryRanking.GetKey(entry)
+            && (commit.Model == entry.Model || request.HubModel is not null);
+        var torrents = request.SourceTorrents.Contains(entry.ModelId.ToString()) ? [] : request.SourceTorrents;
+        var seen = ModelAliases.Create([], [], commits: isAlias ? [commit] : [], torrents: torrents);
+        return aliasRecorder.RecordAsync(entry, seen, isRequested: request.Donation is not null, cancellation);
+    }
+
+    /// <summary>
+    /// Seeds a new model, and signs its catalogue entry with <paramref name="key"/>. Without a key, submits the model
+    /// for approval instead. Returns the entry, and appends messages for the user to <paramref name="notes"/>.
+    /// </summary>
+    private async Task<CatalogueEntry> PublishAsync(
+        PendingModelAdd add, CatalogueSigningKey? key, ModelInspectionResult inspection, HashedModel model,
+        List<string> notes, CancellationToken cancellation)
+    {
+        var request = add.Request;
+        var entry = model.CreateEntry(add.Name.ToString(), add.Plan.Revision, add.Plan.Licence, add.Policy);
+        var paths = model.Files.ToDictionary(file => file.Path, file => file.FullPath, StringComparer.Ordinal);
+        var proof = await proofs.BuildAsync(
+            entry.Revision, model.Manifest, request.FetchProof ?? ReadFromClone(add.Scan.Root),
+            file => paths[file.Path], isHashed: true, cancellation);
+        if (proof.Note.Length > 0) notes.Add(proof.Note);
+        var completeness = request.Extent != ModelFileSetCompleteness.Unknown ? request.Extent : add.Plan.Extent;
+        entry = entry with
+        {
+            WeightMetadata = inspection.WeightMetadata,
+            KeepsHiddenFiles = true,
+            Source = DatasetName.ToSource(request.HubModel?.Name ?? "") ?? request.Source,
+            OllamaLayers = request.OllamaLayers,
+            Copies = add.Options.Copies,
+            Origin = request.Origin,
+            Tags = ReadTags(model, inspection.WeightMetadata.Architecture),
+            ProofHash = proof.Hash,
+            Completeness = completeness,
+            Aliases = add.Plan.Aliases with { Torrents = request.SourceTorrents },
+            IsOldCommit = request.HubModel?.IsOldCommit == true,
+        };
+        if (entry.IsDataset) notes.Remove(ModelFileProblemFormatter.NoWeightsWarning);
+        if (key?.Curator is { } curator)
+            notes.AddRange(entry.Aliases.Names.Except(entry.Aliases.LimitToScope(curator.Scope).Names)
+                .Select(other => $"the model's former name {other} is ignored: it is outside this curator's scope"));
+        if (completeness == ModelFileSetCompleteness.Unconfirmed)
+            notes.Add("Hugging Face may have more files for this revision; to check and add the " +
+                $"rest, run `weightswarm add {ShellQuoting.Quote($"{entry.Model}@{entry.Revision}")}`");
+        using var membership = await network.LockAsync(cancellation);
+        if (network.Network != add.StartedIn) throw NetworkMembershipService.NetworkChanged(entry.Model);
+        if (add.Options.Trigger != AddTrigger.Command) await catalogue.CheckUnattendedAsync(entry, cancellation);
+        await catalogue.CheckBudgetAsync(entry.Model, entry.Bytes, cancellation);
+        await seeder.SeedNewAsync(add, entry, model, () => key is null
+            ? submissions.ProposeAsync(entry, cancellation) : catalogue.WriteAsync(key, entry, cancellation),
+            cancellation);
+        return entry;
+    }
+
+    private static CommitProofSource ReadFromClone(string root) => (commit, paths, cancellation) =>
+        GitCloneReader.FindObjectsFolder(root) is { } objects
+            ? Task.Run(() => GitCommitFetcher.Read(objects, commit, paths), cancellation)
+            : throw new GitException("the folder is not a git clone, so there is no commit to verify against");
+
+    private async Task<CatalogueEntry> RecordAliasesAsync(
+        PendingModelAdd add, CatalogueEntry entry, CancellationToken cancellation)
+    {
+        var (name, aliases) = (add.Name.ToString(), add.Plan.Aliases);
+        // The same files may be catalogued in another repository, whose branches differ.
+        if (entry.Model != name && !aliases.HasName(entry.Model)) return entry;
+        var names = aliases.Names.Add(name).Except([entry.Model], StringComparer.OrdinalIgnoreCase);
+        var seen = ModelAliases.Create(aliases.Refs, names, aliases.IsOffMain);
+        if (entry.Revision == add.Plan.Revision)
+            return (await aliasRecorder.RecordAsync(entry, seen, isRequested: false, cancellation)).Entry;
+        return add.Request.HubModel is { } hub && entry.Model == name
+            ? await aliasRecorder.RecordSameFilesAsync(entry, hub.Commit, seen, cancellation) : entry;
+    }
+
+    // Recorded so that every node can filter the catalogue without fetching each model's files.
+    private static ImmutableArray<string> ReadTags(HashedModel model, string architecture)
+    {
+        var formats = model.Files.Select(file => Path.GetExtension(file.Path).TrimStart('.'))
+            .Intersect(["safetensors", "gguf", "onnx"]);
+        var card = model.Files.FirstOrDefault(file => ModelCardReader.IsCard(file.Path)) is { } readme
+            ? ModelCard.Read(BoundedFileReader.ReadStart(readme.FullPath, ModelCard.MaxBytes)) : null;
+        var task = InferenceTaskMetadata.Create(card, architecture, model.Files.Any(one => one.Path == "config.json"));
+        return [.. formats, task.PipelineTag, task.Library, .. card?.Tags ?? []];
     }
 
     private static AddModelResult CreateExistingResult(

@@ -82,10 +82,12 @@ internal sealed class DownloadJob(StoredDownloadJob stored, HuggingFaceConnectio
     {
         // Seeders sleep. The rule retries, and reports the model if it keeps failing.
         if (Stored.Code is ErrorCode.NoSeeder or ErrorCode.SeederLeft) return null;
-        var problem = Stored.Exit != 0 && !IsPreview ? $"was not added: {Stored.Problem}"
-            : !IsFinished && NeedsToken ? $"cannot be downloaded: {Progress.Current.WaitReason}" : null;
+        string problem;
+        if (Stored.Exit != 0 && !IsPreview) problem = $"was not added: {Stored.Problem}";
+        else if (!IsFinished && NeedsToken) problem = $"cannot be downloaded: {Progress.Current.WaitReason}";
+        else return Stall;
         var files = Stored.IsFollowed ? " and delete its files" : "";
-        return problem is null ? Stall : new Diagnostic(
+        return new Diagnostic(
             DiagnosticKinds.ModelNotAdded, Stored.Model, $"{Stored.Model} {problem}",
             FormattableString.Invariant(
                 $"`weightswarm jobs` lists the job; to remove it{files}: `weightswarm jobs cancel {Number}`"));

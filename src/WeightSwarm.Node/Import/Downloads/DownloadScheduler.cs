@@ -174,12 +174,7 @@ internal sealed class DownloadScheduler(DownloadSpace space, DonationLedger ledg
     private void ReportWait(DownloadJob job, DownloadLayout layout, bool canFit, TimeSpan waited)
     {
         var (isBusy, obstacle) = (ledger.GetStatus().Any(d => d.ReservedBytes > 0), _intake.Obstacle);
-        var (detail, isBlocked) = !canFit ? ("", true)
-            : _intake.IsHandingOver ? ("; followed models will be deleted once enough other nodes are online and " +
-                "prove their copies: see `weightswarm donations`", false)
-            : obstacle is not null ? ($". {obstacle.Reason}", true)
-            : isBusy ? ("; other downloads must finish first", false)
-            : ("; cached or released parts will be deleted once their copies elsewhere are verified", false);
+        var (detail, isBlocked) = ExplainWait(canFit, obstacle?.Reason, isBusy);
         // After a start, it takes a while to learn what this node and the others store.
         var timeout = isBlocked ? TimeSpan.FromMilliseconds(3 * swarm.Timings.StartupQuietMs) : _maxHandoverWait;
         var bytes = ByteSize.Format(layout.Files.Sum(file => file.MissingBytes));
@@ -190,6 +185,18 @@ internal sealed class DownloadScheduler(DownloadSpace space, DonationLedger ledg
         job.Progress.SetWaiting(isBlocked ? $"{reason}. {remedy}" : reason);
         job.Stall = waited < timeout || isBusy && !isBlocked ? null : new Diagnostic(
             DiagnosticKinds.ModelNotAdded, job.Stored.Model, $"{job.Stored.Model} is waiting: {reason}", remedy);
+    }
+
+    /// <summary>Returns the end of the wait's description, and whether somebody must act to end it.</summary>
+    private (string Detail, bool IsBlocked) ExplainWait(bool canFit, string? obstacle, bool isBusy)
+    {
+        if (!canFit) return ("", true);
+        if (_intake.IsHandingOver)
+            return ("; followed models will be deleted once enough other nodes are online and prove their copies: " +
+                "see `weightswarm donations`", false);
+        if (obstacle is not null) return ($". {obstacle}", true);
+        if (isBusy) return ("; other downloads must finish first", false);
+        return ("; cached or released parts will be deleted once their copies elsewhere are verified", false);
     }
 
     private void StopWaiting(DownloadJob job)

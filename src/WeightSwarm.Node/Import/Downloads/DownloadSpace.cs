@@ -52,16 +52,21 @@ internal sealed class DownloadSpace(
             foreach (var (donation, layout) in layouts.OrderBy(d => !d.Layout.Fits(room)))
                 if (Fit(wanted with { Donation = donation.Id }, layout, room) is not null)
                     return donation;
-        var free = ListRoom(wanted).Last().Values.DefaultIfEmpty(0).ToList();
-        throw new CommandException(
+        throw CreateNoRoomError(wanted, hasDonation: present.Count > 0);
+    }
+
+    private CommandException CreateNoRoomError(StoredDownloadJob job, bool hasDonation)
+    {
+        var free = ListRoom(job).Last().Values.DefaultIfEmpty(0).ToList();
+        var reason = hasDonation ? $"no donated folder on this node has more than {ByteSize.Format(free.Max())} free"
+            : "this node has no donated folder to store it in";
+        if (free.Count > 1 && job is HubDownloadJob)
+            reason += $", and its files cannot be divided among the {ByteSize.Format(free.Sum())} in all of them";
+        var remedy = "donate more with `weightswarm donate SIZE PATH`";
+        if (job is HubDownloadJob { IsFollowed: false }) remedy += ", or download only some files with --files";
+        return new CommandException(
             CommandExitCode.NoSpace, ErrorCode.NoRoom,
-            $"{wanted.Model} needs {ByteSize.Format(wanted.Bytes)}, but " + (present.Count == 0
-                ? "this node has no donated folder to store it in"
-                : $"no donated folder on this node has more than {ByteSize.Format(free.Max())} free")
-                + (free.Count > 1 && wanted is not TorrentJob
-                    ? $", and its files cannot be divided among the {ByteSize.Format(free.Sum())} in all of them" : "")
-                + ": donate more with `weightswarm donate SIZE PATH`"
-                + (wanted is TorrentJob || wanted.IsFollowed ? "" : ", or download only some files with --files"));
+            $"{job.Model} needs {ByteSize.Format(job.Bytes)}, but {reason}: {remedy}");
     }
 
     /// <summary>
@@ -87,12 +92,14 @@ internal sealed class DownloadSpace(
     }
 
     /// <summary>Returns the layout if it fits, or else one that spans donated folders; null if there is none.</summary>
-    public DownloadLayout? Fit(StoredDownloadJob job, DownloadLayout layout, Dictionary<Guid, long> room) =>
-        layout.Fits(room) ? layout
+    public DownloadLayout? Fit(StoredDownloadJob job, DownloadLayout layout, Dictionary<Guid, long> room)
+    {
+        if (layout.Fits(room)) return layout;
         // Spanning needs symbolic links and holes.
-        : job is TorrentJob || ledger.UsesSliceFiles(job.Donation) ? null
-        : layout.Spread(room.Where(d => !ledger.UsesSliceFiles(d.Key))
+        if (job is TorrentJob || ledger.UsesSliceFiles(job.Donation)) return null;
+        return layout.Spread(room.Where(d => !ledger.UsesSliceFiles(d.Key))
             .ToDictionary(d => d.Key, d => Math.Max(0, d.Value - (job.IsFollowed ? 0 : SlackBytes))));
+    }
 
     /// <summary>Reads where a job's files are. A file on an unavailable disk counts as not started.</summary>
     public DownloadLayout ReadLayout(

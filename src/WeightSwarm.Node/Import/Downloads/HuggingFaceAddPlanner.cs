@@ -99,12 +99,11 @@ internal sealed class HuggingFaceAddPlanner(
     {
         var plan = found.Plan;
         using var client = clients.Create(plan.Choice, found.Access, waitForRateLimit: null);
-        var related = await new HuggingFaceDependencyReader(client, plan.Choice.Hub, clock)
-            .ReadAsync(plan.Model, cancellation);
+        var inspector = new HuggingFaceModelInspector(client, plan.Choice, plan.Model);
+        var related = await inspector.ReadRelatedAsync(clock, cancellation);
         try
         {
-            var missing = await new HuggingFaceModelInspector(client, plan.Choice, plan.Model)
-                .DescribeMissingAsync(cancellation);
+            var missing = await inspector.DescribeMissingAsync(cancellation);
             return (plan with { Notes = plan.Notes.AddRange(missing) }, related);
         }
         catch (CommandException e)

@@ -11,12 +11,40 @@ namespace WeightSwarm.Node.Import.Downloads;
 
 /// <summary>
 /// Checks a commit's completeness before its weights are downloaded, by fetching the small files that name other files.
-/// Every method throws <see cref="CommandException"/> if the server does not deliver one.
+/// Each check throws <see cref="CommandException"/> if the server does not deliver one.
 /// </summary>
 internal sealed class HuggingFaceModelInspector(
     HuggingFaceClient client, HuggingFaceModelReference choice, HuggingFaceModel model)
 {
     private const int MaxFetchedFiles = 32, MaxFetchedBytes = 64 << 20, MaxProbedBranches = 3, MaxListedBranches = 20;
+
+    // A user is waiting, and the related models are optional.
+    private static readonly TimeSpan _relatedTimeout = TimeSpan.FromSeconds(20);
+
+    /// <summary>Finds the models that this one depends on, ignoring files that cannot be fetched in time.</summary>
+    public async Task<RelatedModels> ReadRelatedAsync(Clock clock, CancellationToken cancellation)
+    {
+        var small = model.Files.Where(file => file.Bytes <= RelatedModelsReader.MaxBytes).Select(file => file.Path)
+            .ToList();
+        var reader = new RelatedModelsReader(model.Name, [.. model.Files.Select(file => file.Path)]);
+        var origin = OriginUrl.Parse(choice.Hub.GetFilesUrl(model.Name, model.Commit), out _);
+        using var deadline = new CancellationTokenSource(_relatedTimeout, clock.Time);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellation);
+        foreach (var path in origin is null ? [] : reader.ConfigPaths.Where(small.Contains))
+            try
+            {
+                reader.Read(path, await client.GetBytesAsync(origin!.GetFileUrl(path), linked.Token));
+            }
+            catch (CommandException)
+            {
+                // The download will report why the file is unavailable.
+            }
+            catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+            {
+                break;
+            }
+        return reader.Build(model.Card);
+    }
 
     /// <summary>
     /// Lists the files without which the file in the URL does not load: an ONNX graph's external data, or a shard's

@@ -1,9 +1,7 @@
 using WeightSwarm.Node.Catalogue.Curation;
-using WeightSwarm.Node.Import.Add.Formats;
 using WeightSwarm.Node.Import.Downloads;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Networking.Manifests;
-using WeightSwarm.Node.Networking.Sites;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.Platform.Threading;
 using WeightSwarm.Node.State.Swarm;

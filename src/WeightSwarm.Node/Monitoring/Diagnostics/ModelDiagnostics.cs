@@ -67,42 +67,60 @@ internal sealed class ModelDiagnostics(
     private static Diagnostic DescribeAtRisk(
         List<ModelAtRisk> models, PeerReachability reach, bool isFounder, string portAdvice, bool isNew)
     {
-        var (view, alerts, (first, _, why)) = (reach.View, new AlertEvaluator(reach), models[0]);
-        var (name, isLost) = (first.Entry.Model, first.Risk == ModelLossRisk.Lost);
-        var names = SentenceFormatter.JoinFirst([.. models.Select(m => m.Health.Entry.Model)]);
+        var (view, isLost) = (reach.View, models[0].Health.Risk == ModelLossRisk.Lost);
         var isNextStep = isNew && !isLost && models.TrueForAll(m => m.Health is { Online: 1, Leaving: 0 });
-        var text = isNextStep ? $"The only copy of {names} is on this machine so far"
-            : !isLost && models.TrueForAll(m => m.Health.Leaving > 0)
-                ? $"Holders of {names} are about to delete their copies, which leaves " +
-                    $"{(models.TrueForAll(m => m.Health.Leaving == m.Health.Counted) ? "none" : "too few")}, and no " +
-                    "node is making another"
-            : models.Count > 1
-                ? $"{models.Count} models have at most one copy{(models.Exists(IsPartlyOffline) ? " online" : "")}, " +
-                    $"and no node is making another: {names}"
-            : isLost ? $"Part of {name} is lost: no node has a copy that can be relied on"
-            : first.Counted == 0 ? $"{name} has only copies that do not count, and no node is making another"
-            : IsPartlyOffline(models[0])
-                ? $"{name} has {first.Online} of its {Plural.Format(first.Counted, "copy", "copies")} online, and no " +
-                    "node is making another"
-            : $"{name} is down to its last copy, and no node is making another";
+        var text = DescribeCopies(models, isNextStep);
         text += NetworkDiagnostics.FormatMembers("Offline holders", view, models
             .SelectMany(model => view.Find(model.Health.Entry.ModelId)!.Holders).Select(holder => holder.Node)
             .Where(node => node != view.Self && !reach.IsOnline(node)));
-        var findOutWhy = $"Find out why: `weightswarm why {ShellQuoting.Quote(name)}`";
-        var remedy = isLost ? $"{LostModelRemedy.Format($"{first.Entry.ModelId}")}. {findOutWhy}"
-            : alerts.CheckIsolation() != AlertState.None ? NetworkDiagnostics.CreateIsolated(reach, portAdvice).Remedy
-            : why is { LacksPath: true } ? UnreachableHolderDiagnostics.GetRemedy(reach, portAdvice)
-            : why is null || first.Counted == 0 || IsPartlyOffline(models[0]) ? findOutWhy
-            : why.SharesDomain && SharedSubnetCheck.Check(view, reach.Now, isFounder) is { } subnet ? subnet.Remedy
-            : NetworkDiagnostics.HasSpareNode(view, reach.Now) ? findOutWhy : NetworkDiagnostics.GetInviteRemedy(reach);
+        var remedy = SuggestRemedy(models[0], reach, isFounder, portAdvice);
         var kind = isNextStep
             ? DiagnosticKinds.ModelAtRisk with { Severity = Severity.Attention, Brief = "get a second copy" }
             : DiagnosticKinds.ModelAtRisk;
         return new Diagnostic(kind, "", text, remedy) { IsNextStep = isNextStep }
             .WithItems([.. models.Select(m => (m.Health.Entry.Model, m.State))]);
-
-        static bool IsPartlyOffline(ModelAtRisk model) => model.Health.Online < model.Health.Counted;
     }
+
+    private static string DescribeCopies(List<ModelAtRisk> models, bool isNextStep)
+    {
+        const string NoRepair = "and no node is making another";
+        var first = models[0].Health;
+        var (name, isLost) = (first.Entry.Model, first.Risk == ModelLossRisk.Lost);
+        var names = SentenceFormatter.JoinFirst([.. models.Select(m => m.Health.Entry.Model)]);
+        if (isNextStep) return $"The only copy of {names} is on this machine so far";
+        if (!isLost && models.TrueForAll(m => m.Health.Leaving > 0))
+        {
+            var left = models.TrueForAll(m => m.Health.Leaving == m.Health.Counted) ? "none" : "too few";
+            return $"Holders of {names} are about to delete their copies, which leaves {left}, {NoRepair}";
+        }
+        if (models.Count > 1)
+        {
+            var online = models.Exists(IsPartlyOffline) ? " online" : "";
+            return $"{models.Count} models have at most one copy{online}, {NoRepair}: {names}";
+        }
+        if (isLost) return $"Part of {name} is lost: no node has a copy that can be relied on";
+        if (first.Counted == 0) return $"{name} has only copies that do not count, {NoRepair}";
+        if (!IsPartlyOffline(models[0])) return $"{name} is down to its last copy, {NoRepair}";
+        return $"{name} has {first.Online} of its {Plural.Format(first.Counted, "copy", "copies")} online, {NoRepair}";
+    }
+
+    private static string SuggestRemedy(ModelAtRisk worst, PeerReachability reach, bool isFounder, string portAdvice)
+    {
+        var (health, _, why) = worst;
+        var findOutWhy = $"Find out why: `weightswarm why {ShellQuoting.Quote(health.Entry.Model)}`";
+        if (health.Risk == ModelLossRisk.Lost)
+            return $"{LostModelRemedy.Format($"{health.Entry.ModelId}")}. {findOutWhy}";
+        if (new AlertEvaluator(reach).CheckIsolation() != AlertState.None)
+            return NetworkDiagnostics.CreateIsolated(reach, portAdvice).Remedy;
+        if (why is { LacksPath: true }) return UnreachableHolderDiagnostics.GetRemedy(reach, portAdvice);
+        if (why is null || health.Counted == 0 || IsPartlyOffline(worst)) return findOutWhy;
+        if (why.SharesDomain && SharedSubnetCheck.Check(reach.View, reach.Now, isFounder) is { } subnet)
+            return subnet.Remedy;
+        if (NetworkDiagnostics.HasSpareNode(reach.View, reach.Now)) return findOutWhy;
+        return NetworkDiagnostics.GetInviteRemedy(reach);
+    }
+
+    private static bool IsPartlyOffline(ModelAtRisk model) => model.Health.Online < model.Health.Counted;
 
     /// <summary>
     /// Reports models that are missing files and are served from the user's own folder, since only the user can fix

@@ -1,5 +1,4 @@
 using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Core.Replication.Planning.Counting;
 
 namespace WeightSwarm.Node.Networking.Sites;
 

@@ -454,6 +454,10 @@ public enum ErrorCode
     StateFolderPathTooLong,
     /// <summary>The daemon cannot start as it is set up.</summary>
     Setup,
+    /// <summary>The database cannot be used.</summary>
+    Store,
+    /// <summary>The database is corrupt.</summary>
+    StoreDamaged,
     /// <summary>The configuration is invalid or missing.</summary>
     Configuration,
     /// <summary>Only the configuration can change this.</summary>

@@ -24,7 +24,7 @@ internal sealed class LocalReplicaEventLoop(
     ReplicaWorkQueue queue, Clock clock, ReplicaSynchroniser synchroniser, TorrentEngineEventHandler events,
     StalledDiskMonitor stalls, ReplicaStatePoller poller, PlannerRequestHandler planner, ReplicaReconciler reconciler,
     InPlaceModelSeeder inPlace, DownloadedModelImporter importer, StopSharingModelOperation unsharing,
-    VerificationResultHandler findings, DiskErrorHandler diskErrors,
+    SliceRepair repair, DiskErrorHandler diskErrors,
     TorrentDownloadController downloads) : BackgroundLoop
 {
     private static readonly TimeSpan _pollInterval = TimeSpan.FromSeconds(1), _stopTimeout = TimeSpan.FromSeconds(3);
@@ -93,7 +93,7 @@ internal sealed class LocalReplicaEventLoop(
         ImportDownloadedFilesRequest request => importer.IngestAsync(request, stopping),
         SwitchNetworkRequest request => reconciler.ReplaceNetworkAsync(request.ReplaceCore, stopping),
         StopSharingRequest request => unsharing.UnshareAsync(request.Model, request.DeleteFiles, stopping),
-        SliceChecked result => findings.OnFindingAsync(result.Finding, stopping),
+        SliceChecked result => repair.OnFindingAsync(result.Finding, stopping),
         AuditFailed audit => diskErrors.OnAuditFailedAsync(audit.Replica, audit.Slice, stopping),
         DialBackRequested call => downloads.DialBackAsync(call.Model, call.Address, stopping),
         ReconcileReplicasRequest => poller.ReconcileAsync(stopping),

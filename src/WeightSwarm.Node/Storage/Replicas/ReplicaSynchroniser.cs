@@ -1,5 +1,8 @@
+using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Replicas.Fetch;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Node.Storage.Replicas.Seeding;
+using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Node.Storage.Replicas;
 
@@ -7,9 +10,10 @@ namespace WeightSwarm.Node.Storage.Replicas;
 /// The step that follows every work item: it brings the torrent engine and the planner up to date with the models that
 /// have changed. It depends only on their current state, so handlers need not know what a change entails.
 /// </summary>
-internal sealed class ReplicaSynchroniser(
-    ReplicaTable table, TorrentSynchroniser torrents, ReplicaReporter reporter, CapacityReporter capacity,
-    OriginFallbackManager origins)
+internal sealed partial class ReplicaSynchroniser(
+    ReplicaTable table, ModelTorrentManager torrents, TorrentDownloadController downloads,
+    LeftoverPieceScanner leftovers, SliceFlusher flusher, ReplicaReporter reporter, CapacityReporter capacity,
+    OriginFallbackManager origins, ILogger<ReplicaSynchroniser> log)
 {
     public async Task SyncAsync(CancellationToken stopping)
     {
@@ -17,7 +21,7 @@ internal sealed class ReplicaSynchroniser(
         Hash256[] dirty = [.. table.Dirty];
         foreach (var model in dirty)
         {
-            if (table.Models.TryGetValue(model, out var replica)) await torrents.SyncAsync(replica, stopping);
+            if (table.Models.TryGetValue(model, out var replica)) await SyncTorrentAsync(replica, stopping);
             reporter.ReportHolding(model);
             table.Dirty.Remove(model);
         }
@@ -36,9 +40,35 @@ internal sealed class ReplicaSynchroniser(
             if (nowMs >= replica.RestartAtMs) replica.NeedsRestart = true;
             if (replica.IsSettled || !replica.IsShared) continue;
             isActive = true;
-            await torrents.PollAsync(replica, stopping);
+            await torrents.UpdateV1Async(replica, stopping);
+            await downloads.PollAsync(replica, stopping);
+            // Connections must be renewed even if nothing has changed.
+            if (replica.IsBusy || replica.NeedsReload) replica.MarkDirty();
             await origins.UpdateAsync(replica, stopping);
         }
         return isActive;
     }
+
+    /// <summary>Starts what is due and not yet running. After a failure, the next poll tries again.</summary>
+    private async Task SyncTorrentAsync(LocalReplica replica, CancellationToken stopping)
+    {
+        try
+        {
+            if (replica.NeedsReload || replica.NeedsRestart) await torrents.ReloadAsync(replica, stopping);
+            if (!replica.IsLoaded) return;
+            if (replica.IsShared) await downloads.PrioritiseAsync(replica, stopping);
+            leftovers.ScanPending(replica, stopping);
+            flusher.FlushComplete(replica, stopping);
+            if (replica.IsShared && !replica.Fetching.IsEmpty) await downloads.ConnectAsync(replica, stopping);
+        }
+        catch (Exception e) when (e is TorrentEngineException or IOException and not NodeStoreException
+            or UnauthorizedAccessException)
+        {
+            LogFailed(replica.Entry.Model, e.Message);
+            replica.NeedsReload = true;
+        }
+    }
+
+    [LoggerMessage(2003, LogLevel.Error, "{Model}: cannot update its torrent; will retry: {Problem}")]
+    private partial void LogFailed(string model, string problem);
 }

@@ -1,6 +1,5 @@
 using Google.Protobuf;
 using WeightSwarm.Core.Common.Policies;
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Protocol.Records;

@@ -1,4 +1,3 @@
-using WeightSwarm.Cli;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Tests.Cli.Commands;

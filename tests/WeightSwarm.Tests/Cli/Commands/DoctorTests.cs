@@ -112,7 +112,7 @@ public sealed class DoctorTests
         machine.Results["journalctl"] = new ExternalProgramResult(0, "weightswarm: port 6890 is taken");
         var check = new SystemdServiceCheck(machine.Machine, StateFolder.SystemPath, CancellationToken.None);
         var diagnostic =
-            await check.DiagnoseUnreachableAsync(new(ExitCode.DaemonUnreachable, "daemon-unreachable", ""));
+            await check.DiagnoseUnreachableAsync(new(ExitCode.DaemonUnreachable, ErrorCode.DaemonUnreachable, ""));
         Assert.StartsWith(text, diagnostic.Text);
         Assert.StartsWith("sudo systemctl restart", diagnostic.Command);
         Assert.Equal("not-enabled", Assert.Single(await check.CheckEnabledAsync()).Kind.Name);

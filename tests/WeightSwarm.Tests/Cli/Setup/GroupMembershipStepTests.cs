@@ -38,7 +38,7 @@ public sealed class GroupMembershipStepTests
         machine.Results["id "] = new ExternalProgramResult(lookupCode, "anna");
         var error = await Assert.ThrowsAsync<CliException>(
             () => CreateStep(terminal, machine, yes: false).ValidateAsync("anna"));
-        Assert.Equal(code, error.Code);
+        Assert.Equal(code, error.CodeName);
     }
 
     [Theory]

@@ -11,7 +11,8 @@ namespace WeightSwarm.Node.Api.Dashboard.Adding;
 
 /// <summary>Serves /add, whose forms look up a model, add it and cancel its download.</summary>
 internal sealed class AddModelPage(
-    ModelDownloadHandler downloads, DownloadTimeEstimator estimator, RepositoryLookup lookup) : IHttpRouteProvider
+    AddHandler adder, JobsHandler downloads, DownloadTimeEstimator estimator, RepositoryLookup lookup)
+    : IHttpRouteProvider
 {
     public const string Path = "/add";
 
@@ -70,7 +71,7 @@ internal sealed class AddModelPage(
             });
         using var call = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         var events = new FirstEventCapturingWriter();
-        var adding = downloads.AddAsync(selection.Request, events, call.Token);
+        var adding = adder.DownloadAsync(selection.Request, events, call.Token);
         await await Task.WhenAny(adding, events.First);
         // The job belongs to the daemon, and continues without the call.
         await call.CancelAsync();

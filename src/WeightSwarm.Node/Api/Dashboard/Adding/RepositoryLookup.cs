@@ -56,7 +56,7 @@ internal sealed class RepositoryLookup(
     private async Task<RepositorySelection> SelectAsync(FormValues form, CancellationToken cancellation)
     {
         var request = AddModelForm.ToRequest(form, Hub);
-        var (choice, access) = clients.Parse(ModelDownloadHandler.ToHubRequest(request));
+        var (choice, access) = clients.Parse(AddHandler.ToHubRequest(request));
         using var client = clients.Create(choice, access, (wait, stop) => Task.Delay(wait, time, stop));
         var model = await new HuggingFaceModelReader(client, choice, false).ReadAsync(cancellation);
         model = model with { Files = [.. model.Files.OrderBy(file => file.Path, StringComparer.Ordinal)] };
@@ -65,7 +65,7 @@ internal sealed class RepositoryLookup(
         {
             // The checkboxes hold positions, which have a meaning only within their commit.
             if (form["commit"] == model.Commit) ApplyCheckboxes(selection, choice, [.. form.GetAll("file")]);
-            var (plan, related) = await adder.PreviewAsync(ModelDownloadHandler.ToHubRequest(request), cancellation);
+            var (plan, related) = await adder.PreviewAsync(AddHandler.ToHubRequest(request), cancellation);
             return selection with
             {
                 Ticked = [.. plan.Model.Files.Select(file => file.Path)],

@@ -1,5 +1,4 @@
 using Microsoft.AspNetCore.Http;
-using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Node.Api.Dashboard.Sections;
 
 namespace WeightSwarm.Node.Api.Dashboard.Listing;

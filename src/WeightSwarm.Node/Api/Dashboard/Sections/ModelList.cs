@@ -1,4 +1,3 @@
-using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Node.Api.Control;
 using WeightSwarm.Node.Api.Dashboard.Markup;
 using WeightSwarm.V1;

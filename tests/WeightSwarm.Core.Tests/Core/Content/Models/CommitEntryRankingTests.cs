@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
 

@@ -1,13 +1,9 @@
 using System.Collections.Immutable;
-using WeightSwarm.Core.Common.Policies;
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Protocol.Proofs;
 using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Core.Replication.Holdings;
-using WeightSwarm.Simulation.World;
-using WeightSwarm.Tests.Core.Gossip;
 using WeightSwarm.Tests.Core.Protocol.Records;
 using Record = WeightSwarm.Core.Protocol.Records.Record;
 

@@ -5,7 +5,6 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Protocol.Proofs;
 using WeightSwarm.Core.Protocol.Records;
-using WeightSwarm.Core.Replication.Holdings;
 using WeightSwarm.Simulation.World;
 using WeightSwarm.Tests.Core.Gossip;
 using WeightSwarm.Tests.Core.Protocol.Records;

@@ -79,7 +79,7 @@ public sealed class DashboardCredentialsTests : IDisposable
     [InlineData("first line\nsecond line")]
     public void InvalidPassword_IsRejected(string password)
     {
-        Assert.Equal("bad-password", Assert.Throws<CommandException>(() => _credentials.SetPassword(password)).Code);
+        Assert.Equal("bad-password", Assert.Throws<CommandException>(() => _credentials.SetPassword(password)).Code.ToName());
         Assert.Null(_credentials.Password);
     }
 
@@ -96,7 +96,7 @@ public sealed class DashboardCredentialsTests : IDisposable
         File.CreateSymbolicLink(file, _folder.At("target"));
         _credentials.FollowPasswordFile();
         Assert.True(_credentials.Password!.Matches(Password));
-        Assert.Equal("password-from-file", Assert.Throws<CommandException>(() => _credentials.SetPassword(Other)).Code);
+        Assert.Equal("password-from-file", Assert.Throws<CommandException>(() => _credentials.SetPassword(Other)).Code.ToName());
 
         var session = SignIn();
         _settings.Reload();

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using WeightSwarm.Core.Common.Names;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Api.Control;
+using WeightSwarm.Node.Export.Restore;
 using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Tests.Core.Content.Models;
 
@@ -35,7 +36,7 @@ public sealed class ModelFileResolverTests
     [InlineData("", "*Q2_K*", "no-such-file")]
     [InlineData("", "*Q4_0* *Q8_0*", "ambiguous")]
     public async Task FilesOfAPullRequestOrOfTwoCommits_AreNotChosen(string tag, string patterns, string code) =>
-        Assert.Equal(code, (await Assert.ThrowsAsync<CommandException>(() => FindAsync(tag, patterns))).Code);
+        Assert.Equal(code, (await Assert.ThrowsAsync<CommandException>(() => FindAsync(tag, patterns))).Code.ToName());
 
     private static async Task<CatalogueEntry> FindAsync(string tag, string patterns)
     {

@@ -93,7 +93,7 @@ public sealed class ModelLinkPolicyTests : IDisposable
     }
 
     private void AssertRejected(string model, params string[] include) =>
-        Assert.Equal("outside-link", Assert.Throws<CommandException>(() => Plan(model, include)).Code);
+        Assert.Equal("outside-link", Assert.Throws<CommandException>(() => Plan(model, include)).Code.ToName());
 
     private AddModelPlan Plan(string model, string[]? include = null, string[]? exclude = null) => AddModelPlan.Create(
         new(_folder.Path(model), new() { Exclude = exclude ?? [] }) { Include = include ?? [] }, default);

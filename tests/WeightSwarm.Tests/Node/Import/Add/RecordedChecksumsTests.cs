@@ -1,5 +1,4 @@
 using System.Text;
-using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Import.Add;
 using WeightSwarm.Node.Import.Add.Hashing;
 using WeightSwarm.Tests.Support;

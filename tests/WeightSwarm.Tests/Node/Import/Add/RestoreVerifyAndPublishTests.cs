@@ -138,7 +138,7 @@ public sealed class RestoreVerifyAndPublishTests : IDisposable
     {
         _folder.Write(file, [9]);
         var error = FailToPublish(Target);
-        Assert.True(error.Code is "exists" or "publish", error.Message);
+        Assert.True(error.Code.ToName() is "exists" or "publish", error.Message);
         Assert.Equal([9], File.ReadAllBytes(_folder.Path(file)));
         AssertStagingIntact();
     }
@@ -158,7 +158,7 @@ public sealed class RestoreVerifyAndPublishTests : IDisposable
     {
         File.WriteAllBytes(_folder.Path("stage/a.bin"), [1]);
         var error = FailToPublish(Target);
-        Assert.Equal("publish", error.Code);
+        Assert.Equal("publish", error.Code.ToName());
         Assert.Contains("a.bin' has 1 bytes, not 49153", error.Message, StringComparison.Ordinal);
         File.Delete(_folder.Path("stage/a.bin"));
         File.CreateSymbolicLink(_folder.Path("stage/a.bin"), "/etc/hostname");
@@ -193,7 +193,7 @@ public sealed class RestoreVerifyAndPublishTests : IDisposable
     private void AssertCollision(string expected)
     {
         var error = FailToPublish(Target);
-        Assert.Equal((CommandExitCode.Refused, "exists"), (error.Exit, error.Code));
+        Assert.Equal((CommandExitCode.Refused, "exists"), (error.Exit, error.Code.ToName()));
         Assert.Contains(expected, error.Message, StringComparison.Ordinal);
         AssertStagingIntact();
     }

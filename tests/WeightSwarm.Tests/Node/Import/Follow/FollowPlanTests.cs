@@ -123,7 +123,7 @@ public sealed class FollowPlanTests
     [InlineData("datasets/lab")]
     [InlineData("lab\n")]
     public void InvalidSource_IsRefused(string text) =>
-        Assert.Equal("bad-name", Assert.Throws<CommandException>(() => FollowSource.Parse(text, "")).Code);
+        Assert.Equal("bad-name", Assert.Throws<CommandException>(() => FollowSource.Parse(text, "")).Code.ToName());
 
     [Theory]
     [InlineData("README.md model.safetensors", "configuration")]

@@ -54,7 +54,7 @@ public sealed class DiskRestoreTests : IDisposable
     {
         var disk = Write(_temp.At("a"), ..);
         using (var file = SharedFile.OpenWrite(Path.Combine(disk, "recovery", name))) file.SetLength(1L << 40);
-        Assert.Equal(code, (await Assert.ThrowsAsync<CommandException>(() => RestoreAsync(disk))).Code);
+        Assert.Equal(code, (await Assert.ThrowsAsync<CommandException>(() => RestoreAsync(disk))).Code.ToName());
         Assert.Null(ListDisk(verify: false, disk).PresentBytes);
         Assert.Empty(await RestoreAsync(disk, Write(_temp.At("b"), ..1)));
         AssertRestored(Target);
@@ -99,7 +99,7 @@ public sealed class DiskRestoreTests : IDisposable
         Directory.CreateDirectory(Target);
         File.WriteAllText(Path.Combine(Target, "empty"), "mine");
         var error = await Assert.ThrowsAsync<CommandException>(() => RestoreAsync(Write(_temp.At("a"), ..)));
-        Assert.Equal(("exists", "mine"), (error.Code, File.ReadAllText(Path.Combine(Target, "empty"))));
+        Assert.Equal(("exists", "mine"), (error.Code.ToName(), File.ReadAllText(Path.Combine(Target, "empty"))));
     }
 
     [Fact]

@@ -58,5 +58,5 @@ public sealed class IncompleteModelFileCheckTests : IDisposable
         AddModelPlan.Create(new(path, new() { Name = "org/other", Licence = "MIT", Force = force }), default);
 
     private static void AssertRejected(string path, bool force) =>
-        Assert.Equal("donated-files", Assert.Throws<CommandException>(() => Plan(path, force)).Code);
+        Assert.Equal("donated-files", Assert.Throws<CommandException>(() => Plan(path, force)).Code.ToName());
 }

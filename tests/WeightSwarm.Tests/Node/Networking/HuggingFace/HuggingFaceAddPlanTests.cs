@@ -32,11 +32,11 @@ public class HuggingFaceAddPlanTests
 
     [Fact]
     public void PatternWithoutMatch_IsRejected() =>
-        Assert.Equal("no-such-file", Assert.Throws<CommandException>(() => CreatePlan(["*Q4*", "*Q5*"])).Code);
+        Assert.Equal("no-such-file", Assert.Throws<CommandException>(() => CreatePlan(["*Q4*", "*Q5*"])).Code.ToName());
 
     [Fact]
     public void NamesDifferingOnlyInCase_AreRejected() => Assert.Equal(
-        "unsuitable", Assert.Throws<CommandException>(() => CreatePlan([], "a/M-q4.gguf")).Code);
+        "unsuitable", Assert.Throws<CommandException>(() => CreatePlan([], "a/M-q4.gguf")).Code.ToName());
 
     [Theory]
     [InlineData(1_000, 44L << 30, "pieces")]

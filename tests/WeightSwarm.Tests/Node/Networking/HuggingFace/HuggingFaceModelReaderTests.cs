@@ -50,7 +50,7 @@ public sealed class HuggingFaceModelReaderTests
 
         var error = await Assert.ThrowsAsync<CommandException>(() => ReadAsync("", mayBePath));
 
-        Assert.Equal(code, error.Code);
+        Assert.Equal(code, error.Code.ToName());
         Assert.Contains("502", error.Message, StringComparison.Ordinal);
     }
 

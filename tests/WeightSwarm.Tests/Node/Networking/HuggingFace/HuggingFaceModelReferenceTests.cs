@@ -71,7 +71,7 @@ public class HuggingFaceModelReferenceTests
     {
         var error = Assert.Throws<CommandException>(
             () => HuggingFaceModelReference.Parse("org/m", hub, "", _loopback, OwnPort));
-        Assert.Equal((CommandExitCode.Refused, "stays-on-loopback"), (error.Exit, error.Code));
+        Assert.Equal((CommandExitCode.Refused, "stays-on-loopback"), (error.Exit, error.Code.ToName()));
         const string local = "http://127.0.0.1:81";
         Assert.Equal(local, HuggingFaceModelReference.Parse("org/m", local, "", _loopback, OwnPort).Hub.ToString());
     }
@@ -85,5 +85,5 @@ public class HuggingFaceModelReferenceTests
     [InlineData("spaces/org/m", "", "no-model")]
     public void InvalidReference_IsRejected(string model, string hub, string code) => Assert.Equal(
         code, Assert.Throws<CommandException>(() => HuggingFaceModelReference.Parse(model, hub, "", _anywhere, OwnPort))
-            .Code);
+            .Code.ToName());
 }

@@ -3,7 +3,6 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Storage.Replicas.Donated;
 using WeightSwarm.Node.Storage.Replicas.Erasure;
-using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Tests.Core.Replication.Audits;
 using WeightSwarm.Tests.Node.State.Store;
 

@@ -32,7 +32,7 @@ public sealed class SiteAddressTests
     {
         var url = "https://example.org/" + suffix.Replace("KEY", _key, StringComparison.Ordinal);
 
-        Assert.Equal("bad-url", Assert.Throws<CommandException>(() => SiteAddress.Parse(url)).Code);
+        Assert.Equal("bad-url", Assert.Throws<CommandException>(() => SiteAddress.Parse(url)).Code.ToName());
     }
 
     [Fact]

@@ -1,4 +1,4 @@
-using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.Tests.Node.Platform.Disks;

@@ -23,7 +23,7 @@ public sealed class NodeIdPrefixResolverTests
     public void Find_AmbiguousPrefix_ListsDistinguishableCandidates()
     {
         var error = Assert.Throws<CommandException>(() => Find(_one.ToString()[..10]));
-        Assert.Equal((CommandExitCode.Usage, "ambiguous"), (error.Exit, error.Code));
+        Assert.Equal((CommandExitCode.Usage, "ambiguous"), (error.Exit, error.Code.ToName()));
         var candidates = error.Message.Split(" ambiguous and matches ")[1].Split(';')[0].Split(", ");
         Assert.Equal(new[] { _one, _similar }.Order(), candidates.Select(Find).Order());
     }
@@ -34,7 +34,7 @@ public sealed class NodeIdPrefixResolverTests
     public void Find_NearMatch_SuggestsNode(int start, int length, string added)
     {
         var error = Assert.Throws<CommandException>(() => Find(_other.ToString()[start..length] + added));
-        Assert.Equal((CommandExitCode.NotFound, "no-such-node"), (error.Exit, error.Code));
+        Assert.Equal((CommandExitCode.NotFound, "no-such-node"), (error.Exit, error.Code.ToName()));
         Assert.Contains($"did you mean {_other.ShortId}? `weightswarm peers`", error.Message, StringComparison.Ordinal);
     }
 
@@ -44,7 +44,7 @@ public sealed class NodeIdPrefixResolverTests
     public void Find_NoMatch_SuggestsListCommand(string text)
     {
         var error = Assert.Throws<CommandException>(() => Find(text));
-        Assert.Equal("no-such-node", error.Code);
+        Assert.Equal("no-such-node", error.Code.ToName());
         Assert.Contains("; `weightswarm peers` lists them", error.Message, StringComparison.Ordinal);
     }
 
@@ -52,12 +52,12 @@ public sealed class NodeIdPrefixResolverTests
     public void Find_Name_MustBeUnambiguous_AndNeverBeatsAnId()
     {
         Assert.Equal(_one, Find("annas nas", "Anna's NAS", "bob"));
-        Assert.Equal("ambiguous", Assert.Throws<CommandException>(() => Find("anna nas", "Anna-NAS", "anna nas")).Code);
+        Assert.Equal("ambiguous", Assert.Throws<CommandException>(() => Find("anna nas", "Anna-NAS", "anna nas")).Code.ToName());
         Assert.Equal(_other, Find($"anna ({_other.ShortId})", "anna", "anna"));
         Assert.Equal(_other, Find(_other.ShortId, _other.ShortId, ""));
         var tooShort = _other.ShortId[..6];
-        Assert.Equal("ambiguous", Assert.Throws<CommandException>(() => Find(tooShort, tooShort, "")).Code);
-        Assert.Equal("no-such-node", Assert.Throws<CommandException>(() => Find("abcd2fgh", "abcd-2fgh", "")).Code);
+        Assert.Equal("ambiguous", Assert.Throws<CommandException>(() => Find(tooShort, tooShort, "")).Code.ToName());
+        Assert.Equal("no-such-node", Assert.Throws<CommandException>(() => Find("abcd2fgh", "abcd-2fgh", "")).Code.ToName());
     }
 
     private static NodeId Find(string text) => Find(text, "", "");

@@ -1,4 +1,3 @@
-using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Tests.Core.Replication.Planning;
 using WeightSwarm.V1;

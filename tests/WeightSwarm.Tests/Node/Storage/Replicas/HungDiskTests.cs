@@ -1,4 +1,4 @@
-using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Tests.Node.Storage.Scrub;
 

@@ -1,7 +1,8 @@
 using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Replication.Planning.Alerts;
 using WeightSwarm.Core.Replication.Planning.Counting;
-using static WeightSwarm.Core.Replication.Planning.Counting.ModelLossRisk;
+using static WeightSwarm.Core.Common.Values.ModelLossRisk;
 using static WeightSwarm.Tests.Core.Replication.Planning.SwarmFixture;
 
 namespace WeightSwarm.Tests.Core.Replication.Planning.Alerts;

@@ -1,5 +1,5 @@
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Replication.Planning.Forecasts;
 
 namespace WeightSwarm.Tests.Core.Replication.Planning.Forecasts;

@@ -33,7 +33,7 @@ public class AddModelFormTests
     [InlineData("https://huggingface.co@other.example.org/org/model")]
     public void PathsAndOtherServers_AreRefused(string model) =>
         Assert.Equal("bad-name", Assert.Throws<CommandException>(
-            () => AddModelForm.ToRequest(CreateForm(model), _hub)).Code);
+            () => AddModelForm.ToRequest(CreateForm(model), _hub)).Code.ToName());
 
     private static FormValues CreateForm(string model) =>
         new(new FormCollection(new() { ["model"] = model, ["files"] = "*.gguf, README.md," }));

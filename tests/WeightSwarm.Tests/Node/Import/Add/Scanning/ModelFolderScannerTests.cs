@@ -220,7 +220,7 @@ public sealed class ModelFolderScannerTests : IDisposable
     {
         var error = Assert.Throws<CommandException>(
             () => ModelFolderScanner.Run(_folder.Path(path), new ModelFileFilter(include, [])));
-        Assert.Equal(code, error.Code);
+        Assert.Equal(code, error.Code.ToName());
         Assert.Contains(reason, error.Message, StringComparison.Ordinal);
     }
 }

@@ -6,7 +6,6 @@ using WeightSwarm.Node.Storage.Replicas.Donated;
 using WeightSwarm.Node.Storage.Replicas.Fetch;
 using WeightSwarm.Node.Storage.Replicas.Seeding;
 using WeightSwarm.Tests.Node.Storage.Scrub;
-using WeightSwarm.Tests.Protocol;
 using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.Tests.Node.Storage.Replicas.Erasure;

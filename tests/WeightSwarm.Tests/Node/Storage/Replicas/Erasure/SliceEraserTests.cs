@@ -3,10 +3,8 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Storage.Replicas.Erasure;
-using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Tests.Core.Replication.Audits;
 using WeightSwarm.Tests.Node.State.Store;
-using WeightSwarm.Tests.Protocol;
 
 namespace WeightSwarm.Tests.Node.Storage.Replicas.Erasure;
 

@@ -8,13 +8,15 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>Reports every model that is being downloaded to this node.</summary>
-internal sealed class TransferStatusMapper(
+/// <summary>Handles <c>jobs</c>, and reports every model that is being downloaded to this node.</summary>
+internal sealed class JobsHandler(
     IReadOnlyReplicaTable table, DownloadJobManager jobs, TorrentEngineHost engine, TunnelDialer tunnels,
-    TransferLimitExplainer limits, Clock clock) : IStatusSource
+    TransferLimitExplainer limits, Clock clock) : IControlHandler, IStatusSource
 {
     // Below this rate, no completion time is estimated.
     private const long MinBytesPerSecond = 1000;
+
+    public IEnumerable<Rpc> Rpcs => [new("Jobs", ListAsync), new("CancelJob", CancelAsync)];
 
     public async Task AddStatusAsync(StatusReply reply, CancellationToken cancellation)
     {
@@ -27,10 +29,18 @@ internal sealed class TransferStatusMapper(
 
     public async Task<JobsReply> ListAsync(CancellationToken cancellation)
     {
-        var reply = new JobsReply { Jobs = { jobs.List().Select(DownloadJobMapper.Map) } };
+        var reply = List();
         foreach (var model in table.All.Where(model => !model.Fetching.IsEmpty))
             reply.Copies.Add(await MapFetchAsync(model, cancellation));
         return reply;
+    }
+
+    public JobsReply List() => new() { Jobs = { jobs.List().Select(DownloadJobMapper.Map) } };
+
+    public async Task<JobsReply> CancelAsync(CancelJobRequest request)
+    {
+        await jobs.CancelAsync(request.Job);
+        return await ListAsync(CancellationToken.None);
     }
 
     private async Task<FetchInfo> MapFetchAsync(IReadOnlyReplica model, CancellationToken cancellation)
