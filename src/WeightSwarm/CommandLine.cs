@@ -6,7 +6,7 @@ using WeightSwarm.Cli.Output;
 using WeightSwarm.Cli.Output.Json;
 using WeightSwarm.Cli.Service;
 using WeightSwarm.Cli.Usage;
-using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli;

@@ -1,8 +1,8 @@
 using System.Runtime.InteropServices;
 using WeightSwarm.Cli;
 using WeightSwarm.Cli.Connection;
+using WeightSwarm.Cli.Daemon;
 using WeightSwarm.Cli.Service;
-using WeightSwarm.Node.Hosting;
 
 if (args is [SupplementaryGroupConnector.ChildArgument, var number]
     && int.TryParse(number, CultureInfo.InvariantCulture, out var descriptor))

@@ -1,5 +1,5 @@
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Cli;
 

@@ -11,7 +11,7 @@ using WeightSwarm.Benchmarks.Relay;
 using WeightSwarm.Benchmarks.Seeding;
 using WeightSwarm.Benchmarks.Speed;
 using WeightSwarm.Benchmarks.Terabytes;
-using WeightSwarm.IntegrationTests.Daemon.Hostile;
+using WeightSwarm.IntegrationTests.Support.Hostile;
 
 namespace WeightSwarm.Benchmarks;
 

@@ -1,6 +1,6 @@
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Hosting;
 

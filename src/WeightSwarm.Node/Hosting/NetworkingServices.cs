@@ -6,9 +6,10 @@ using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.Networking.Pausing;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.Networking.Tunnels;
-using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Settings;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Hosting;
 
@@ -60,4 +61,19 @@ internal static class NetworkingServices
         .AddSingleton<IPeerConnector>(s => s.GetRequiredService<PeerConnector>())
         .AddSingleton<NatConnectBackRequester>()
         .AddSingleton<ReplicaPeerConnector>();
+
+    private static IServiceCollection AddPauseSources(this IServiceCollection services, DaemonOptions options)
+    {
+        services.AddSingleton<ManualPauseCondition>()
+            .AddSingleton<IPauseCondition>(s => s.GetRequiredService<ManualPauseCondition>())
+            .AddSingleton<IPauseCondition, MonthlyCapPauseCondition>();
+        // A loopback-only daemon is for testing, so it ignores metered links and the battery.
+        if (!options.IsLoopbackOnly)
+            services.AddSingleton<IMeteredConnectionDetector, NetworkManagerMeteredDetector>()
+                .AddSingleton<IPauseCondition, MeteredLinkPauseCondition>()
+                .AddSingleton<IPauseCondition>(
+                    s => new BatteryPauseCondition(
+                        BatteryPauseCondition.SystemFolder, s.GetRequiredService<LiveSettings>()));
+        return services;
+    }
 }

@@ -1,8 +1,8 @@
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Networking.Torrents;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Hosting;
 

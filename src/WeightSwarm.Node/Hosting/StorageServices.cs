@@ -36,6 +36,7 @@ internal static class StorageServices
         .AddSingleton<ReplicaWorkQueue>()
         .AddSingleton<ReplicaTable>()
         .AddSingleton<IReadOnlyReplicaTable>(provider => provider.GetRequiredService<ReplicaTable>())
+        .AddSingleton<IReplicaOperations, ReplicaOperations>()
         .AddSingleton<ReplicaWarnings>()
         .AddSingleton<StoredSliceTracker>()
         .AddSingleton<ReplicaReporter>()

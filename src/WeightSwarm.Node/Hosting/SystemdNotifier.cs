@@ -2,8 +2,10 @@ using System.Net.Sockets;
 
 namespace WeightSwarm.Node.Hosting;
 
-internal enum SystemdNotifyResult
+/// <summary>The result of notifying systemd.</summary>
+public enum SystemdNotifyResult
 {
+    /// <summary>The datagram was sent.</summary>
     Sent,
     /// <summary>No service manager requested notifications.</summary>
     Disabled,
@@ -18,13 +20,13 @@ internal enum SystemdNotifyResult
 /// <param name="address">$NOTIFY_SOCKET; empty disables notifications. A leading '@' denotes Linux's abstract
 /// namespace.</param>
 /// <param name="watchdog">See <see cref="WatchdogTimeout"/>.</param>
-internal sealed class SystemdNotifier(string address, TimeSpan? watchdog)
+public sealed class SystemdNotifier(string address, TimeSpan? watchdog)
 {
     /// <summary>Creates a notifier from this process's $NOTIFY_SOCKET, $WATCHDOG_USEC and $WATCHDOG_PID.</summary>
-    public static SystemdNotifier FromEnvironment() =>
+    internal static SystemdNotifier FromEnvironment() =>
         FromEnvironment(Environment.GetEnvironmentVariable, Environment.ProcessId);
 
-    public static SystemdNotifier FromEnvironment(Func<string, string?> environment, int processId)
+    internal static SystemdNotifier FromEnvironment(Func<string, string?> environment, int processId)
     {
         TimeSpan? watchdog = null;
         var isForUs = environment("WATCHDOG_PID") is not { Length: > 0 } pid ||
@@ -38,17 +40,18 @@ internal sealed class SystemdNotifier(string address, TimeSpan? watchdog)
     /// Time without <see cref="PingWatchdog"/> after which systemd kills the daemon, or null if the watchdog is off.
     /// Ping at half this interval.
     /// </summary>
-    public TimeSpan? WatchdogTimeout => watchdog;
+    internal TimeSpan? WatchdogTimeout => watchdog;
 
     /// <summary>Sends READY=1 and a status line, once the configuration, database and sockets are up.</summary>
-    public SystemdNotifyResult NotifyReady(string status) => Send($"READY=1\nSTATUS={ToSingleLine(status)}");
+    internal SystemdNotifyResult NotifyReady(string status) => Send($"READY=1\nSTATUS={ToSingleLine(status)}");
 
     /// <summary>Sets the line that `systemctl status` shows.</summary>
-    public SystemdNotifyResult NotifyStatus(string status) => Send($"STATUS={ToSingleLine(status)}");
+    internal SystemdNotifyResult NotifyStatus(string status) => Send($"STATUS={ToSingleLine(status)}");
 
+    /// <summary>Sends STOPPING=1.</summary>
     public SystemdNotifyResult NotifyStopping() => Send("STOPPING=1");
 
-    public SystemdNotifyResult PingWatchdog() => Send("WATCHDOG=1");
+    internal SystemdNotifyResult PingWatchdog() => Send("WATCHDOG=1");
 
     private SystemdNotifyResult Send(string message)
     {

@@ -2,10 +2,10 @@ using Grpc.Core;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Cli.Service;
-using WeightSwarm.Core.Content.Metadata;
-using WeightSwarm.Node.Api.Control;
-using WeightSwarm.Node.Import.Follow;
-using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Control.Adding;
+using WeightSwarm.Formats.Metadata;
+using WeightSwarm.Import.Follow;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;

@@ -4,10 +4,10 @@ using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Cli.Service;
 using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Node.Import.Add;
-using WeightSwarm.Node.Import.Adopt;
-using WeightSwarm.Node.Platform.Linux;
-using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Import.Add;
+using WeightSwarm.Import.Adopt;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;

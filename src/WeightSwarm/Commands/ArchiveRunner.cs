@@ -2,8 +2,8 @@ using System.IO.Enumeration;
 using Grpc.Core;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
-using WeightSwarm.Node.Api.Control;
-using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Control.Client;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -34,7 +34,8 @@ internal sealed class ArchiveRunner(CliSession session, StandaloneSession standa
                 && !session.Cancellation.IsCancellationRequested)
             {
                 AddFailure(label, e as CliException
-                    ?? (e is RpcException rpc ? DaemonErrorMapper.From(rpc) : new(ExitCode.Failure, ErrorCode.Io, e.Message)));
+                    ?? (e is RpcException rpc
+                        ? DaemonErrorMapper.From(rpc) : new(ExitCode.Failure, ErrorCode.Io, e.Message)));
             }
         }
         _output.Warnings.Add(standalone.Warnings);
@@ -51,7 +52,8 @@ internal sealed class ArchiveRunner(CliSession session, StandaloneSession standa
         var matches = listed.Select(model => (model.InfoHashV2, Label: $"{model.Name}@{model.Revision}"))
             .Where(model => FileSystemName.MatchesSimpleExpression(pattern, model.Label)).ToList();
         if (matches.Count == 0 && name != "*")
-            AddFailure(name, new(ExitCode.NotFound, ErrorCode.NoSuchModel, "no model matches; `weightswarm ls` lists them"));
+            AddFailure(
+                name, new(ExitCode.NotFound, ErrorCode.NoSuchModel, "no model matches; `weightswarm ls` lists them"));
         return matches;
     }
 

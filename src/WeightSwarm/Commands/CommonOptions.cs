@@ -1,5 +1,5 @@
 using System.CommandLine.Parsing;
-using WeightSwarm.Node.Networking.HuggingFace;
+using WeightSwarm.Import.HuggingFace;
 
 namespace WeightSwarm.Cli.Commands;
 

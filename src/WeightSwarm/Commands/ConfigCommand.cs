@@ -1,8 +1,8 @@
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
-using WeightSwarm.Node.Api.Control;
-using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Control.Settings;
 using WeightSwarm.Node.State.Settings;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -62,7 +62,8 @@ internal static class ConfigCommand
     {
         var reply = await session.CallAsync(daemon => daemon.Client.ReloadSettingsAsync(new(), daemon.Unary()));
         if (reply.Faults.Count > 0)
-            throw new CliException(ExitCode.Usage, ErrorCode.Configuration, "nothing was changed: the configuration has errors")
+            throw new CliException(
+                ExitCode.Usage, ErrorCode.Configuration, "nothing was changed: the configuration has errors")
             {
                 Details = [.. reply.Faults.Select(SettingsReport.FormatFault)],
             };

@@ -1,11 +1,11 @@
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Cli.Service;
-using WeightSwarm.Node.Api.Control;
-using WeightSwarm.Node.Platform.Linux;
-using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Control.Settings;
 using WeightSwarm.Node.State.Settings;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -61,7 +61,8 @@ internal static class ConfigSetCommand
         {
             edit.Undo();
             await daemon!.Client.ReloadSettingsAsync(new(), daemon.Unary());
-            throw new CliException(ExitCode.Usage, ErrorCode.Configuration, $"{edit.Setting.Name} is unchanged: {problem}");
+            throw new CliException(
+                ExitCode.Usage, ErrorCode.Configuration, $"{edit.Setting.Name} is unchanged: {problem}");
         }
         if (edit.ClosesFile) session.PrintHint("The file now holds a secret, so only its owner and group can read it.");
         return reply;

@@ -1,7 +1,7 @@
 using System.CommandLine.Parsing;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Core.Common.Identity;
-using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;

@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
 using System.CommandLine.Parsing;
 using System.Net;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Settings;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Cli.Commands;
 

@@ -1,6 +1,6 @@
 using Google.Protobuf.Collections;
 using WeightSwarm.Cli.Output;
-using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Platform.Linux;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
-using WeightSwarm.Node.Import.Adopt;
-using WeightSwarm.Node.Networking.HuggingFace;
-using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Import.Adopt;
+using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Cli.Commands;
 

@@ -1,11 +1,12 @@
 using Grpc.Core;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Cli.Service;
-using WeightSwarm.Node.Api.Control;
+using WeightSwarm.Control.Replies;
+using WeightSwarm.Control.Server;
 using WeightSwarm.Node.Monitoring.Diagnostics;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Settings;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;

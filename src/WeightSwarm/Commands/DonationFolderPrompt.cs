@@ -1,5 +1,5 @@
-using WeightSwarm.Node.Platform.Linux;
-using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -27,7 +27,8 @@ internal static class DonationFolderPrompt
         return int.TryParse(answer, CultureInfo.InvariantCulture, out var number)
             && number > 0 && number <= choices.Count
             ? choices[number - 1].Path
-            : throw new CliException(ExitCode.Failure, ErrorCode.NotConfirmed, "no folder was chosen, so nothing was changed");
+            : throw new CliException(
+                ExitCode.Failure, ErrorCode.NotConfirmed, "no folder was chosen, so nothing was changed");
     }
 
     /// <summary>Returns the warning for a donation that was made without asking; null if it was unambiguous.</summary>

@@ -2,10 +2,10 @@ using Grpc.Core;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Exporting;
 using WeightSwarm.Cli.Output;
-using WeightSwarm.Node.Export.ToolCaches;
-using WeightSwarm.Node.Import.Adopt;
-using WeightSwarm.Node.Platform.Linux;
-using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Export.ToolCaches;
+using WeightSwarm.Import.Adopt;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;

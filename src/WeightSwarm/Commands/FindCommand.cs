@@ -1,7 +1,7 @@
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Control.Replies;
 using WeightSwarm.Core.Content.Torrents;
-using WeightSwarm.Node.Api.Control;
-using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Platform.Linux;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;

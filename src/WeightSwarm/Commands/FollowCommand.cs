@@ -1,10 +1,11 @@
 using Grpc.Core;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
-using WeightSwarm.Node.Api.Control;
-using WeightSwarm.Node.Import.Follow;
-using WeightSwarm.Node.Platform.Linux;
-using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Control.Adding;
+using WeightSwarm.Control.Replies;
+using WeightSwarm.Import.Follow;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -130,7 +131,8 @@ internal static class FollowCommand
         if (asks && !request.Once) reply.Rules[0].Models.Clear();
         session.Print(reply, text => FollowReport.Write(text, reply));
         return request is { Once: true, DryRun: false } && reply.Rules.SelectMany(rule => rule.Models).Any(
-            model => model.GetState() == FollowStatus.Queued || model.Code is FollowCodes.Failed or FollowCodes.Cancelled or FollowCodes.NoRoom or FollowCodes.CuratorBudget)
+            model => model.GetState() == FollowStatus.Queued || model.Code is FollowCodes.Failed
+                or FollowCodes.Cancelled or FollowCodes.NoRoom or FollowCodes.CuratorBudget)
             ? ExitCode.Incomplete : ExitCode.Ok;
     }
 

@@ -3,10 +3,10 @@ using Grpc.Core;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Cli.Service;
-using WeightSwarm.Node.Import.Follow;
-using WeightSwarm.Node.Networking.HuggingFace;
-using WeightSwarm.Node.Platform.Linux;
-using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Import.Follow;
+using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Grpc.Core;
 using WeightSwarm.Cli.Connection;
-using WeightSwarm.Node.Api.Control;
+using WeightSwarm.Control.Replies;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;

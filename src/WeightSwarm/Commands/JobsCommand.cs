@@ -1,5 +1,5 @@
 using WeightSwarm.Cli.Output;
-using WeightSwarm.Node.Api.Control;
+using WeightSwarm.Control.Replies;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;

@@ -1,5 +1,5 @@
 using WeightSwarm.Cli.Output;
-using WeightSwarm.Node.Lifecycle.Recovery;
+using WeightSwarm.Export.Offline;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;

@@ -1,7 +1,7 @@
 using Grpc.Core;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
-using WeightSwarm.Node.Api.Control;
+using WeightSwarm.Control.Replies;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using WeightSwarm.Cli.Output;
-using WeightSwarm.Node.Api.Control;
-using WeightSwarm.Node.Import.Add;
+using WeightSwarm.Control.Adding;
+using WeightSwarm.Import.Add;
 
 namespace WeightSwarm.Cli.Commands;
 

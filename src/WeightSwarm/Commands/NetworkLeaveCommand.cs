@@ -1,5 +1,5 @@
 using WeightSwarm.Cli.Connection;
-using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -33,7 +33,8 @@ internal static class NetworkLeaveCommand
         foreach (var line in lines) session.PrintHint(line);
         if (yes || session.CanAsk && session.Confirm("Leave it?")) return preview;
         throw new CliException(
-            ExitCode.Failure, ErrorCode.NotConfirmed, "nothing was changed" + (session.CanAsk ? "" : "; add --yes to confirm"))
+            ExitCode.Failure, ErrorCode.NotConfirmed,
+            "nothing was changed" + (session.CanAsk ? "" : "; add --yes to confirm"))
         {
             Details = session.Json ? lines : [],
         };

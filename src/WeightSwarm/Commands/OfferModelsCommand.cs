@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
-using WeightSwarm.Node.Api.Control;
+using WeightSwarm.Control.Replies;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -93,7 +93,8 @@ internal static class OfferModelsCommand
     {
         var reply = await WaitForCatalogueAsync(daemon, session);
         var network = await GetNetworkAsync(daemon);
-        var choices = reply.Models.Where(m => m.GetState() == OfferState.NotOffered && m.SlicesHeld > 0).ToImmutableArray();
+        var choices = reply.Models.Where(m => m.GetState() == OfferState.NotOffered && m.SlicesHeld > 0)
+            .ToImmutableArray();
         if (choices.IsEmpty || !network.CharterKnown) return reply;
         WriteTable(session.Terminal.CreateErrorOutput(), choices);
         session.PrintMessage(DescribeAudience(network));

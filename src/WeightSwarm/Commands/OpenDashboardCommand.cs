@@ -1,6 +1,6 @@
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Cli.Service;
-using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Platform.Linux;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;

@@ -1,5 +1,5 @@
 using WeightSwarm.Cli.Output;
-using WeightSwarm.Node.Api.Control;
+using WeightSwarm.Control.Replies;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -18,7 +18,8 @@ internal static class PeersCommand
     {
         var reply = await session.CallAsync(daemon => daemon.Client.PeersAsync(new(), daemon.Unary()));
         session.Print(reply, text => WriteText(text, reply));
-        if (reply.Peers.Count(peer => peer.Standing.Length > 0 && peer.GetStanding() != ReportedStanding.Counted) is > 0 and var count)
+        if (reply.Peers.Count(
+            peer => peer.Standing.Length > 0 && peer.GetStanding() != ReportedStanding.Counted) is > 0 and var count)
             session.PrintHint($"Copies on {Plural.Format(count, "node")} do not count: weightswarm network members");
         return ExitCode.Ok;
     }

@@ -1,5 +1,5 @@
 using WeightSwarm.Cli.Output;
-using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -35,7 +35,8 @@ internal static class PinCommand
             pin ? daemon.Client.PinAsync(request, daemon.Unary()) : daemon.Client.UnpinAsync(request, daemon.Unary()));
         if (names.Length > 1 && reply.Changed.Count == 0)
             throw new CliException(
-                ExitCode.Failure, ErrorCode.OldDaemon, "the running daemon takes one model: restart it with this version");
+                ExitCode.Failure, ErrorCode.OldDaemon,
+                "the running daemon takes one model: restart it with this version");
         return session.Print(reply, text =>
         {
             if (reply.Model is null) WriteList(text, reply);

@@ -1,6 +1,6 @@
 using Grpc.Core;
 using WeightSwarm.Cli.Connection;
-using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Cli.Commands;
 
@@ -49,5 +49,6 @@ internal static class PingCommand
         }
     }
 
-    private static CliException ToFailure(CliException error) => new(error, error.Message) { ExitCode = ExitCode.Failure };
+    private static CliException ToFailure(CliException error) =>
+        new(error, error.Message) { ExitCode = ExitCode.Failure };
 }

@@ -1,6 +1,7 @@
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Control.Health;
+using WeightSwarm.Control.Replies;
 using WeightSwarm.Core.Replication.Planning.Selection;
-using WeightSwarm.Node.Api.Control;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -54,7 +55,8 @@ internal static class PlanCommand
             table.Add(
                 names.Format(line.Model, line.Revision), FormatParts(line), ByteSize.FormatCompact(line.Bytes),
                 FormatUrgency(line.Urgency, text.IsTerminal),
-                text.IsTerminal && line.GetAction() == ReplicationPlanAction.Take ? "copy" : line.Action, FormatDue(line), line.Reason);
+                text.IsTerminal && line.GetAction() == ReplicationPlanAction.Take ? "copy" : line.Action,
+                FormatDue(line), line.Reason);
         }
         text.Table(table);
     }

@@ -3,12 +3,13 @@ using Grpc.Core;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Cli.Service;
+using WeightSwarm.Control.Client;
+using WeightSwarm.Control.Replies;
 using WeightSwarm.Core.Content.Torrents;
-using WeightSwarm.Node.Api.Control;
-using WeightSwarm.Node.Export.Restore;
-using WeightSwarm.Node.Platform.Linux;
-using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Export.Restore;
 using WeightSwarm.Node.State.Settings;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -53,7 +54,8 @@ internal static class RestoreCommand
         {
             using var daemon = await session.ConnectAsync();
             var models = (await daemon.Client.ListAsync(new(), daemon.Unary())).Models
-                .Where(model => model.GetState() == ModelState.Active || model.GetState() == ModelState.Local && model.SlicesHeld == model.Slices);
+                .Where(model => model.GetState() == ModelState.Active
+                    || model.GetState() == ModelState.Local && model.SlicesHeld == model.Slices);
             return await RunHereAsync(models, job => StreamAsync(daemon, job, session));
         }
         if (request.Drill || !MagnetLink.IsMagnetLink(request.Model)) return await RunAsync(request, session);
@@ -79,7 +81,8 @@ internal static class RestoreCommand
                     "If the model is public, add --state /nonexistent to ignore the node.");
             }
         }
-        catch (RpcException e) when (DaemonErrorMapper.From(e).Code is ErrorCode.NoSuchModel or ErrorCode.NoNetwork or ErrorCode.NoCharter
+        catch (RpcException e)
+            when (DaemonErrorMapper.From(e).Code is ErrorCode.NoSuchModel or ErrorCode.NoNetwork or ErrorCode.NoCharter
             || !options.IsPrivate && DaemonErrorMapper.From(e).Code is ErrorCode.Incomplete or ErrorCode.NoMetainfo)
         {
             // The daemon's network lacks the model, or has lost it.
@@ -210,7 +213,8 @@ internal static class RestoreCommand
             var client = await StreamingRestoreClient.OpenAsync(call, request, session.Cancellation);
             var isOverCap = client.IsOverCap && !request.Verify;
             var restore = new ClientRestore(request, user, at => report(
-                    FormatPhase(at.Phase.ToName(), at.Sources, at.File, isOverCap), (ulong)at.Bytes, (ulong)at.TotalBytes),
+                    FormatPhase(at.Phase.ToName(), at.Sources, at.File, isOverCap), (ulong)at.Bytes,
+                    (ulong)at.TotalBytes),
                 session.Cancellation);
             var result = await client.RunAsync(restore, clock);
             result.Milliseconds = (ulong)clock.GetElapsedTime(started).TotalMilliseconds;

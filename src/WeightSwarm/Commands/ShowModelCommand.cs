@@ -1,10 +1,10 @@
 using Google.Protobuf.Collections;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Control.Replies;
 using WeightSwarm.Core.Common.Names;
-using WeightSwarm.Node.Api.Control;
-using WeightSwarm.Node.Platform.Linux;
-using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;

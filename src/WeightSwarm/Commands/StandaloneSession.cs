@@ -1,12 +1,12 @@
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
-using WeightSwarm.Node.Api.Control;
-using WeightSwarm.Node.Export.Restore;
-using WeightSwarm.Node.Lifecycle.Recovery;
-using WeightSwarm.Node.Platform.Linux;
-using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Control.Client;
+using WeightSwarm.Export.Offline;
+using WeightSwarm.Export.Restore;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
-using RestoreProgress = WeightSwarm.Node.Export.Restore.RestoreProgress;
+using RestoreProgress = WeightSwarm.Export.Restore.RestoreProgress;
 
 namespace WeightSwarm.Cli.Commands;
 
@@ -58,7 +58,8 @@ internal sealed class StandaloneSession(CliSession session, string[] sources) : 
     /// <exception cref="CliException">The operation failed.</exception>
     public async Task<RestoreResult> RestoreAsync(RestoreRequest request, Func<ClientRestore, Task<RestoreResult>> run)
     {
-        if (request.Folder.Length == 0) throw new CliException(ExitCode.Usage, ErrorCode.BadPath, "DIR must not be empty");
+        if (request.Folder.Length == 0)
+            throw new CliException(ExitCode.Usage, ErrorCode.BadPath, "DIR must not be empty");
         if (!request.Verify) session.AfterInterrupt = "run the same command to resume";
         var started = session.Terminal.Clock.GetTimestamp();
         var writer = CliSession.IsRoot && !request.Verify

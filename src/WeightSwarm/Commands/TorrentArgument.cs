@@ -1,6 +1,6 @@
 using Google.Protobuf;
 using WeightSwarm.Node.Networking.Torrents;
-using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Platform.Linux;
 using WeightSwarm.V1;
 using FileInfo = System.IO.FileInfo;
 

@@ -1,7 +1,7 @@
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
-using WeightSwarm.Node.Api.Control;
-using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Control.Storage;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;

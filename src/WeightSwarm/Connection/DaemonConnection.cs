@@ -1,10 +1,10 @@
 using System.Net.Sockets;
 using Grpc.Core;
 using Grpc.Net.Client;
-using WeightSwarm.Node.Api.Control;
-using WeightSwarm.Node.Platform.Linux;
-using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Control.Server;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Cli.Connection;
 
@@ -99,7 +99,8 @@ internal sealed class DaemonConnection(
     {
         if (ContainerEnvironment.IsCurrent)
             return new CliException(
-                ExitCode.DaemonUnreachable, error == SocketError.AccessDenied ? ErrorCode.DaemonNotPermitted : ErrorCode.DaemonUnreachable,
+                ExitCode.DaemonUnreachable,
+                error == SocketError.AccessDenied ? ErrorCode.DaemonNotPermitted : ErrorCode.DaemonUnreachable,
                 $"cannot connect to the daemon at '{path}' ({DescribeError(error)}). " +
                 (error == SocketError.AccessDenied
                     ? ContainerEnvironment.UserAdvice : ContainerEnvironment.StartAdvice));

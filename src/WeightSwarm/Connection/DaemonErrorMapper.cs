@@ -1,5 +1,5 @@
 using Grpc.Core;
-using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Cli.Connection;
 

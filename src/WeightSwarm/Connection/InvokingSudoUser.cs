@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
-using WeightSwarm.Node.Platform.Linux;
-using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Cli.Connection;
 
@@ -45,7 +45,8 @@ internal sealed class InvokingSudoUser(UnixUser user, Func<string, string?> envi
 
     private static uint ParseId(string text) =>
         uint.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var id) ? id
-        : throw new CliException(ExitCode.Usage, ErrorCode.BadEnvironment, $"SUDO_UID is '{text}', which is not a user id");
+        : throw new CliException(
+            ExitCode.Usage, ErrorCode.BadEnvironment, $"SUDO_UID is '{text}', which is not a user id");
 
     /// <summary>
     /// Reads the invoking user's environment from the parent sudo process. Empty for other parents, such as a shell.

@@ -1,7 +1,7 @@
-using WeightSwarm.Core.Content.Formats;
-using WeightSwarm.Node.Export.ToolCaches;
-using WeightSwarm.Node.Platform.Linux;
-using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Export.ToolCaches;
+using WeightSwarm.Formats.Files;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Exporting;

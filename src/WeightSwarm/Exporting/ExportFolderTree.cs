@@ -1,4 +1,4 @@
-using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Cli.Exporting;
 

@@ -1,6 +1,6 @@
-using WeightSwarm.Node.Export.ToolCaches;
-using WeightSwarm.Node.Platform.Linux;
-using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Export.ToolCaches;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Cli.Exporting;
 

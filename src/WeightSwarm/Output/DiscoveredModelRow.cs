@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
-using WeightSwarm.Node.Api.Control;
-using WeightSwarm.Node.Import.Adopt;
-using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Control.Replies;
+using WeightSwarm.Import.Adopt;
+using WeightSwarm.Platform.Linux;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;

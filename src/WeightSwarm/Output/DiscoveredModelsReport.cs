@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using WeightSwarm.Node.Import.Adopt;
+using WeightSwarm.Import.Adopt;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;

@@ -1,5 +1,6 @@
-using WeightSwarm.Node.Api.Control;
-using WeightSwarm.Node.Import.Follow;
+using WeightSwarm.Control.Adding;
+using WeightSwarm.Control.Replies;
+using WeightSwarm.Import.Follow;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
@@ -27,7 +28,8 @@ internal static class FollowReport
 
     private static void WriteModels(TextOutput text, FollowRuleInfo rule, int maxShown)
     {
-        var models = rule.Models.OrderBy(model => model.GetState() == FollowStatus.Preserved).ThenBy(model => model.GetState() != FollowStatus.Queued);
+        var models = rule.Models.OrderBy(model => model.GetState() == FollowStatus.Preserved)
+            .ThenBy(model => model.GetState() != FollowStatus.Queued);
         var (table, shown) = (new Table("MODEL", ">SIZE", "STATE"), text.GetShownCount(rule.Models.Count, maxShown));
         foreach (var (model, state) in models.Take(shown).Select(one => (one, FollowFormatter.FormatState(one))))
             table.Add(

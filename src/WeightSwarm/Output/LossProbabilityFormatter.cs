@@ -1,4 +1,4 @@
-using WeightSwarm.Node.Api.Control;
+using WeightSwarm.Control.Replies;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;

@@ -1,5 +1,5 @@
-using WeightSwarm.Node.Api.Control;
-using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Control.Replies;
+using WeightSwarm.Platform.Linux;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;

@@ -1,7 +1,7 @@
+using WeightSwarm.Control.Replies;
 using WeightSwarm.Core.Common.Names;
-using WeightSwarm.Node.Api.Control;
-using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Diagnostics;
+using WeightSwarm.Platform.Linux;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
@@ -120,7 +120,8 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
 
     private string Summarise()
     {
-        var (all, unsafeCount) = (reply.Models.Count, reply.Models.Count(model => model.GetRisk() != ModelLossRisk.Safe));
+        var (all, unsafeCount) =
+            (reply.Models.Count, reply.Models.Count(model => model.GetRisk() != ModelLossRisk.Safe));
         var incomplete = reply.Models.Count(model => model.Missing is not null);
         var missingNote = incomplete == 0 ? "" : all == 1
             ? " Some of its files are missing." : $" {incomplete} {(incomplete == 1 ? "is" : "are")} missing files.";

@@ -1,5 +1,5 @@
-using WeightSwarm.Node.Lifecycle.Recovery;
-using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Export.Offline;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;

@@ -1,4 +1,4 @@
-using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Platform.Linux;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;

@@ -1,5 +1,5 @@
-using WeightSwarm.Node.Api.Control;
-using WeightSwarm.Node.Export.Restore;
+using WeightSwarm.Control.Replies;
+using WeightSwarm.Export.Restore;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
@@ -25,7 +25,8 @@ internal static class RestoreVerificationReport
             Proof = GitCommitProofReport.GetIfValid(result.Proof),
         };
         session.Print(output, text => WriteText(text, result));
-        return result.Verdicts.All(file => file.GetState() == FileVerificationStatus.Intact) ? ExitCode.Ok : ExitCode.VerificationFailed;
+        return result.Verdicts.All(file => file.GetState() == FileVerificationStatus.Intact)
+            ? ExitCode.Ok : ExitCode.VerificationFailed;
     }
 
     /// <summary>Formats NAME@REVISION, or the torrent's name for a magnet link, which has no revision.</summary>

@@ -1,4 +1,5 @@
-using WeightSwarm.Node.Api.Control;
+using WeightSwarm.Control.Adding;
+using WeightSwarm.Control.Replies;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.V1;
 
@@ -77,7 +78,8 @@ internal static class StatusSummaryPrinter
     /// Returns how many more bytes a donated folder can take. Both its quota and its volume's free space limit this;
     /// space reserved for the owner does not count as free.
     /// </summary>
-    private static ulong GetFreeBytes(DonationInfo donation) => donation.GetState() != DonationState.Present ? 0 : Math.Min(
+    private static ulong GetFreeBytes(DonationInfo donation) =>
+        donation.GetState() != DonationState.Present ? 0 : Math.Min(
         donation.QuotaBytes - Math.Min(donation.QuotaBytes, donation.UsedBytes),
         donation.VolumeFreeBytes - Math.Min(donation.VolumeFreeBytes, donation.ReserveBytes));
 

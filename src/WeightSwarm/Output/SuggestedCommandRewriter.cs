@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Cli.Output;
 

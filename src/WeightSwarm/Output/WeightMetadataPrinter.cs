@@ -1,6 +1,6 @@
+using WeightSwarm.Control.Replies;
 using WeightSwarm.Core.Common.Names;
-using WeightSwarm.Core.Content.Formats;
-using WeightSwarm.Node.Api.Control;
+using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
@@ -12,7 +12,8 @@ internal static class WeightMetadataPrinter
     public static void WriteWeightMetadata(this TextOutput text, ModelInfo model, ModelFactsInfo? facts)
     {
         if (facts is null) return;
-        var safety = DescribeHazards(facts.Hazards) + (model.GetState() == ModelState.Proposed ? "; declared, not checked" : "");
+        var safety = DescribeHazards(facts.Hazards)
+            + (model.GetState() == ModelState.Proposed ? "; declared, not checked" : "");
         if (facts.ShardsExpected == 0 && DatasetName.IsDataset(model.Name, model.Source))
         {
             text.Field("Safety", safety);

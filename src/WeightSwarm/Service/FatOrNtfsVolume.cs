@@ -1,5 +1,5 @@
-using WeightSwarm.Node.Platform.Linux;
-using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Cli.Service;
 

@@ -1,10 +1,10 @@
 using Grpc.Core;
 using WeightSwarm.Cli.Connection;
-using WeightSwarm.Core.Content.Metadata;
-using WeightSwarm.Node.Import.Add;
-using WeightSwarm.Node.Platform.Linux;
-using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Formats.Metadata;
+using WeightSwarm.Import.Add;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Cli.Service;
 

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 using WeightSwarm.Cli.Service;
-using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Cli.Setup;
 

@@ -1,8 +1,8 @@
 using Grpc.Core;
 using WeightSwarm.Cli.Service;
+using WeightSwarm.Control.Server;
 using WeightSwarm.Core.Common.Identity;
-using WeightSwarm.Node.Api.Control;
-using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Setup;

@@ -1,5 +1,5 @@
 using WeightSwarm.Cli.Connection;
-using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Cli.Setup;
 

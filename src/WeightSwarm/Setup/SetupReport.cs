@@ -1,6 +1,6 @@
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Control.Replies;
 using WeightSwarm.Core.Common.Identity;
-using WeightSwarm.Node.Api.Control;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.V1;

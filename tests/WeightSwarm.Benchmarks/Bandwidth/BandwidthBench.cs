@@ -1,8 +1,8 @@
 using System.Diagnostics;
 using System.Net;
 using System.Text.Json;
-using WeightSwarm.Node.Import.Add.Hashing;
-using WeightSwarm.Node.Import.Add.Scanning;
+using WeightSwarm.Import.Add.Hashing;
+using WeightSwarm.Import.Add.Scanning;
 using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Benchmarks.Bandwidth;

@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.Json;
-using WeightSwarm.IntegrationTests.Hubs;
+using WeightSwarm.IntegrationTests.Import.Hubs;
 
 namespace WeightSwarm.Benchmarks.Follow;
 

@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Security.Cryptography;
 using System.Text;
 using Microsoft.AspNetCore.Http;
-using WeightSwarm.IntegrationTests.Hubs;
+using WeightSwarm.IntegrationTests.Import.Hubs;
 
 namespace WeightSwarm.Benchmarks.Follow;
 

@@ -3,8 +3,8 @@ using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using WeightSwarm.Core.Content.Torrents;
-using WeightSwarm.Node.Import.Add.Hashing;
-using WeightSwarm.Node.Import.Add.Scanning;
+using WeightSwarm.Import.Add.Hashing;
+using WeightSwarm.Import.Add.Scanning;
 
 namespace WeightSwarm.Benchmarks.Ingest;
 

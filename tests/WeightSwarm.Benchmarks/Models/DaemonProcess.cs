@@ -2,8 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using Grpc.Net.Client;
 using WeightSwarm.Benchmarks.Speed;
-using WeightSwarm.Node.Api.Control;
-using WeightSwarm.V1;
+using WeightSwarm.Control.Server;
 
 namespace WeightSwarm.Benchmarks.Models;
 
@@ -18,11 +17,11 @@ internal sealed class DaemonProcess : IAsyncDisposable
     {
         Process = process;
         _channel = ControlChannel.Open(Path.Combine(state, "control.sock"));
-        Control = new Control.ControlClient(_channel);
+        Control = new V1.Control.ControlClient(_channel);
     }
 
     public PeerProcess Process { get; }
-    public Control.ControlClient Control { get; }
+    public V1.Control.ControlClient Control { get; }
 
     /// <summary>The native executable set by tests/bench, or else the one built with the benchmarks.</summary>
     public static string Executable => Environment.GetEnvironmentVariable("PROGRAM_UNDER_TEST")

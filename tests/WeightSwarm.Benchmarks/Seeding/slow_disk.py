@@ -14,7 +14,7 @@ import struct
 import sys
 import time
 
-sys.path.insert(0, os.path.join(os.path.dirname(__file__), "../../WeightSwarm.IntegrationTests/Donations"))
+sys.path.insert(0, os.path.join(os.path.dirname(__file__), "../../WeightSwarm.IntegrationTests/Node/FileSystems"))
 import usb_disk  # noqa: E402
 
 JUMP_SECONDS, BYTES_PER_SECOND, BUFFER = 0.008, 100_000_000, 8 << 20

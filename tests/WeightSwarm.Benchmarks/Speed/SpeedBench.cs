@@ -1,5 +1,5 @@
-using WeightSwarm.Node.Import.Add.Hashing;
-using WeightSwarm.Node.Import.Add.Scanning;
+using WeightSwarm.Import.Add.Hashing;
+using WeightSwarm.Import.Add.Scanning;
 
 namespace WeightSwarm.Benchmarks.Speed;
 

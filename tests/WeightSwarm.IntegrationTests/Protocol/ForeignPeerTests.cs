@@ -8,7 +8,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using WeightSwarm.Core.Common.Identity;
-using WeightSwarm.IntegrationTests.Daemon.Support;
+using WeightSwarm.IntegrationTests.Support;
 using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Protocol;

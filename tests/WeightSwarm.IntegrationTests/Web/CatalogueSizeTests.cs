@@ -1,7 +1,7 @@
 using Microsoft.Playwright;
-using WeightSwarm.IntegrationTests.Daemon;
-using WeightSwarm.IntegrationTests.Daemon.Faults;
-using WeightSwarm.IntegrationTests.Daemon.Support;
+using WeightSwarm.IntegrationTests.Node.FaultInjection;
+using WeightSwarm.IntegrationTests.Node.Replication;
+using WeightSwarm.IntegrationTests.Support;
 using Xunit.Abstractions;
 
 namespace WeightSwarm.IntegrationTests.Web;

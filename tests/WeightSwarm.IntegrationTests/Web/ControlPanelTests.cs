@@ -1,7 +1,7 @@
 using Microsoft.Playwright;
-using WeightSwarm.Core.Content.Metadata;
-using WeightSwarm.IntegrationTests.Daemon.Support;
-using WeightSwarm.IntegrationTests.Hubs;
+using WeightSwarm.Formats.Metadata;
+using WeightSwarm.IntegrationTests.Import.Hubs;
+using WeightSwarm.IntegrationTests.Support;
 
 namespace WeightSwarm.IntegrationTests.Web;
 

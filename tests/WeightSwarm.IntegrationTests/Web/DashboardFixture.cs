@@ -1,6 +1,6 @@
 using Microsoft.Data.Sqlite;
-using WeightSwarm.IntegrationTests.Daemon.Support;
-using WeightSwarm.IntegrationTests.Donations;
+using WeightSwarm.IntegrationTests.Node.FileSystems;
+using WeightSwarm.IntegrationTests.Support;
 using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.IntegrationTests.Web;

@@ -1,10 +1,10 @@
 using Microsoft.Playwright;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Values;
-using WeightSwarm.Node.Api.Dashboard;
-using WeightSwarm.Node.Api.Dashboard.Markup;
-using WeightSwarm.Node.Api.Dashboard.Sections;
 using WeightSwarm.V1;
+using WeightSwarm.Web.Dashboard;
+using WeightSwarm.Web.Dashboard.Markup;
+using WeightSwarm.Web.Dashboard.Sections;
 
 namespace WeightSwarm.IntegrationTests.Web;
 

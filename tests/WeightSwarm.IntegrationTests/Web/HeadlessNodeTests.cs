@@ -2,8 +2,8 @@ using System.IO.Compression;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Microsoft.Playwright;
-using WeightSwarm.IntegrationTests.Daemon.Support;
-using WeightSwarm.IntegrationTests.Hubs;
+using WeightSwarm.IntegrationTests.Import.Hubs;
+using WeightSwarm.IntegrationTests.Support;
 
 namespace WeightSwarm.IntegrationTests.Web;
 

@@ -1,4 +1,5 @@
 using Microsoft.Playwright;
+using WeightSwarm.IntegrationTests.Import.Hubs;
 using WeightSwarm.Tests.Repository;
 
 namespace WeightSwarm.IntegrationTests.Web;
@@ -118,7 +119,7 @@ public sealed class PagesTests(DashboardFixture network) : IClassFixture<Dashboa
     [Fact]
     public async Task AnotherPort_GetsNoCookie_AndItsPagesCannotUseTheEndpoint()
     {
-        await using var other = await Hubs.HubUnderTest.StartAsync();
+        await using var other = await HubUnderTest.StartAsync();
         await using var tab = await OpenAsync(OwnerView, DisplayProfile.Desktop);
         Assert.NotEmpty(await tab.Page.Context.CookiesAsync());
         Assert.Empty(await tab.Page.Context.CookiesAsync([$"{other.Url}/", $"{other.Url}/do/pause"]));

@@ -1,10 +1,10 @@
 using System.Xml.Linq;
-using WeightSwarm.IntegrationTests.Daemon;
-using WeightSwarm.IntegrationTests.Daemon.Faults;
-using WeightSwarm.IntegrationTests.Daemon.Support;
-using WeightSwarm.Node.Api.Publishing;
-using WeightSwarm.Node.Networking.Sites;
+using WeightSwarm.Import.Sites;
+using WeightSwarm.IntegrationTests.Node.FaultInjection;
+using WeightSwarm.IntegrationTests.Node.Replication;
+using WeightSwarm.IntegrationTests.Support;
 using WeightSwarm.Tests.Support;
+using WeightSwarm.Web.Publishing;
 
 namespace WeightSwarm.IntegrationTests.Web;
 

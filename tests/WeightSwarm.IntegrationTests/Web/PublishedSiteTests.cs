@@ -2,10 +2,10 @@ using System.Diagnostics;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Playwright;
-using WeightSwarm.IntegrationTests.Daemon;
-using WeightSwarm.IntegrationTests.Daemon.Faults;
-using WeightSwarm.IntegrationTests.Daemon.Support;
-using WeightSwarm.IntegrationTests.Hubs;
+using WeightSwarm.IntegrationTests.Import.Hubs;
+using WeightSwarm.IntegrationTests.Node.FaultInjection;
+using WeightSwarm.IntegrationTests.Node.Replication;
+using WeightSwarm.IntegrationTests.Support;
 using WeightSwarm.Tests.Support;
 using Xunit.Abstractions;
 

@@ -3,7 +3,7 @@ using System.Net.Http.Headers;
 using System.Net.Sockets;
 using Deque.AxeCore.Playwright;
 using Microsoft.Playwright;
-using WeightSwarm.IntegrationTests.Daemon.Support;
+using WeightSwarm.IntegrationTests.Support;
 using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Web;

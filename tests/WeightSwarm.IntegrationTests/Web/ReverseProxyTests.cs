@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.RegularExpressions;
-using WeightSwarm.IntegrationTests.Daemon.Support;
+using WeightSwarm.IntegrationTests.Support;
 using WeightSwarm.IntegrationTests.Torrent;
 using WeightSwarm.Tests.Repository;
 using WeightSwarm.Tests.Support;

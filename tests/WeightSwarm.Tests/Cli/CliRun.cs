@@ -1,6 +1,6 @@
 using WeightSwarm.Cli;
 using WeightSwarm.Cli.Service;
-using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Tests.Cli;
 

@@ -5,7 +5,7 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Tests.Cli;
 
 /// <summary>A control service that returns prepared replies and records its requests.</summary>
-internal sealed class FakeControl : Control.ControlBase
+internal sealed class FakeControl : V1.Control.ControlBase
 {
     public List<IMessage> Requests { get; } = [];
 

@@ -1,6 +1,6 @@
 using WeightSwarm.Cli;
 using WeightSwarm.Cli.Connection;
-using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Platform.Linux;
 using WeightSwarm.Tests.Node.State.Store;
 
 namespace WeightSwarm.Tests.Cli;

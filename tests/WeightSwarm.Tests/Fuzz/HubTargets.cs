@@ -3,16 +3,16 @@ using System.Text;
 using System.Text.Json;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Torrents;
-using WeightSwarm.Node.Export.Endpoint;
-using WeightSwarm.Node.Import.Downloads;
-using WeightSwarm.Node.Import.Follow;
-using WeightSwarm.Node.Networking.HuggingFace;
+using WeightSwarm.Export.Endpoint;
+using WeightSwarm.Import.Downloads;
+using WeightSwarm.Import.Follow;
+using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Sites;
 using WeightSwarm.Node.Networking.Origins;
-using WeightSwarm.Node.Networking.Sites;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Simulation.Fuzz;
-using WeightSwarm.Tests.Node.Networking.Sites;
+using WeightSwarm.Tests.Import.Sites;
 
 namespace WeightSwarm.Tests.Fuzz;
 

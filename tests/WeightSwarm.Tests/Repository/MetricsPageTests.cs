@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using WeightSwarm.Node.Api.Http;
+using WeightSwarm.Web.Http;
 
 namespace WeightSwarm.Tests.Repository;
 

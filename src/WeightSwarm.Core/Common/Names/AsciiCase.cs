@@ -1,8 +1,9 @@
 namespace WeightSwarm.Core.Common.Names;
 
 /// <summary>Lower-cases only A to Z, so the result does not depend on the machine or culture.</summary>
-internal static class AsciiCase
+public static class AsciiCase
 {
+    /// <summary>Converts A to Z to lower case, and leaves other characters alone.</summary>
     public static string ToLower(string text) => text.Any(char.IsAsciiLetterUpper)
         ? string.Create(text.Length, text, static (to, from) =>
         {

@@ -59,7 +59,7 @@ public static class ModelPath
     }
 
     /// <summary>Returns the text after the last '/', or the whole path if it has none.</summary>
-    internal static string GetFileName(string path) => path[(path.LastIndexOf('/') + 1)..];
+    public static string GetFileName(string path) => path[(path.LastIndexOf('/') + 1)..];
 
     /// <summary>Returns the containing folder with a trailing '/', or an empty string for the top folder.</summary>
     public static string GetFolder(string path) => path[..(path.LastIndexOf('/') + 1)];

@@ -1,6 +1,6 @@
 using WeightSwarm.Core.Common.Names;
 using WeightSwarm.Core.Common.Values;
-using WeightSwarm.Core.Content.Formats;
+using WeightSwarm.Core.Content.Weights;
 
 namespace WeightSwarm.Core.Content.Models;
 

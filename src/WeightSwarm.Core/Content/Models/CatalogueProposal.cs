@@ -1,5 +1,5 @@
 using WeightSwarm.Core.Common.Identity;
-using WeightSwarm.Core.Content.Formats;
+using WeightSwarm.Core.Content.Weights;
 
 namespace WeightSwarm.Core.Content.Models;
 

@@ -28,7 +28,7 @@ public sealed record ModelDeclineRule
     public long LargerThan { get; init; }
     /// <summary>A <see cref="FileGlob"/> pattern over ORG/MODEL; empty if unset.</summary>
     public string Name { get; init; } = "";
-    /// <summary>The safety label to match, one of <see cref="Formats.ModelSafetyLabels"/>; empty if unset.</summary>
+    /// <summary>The safety label to match, one of <see cref="Weights.ModelSafetyLabels"/>; empty if unset.</summary>
     public string Hazard { get; init; } = "";
     /// <summary>Matches the model with this <see cref="GetPrefix"/>; 0 if unset.</summary>
     public ulong ModelPrefix { get; init; }

@@ -1,4 +1,4 @@
-using WeightSwarm.Core.Content.Formats;
+using WeightSwarm.Core.Content.Weights;
 
 namespace WeightSwarm.Core.Protocol.Records;
 

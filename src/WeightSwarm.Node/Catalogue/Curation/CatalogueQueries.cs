@@ -2,13 +2,13 @@ using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Node.Networking.Gossip;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Catalogue.Curation;
 
 /// <summary>Reads the catalogue. Each asynchronous method sees every record that was published before it.</summary>
-internal static class CatalogueQueries
+public static class CatalogueQueries
 {
     /// <exception cref="CommandException">The node has no network, or has not received its rules.</exception>
     public static Charter RequireCharter(this SwarmHandle swarm) =>
@@ -26,14 +26,14 @@ internal static class CatalogueQueries
 
     /// <summary>Returns the entry of each key that currently lists the model.</summary>
     /// <exception cref="CommandException">The node has no network.</exception>
-    public static Task<Dictionary<NodeId, CatalogueEntry>> GetEntriesByAuthorAsync(
+    internal static Task<Dictionary<NodeId, CatalogueEntry>> GetEntriesByAuthorAsync(
         this SwarmHandle swarm, Hash256 model, CancellationToken cancellation) => swarm.QueryNetworkAsync(
         core => core.GetEntries(model).Where(e => e.Entry.Active).ToDictionary(e => e.Author, e => e.Entry),
         cancellation);
 
     /// <summary>Returns a key's live records, and the curators' use of their budgets at the same moment.</summary>
     /// <exception cref="CommandException">The node has no network.</exception>
-    public static Task<(IReadOnlyList<Record> Records, CuratorStorageBudgetChecker Budgets)> GetAuthoredAsync(
+    internal static Task<(IReadOnlyList<Record> Records, CuratorStorageBudgetChecker Budgets)> GetAuthoredAsync(
         this SwarmHandle swarm, NodeId author, CancellationToken cancellation) =>
         swarm.QueryNetworkAsync(core => (core.ListRecords(author), core.Curation), cancellation);
 

@@ -1,8 +1,8 @@
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Networking.Gossip;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Catalogue.Curation;
 

@@ -4,18 +4,19 @@ using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Core.Swarm;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Catalogue.Curation;
 
 /// <summary>Signs and publishes catalogue entries and the network rules. Writes are durable on return.</summary>
-internal sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swarm, Clock clock) : IDisposable
+public sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swarm, Clock clock) : IDisposable
 {
     // Writes read the current record first, and automatic ones run concurrently with the owner's commands.
     private readonly SemaphoreSlim _writing = new(1, 1);
     private long _renewedMs;
 
+    /// <inheritdoc/>
     public void Dispose() => _writing.Dispose();
 
     /// <summary>
@@ -29,7 +30,7 @@ internal sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swar
         cancellation);
 
     /// <summary>Writes a catalogue entry if this node has a key that may sign it.</summary>
-    public async Task WriteIfAllowedAsync(CatalogueEntry entry, CancellationToken cancellation)
+    internal async Task WriteIfAllowedAsync(CatalogueEntry entry, CancellationToken cancellation)
     {
         using var key = keys.FindForModel(entry.Model);
         if (key is not null) await WriteAsync(key, entry, cancellation);
@@ -54,7 +55,7 @@ internal sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swar
     }
 
     /// <summary>Publishes this node's proposal of a model, or its retraction, depending on the lifetime.</summary>
-    public Task WriteProposalAsync(CatalogueEntry entry, long ttlMs, CancellationToken cancellation) =>
+    internal Task WriteProposalAsync(CatalogueEntry entry, long ttlMs, CancellationToken cancellation) =>
         swarm.PublishAsync(
             keys.CreateOwnSigner().Create(
                 RecordKind.Proposal, entry.ModelId.ToArray(), RecordBodyCodec.MapProposal(entry, ""), ttlMs, clock.Now),
@@ -71,7 +72,7 @@ internal sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swar
     /// Changes a catalogued model's entry atomically and returns it; null if the model is no longer catalogued.
     /// <paramref name="change"/> must not block.
     /// </summary>
-    public async Task<CatalogueEntry?> UpdateAsync(
+    internal async Task<CatalogueEntry?> UpdateAsync(
         CatalogueSigningKey key, Hash256 model, Func<CatalogueEntry, CatalogueEntry> change,
         CancellationToken cancellation)
     {
@@ -85,7 +86,7 @@ internal sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swar
     }
 
     /// <summary>Changes, signs and publishes the network rules. <paramref name="change"/> must not block.</summary>
-    public Task ChangeCharterAsync(
+    internal Task ChangeCharterAsync(
         CatalogueSigningKey founder, Func<Charter, Charter> change, CancellationToken cancellation) => ReplaceAsync(
         founder, RecordKind.Charter, [],
         core => RecordBodyCodec.MapCharter(
@@ -96,7 +97,7 @@ internal sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swar
     /// Names this node in the network rules as the founder's. It is signed like a renewal, so that a node that was
     /// restored from a backup cannot undo later changes.
     /// </summary>
-    public async Task SetFounderNodeAsync(CancellationToken cancellation)
+    internal async Task SetFounderNodeAsync(CancellationToken cancellation)
     {
         using var key = keys.LoadFounder();
         await PublishAsync(
@@ -133,7 +134,7 @@ internal sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swar
     /// Renews the expiring records that this node signed as <paramref name="curator"/> or, if that is null, as the
     /// founder. Returns their number.
     /// </summary>
-    public async Task<int> RenewDueAsync(Curator? curator, CancellationToken cancellation)
+    internal async Task<int> RenewDueAsync(Curator? curator, CancellationToken cancellation)
     {
         var skewMs = swarm.Timings.ClockSkewMs;
         var (records, unixMs) = await swarm.QueryNetworkAsync(
@@ -256,7 +257,7 @@ internal sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swar
         return key is not null && await IsAuthorAsync(key, entry, cancellation);
     }
 
-    public async Task<bool> IsAuthorAsync(
+    internal async Task<bool> IsAuthorAsync(
         CatalogueSigningKey key, CatalogueEntry entry, CancellationToken cancellation) =>
         (await swarm.GetEntriesByAuthorAsync(entry.ModelId, cancellation)).ContainsKey(key.Author.Id);
 
@@ -308,6 +309,7 @@ internal sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swar
         (await swarm.ListProposalsAsync(cancellation))
             .Count(proposal => proposal.Proposer == swarm.Current?.Self && proposal.RejectionReason is null);
 
+    /// <summary>Creates the error for a new model whose licence is unknown.</summary>
     public static CommandException CreateNoLicenceError(string name, string cardProblem) => new(
         CommandExitCode.Usage, ErrorCode.NoLicence,
         $"{name} is not catalogued yet: look up its licence in its model card or licence file, and give it with " +

@@ -2,8 +2,8 @@ using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Core.Swarm;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Catalogue.Curation;
 
@@ -11,13 +11,13 @@ namespace WeightSwarm.Node.Catalogue.Curation;
 /// The result of removing a curator (a key allowed to add models): how many of its catalogue entries the founder
 /// re-signed, and how many were dropped. Existing replicas of dropped entries stay where they are.
 /// </summary>
-internal readonly record struct CuratorRemovalResult(int TakenOver, int Dropped);
+public readonly record struct CuratorRemovalResult(int TakenOver, int Dropped);
 
 /// <summary>
 /// Lets the network's founder add and remove curators (the nodes that may edit the catalogue). Every change publishes a
 /// new version of the network rules.
 /// </summary>
-internal sealed class CuratorPermissionService(
+public sealed class CuratorPermissionService(
     SigningKeySelector keys, CatalogueService catalogue, SwarmHandle swarm, Clock clock)
 {
     /// <summary>
@@ -65,7 +65,7 @@ internal sealed class CuratorPermissionService(
     }
 
     /// <summary>Removes a curator whose term has ended, and takes over its entries.</summary>
-    public async Task<CuratorRemovalResult> RemoveAsync(Curator curator, CancellationToken cancellation)
+    internal async Task<CuratorRemovalResult> RemoveAsync(Curator curator, CancellationToken cancellation)
     {
         using var founder = keys.LoadFounder();
         return await RemoveAsync(founder, curator, sinceMs: 0, cancellation);

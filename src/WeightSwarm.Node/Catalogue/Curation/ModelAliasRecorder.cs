@@ -5,7 +5,7 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Catalogue.Curation;
 
 /// <summary>Adds <see cref="ModelAliases"/> to a model that is already in the catalogue.</summary>
-internal sealed class ModelAliasRecorder(SigningKeySelector keys, CatalogueService catalogue, SwarmHandle swarm)
+public sealed class ModelAliasRecorder(SigningKeySelector keys, CatalogueService catalogue, SwarmHandle swarm)
 {
     /// <summary>
     /// Adds any new aliases to a catalogue entry and re-signs it. Returns the current entry, and a note if a requested

@@ -1,17 +1,17 @@
-using WeightSwarm.Core.Content.Formats;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Networking.Manifests;
-using WeightSwarm.Node.Platform.Runtime;
-using WeightSwarm.Node.Platform.Threading;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Runtime;
+using WeightSwarm.Platform.Threading;
 
 namespace WeightSwarm.Node.Catalogue.Curation;
 
 /// <summary>Manages the owner's rules for which models this node will not store, and publishes every change.</summary>
-internal sealed class ModelDeclineRuleService(
+public sealed class ModelDeclineRuleService(
     NodeStore store, NodeDescriptionPublisher description, DeclinedHashMatcher hashes, SwarmHandle swarm, Clock clock)
     : PeriodicLoop(clock)
 {
@@ -24,6 +24,7 @@ internal sealed class ModelDeclineRuleService(
     private readonly Lock _lock = new();
     private readonly AsyncLock _publishing = new();
 
+    /// <inheritdoc/>
     protected override long IntervalMs => 5_000;
 
     /// <summary>The rules, ordered by number.</summary>
@@ -59,7 +60,8 @@ internal sealed class ModelDeclineRuleService(
     {
         var (hex, isFile) = (hash.InfoHash + hash.FileHash, hash.FileHash.Length > 0);
         if (!rule.IsEmpty || isFile && hash.InfoHash.Length > 0)
-            throw CommandException.Usage(ErrorCode.BadHash, "a hash must be a rule's only condition: add separate rules");
+            throw CommandException.Usage(
+                ErrorCode.BadHash, "a hash must be a rule's only condition: add separate rules");
         if (!hex.All(char.IsAsciiHexDigitLower) || hex.Length != 64 && (isFile || hex.Length != 40))
             throw CommandException.Usage(ErrorCode.BadHash, isFile
                 ? $"--file-hash '{hex}' is not a SHA-256 of 64 hex digits; `sha256sum FILE` prints one"
@@ -104,6 +106,7 @@ internal sealed class ModelDeclineRuleService(
         description.Refresh();
     }
 
+    /// <inheritdoc/>
     protected override Task RunOnceAsync(CancellationToken stopping) => PublishAsync(stopping);
 
     private static void Check(ModelDeclineRule rule)
@@ -132,7 +135,8 @@ internal sealed class ModelDeclineRuleService(
         if (licence.Length == 0 || licence.AsSpan().ContainsAny('*', '?')) return;
         var known = SpdxLicenceValidator.Check(licence);
         if (known.Licence is null)
-            throw CommandException.Usage(ErrorCode.BadLicence, $"{known.Reason}; for a pattern, use '*', as in CC-BY-NC-*");
+            throw CommandException.Usage(
+                ErrorCode.BadLicence, $"{known.Reason}; for a pattern, use '*', as in CC-BY-NC-*");
         if (licence.Contains(" AND ", StringComparison.OrdinalIgnoreCase) ||
             licence.Contains(" OR ", StringComparison.OrdinalIgnoreCase))
             throw CommandException.Usage(

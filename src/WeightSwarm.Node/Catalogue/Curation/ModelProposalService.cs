@@ -2,15 +2,15 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Networking.Manifests;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Catalogue.Curation;
 
 /// <summary>
 /// Reviews proposals: requests to add a model to the catalogue, made by members that may not add it themselves.
 /// </summary>
-internal sealed class ModelProposalService(
+public sealed class ModelProposalService(
     SigningKeySelector keys, CatalogueService catalogue, SwarmHandle swarm, ModelContentProvider contents,
     CommitProofProvider proofs, Clock clock)
 {

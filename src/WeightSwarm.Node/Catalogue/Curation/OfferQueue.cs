@@ -3,9 +3,9 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Core.Swarm.Migration;
 using WeightSwarm.Node.Networking.Gossip;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Catalogue.Curation;
 
@@ -14,7 +14,7 @@ namespace WeightSwarm.Node.Catalogue.Curation;
 /// to, and otherwise asks for approval. Recomputes the <see cref="OfferPlan"/> periodically and whenever
 /// the catalogue changes.
 /// </summary>
-internal sealed partial class OfferQueue(
+public sealed partial class OfferQueue(
     NetworkMembershipService network, CatalogueService catalogue, NodeStore store, SwarmHandle swarm, Clock clock,
     ILogger<OfferQueue> log) : PeriodicLoop(clock)
 {
@@ -23,15 +23,17 @@ internal sealed partial class OfferQueue(
 
     private long _dueMs, _catalogueVersion = -1;
 
+    /// <inheritdoc/>
     protected override long IntervalMs => 1000;
 
+    /// <inheritdoc/>
     protected override bool WaitsFirst => true;
 
     /// <summary>
     /// Durably queues models for the catalogue and publishes the first batch. The caller must hold
     /// <see cref="NetworkMembershipService.LockAsync"/>.
     /// </summary>
-    internal async Task AddAsync(IEnumerable<PendingOffer> offers, CancellationToken cancellation)
+    public async Task AddAsync(IEnumerable<PendingOffer> offers, CancellationToken cancellation)
     {
         store.Offers.Save(offers);
         ScheduleIn(0);
@@ -46,6 +48,7 @@ internal sealed partial class OfferQueue(
             core => OfferPlan.CreateOverriding(core, [entry], Clock.Now.UnixMs), cancellation),
         cancellation);
 
+    /// <inheritdoc/>
     protected override async Task RunOnceAsync(CancellationToken stopping)
     {
         if (_catalogueVersion == swarm.CatalogueVersion && Clock.Now.MonotonicMs < Volatile.Read(ref _dueMs)) return;

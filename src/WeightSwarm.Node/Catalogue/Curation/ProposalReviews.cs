@@ -1,9 +1,9 @@
 using Google.Protobuf;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Records;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Catalogue.Curation;
 
@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.Catalogue.Curation;
 /// Finds proposals and remembers what the owner saw of them, because a proposer can replace one between its review and
 /// its acceptance. Thread-safe.
 /// </summary>
-internal sealed class ProposalReviews(SwarmHandle swarm, NodeStore store, SigningKeySelector keys)
+public sealed class ProposalReviews(SwarmHandle swarm, NodeStore store, SigningKeySelector keys)
 {
     /// <summary>The entries that <c>proposals</c> last listed.</summary>
     public IReadOnlyList<CatalogueEntry> Listed { get; set; } = [];

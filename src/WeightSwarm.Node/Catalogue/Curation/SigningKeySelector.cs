@@ -1,16 +1,16 @@
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Node.Networking.Gossip;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Catalogue.Curation;
 
 /// <summary>A key with which this node may write to the catalogue.</summary>
 /// <param name="Author">Signs records with the key.</param>
 /// <param name="Curator">The key's permissions; null for the founder's key, which is unrestricted.</param>
-internal sealed record CatalogueSigningKey(RecordSigner Author, Curator? Curator) : IDisposable
+public sealed record CatalogueSigningKey(RecordSigner Author, Curator? Curator) : IDisposable
 {
     internal NodeKey? Founder { get; init; }
 
@@ -22,7 +22,7 @@ internal sealed record CatalogueSigningKey(RecordSigner Author, Curator? Curator
 /// Selects the key that signs catalogue changes: the network founder's key if this node has it, otherwise the node's
 /// own key if the network's rules allow that key to add models.
 /// </summary>
-internal sealed class SigningKeySelector(
+public sealed class SigningKeySelector(
     NetworkMembershipService network, NodeKey own, StateFolder state, NodeStore store, SwarmHandle swarm,
     Clock clock)
 {
@@ -37,15 +37,16 @@ internal sealed class SigningKeySelector(
     }
 
     /// <exception cref="CommandException">This node has no key that may sign the model's catalogue entry.</exception>
-    public CatalogueSigningKey RequireForModel(string model) => FindForModel(model) ?? throw new CommandException(
+    internal CatalogueSigningKey RequireForModel(string model) => FindForModel(model) ?? throw new CommandException(
         CommandExitCode.Refused, ErrorCode.NoCurator,
         $"this node is not authorised to catalogue {model}; `weightswarm network curator list` shows who can");
 
     /// <summary>Returns this node's own key, with its permissions to add models.</summary>
-    public CatalogueSigningKey AsCurator(Curator curator) => new(CreateOwnSigner(), curator);
+    internal CatalogueSigningKey AsCurator(Curator curator) => new(CreateOwnSigner(), curator);
 
     /// <exception cref="CommandException">The node has no network.</exception>
-    public RecordSigner CreateOwnSigner() => new(own, network.Network ?? throw SwarmHandle.NoNetwork(), store.Sequence);
+    internal RecordSigner CreateOwnSigner() =>
+        new(own, network.Network ?? throw SwarmHandle.NoNetwork(), store.Sequence);
 
     /// <summary>Derives the key that signs a published site: from the founder's key if this node has it.</summary>
     public NodeKey DeriveSiteKey(NetworkId id)

@@ -7,13 +7,13 @@ using WeightSwarm.Node.Networking.Manifests;
 namespace WeightSwarm.Node.Catalogue.Provenance;
 
 /// <summary>A verified proof that a model's files belong to a Git commit, checked hash by hash.</summary>
-internal sealed record VerifiedCommitProof(GitCommitProof Proof, VerifiedCommit Chain);
+public sealed record VerifiedCommitProof(GitCommitProof Proof, VerifiedCommit Chain);
 
 /// <summary>The result of verifying that a model's files match the Git commit named as its revision.</summary>
 /// <param name="Proof">The verified proof, or null if there is none.</param>
 /// <param name="Compared">The result of comparing the files.</param>
 /// <param name="Problem">Why the proof is unavailable or invalid; empty if it is valid or never existed.</param>
-internal sealed record CommitProofResult(VerifiedCommitProof? Proof, CommitComparisonResult Compared, string Problem)
+public sealed record CommitProofResult(VerifiedCommitProof? Proof, CommitComparisonResult Compared, string Problem)
 {
     /// <summary>Whether the model has a commit proof, but it is invalid.</summary>
     public bool IsRejected { get; init; }
@@ -30,7 +30,7 @@ internal sealed record CommitProofResult(VerifiedCommitProof? Proof, CommitCompa
 /// Gets commit proofs (the Git objects that tie a model's files to a commit) from this node or its peers, and verifies
 /// them before use. An invalid proof is neither stored nor passed on, and the model is treated as having none.
 /// </summary>
-internal sealed partial class CommitProofProvider(PeerMetadataFetcher fetcher, ILogger<CommitProofProvider> log)
+public sealed partial class CommitProofProvider(PeerMetadataFetcher fetcher, ILogger<CommitProofProvider> log)
 {
     // Keyed by proof and entry, because a proof that is invalid for one model may be valid for another.
     private readonly ConcurrentDictionary<(Hash256 Proof, Hash256 Model, string Revision), string> _rejected = new();

@@ -1,5 +1,5 @@
 using WeightSwarm.Core.Content.Provenance;
-using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Catalogue.Provenance;
 
@@ -7,7 +7,7 @@ namespace WeightSwarm.Node.Catalogue.Provenance;
 /// <param name="Repository">An http or https URL without user information or a query.</param>
 /// <param name="Token">A bearer token for the server, or empty.</param>
 /// <param name="Addresses">The resolved addresses of the host, or of its proxy. Git connects only to these.</param>
-internal sealed record GitRemote(Uri Repository, string Token, IReadOnlyList<IPAddress> Addresses)
+public sealed record GitRemote(Uri Repository, string Token, IReadOnlyList<IPAddress> Addresses)
 {
     /// <summary>Opens git's connections if the daemon is bound to an interface; null lets git connect.</summary>
     public InterfaceBoundConnector? Connector { get; init; }
@@ -17,7 +17,7 @@ internal sealed record GitRemote(Uri Repository, string Token, IReadOnlyList<IPA
 }
 
 /// <summary>Uses git to obtain a commit's objects from a server or a local clone.</summary>
-internal sealed class GitCommitFetcher(Clock clock)
+public sealed class GitCommitFetcher(Clock clock)
 {
     // A commit without blobs is small, but a server that cannot filter them also sends the small files.
     private const long MaxFetchedBytes = 256 << 20;

@@ -1,6 +1,6 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
-using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Node.Catalogue.Provenance;
 
@@ -8,7 +8,7 @@ namespace WeightSwarm.Node.Catalogue.Provenance;
 /// The result of comparing a model's local files with its Git commit: the number and total size of the matching files.
 /// <c>Fault</c> names the first file that differs, and is empty if none does.
 /// </summary>
-internal sealed record CommitComparisonResult(int Files, long Bytes, string Fault);
+public sealed record CommitComparisonResult(int Files, long Bytes, string Fault);
 
 /// <summary>
 /// Verifies local files against the Git object ids in a commit. Only small files need this: the commit references large

@@ -6,11 +6,11 @@ namespace WeightSwarm.Node.Catalogue.Provenance;
 
 /// <summary>Gets a Git commit and the trees that lead to the given files.</summary>
 /// <exception cref="GitException">They are unavailable.</exception>
-internal delegate Task<GitCommitProof> CommitProofSource(
+public delegate Task<GitCommitProof> CommitProofSource(
     string commit, IReadOnlyList<string> paths, CancellationToken cancellation);
 
 /// <summary>Builds commit proofs: the Git objects that tie a model's files to the commit in its revision.</summary>
-internal sealed class GitCommitProofBuilder(ContentAddressedStore store)
+public sealed class GitCommitProofBuilder(ContentAddressedStore store)
 {
     /// <summary>
     /// Checks that every local file of a model matches its Git commit and, if so, stores the objects that prove it.

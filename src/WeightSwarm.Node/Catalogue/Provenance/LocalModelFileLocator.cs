@@ -5,7 +5,7 @@ using WeightSwarm.Node.Storage.Scrub;
 namespace WeightSwarm.Node.Catalogue.Provenance;
 
 /// <summary>Locates those files of a model that are completely stored on this node.</summary>
-internal static class LocalModelFileLocator
+public static class LocalModelFileLocator
 {
     /// <summary>Returns a function that gives a file's local path, or null if it is missing or incomplete.</summary>
     public static Func<ManifestFile, string?> CreatePathResolver(IStoredModelSource storedModels, Hash256 model)

@@ -1,11 +1,11 @@
 using System.ComponentModel;
 using System.Diagnostics;
-using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Node.Catalogue.Provenance;
 
 /// <summary>A failure to run git or to get a commit from it.</summary>
-internal sealed class GitException(string message, Exception? inner = null) : Exception(message, inner)
+public sealed class GitException(string message, Exception? inner = null) : Exception(message, inner)
 {
     /// <summary>Whether the failure is permanent, so that a retry would fail too.</summary>
     public bool IsFinal { get; init; }

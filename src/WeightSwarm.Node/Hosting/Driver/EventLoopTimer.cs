@@ -1,7 +1,7 @@
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Swarm;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Hosting.Driver;
 

@@ -1,9 +1,9 @@
 using WeightSwarm.Core.Cluster.Membership;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Networking.Gossip;
-using WeightSwarm.Node.Platform.Linux;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Lifecycle.Networks;
 
@@ -12,10 +12,10 @@ namespace WeightSwarm.Node.Lifecycle.Networks;
 /// <c>network join --at</c>: an invite holds only IP addresses. <c>Warning</c> says why the invite may not work from
 /// elsewhere, or is empty.
 /// </summary>
-internal sealed record InviteWithNotes(NetworkInvite Invite, HostAndPort? At, string Warning);
+public sealed record InviteWithNotes(NetworkInvite Invite, HostAndPort? At, string Warning);
 
 /// <summary>Creates invites with addresses of this node and of other members.</summary>
-internal sealed class InviteBuilder(
+public sealed class InviteBuilder(
     DaemonOptions options, SwarmHandle swarm, AdvertisedEndpoints endpoints, HostNameResolver names, Clock clock)
 {
     private const int MaxAddresses = 4;

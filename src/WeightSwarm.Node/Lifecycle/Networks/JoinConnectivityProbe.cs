@@ -1,17 +1,17 @@
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Node.Networking.Gossip;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Lifecycle.Networks;
 
 /// <summary>The addresses and DNS names at which a joining node looks for members.</summary>
-internal sealed record BootstrapTargets(
+public sealed record BootstrapTargets(
     NetworkId Network, IReadOnlyList<IPEndPoint> Addresses, IReadOnlyList<HostAndPort> Names);
 
 /// <summary>Dials the addresses given to <c>network join</c>, and reports whether any member is connected.</summary>
-internal sealed class JoinConnectivityProbe(
+public sealed class JoinConnectivityProbe(
     DaemonOptions options, SwarmHandle swarm, HostNameResolver names, AdvertisedEndpoints endpoints, Clock clock)
 {
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(5), _pollInterval = TimeSpan.FromMilliseconds(20);

@@ -4,12 +4,11 @@ using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Core.Swarm.Migration;
-using WeightSwarm.Node.Import.Downloads;
 using WeightSwarm.Node.Networking.Gossip;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Platform.Runtime;
 using OfferSelection = WeightSwarm.V1.OfferSelection;
 
 namespace WeightSwarm.Node.Lifecycle.Networks;
@@ -18,9 +17,10 @@ namespace WeightSwarm.Node.Lifecycle.Networks;
 /// Creates, joins and leaves networks while the daemon runs. Model files are never touched. Every
 /// <see cref="CommandException"/> is thrown before anything has changed.
 /// </summary>
-internal sealed class NetworkMembershipManager(
+public sealed class NetworkMembershipManager(
     NetworkMembershipService network, SwarmHandle swarm, NodeStore store, StateFolder state,
-    ReplicaWorkQueue replicas, DownloadJobManager jobs, IReadOnlyReplicaTable table, HostNameResolver names, Clock clock)
+    ReplicaWorkQueue replicas, IEnumerable<INetworkChangeListener> listeners, IReadOnlyReplicaTable table,
+    HostNameResolver names, Clock clock)
 {
     /// <summary>Creates a network with a new key.</summary>
     /// <param name="name">The network's name.</param>
@@ -57,7 +57,8 @@ internal sealed class NetworkMembershipManager(
     public async Task<(bool Changed, BootstrapTargets Targets)> JoinAsync(
         string text, IReadOnlyList<string> at, bool leaveCurrent, OfferSelection? offer, CancellationToken cancellation)
     {
-        var invite = NetworkInvite.Parse(text, out var problem) ?? throw CommandException.Usage(ErrorCode.BadInvite, problem);
+        var invite = NetworkInvite.Parse(text, out var problem)
+            ?? throw CommandException.Usage(ErrorCode.BadInvite, problem);
         var hosts = ParseHosts(at);
         var targets = new BootstrapTargets(
             invite.Network, [.. hosts.Select(host => host.EndPoint).OfType<IPEndPoint>().Union(invite.Addresses)],
@@ -73,6 +74,7 @@ internal sealed class NetworkMembershipManager(
         return (changed, targets);
     }
 
+    /// <summary>Leaves the network. Throws <see cref="CommandException"/> if the node has none.</summary>
     public async Task LeaveAsync(CancellationToken cancellation)
     {
         using var membership = await network.LockAsync(cancellation);
@@ -95,7 +97,7 @@ internal sealed class NetworkMembershipManager(
             Restrictions = models.Where(model => model.Restriction != OfferRestriction.None)
                 .ToDictionary(model => model.Entry.ModelId, model => model.Restriction),
         };
-        await jobs.StopForNetworkChangeAsync();
+        foreach (var listener in listeners) await listener.StopForNetworkChangeAsync();
         try
         {
             await replicas.ReplaceNetworkAsync(() => network.ReplaceAsync(change));
@@ -110,7 +112,8 @@ internal sealed class NetworkMembershipManager(
     {
         if (texts.Count > HostNameResolver.MaxNames)
             throw CommandException.Usage(
-                ErrorCode.BadAddress, $"--at is given {texts.Count} times; give it at most {HostNameResolver.MaxNames} times");
+                ErrorCode.BadAddress,
+                $"--at is given {texts.Count} times; give it at most {HostNameResolver.MaxNames} times");
         return [.. texts.Select(text => HostAndPort.Parse(text)
             ?? (HostAndPort.ParseHost(text) is { } host ? new HostAndPort(host, DaemonOptions.DefaultGossipPort) : null)
             ?? throw CommandException.Usage(

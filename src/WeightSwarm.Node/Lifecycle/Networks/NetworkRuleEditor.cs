@@ -4,13 +4,13 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Networking.Gossip;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Lifecycle.Networks;
 
 /// <summary>Changes the network's policy and the replica targets of individual models.</summary>
-internal sealed class NetworkRuleEditor(
+public sealed class NetworkRuleEditor(
     NetworkMembershipService network, SigningKeySelector keys, CatalogueService catalogue, SwarmHandle swarm)
 {
     /// <summary>Applies a change to the network rules and signs them. Returns the previous rules.</summary>

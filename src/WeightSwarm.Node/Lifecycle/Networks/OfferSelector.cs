@@ -1,8 +1,8 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Swarm;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Platform.Runtime;
 using OfferSelection = WeightSwarm.V1.OfferSelection;
 
 namespace WeightSwarm.Node.Lifecycle.Networks;
@@ -12,11 +12,11 @@ namespace WeightSwarm.Node.Lifecycle.Networks;
 /// node. A model with a <c>Restriction</c> is offered only if the user names it on the command line. <c>IsUnshared</c>
 /// means that the user ran <c>unshare</c> on it.
 /// </summary>
-internal sealed record OfferCandidate(
+public sealed record OfferCandidate(
     CatalogueEntry Entry, int Slices, OfferRestriction Restriction, bool IsUnshared);
 
 /// <summary>Selects the local models that the user asked to offer to a network's catalogue.</summary>
-internal static class OfferSelector
+public static class OfferSelector
 {
     /// <summary>Lists all local models, ordered by name.</summary>
     public static IReadOnlyList<OfferCandidate> Load(NodeStore store, IReadOnlyReplicaTable table)
@@ -32,7 +32,7 @@ internal static class OfferSelector
     /// Marks the local models that the next network must not be offered by default, when this node leaves its current
     /// one: those that the current network has withdrawn, and those that come from it if it is private.
     /// </summary>
-    public static IReadOnlyList<OfferCandidate> ApplyDeparture(
+    internal static IReadOnlyList<OfferCandidate> ApplyDeparture(
         IReadOnlyList<OfferCandidate> models, SwarmCore? core)
     {
         if (core?.View is not { } view) return models;

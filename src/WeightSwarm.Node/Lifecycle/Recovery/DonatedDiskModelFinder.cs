@@ -1,12 +1,12 @@
-using WeightSwarm.Node.Platform.Linux;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Lifecycle.Recovery;
 
 /// <summary>Finds model folders, given a donated folder or a path above or inside one. Read-only.</summary>
-internal sealed class DonatedDiskModelFinder
+public sealed class DonatedDiskModelFinder
 {
     // Deep enough for home/USER/.local/state/weightswarm/donation on the system disk of a dead machine.
     private const int MaxDepth = 6;
@@ -44,7 +44,8 @@ internal sealed class DonatedDiskModelFinder
             ErrorCode.NotAFolder,
             $"{disk} is not a folder; mount the disk, and specify its mount point or the donated folder"),
         null when error == LinuxFileSyscalls.NotFound => throw new CommandException(
-            CommandExitCode.NotFound, ErrorCode.NoSuchPath, $"there is no folder {disk}; check the path, or mount the disk"),
+            CommandExitCode.NotFound, ErrorCode.NoSuchPath,
+            $"there is no folder {disk}; check the path, or mount the disk"),
         null => throw CommandException.NotReadable(
             $"{disk} cannot be read: {LinuxFileSyscalls.Describe(error)}; try with sudo"),
     };

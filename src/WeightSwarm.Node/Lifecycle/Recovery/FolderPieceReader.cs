@@ -1,7 +1,7 @@
 using Microsoft.Win32.SafeHandles;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Networking.Manifests;
-using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Node.Lifecycle.Recovery;
 
@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Lifecycle.Recovery;
 /// Reads unverified torrent pieces from one model folder, whether its files are sparse or split into slices of
 /// <c>slicePieces</c> pieces (at least 1).
 /// </summary>
-internal sealed class FolderPieceReader(Metainfo metainfo, string folder, int slicePieces) : IDisposable
+public sealed class FolderPieceReader(Metainfo metainfo, string folder, int slicePieces) : IDisposable
 {
     private readonly LocalPieceSource _files = new(
         Path.Combine(folder, metainfo.Name),
@@ -21,17 +21,17 @@ internal sealed class FolderPieceReader(Metainfo metainfo, string folder, int sl
     private SafeFileHandle? _handle;
     private long _length;
 
-    public string Folder => folder;
+    internal string Folder => folder;
 
     /// <summary>The first I/O error; null if there was none.</summary>
-    public string? Error { get; private set; }
+    internal string? Error { get; private set; }
 
     /// <summary>Opens a model folder. If it has one file per slice, infers the slice size from those files.</summary>
-    public static FolderPieceReader Open(Metainfo metainfo, string folder, RecoverableModel model) =>
+    internal static FolderPieceReader Open(Metainfo metainfo, string folder, RecoverableModel model) =>
         new(metainfo, folder, SliceSizeDetector.Detect(metainfo, folder, model) ?? metainfo.Pieces);
 
     /// <summary>Whether the file system has data in the piece's range. Reads none of it.</summary>
-    public bool HasData(int piece)
+    internal bool HasData(int piece)
     {
         var (path, offset) = _files.Locate(piece);
         if (Seek(path, piece / slicePieces) is not { } handle) return false;
@@ -40,7 +40,7 @@ internal sealed class FolderPieceReader(Metainfo metainfo, string folder, int sl
     }
 
     /// <summary>Fills a buffer of the piece's size; false if the piece is absent or unreadable.</summary>
-    public bool TryRead(int piece, Span<byte> buffer)
+    internal bool TryRead(int piece, Span<byte> buffer)
     {
         if (!HasData(piece)) return false;
         try
@@ -54,6 +54,7 @@ internal sealed class FolderPieceReader(Metainfo metainfo, string folder, int sl
         }
     }
 
+    /// <inheritdoc/>
     public void Dispose() => _handle?.Dispose();
 
     private SafeFileHandle? Seek(string path, int slice)

@@ -4,7 +4,7 @@ using WeightSwarm.Node.Networking.Manifests;
 namespace WeightSwarm.Node.Lifecycle.Recovery;
 
 /// <summary>Reads each piece from the first disk on which it matches its hash. Holds one piece in memory.</summary>
-internal sealed class MultiDiskPieceReader(Metainfo metainfo, RecoverableModel model) : IDisposable
+public sealed class MultiDiskPieceReader(Metainfo metainfo, RecoverableModel model) : IDisposable
 {
     private readonly List<FolderPieceReader> _sources =
         [.. model.Folders.Select(f => FolderPieceReader.Open(metainfo, f, model))];
@@ -21,6 +21,7 @@ internal sealed class MultiDiskPieceReader(Metainfo metainfo, RecoverableModel m
     /// <summary>Whether any disk has data where the piece belongs; it is not verified.</summary>
     public bool HasData(int piece) => _sources.Exists(source => source.HasData(piece));
 
+    /// <summary>Whether another folder has a piece with the right hash.</summary>
     public bool IsIntactIn(FolderPieceReader source, int piece) =>
         source.TryRead(piece, GetBuffer(piece)) && ComputeHash(piece) == metainfo.GetPieceHashV2(piece);
 
@@ -42,6 +43,7 @@ internal sealed class MultiDiskPieceReader(Metainfo metainfo, RecoverableModel m
         return zeros == metainfo.GetPieceHashV2(piece) ? buffer : [];
     }
 
+    /// <inheritdoc/>
     public void Dispose()
     {
         foreach (var source in _sources) source.Dispose();

@@ -1,13 +1,13 @@
 using WeightSwarm.Node.Networking.Gossip;
-using WeightSwarm.Node.Platform.Linux;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Lifecycle.Recovery;
 
 /// <summary>Takes over a donated folder, with its models, from a node that no longer exists. Deletes nothing.</summary>
-internal sealed class OrphanedDonationImporter(
+public sealed class OrphanedDonationImporter(
     DonationLedger ledger, RecoveryMetadataImporter importer, GossipStreamTable streams, IReadOnlyReplicaTable table,
     Clock clock)
 {

@@ -3,8 +3,8 @@ using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Node.Networking.Manifests;
-using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Node.Lifecycle.Recovery;
 
@@ -13,7 +13,7 @@ namespace WeightSwarm.Node.Lifecycle.Recovery;
 /// metadata: a catalogue entry, manifest and .torrent. The metadata is untrusted, so reads are bounded, and a file is
 /// used only if it matches its hash in the entry. A signature detects damage, but not a forged disk.
 /// </summary>
-internal sealed record RecoverableModel(Hash256 Id, IReadOnlyList<string> Folders)
+public sealed record RecoverableModel(Hash256 Id, IReadOnlyList<string> Folders)
 {
     private static readonly EcdsaVerifier _verifier = new();
 
@@ -25,7 +25,7 @@ internal sealed record RecoverableModel(Hash256 Id, IReadOnlyList<string> Folder
         .OrderByDescending(copy => copy.Evidence).Select(copy => copy.Entry).Where(e => e.ModelId == Id)];
 
     /// <summary>Reads the usable copies of the catalogue entry in a model's folder, the most reliable first.</summary>
-    public static IEnumerable<CatalogueEntry> ReadEntries(string folder) =>
+    internal static IEnumerable<CatalogueEntry> ReadEntries(string folder) =>
         ReadCopies(folder).Select(copy => copy.Entry);
 
     private static IEnumerable<(CatalogueEntry Entry, Evidence Evidence)> ReadCopies(string folder)
@@ -76,12 +76,13 @@ internal sealed record RecoverableModel(Hash256 Id, IReadOnlyList<string> Folder
     /// Whether a public network is known to have catalogued the model. Only such a network leaves its id on the disk,
     /// and the entry's signature cannot be verified without it.
     /// </summary>
-    public bool IsKnownPublic() =>
+    internal bool IsKnownPublic() =>
         Folders.SelectMany(ReadCopies).Any(copy => copy.Evidence == Evidence.Signature && copy.Entry.ModelId == Id);
 
-    public byte[]? ReadTorrent(CatalogueEntry entry) =>
+    internal byte[]? ReadTorrent(CatalogueEntry entry) =>
         Find(RecoveryMetadataFiles.Torrent, entry.MetainfoBytes, entry.MetainfoHash);
 
+    /// <summary>Reads the commit proof; null if the entry has none, or no folder has it intact.</summary>
     public byte[]? ReadProof(CatalogueEntry entry) =>
         entry.ProofHash is { } hash ? Find(RecoveryMetadataFiles.Proof, GitCommitProof.MaxBytes, hash) : null;
 

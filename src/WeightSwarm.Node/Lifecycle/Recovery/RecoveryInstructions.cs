@@ -4,7 +4,7 @@ using WeightSwarm.Node.Networking.Manifests;
 namespace WeightSwarm.Node.Lifecycle.Recovery;
 
 /// <summary>The instructions that are stored on a donated disk for whoever finds it.</summary>
-internal static class RecoveryInstructions
+public static class RecoveryInstructions
 {
     /// <summary>The recovery instructions that are written to the top of a donated folder.</summary>
     public const string Donation = """
@@ -27,7 +27,7 @@ internal static class RecoveryInstructions
         """;
 
     /// <summary>Formats a model's provenance and the steps to recover it.</summary>
-    public static string DescribeModel(ModelContent content)
+    internal static string DescribeModel(ModelContent content)
     {
         var entry = content.Entry;
         return string.Create(CultureInfo.InvariantCulture, $$"""
@@ -74,7 +74,7 @@ internal static class RecoveryInstructions
     }
 
     /// <summary>Formats the first lines of <see cref="DescribeModel"/>, which no hash can confirm.</summary>
-    public static string DescribeEntry(CatalogueEntry entry) => $"""
+    internal static string DescribeEntry(CatalogueEntry entry) => $"""
         Model:        {Sanitise(entry.Model)}
         Revision:     {Sanitise(entry.Revision)}
         Licence:      {Sanitise(entry.Licence)}

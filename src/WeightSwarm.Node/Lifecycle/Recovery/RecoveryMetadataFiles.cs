@@ -8,12 +8,12 @@ using WeightSwarm.Node.Storage.Donations;
 namespace WeightSwarm.Node.Lifecycle.Recovery;
 
 /// <summary>A model's signed catalogue entry, and the network that it was signed for.</summary>
-internal sealed record SignedCatalogueEntry(Record Record, NetworkId Network, bool IsPrivate);
+public sealed record SignedCatalogueEntry(Record Record, NetworkId Network, bool IsPrivate);
 
 /// <summary>The names and contents of the files in a model's metadata folder; see docs/guides/recovery.md.</summary>
-internal static class RecoveryMetadataFiles
+public static class RecoveryMetadataFiles
 {
-    public const string Torrent = DonationStructure.TorrentFile, Manifest = "manifest.pb", Entry = "entry.pb",
+    internal const string Torrent = DonationStructure.TorrentFile, Manifest = "manifest.pb", Entry = "entry.pb",
         Envelope = "signed-entry.pb", Network = "network-id.txt", Proof = "commit-proof.pb",
         Checksums = "SHA256SUMS", Layout = "layout.tsv", Readme = "README.txt";
 

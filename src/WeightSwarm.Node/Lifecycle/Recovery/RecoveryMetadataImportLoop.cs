@@ -1,8 +1,8 @@
-using WeightSwarm.Node.Platform.Disks;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Platform.Disks;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Lifecycle.Recovery;
 
@@ -12,7 +12,8 @@ namespace WeightSwarm.Node.Lifecycle.Recovery;
 /// (<see cref="DonationInUseCheck"/>), even while <c>LocalReplicaEventLoop</c> is busy.
 /// </summary>
 internal sealed partial class RecoveryMetadataImportLoop(
-    RecoveryMetadataImporter importer, RecoveryMetadataWriter writer, DonationLedger ledger, IReadOnlyReplicaTable table,
+    RecoveryMetadataImporter importer, RecoveryMetadataWriter writer, DonationLedger ledger,
+    IReadOnlyReplicaTable table,
     NodeStore store, Clock clock, ILogger<RecoveryMetadataImportLoop> log) : PeriodicLoop(clock)
 {
     private const long RetryMs = 600_000;

@@ -9,13 +9,13 @@ namespace WeightSwarm.Node.Lifecycle.Recovery;
 /// Copies the recovery metadata of a donated folder into the node's database, so that the node can verify and serve the
 /// model files without any peer. Nothing is added to a catalogue.
 /// </summary>
-internal sealed class RecoveryMetadataImporter(NodeStore store)
+public sealed class RecoveryMetadataImporter(NodeStore store)
 {
     /// <summary>
     /// Imports the recovery metadata that the database lacks, and returns the models for which neither the database nor
     /// the disk has usable metadata. Idempotent.
     /// </summary>
-    public IReadOnlyList<Hash256> Import(string donation, CancellationToken cancellation)
+    internal IReadOnlyList<Hash256> Import(string donation, CancellationToken cancellation)
     {
         List<Hash256> unknown = [];
         foreach (var (id, folder) in DonationStructure.ListModels(donation))

@@ -1,14 +1,14 @@
 using System.Collections.Concurrent;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Networking.Manifests;
-using WeightSwarm.Node.Platform.Disks;
-using WeightSwarm.Node.Platform.Linux;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Platform.Disks;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Lifecycle.Recovery;
 
@@ -18,8 +18,8 @@ namespace WeightSwarm.Node.Lifecycle.Recovery;
 /// detect damage.
 /// </summary>
 internal sealed class RecoveryMetadataUpdateLoop(
-    RecoveryMetadataWriter writer, IReadOnlyReplicaTable table, DonationLedger ledger, NodeStore store, SwarmHandle swarm,
-    Clock clock) : PeriodicLoop(clock), IModelFolderObserver, IDiagnosticSource
+    RecoveryMetadataWriter writer, IReadOnlyReplicaTable table, DonationLedger ledger, NodeStore store,
+    SwarmHandle swarm, Clock clock) : PeriodicLoop(clock), IModelFolderObserver, IDiagnosticSource
 {
     // A pass looks at every model, so the interval grows with their number, up to one planning interval.
     private const long MinIntervalMs = 5000, IntervalMsPerModel = 30;

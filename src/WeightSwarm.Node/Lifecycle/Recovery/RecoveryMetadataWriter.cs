@@ -1,8 +1,8 @@
 using WeightSwarm.Node.Networking.Manifests;
-using WeightSwarm.Node.Platform.Disks;
-using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Platform.Disks;
+using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Node.Lifecycle.Recovery;
 
@@ -89,7 +89,8 @@ internal sealed class RecoveryMetadataWriter(NodeStore store, DonationLedger led
         using var reservation = ledger.TryReserveMetadata(donation, Math.Max(0, neededBytes - before));
         if (reservation is null) return false;
         var namesNetwork = Path.GetFileName(path) is RecoveryMetadataFiles.Envelope or RecoveryMetadataFiles.Network;
-        DiskFiles.WriteAtomically(path, bytes, namesNetwork ? Mode0640 : Mode0640 | UnixFileMode.OtherRead, replace: true);
+        DiskFiles.WriteAtomically(
+            path, bytes, namesNetwork ? Mode0640 : Mode0640 | UnixFileMode.OtherRead, replace: true);
         ledger.AddUsed(donation, Measure(path) - before);
         return true;
     }

@@ -5,8 +5,9 @@ using WeightSwarm.Node.State.Diagnostics;
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
 /// <summary>Reports copies on other nodes that failed an audit.</summary>
-internal sealed class AuditDiagnostics : IDiagnosticSource
+public sealed class AuditDiagnostics : IDiagnosticSource
 {
+    /// <inheritdoc/>
     public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot)
     {
         if (snapshot?.Reach is not { } reach) return [];

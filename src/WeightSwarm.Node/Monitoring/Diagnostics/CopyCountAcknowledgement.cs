@@ -1,11 +1,11 @@
 using WeightSwarm.Core.Replication.Planning.Alerts;
 using WeightSwarm.Core.Replication.Planning.Counting;
-using WeightSwarm.Node.Platform.Linux;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
@@ -43,8 +43,9 @@ internal sealed record AcceptedCopies(int? Nodes, int SingleCopyModels = 0, stri
 /// Records that the owner accepts the few copies that a small network can hold, or the single copy of a node that is
 /// alone. This only turns the warnings about it into a note; replication and risk levels are unaffected. Thread-safe.
 /// </summary>
-internal sealed class CopyCountAcknowledgement(NodeStore store, SwarmHandle swarm, DonationLedger ledger, Clock clock)
+public sealed class CopyCountAcknowledgement(NodeStore store, SwarmHandle swarm, DonationLedger ledger, Clock clock)
 {
+    /// <summary>The command with which the owner accepts a network without a spare node.</summary>
     public const string FewCopiesCommand = "weightswarm acknowledge few-copies";
 
     // Keeps a check from writing back an acknowledgement that the owner has just replaced or withdrawn.
@@ -72,7 +73,8 @@ internal sealed class CopyCountAcknowledgement(NodeStore store, SwarmHandle swar
     {
         var (id, reach) = await ReadAsync(cancellation);
         if (reach is null)
-            throw Refuse(ErrorCode.NotJoined, "this node has not reached its network yet: `weightswarm doctor` shows why");
+            throw Refuse(
+                ErrorCode.NotJoined, "this node has not reached its network yet: `weightswarm doctor` shows why");
         if (NetworkDiagnostics.HasSpareNode(reach.View, reach.Now))
             throw Refuse(
                 ErrorCode.HasSpareNode,
@@ -88,8 +90,10 @@ internal sealed class CopyCountAcknowledgement(NodeStore store, SwarmHandle swar
         }
     }
 
+    /// <summary>Reports models with a single copy as problems again.</summary>
     public void WithdrawSingleCopy() => _singleCopy.Save(null);
 
+    /// <summary>Reports the lack of a spare node as a problem again.</summary>
     public void WithdrawFewCopies()
     {
         lock (_lock) _fewCopies.Save(null);
@@ -99,7 +103,7 @@ internal sealed class CopyCountAcknowledgement(NodeStore store, SwarmHandle swar
     /// Returns what the owner has accepted, or null. An acknowledgement follows the network as it improves, and ends
     /// when it is no longer needed, so that a later loss is always reported.
     /// </summary>
-    public AcceptedCopies? Find(PeerReachability reach)
+    internal AcceptedCopies? Find(PeerReachability reach)
     {
         if (swarm.Network is not { } id) return null;
         if (_singleCopy.Get() == id.ToString())
@@ -140,7 +144,8 @@ internal sealed class CopyCountAcknowledgement(NodeStore store, SwarmHandle swar
     private static int CountSingleCopyModels(PeerReachability reach) =>
         ModelHealthReport.Compute(reach).Models.Count(model => model.Counted < model.Needed);
 
-    private static CommandException Refuse(ErrorCode code, string message) => new(CommandExitCode.Refused, code, message);
+    private static CommandException Refuse(ErrorCode code, string message) =>
+        new(CommandExitCode.Refused, code, message);
 
     private static void TryWrite(Action write)
     {

@@ -1,6 +1,6 @@
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
@@ -8,7 +8,7 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 /// Collects this node's current problems. A problem exists only while its source reports it; only its start time is
 /// remembered. Thread-safe.
 /// </summary>
-internal sealed class DiagnosticCollector(IEnumerable<IDiagnosticSource> sources, SwarmHandle swarm, Clock clock)
+public sealed class DiagnosticCollector(IEnumerable<IDiagnosticSource> sources, SwarmHandle swarm, Clock clock)
 {
     private readonly Lock _lock = new();
     private Dictionary<(string Kind, string About), long> _since = [];

@@ -3,7 +3,7 @@ using WeightSwarm.Node.State.Diagnostics;
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
 /// <summary>Holds the node's problems as found by the latest background health check. Thread-safe.</summary>
-internal sealed class DiagnosticResultCache
+public sealed class DiagnosticResultCache
 {
     private volatile IReadOnlyList<Diagnostic>? _all;
 
@@ -11,7 +11,7 @@ internal sealed class DiagnosticResultCache
     public IReadOnlyList<Diagnostic>? All => _all;
 
     /// <summary>Raised with the result of each check.</summary>
-    public event Action<IReadOnlyList<Diagnostic>>? Checked;
+    internal event Action<IReadOnlyList<Diagnostic>>? Checked;
 
     internal void Set(IReadOnlyList<Diagnostic> diagnostics)
     {

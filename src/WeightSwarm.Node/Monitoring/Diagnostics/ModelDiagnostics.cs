@@ -3,10 +3,10 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.Planning.Alerts;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Node.Networking.Gossip;
-using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 

@@ -10,12 +10,13 @@ using WeightSwarm.Node.Storage.Donations;
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
 /// <summary>Reports when this node has no network, cannot reach other nodes, or has too few of them.</summary>
-internal sealed class NetworkDiagnostics(
+public sealed class NetworkDiagnostics(
     DonationLedger ledger, NetworkMembershipService network, PortForwardingAdvice ports,
     CopyCountAcknowledgement acknowledgement) : IDiagnosticSource
 {
     private const string InviteRemedy = "Invite someone at another location: `weightswarm invite`";
 
+    /// <inheritdoc/>
     public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot)
     {
         if (snapshot is null) return [NoNetwork];
@@ -93,7 +94,7 @@ internal sealed class NetworkDiagnostics(
         $"{(standing == MemberStanding.Blocked ? "unblock" : "approve")} {self}\"");
 
     /// <summary>Updates this node's donated space in a view, because its published record lags by minutes.</summary>
-    public static SwarmView WithCurrentDonations(SwarmView view, DonationLedger ledger)
+    internal static SwarmView WithCurrentDonations(SwarmView view, DonationLedger ledger)
     {
         var donated = ledger.DonatedBytes;
         if (!view.Nodes.TryGetValue(view.Self, out var self) || self.DonatedBytes == donated) return view;
@@ -111,7 +112,7 @@ internal sealed class NetworkDiagnostics(
         "`weightswarm network join INVITE`");
 
     /// <summary>Returns the remedy for too few nodes. A copy that has failed cannot be acknowledged.</summary>
-    public static string GetInviteRemedy(PeerReachability reach) =>
+    internal static string GetInviteRemedy(PeerReachability reach) =>
         !reach.Others.Any()
             ? $"{InviteRemedy}. Or, to use this machine on its own: `weightswarm acknowledge single-copy`"
         : reach.View.Watched.Any(new AlertEvaluator(reach).HasFailedCopy) ? InviteRemedy
@@ -119,13 +120,13 @@ internal sealed class NetworkDiagnostics(
             $"`{CopyCountAcknowledgement.FewCopiesCommand}`";
 
     /// <summary>Creates the problem of a node that has joined, but has not received the network rules yet.</summary>
-    internal static Diagnostic CreateNotJoined(string portAdvice) => new(
+    public static Diagnostic CreateNotJoined(string portAdvice) => new(
         DiagnosticKinds.NobodyOnline, "", "This node has joined a network but has not reached any of its nodes yet",
         (portAdvice.Length == 0 ? "The" : $"{portAdvice}. If a member's ports are already open, the") +
         " addresses in the invite may be out of date: ask for a new one and run `weightswarm network join INVITE`");
 
     /// <summary>Creates the problem of a node that is cut off; only a note if the others are away as usual.</summary>
-    internal static Diagnostic CreateIsolated(PeerReachability reach, string portAdvice)
+    public static Diagnostic CreateIsolated(PeerReachability reach, string portAdvice)
     {
         var others = reach.Others.ToList();
         if (!others.Exists(node => reach.IsOnline(node.Id))
@@ -155,7 +156,8 @@ internal sealed class NetworkDiagnostics(
         return ids.Exists(id => view.GetName(id).Length > 0) ? $". {label}: {SentenceFormatter.JoinFirst(listed)}" : "";
     }
 
-    internal static Diagnostic CreateNoSpareNode(PeerReachability reach, string portAdvice) => new(
+    /// <summary>Creates the problem of a network in which no node could take another copy.</summary>
+    public static Diagnostic CreateNoSpareNode(PeerReachability reach, string portAdvice) => new(
         DiagnosticKinds.NoSpareNode, "",
         !reach.Others.Any()
             ? "This node is alone in its network, so its models have no other copy" + (portAdvice.Length == 0 ? ""
@@ -166,10 +168,11 @@ internal sealed class NetworkDiagnostics(
         GetInviteRemedy(reach));
 
     /// <summary>Whether the network could still reach its replica target after losing one failure domain.</summary>
-    public static bool HasSpareNode(SwarmView view, Instant now) => CountStoring(view, now) > view.Policy.Copies;
+    internal static bool HasSpareNode(SwarmView view, Instant now) => CountStoring(view, now) > view.Policy.Copies;
 
     /// <summary>Counts the independent copies that the network could hold.</summary>
-    public static int CountStoring(SwarmView view, Instant now) => CountIndependent(view, ListStoringNodes(view, now));
+    internal static int CountStoring(SwarmView view, Instant now) =>
+        CountIndependent(view, ListStoringNodes(view, now));
 
     /// <summary>Lists the nodes that donate space or hold copies, and are neither draining nor long absent.</summary>
     internal static List<NodeView> ListStoringNodes(SwarmView view, Instant now)

@@ -6,8 +6,9 @@ using WeightSwarm.Core.Replication.OriginChecks;
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
 /// <summary>Describes whether a model is still available, unchanged, at the URL that it came from.</summary>
-internal static class OriginStatusMessages
+public static class OriginStatusMessages
 {
+    /// <summary>Returns the host name of a model's origin, or "its origin" if it is unknown.</summary>
     public static string GetHost(ModelView model, ReplicationPolicy policy) =>
         OriginLocation.FromEntry(model.Entry, policy)?.Files.Host ?? "its origin";
 

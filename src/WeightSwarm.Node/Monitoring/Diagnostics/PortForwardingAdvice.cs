@@ -1,10 +1,10 @@
 using WeightSwarm.Node.Networking.Gossip;
-using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
 /// <summary>Names the ports that a member must forward so that nodes behind NAT can connect.</summary>
-internal sealed class PortForwardingAdvice(AdvertisedEndpoints endpoints, DaemonOptions options)
+public sealed class PortForwardingAdvice(AdvertisedEndpoints endpoints, DaemonOptions options)
 {
     /// <summary>The advice, without a final full stop. Empty on loopback, where there is no NAT.</summary>
     public string Text =>

@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 /// Detects that replicas do not count because nodes share one subnet or have only private addresses, as on a LAN or a
 /// WireGuard or Tailscale VPN.
 /// </summary>
-internal static class SharedSubnetCheck
+public static class SharedSubnetCheck
 {
     private const string Command = "weightswarm network set --domains node";
 

@@ -1,6 +1,6 @@
-using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 

@@ -9,8 +9,9 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 /// Reports models that cannot be restored or copied because nodes cannot connect to each other. An unreachable node is
 /// not reported if its models can still be restored and copied.
 /// </summary>
-internal sealed class UnreachableHolderDiagnostics(PortForwardingAdvice ports) : IDiagnosticSource
+public sealed class UnreachableHolderDiagnostics(PortForwardingAdvice ports) : IDiagnosticSource
 {
+    /// <inheritdoc/>
     public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot) =>
         snapshot?.Reach is { } reach && Check(reach, ports.Text) is { } diagnostic ? [diagnostic] : [];
 
@@ -18,7 +19,7 @@ internal sealed class UnreachableHolderDiagnostics(PortForwardingAdvice ports) :
     /// Reports models that cannot be restored or copied because the nodes that store them are unreachable. Returns null
     /// if there are no such models, if this node has no peers, or if it only lacks a relay that is away as usual.
     /// </summary>
-    internal static Diagnostic? Check(PeerReachability reach, string portAdvice)
+    public static Diagnostic? Check(PeerReachability reach, string portAdvice)
     {
         if (!reach.Connectivity.HasPeers || reach.View.Nodes.Values.All(node => node.IsDialable)) return null;
         var items = new AlertEvaluator(reach).Classify(each => Find(each).Select(model => model.Name).Distinct());
@@ -69,7 +70,8 @@ internal sealed class UnreachableHolderDiagnostics(PortForwardingAdvice ports) :
         }
     }
 
-    internal static string GetRemedy(PeerReachability reach, string portAdvice) =>
+    /// <summary>Says how to get a path to holders that this node cannot reach.</summary>
+    public static string GetRemedy(PeerReachability reach, string portAdvice) =>
         reach.Connectivity.HasRelay
             ? "Ask the owners of nodes with an older version to upgrade, or to forward their ports"
             : (portAdvice.Length > 0 ? $"{portAdvice}. " : "")

@@ -1,13 +1,13 @@
 using WeightSwarm.Core.Replication.Planning.Counting;
-using WeightSwarm.Node.Platform.Runtime;
-using WeightSwarm.Node.Platform.Threading;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Runtime;
+using WeightSwarm.Platform.Threading;
 
 namespace WeightSwarm.Node.Monitoring.History;
 
 /// <summary>Records the network's events, and the copy counts for the charts. Thread-safe.</summary>
-internal sealed partial class HistoryRecorder(
+public sealed partial class HistoryRecorder(
     SwarmHandle swarm, Clock clock, NodeStore store, ILogger<HistoryRecorder> log) : PeriodicLoop(clock)
 {
     private readonly AsyncLock _lock = new();
@@ -18,11 +18,13 @@ internal sealed partial class HistoryRecorder(
     /// <summary>The latest count of <see cref="ReplicaCountHistoryStore.AllModels"/>, and its target.</summary>
     public (int Copies, int Target) Total { get; private set; }
 
+    /// <inheritdoc/>
     protected override long IntervalMs => swarm.PollTimings.PlanMs;
 
     /// <summary>Brings the history up to date. On a full disk, new events stay in memory.</summary>
     public Task RefreshAsync(CancellationToken cancellation) => RecordAsync(isForced: true, cancellation);
 
+    /// <inheritdoc/>
     protected override Task RunOnceAsync(CancellationToken stopping) => RecordAsync(isForced: false, stopping);
 
     private async Task RecordAsync(bool isForced, CancellationToken cancellation)

@@ -7,25 +7,25 @@ namespace WeightSwarm.Node.Monitoring.Notifications;
 /// A problem that the owner is notified of once per affected item. <c>About</c> names the item: a folder, model or
 /// node. It is empty if the problem affects this node.
 /// </summary>
-internal sealed record Alert(Diagnostic Diagnostic, string About)
+public sealed record Alert(Diagnostic Diagnostic, string About)
 {
     /// <summary>Identifies the alert from one run of the diagnostics to the next.</summary>
-    public (string Name, string About) Key => (Diagnostic.Kind.Name, About);
+    internal (string Name, string About) Key => (Diagnostic.Kind.Name, About);
 
     /// <summary>Whether it is too early to send the alert. One that was already sent is not resolved either.</summary>
-    public bool IsDeferred { get; init; }
+    internal bool IsDeferred { get; init; }
 
     /// <summary>
     /// The alert's description. If the problem lists affected folders, models or nodes, the text names only the one
     /// that this alert is about.
     /// </summary>
-    public string Text => Diagnostic.Items.Count == 0 ? Diagnostic.Text : $"{About}: {Diagnostic.Kind.Meaning}";
+    internal string Text => Diagnostic.Items.Count == 0 ? Diagnostic.Text : $"{About}: {Diagnostic.Kind.Meaning}";
 
     /// <summary>
     /// Returns the distinct alerts for diagnostics, in the same order. Skips a diagnostic of the lowest severity unless
     /// it has <see cref="Diagnostic.Items"/>.
     /// </summary>
-    public static IReadOnlyList<Alert> FromDiagnostics(IEnumerable<Diagnostic> diagnostics) =>
+    internal static IReadOnlyList<Alert> FromDiagnostics(IEnumerable<Diagnostic> diagnostics) =>
     [
         .. diagnostics.Where(diagnostic => diagnostic.Kind.Severity > Severity.Note || diagnostic.Items.Count > 0)
             .SelectMany(diagnostic =>
@@ -42,5 +42,5 @@ internal sealed record Alert(Diagnostic Diagnostic, string About)
 /// The changes that a notification recipient has not been sent yet: new alerts (most severe first) and resolved alerts.
 /// Also counts the earlier alerts that still need attention.
 /// </summary>
-internal sealed record AlertChanges(
+public sealed record AlertChanges(
     ImmutableArray<Alert> Raised, ImmutableArray<ProblemNotification> Resolved, int OtherCount);

@@ -8,26 +8,26 @@ namespace WeightSwarm.Node.Monitoring.Notifications;
 /// An immutable message to the node's owner: a one-line title short enough for a phone's lock screen, and each alert
 /// with its remedy. The changes are empty for a test or a heartbeat.
 /// </summary>
-internal sealed record Notification(string Title, string Body, AlertChanges Changes)
+public sealed record Notification(string Title, string Body, AlertChanges Changes)
 {
     private const int MaxNamed = 3, MaxItems = 10, MaxLineBytes = 1400, MaxRemedyBytes = 1100;
     private const int Silent = 2, Audible = 5, Urgent = 8;
 
-    public string Text => $"{Title}\n\n{Body}";
+    internal string Text => $"{Title}\n\n{Body}";
 
     /// <summary>The highest severity among the new alerts, "danger" or "attention"; empty if there are none.</summary>
-    public string Severity =>
+    internal string Severity =>
         Changes.Raised.IsEmpty ? "" : SeverityText.Format(Changes.Raised.Max(m => m.Diagnostic.Kind.Severity));
 
     /// <summary>The priority on Gotify's scale of 0 to 10. Its app sounds from 4, and pops up from 8.</summary>
-    public int Priority
+    internal int Priority
     {
         get => Severity switch { "danger" => Urgent, "attention" => Audible, _ => field };
         private init;
     } = Silent;
 
     /// <summary>Creates a notification for a non-empty set of changes on the named machine.</summary>
-    public static Notification FromChanges(AlertChanges changes, string machine)
+    internal static Notification FromChanges(AlertChanges changes, string machine)
     {
         var body = new StringBuilder();
         var raised = changes.Raised.GroupBy(alert => alert.Diagnostic)
@@ -44,6 +44,7 @@ internal sealed record Notification(string Title, string Body, AlertChanges Chan
             SanitiseLine($"WeightSwarm on {machine}: {FormatSubject(changes)}"), body.ToString().TrimEnd(), changes);
     }
 
+    /// <summary>Creates the message of <c>notify test</c>.</summary>
     public static Notification CreateTest(string machine) => new(
         $"WeightSwarm on {machine}: test message", "You will be notified here when something needs your attention.",
         new AlertChanges([], [], 0))
@@ -51,12 +52,13 @@ internal sealed record Notification(string Title, string Body, AlertChanges Chan
         Priority = Audible,
     };
 
+    /// <summary>Creates the periodic message whose absence shows that the node is down.</summary>
     public static Notification CreateHeartbeat(string machine) => new(
         $"WeightSwarm on {machine}: running",
         "This heartbeat is sent every few minutes. If it stops, the node is down.", new AlertChanges([], [], 0));
 
     /// <summary>Limits a text to a number of UTF-8 bytes, without splitting a character.</summary>
-    public static string Truncate(string text, int maxBytes)
+    internal static string Truncate(string text, int maxBytes)
     {
         _ = Utf8.FromUtf16(text, new byte[Math.Max(0, maxBytes)], out var kept, out _);
         return text[..kept];

@@ -1,7 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics;
-using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Settings;
+using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Node.Monitoring.Notifications;
 

@@ -9,14 +9,14 @@ namespace WeightSwarm.Node.Monitoring.Notifications;
 /// failed and the next attempt (Unix milliseconds), the number of consecutive failures and the last error.
 /// <c>IsDiagnostic</c> is set once the failures have lasted long enough to be reported as a problem.
 /// </summary>
-internal sealed record NotificationFailure(
+public sealed record NotificationFailure(
     string Name, long SinceMs, int Tries, long NextMs, string Problem, bool IsDiagnostic);
 
 /// <summary>
 /// Tracks, in memory, the notification receivers that cannot be reached. A lasting failure is itself reported as a
 /// problem to the other receivers. Thread-safe.
 /// </summary>
-internal sealed class NotificationFailureTracker : IDiagnosticSource
+public sealed class NotificationFailureTracker : IDiagnosticSource
 {
     private readonly ConcurrentDictionary<string, NotificationFailure> _failing = new(StringComparer.Ordinal);
 
@@ -27,14 +27,15 @@ internal sealed class NotificationFailureTracker : IDiagnosticSource
     /// Whether the next delivery to a receiver must still wait. A remaining wait longer than the maximum backoff is
     /// ignored, because it means that the clock was set back.
     /// </summary>
-    public bool IsBackingOff(string address, NotificationTimings timings, long nowMs) =>
+    internal bool IsBackingOff(string address, NotificationTimings timings, long nowMs) =>
         FindFailure(address) is { } failing && nowMs < failing.NextMs && failing.NextMs - nowMs <= timings.TimeoutMs;
 
     /// <summary>Clears a receiver's failure state after a success or after its removal.</summary>
     public void Forget(string address) => _failing.TryRemove(address, out _);
 
     /// <summary>Records a failed attempt and doubles the backoff.</summary>
-    public void RecordFailure(NotificationRecipient recipient, string problem, NotificationTimings timings, long nowMs)
+    internal void RecordFailure(
+        NotificationRecipient recipient, string problem, NotificationTimings timings, long nowMs)
     {
         var before = FindFailure(recipient.Address) ?? new NotificationFailure(recipient.Name, nowMs, 0, 0, "", false);
         var wait = Backoff.Compute(timings.GapMs / 16, before.Tries, timings.TimeoutMs);
@@ -43,6 +44,7 @@ internal sealed class NotificationFailureTracker : IDiagnosticSource
             nowMs - before.SinceMs >= timings.TimeoutMs);
     }
 
+    /// <inheritdoc/>
     public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot) =>
         _failing.Values.Where(failing => failing.IsDiagnostic)
             .Select(failing => new Diagnostic(

@@ -1,9 +1,9 @@
 using System.Threading.Channels;
 using WeightSwarm.Node.Monitoring.Diagnostics;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Monitoring.Notifications;
 

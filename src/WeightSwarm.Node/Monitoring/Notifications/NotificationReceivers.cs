@@ -4,7 +4,7 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Monitoring.Notifications;
 
 /// <summary>The notification receivers, added by commands or in the configuration. Thread-safe.</summary>
-internal sealed class NotificationReceivers(NodeStore store, LiveSettings settings)
+public sealed class NotificationReceivers(NodeStore store, LiveSettings settings)
 {
     /// <summary>
     /// Returns the notification recipients from the configuration and those added by commands. If both have the same
@@ -13,6 +13,7 @@ internal sealed class NotificationReceivers(NodeStore store, LiveSettings settin
     public IReadOnlyList<NotificationRecipient> GetAll() =>
         [.. GetConfigured().Concat(store.Notifications.ListRecipients()).DistinctBy(receiver => receiver.Address)];
 
+    /// <summary>Lists the recipients that the configuration names.</summary>
     public IEnumerable<NotificationRecipient> GetConfigured() =>
     [
         .. settings.Latest.GetAll<NotificationRecipient>(SettingTable.NotifyTo),

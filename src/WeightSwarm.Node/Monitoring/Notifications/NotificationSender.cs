@@ -1,6 +1,6 @@
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Settings;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Monitoring.Notifications;
 
@@ -8,10 +8,10 @@ namespace WeightSwarm.Node.Monitoring.Notifications;
 /// The result of sending a notification. The detail is the response or the error, as a short phrase without a full
 /// stop.
 /// </summary>
-internal sealed record NotificationDeliveryResult(bool IsDelivered, string Detail);
+public sealed record NotificationDeliveryResult(bool IsDelivered, string Detail);
 
 /// <summary>Delivers one notification to one receiver. Thread-safe.</summary>
-internal sealed class NotificationSender(DaemonOptions options, LiveSettings settings, NodeKey key, Clock clock)
+public sealed class NotificationSender(DaemonOptions options, LiveSettings settings, NodeKey key, Clock clock)
     : IDisposable
 {
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(30);
@@ -60,6 +60,7 @@ internal sealed class NotificationSender(DaemonOptions options, LiveSettings set
         }
     }
 
+    /// <inheritdoc/>
     public void Dispose() => _webhooks.Dispose();
 
     /// <summary>Recognises a service by its URL: ntfy by its host or template parameter, others by the path.</summary>

@@ -1,11 +1,11 @@
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Monitoring.Notifications;
 
 /// <summary>Sends a recipient the message that is due, if any, and records the outcome.</summary>
-internal sealed partial class RecipientNotifier(
+public sealed partial class RecipientNotifier(
     NotificationSender sender, NotificationFailureTracker failures, NodeStore store, Clock clock,
     ILogger<RecipientNotifier> log)
 {
@@ -14,7 +14,7 @@ internal sealed partial class RecipientNotifier(
     /// <summary>Returns this node's name for a title. Only the owner's recipients see the host name.</summary>
     public static string GetOwnName(NodeStore store) => store.Values.Name.Get() ?? Environment.MachineName;
 
-    public async Task NotifyAsync(
+    internal async Task NotifyAsync(
         NotificationRecipient recipient, IReadOnlyList<Alert> alerts, AlertTracker tracker, NotificationTimings timings,
         CancellationToken stopping)
     {
@@ -32,7 +32,7 @@ internal sealed partial class RecipientNotifier(
                 address, NotificationScheduler.RecordDelivery(history, changes, timings, now.UnixMs));
     }
 
-    public async Task SendHeartbeatAsync(
+    internal async Task SendHeartbeatAsync(
         NotificationRecipient recipient, NotificationTimings timings, CancellationToken stopping)
     {
         var now = clock.Now.MonotonicMs;

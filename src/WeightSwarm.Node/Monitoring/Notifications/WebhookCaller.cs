@@ -1,5 +1,5 @@
 using System.Net.Http.Headers;
-using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Monitoring.Notifications;
 

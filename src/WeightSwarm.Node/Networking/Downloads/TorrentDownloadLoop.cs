@@ -1,8 +1,8 @@
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.Networking.Torrents;
-using WeightSwarm.Node.Platform.Disks;
-using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Platform.Disks;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Node.Networking.Downloads;
@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.Networking.Downloads;
 /// Downloads the only torrent of a temporary engine, for a restore, an <c>add</c> or a mirror. Looks for sources, lifts
 /// peer bans, saves progress and detects a stall. A subclass says where the data goes.
 /// </summary>
-internal abstract class TorrentDownloadLoop(ITorrentEngine engine, Clock clock)
+public abstract class TorrentDownloadLoop(ITorrentEngine engine, Clock clock)
 {
     private const long ConnectIntervalMs = 1_000, FirstSaveMs = 1_000, MaxSaveIntervalMs = 20_000;
     private const long SearchAfterMs = 3_000, UtpAfterMs = 16_000;

@@ -1,5 +1,5 @@
 using System.Collections;
-using WeightSwarm.Node.Platform.Disks;
+using WeightSwarm.Platform.Disks;
 
 namespace WeightSwarm.Node.Networking.Downloads;
 
@@ -7,7 +7,7 @@ namespace WeightSwarm.Node.Networking.Downloads;
 /// The saved progress of a download: the torrent's id, one bit per piece, and a checksum. The pieces themselves are not
 /// synced to disk, so a download that relied on this file must verify its result.
 /// </summary>
-internal sealed class VerifiedPieceFile(string path, Hash256 id)
+public sealed class VerifiedPieceFile(string path, Hash256 id)
 {
     private const UnixFileMode Mode0640 = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead;
 
@@ -43,5 +43,5 @@ internal sealed class VerifiedPieceFile(string path, Hash256 id)
     }
 
     /// <summary>Whether this is what was saved last.</summary>
-    public bool IsCurrent(bool[] verified) => verified.AsSpan().SequenceEqual(_saved);
+    internal bool IsCurrent(bool[] verified) => verified.AsSpan().SequenceEqual(_saved);
 }

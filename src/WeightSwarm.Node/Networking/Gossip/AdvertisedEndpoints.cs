@@ -1,8 +1,8 @@
 using System.Net.Sockets;
 using WeightSwarm.Core.Cluster.Membership;
 using WeightSwarm.Node.Networking.Torrents;
-using WeightSwarm.Node.Platform.Linux;
-using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
 using OwnEndpoint = (System.Net.IPAddress Ip, int GossipPort, int TorrentPort);
 
 namespace WeightSwarm.Node.Networking.Gossip;
@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.Networking.Gossip;
 /// The addresses and ports that this node advertises to peers. Configured values (such as <c>--announce-host</c>) take
 /// precedence, then the router's port mappings for IPv4, then the local listen endpoints. Thread-safe.
 /// </summary>
-internal sealed class AdvertisedEndpoints(
+public sealed class AdvertisedEndpoints(
     DaemonOptions options, GossipServer server, TorrentEngineHost host, ReachabilityTracker reachability)
 {
     private static readonly OutboundAddressPolicy _public = new(Public: true, Private: false, Loopback: false);
@@ -27,21 +27,21 @@ internal sealed class AdvertisedEndpoints(
         IPAddress.TryParse(options.AnnouncedHost, out var literal) ? [literal] : [];
 
     /// <summary>Raised when the announced addresses or the router's ports change.</summary>
-    public event Action? Changed;
+    internal event Action? Changed;
 
     /// <summary>Addresses of <c>--announce-host</c>, at most one per family; empty if unset or unresolved.</summary>
-    public IReadOnlyList<IPAddress> AnnouncedAddresses => _announced;
+    internal IReadOnlyList<IPAddress> AnnouncedAddresses => _announced;
 
     /// <summary>The <c>--announce-host</c> DNS name and external gossip port; null if unset or an IP address.</summary>
-    public HostAndPort? AnnouncedName =>
+    internal HostAndPort? AnnouncedName =>
         options.AnnouncedHost.Length > 0 && !IPAddress.TryParse(options.AnnouncedHost, out _)
             ? new HostAndPort(options.AnnouncedHost, OutsidePorts.Gossip) : null;
 
     /// <summary>The ports on which the node listens.</summary>
-    public (int Gossip, int Torrent) LocalPorts => (server.Port, host.Engine.ListenPort);
+    internal (int Gossip, int Torrent) LocalPorts => (server.Port, host.Engine.ListenPort);
 
     /// <summary>The ports that IPv4 peers on the internet must use.</summary>
-    public (int Gossip, int Torrent) OutsidePorts => (
+    internal (int Gossip, int Torrent) OutsidePorts => (
         options.AnnouncedGossipPort ?? reachability.Current.ExternalPort ?? LocalPorts.Gossip,
         options.AnnouncedTorrentPort ?? reachability.Current.ExternalTorrentPort ?? LocalPorts.Torrent);
 
@@ -49,7 +49,7 @@ internal sealed class AdvertisedEndpoints(
     /// The endpoints that this node advertises, one per address family. 0.0.0.0 and :: stand for whichever address
     /// peers see its connections come from.
     /// </summary>
-    public ImmutableArray<OwnEndpoint> Current
+    internal ImmutableArray<OwnEndpoint> Current
     {
         get
         {
@@ -60,14 +60,14 @@ internal sealed class AdvertisedEndpoints(
     }
 
     /// <summary>This node's LAN addresses with its listen ports; interfaces with a default route come first.</summary>
-    public ImmutableArray<OwnEndpoint> Lan =>
+    internal ImmutableArray<OwnEndpoint> Lan =>
     [
         .. GetInterfaceAddresses().Where(a => !IpAddressPrefix.IsPublic(a) && !IPAddress.IsLoopback(a))
             .Select(address => (address, LocalPorts.Gossip, LocalPorts.Torrent)),
     ];
 
     /// <summary>Stores the resolved addresses of <c>--announce-host</c>, and returns whether they changed.</summary>
-    public bool SetAnnouncedAddresses(IReadOnlyList<IPAddress> resolved)
+    internal bool SetAnnouncedAddresses(IReadOnlyList<IPAddress> resolved)
     {
         // Keep the current address of a name that has several, whose order changes with each lookup.
         IPAddress[] selected =
@@ -78,18 +78,18 @@ internal sealed class AdvertisedEndpoints(
     }
 
     /// <summary>Records the ports that the router forwards; null for none.</summary>
-    public void SetMappedPorts(int? gossip, int? torrent)
+    internal void SetMappedPorts(int? gossip, int? torrent)
     {
         reachability.SetExternalPorts(gossip, torrent);
         Changed?.Invoke();
     }
 
     /// <summary>Returns the gossip endpoints at the addresses of <c>--announce-host</c>.</summary>
-    public IEnumerable<IPEndPoint> GetAnnouncedGossipAddresses() =>
+    internal IEnumerable<IPEndPoint> GetAnnouncedGossipAddresses() =>
         _announced.Select(address => new IPEndPoint(address, WithOutsidePorts(address, isOnly: false).GossipPort));
 
     /// <summary>Returns the gossip endpoints on this machine's interfaces, the most useful first.</summary>
-    public IEnumerable<IPEndPoint> GetInterfaceGossipAddresses() => GetInterfaceAddresses().Select(address =>
+    internal IEnumerable<IPEndPoint> GetInterfaceGossipAddresses() => GetInterfaceAddresses().Select(address =>
         new IPEndPoint(
             address, IpAddressPrefix.IsPublic(address) && !IsIPv6(address) ? OutsidePorts.Gossip : LocalPorts.Gossip));
 

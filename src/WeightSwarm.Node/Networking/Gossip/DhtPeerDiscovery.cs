@@ -1,8 +1,8 @@
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Node.Networking.Torrents;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Node.Networking.Gossip;

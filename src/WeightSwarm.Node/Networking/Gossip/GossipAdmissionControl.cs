@@ -2,7 +2,7 @@ using Microsoft.AspNetCore.Connections;
 using WeightSwarm.Core.Cluster.Membership;
 using WeightSwarm.Core.Gossip.Admission;
 using WeightSwarm.Core.Protocol.Messages;
-using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Networking.Gossip;
 
@@ -10,7 +10,7 @@ namespace WeightSwarm.Node.Networking.Gossip;
 /// Admission control for the gossip port. Rejects banned addresses before the expensive TLS handshake, and limits the
 /// connection rate and the number of connections, per address and in total. Thread-safe.
 /// </summary>
-internal sealed class GossipAdmissionControl(Clock clock) : IDisposable
+public sealed class GossipAdmissionControl(Clock clock) : IDisposable
 {
     private const int MaxConnectionsPerHost = 16, MaxAddresses = 4096;
 
@@ -23,7 +23,7 @@ internal sealed class GossipAdmissionControl(Clock clock) : IDisposable
     private BanList _bans = new();
     private int _open;
 
-    public int MaxConnections { get; init; } = FileDescriptorBudget.Current.GossipConnections;
+    internal int MaxConnections { get; init; } = FileDescriptorBudget.Current.GossipConnections;
 
     private sealed class PerHostAdmissionState
     {
@@ -31,22 +31,22 @@ internal sealed class GossipAdmissionControl(Clock clock) : IDisposable
         public int Open;
     }
 
-    public void AddBan(PeerBan ban)
+    internal void AddBan(PeerBan ban)
     {
         lock (_lock) _bans.Put(ban, clock.Now.MonotonicMs);
     }
 
-    public void ClearBans()
+    internal void ClearBans()
     {
         lock (_lock) _bans = new BanList();
     }
 
-    public bool IsBanned(NodeId peer)
+    internal bool IsBanned(NodeId peer)
     {
         lock (_lock) return _bans.Find(peer, clock.Now.MonotonicMs) is not null;
     }
 
-    public bool IsBanned(IPAddress address)
+    internal bool IsBanned(IPAddress address)
     {
         lock (_lock) return _bans.IsBanned(address, clock.Now.MonotonicMs);
     }
@@ -55,7 +55,7 @@ internal sealed class GossipAdmissionControl(Clock clock) : IDisposable
     /// Passes a new connection to the next handler if the bans and limits allow it. Otherwise aborts it before reading
     /// any data.
     /// </summary>
-    public async Task RunAsync(ConnectionContext connection, ConnectionDelegate next)
+    internal async Task RunAsync(ConnectionContext connection, ConnectionDelegate next)
     {
         var address = GetHostKey(connection);
         if (!TryEnter(address))
@@ -79,7 +79,7 @@ internal sealed class GossipAdmissionControl(Clock clock) : IDisposable
     /// Exempts a connection from the per-host limit, but not from the total limit. Used for tunnels, which have their
     /// own limit and must not use up the connections that the same peer needs for gossip.
     /// </summary>
-    public void ExemptFromHostLimit(ConnectionContext connection)
+    internal void ExemptFromHostLimit(ConnectionContext connection)
     {
         if (connection.Features.Get<GossipConnection>() is not { CountsForHost: true } guarded) return;
         guarded.CountsForHost = false;
@@ -89,12 +89,13 @@ internal sealed class GossipAdmissionControl(Clock clock) : IDisposable
     }
 
     /// <summary>Releases the connection's TLS handshake slot and calls the next handler.</summary>
-    public static Task OnHandshakeCompletedAsync(ConnectionContext connection, ConnectionDelegate next)
+    internal static Task OnHandshakeCompletedAsync(ConnectionContext connection, ConnectionDelegate next)
     {
         connection.Features.Get<GossipConnection>()?.ReleaseSlot();
         return next(connection);
     }
 
+    /// <inheritdoc/>
     public void Dispose() => _handshakes.Dispose();
 
     /// <summary>Admits a connection; false if the address is banned or a connection or rate limit is reached.</summary>

@@ -1,7 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
 using Grpc.Core;
 using Grpc.Net.Client;
-using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Networking.Gossip;
@@ -24,7 +24,7 @@ internal sealed record OutboundGossipCall(
 /// Opens outbound streams over TLS 1.3 with this node's self-signed certificate. Only the key in the peer's certificate
 /// matters: it must hash to the expected node id, if there is one.
 /// </summary>
-internal sealed partial class GossipDialer(
+public sealed partial class GossipDialer(
     X509Certificate2 certificate, GossipAdmissionControl admission, InterfaceBoundConnector connector,
     ILogger<GossipDialer> log)
 {

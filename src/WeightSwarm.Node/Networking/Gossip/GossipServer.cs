@@ -10,13 +10,13 @@ using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
-using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Networking.Gossip;
 
 /// <summary>Handles the connections to the gossip port that ask for the tunnel protocol instead of HTTP/2.</summary>
-internal interface ITunnelListener
+public interface ITunnelListener
 {
     /// <summary>The tunnel protocol's ALPN id.</summary>
     static SslApplicationProtocol Protocol { get; } = new("weightswarm-tunnel/1");
@@ -26,7 +26,7 @@ internal interface ITunnelListener
 }
 
 /// <summary>Serves the gossip port: one gRPC service, and tunnels, over mutual TLS 1.3.</summary>
-internal sealed class GossipServer(
+public sealed class GossipServer(
     DaemonOptions options, X509Certificate2 certificate, GossipStreamTable streams, GossipAdmissionControl admission,
     ITunnelListener tunnels)
     : KestrelHostedService("gossip")
@@ -34,6 +34,7 @@ internal sealed class GossipServer(
     // A relay at its rate limit fills this buffer on every connection, and the default is 1 MiB.
     private const int ReadBufferBytes = 128 * 1024;
 
+    /// <inheritdoc/>
     protected override void Listen(KestrelServerOptions kestrel)
     {
         ConfigureLimits(kestrel.Limits);
@@ -74,6 +75,7 @@ internal sealed class GossipServer(
             GossipLimits.FrameBytes + 64 * 1024;
     }
 
+    /// <inheritdoc/>
     protected override void AddServices(IServiceCollection services) => services
         .Configure<SocketTransportOptions>(sockets => sockets.MaxReadBufferSize = ReadBufferBytes)
         .AddSingleton<IConnectionListenerFactory>(
@@ -81,6 +83,7 @@ internal sealed class GossipServer(
         .AddGrpcService(V1.Gossip.BindService(new GossipService(streams, admission)))
         .AddPlainGrpc(GossipLimits.FrameBytes);
 
+    /// <inheritdoc/>
     protected override void Map(WebApplication app) => app.MapGrpcService<GrpcMethodRegistration>();
 
     private sealed class GossipService(GossipStreamTable streams, GossipAdmissionControl admission)

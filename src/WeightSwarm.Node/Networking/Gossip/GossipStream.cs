@@ -1,7 +1,7 @@
 using System.Threading.Channels;
 using Grpc.Core;
 using WeightSwarm.Core.Protocol.Messages;
-using WeightSwarm.Node.Platform.Threading;
+using WeightSwarm.Platform.Threading;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Networking.Gossip;

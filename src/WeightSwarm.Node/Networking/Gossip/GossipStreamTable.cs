@@ -12,7 +12,7 @@ namespace WeightSwarm.Node.Networking.Gossip;
 /// Tracks all open gossip streams: assigns session ids, notifies the protocol state machine when they open and close,
 /// and routes frames.
 /// </summary>
-internal sealed partial class GossipStreamTable(
+public sealed partial class GossipStreamTable(
     SwarmHandle swarm, GossipDialer dialer, ILogger<GossipStreamTable> log) : IHostedService, IDisposable
 {
     private readonly ConcurrentDictionary<SessionId, GossipStream> _streams = new();
@@ -22,18 +22,18 @@ internal sealed partial class GossipStreamTable(
     private IEnumerable<GossipStream> Established => _streams.Values.Where(stream => stream.IsEstablished);
 
     /// <summary>Runs an authenticated inbound stream until it ends.</summary>
-    public Task AcceptAsync(
+    internal Task AcceptAsync(
         NodeId peer, IPEndPoint remote, IAsyncStreamReader<Frame> reader, IAsyncStreamWriter<Frame> writer) =>
         RunAsync(new CoreInput.SessionOpened(NextId(), peer, Outbound: false, remote), reader, writer);
 
     /// <summary>Runs an authenticated stream through a relay until it ends.</summary>
-    public Task RunRelayedAsync(
+    internal Task RunRelayedAsync(
         NodeId peer, bool outbound, IAsyncStreamReader<Frame> reader, IAsyncStreamWriter<Frame> writer) => RunAsync(
         new CoreInput.SessionOpened(NextId(), peer, outbound, new IPEndPoint(IPAddress.Any, 0)) { IsRelayed = true },
         reader, writer);
 
     /// <summary>A number that changes whenever the node leaves its network.</summary>
-    public long Generation => Interlocked.Read(ref _generation);
+    internal long Generation => Interlocked.Read(ref _generation);
 
     private SessionId NextId() => new(Interlocked.Increment(ref _lastId));
 
@@ -60,9 +60,9 @@ internal sealed partial class GossipStreamTable(
     }
 
     /// <summary>Sends a frame, or drops it if the stream has ended.</summary>
-    public void Send(SessionId session, Frame frame) => Find(session)?.Send(frame);
+    internal void Send(SessionId session, Frame frame) => Find(session)?.Send(frame);
 
-    public void Close(SessionId session, string reason)
+    internal void Close(SessionId session, string reason)
     {
         if (!_streams.TryGetValue(session, out var stream)) return;
         LogClosing(stream.Peer.ShortId, reason);
@@ -84,10 +84,10 @@ internal sealed partial class GossipStreamTable(
     }
 
     /// <summary>Dials in the background and reports a failure to the protocol state machine.</summary>
-    public void Dial(IPEndPoint address, NodeId? expected) => _ = DialAsync(address, expected);
+    internal void Dial(IPEndPoint address, NodeId? expected) => _ = DialAsync(address, expected);
 
     /// <summary>Dials a peer back in the background, and reports whether it accepts connections.</summary>
-    public void DialBack(CoreOutput.DialBackRequest dialBack) => _ = DialBackAsync(dialBack);
+    internal void DialBack(CoreOutput.DialBackRequest dialBack) => _ = DialBackAsync(dialBack);
 
     /// <summary>Returns the stream with this id; null once it has ended.</summary>
     internal GossipStream? Find(SessionId session) => _streams.GetValueOrDefault(session);
@@ -105,10 +105,10 @@ internal sealed partial class GossipStreamTable(
             new CoreInput.ProtocolViolationDetected(stream.Id, stream.Peer, stream.Remote.Address, violation, detail));
 
     /// <summary>Sends a frame to a peer; false if the peer has no established stream.</summary>
-    public bool SendTo(NodeId peer, Frame frame) => SendTo(peer, _ => frame);
+    internal bool SendTo(NodeId peer, Frame frame) => SendTo(peer, _ => frame);
 
     /// <summary>Builds a frame for a peer's stream and sends it; false if the peer has no established stream.</summary>
-    public bool SendTo(NodeId peer, Func<GossipStream, Frame> frame)
+    internal bool SendTo(NodeId peer, Func<GossipStream, Frame> frame)
     {
         if (Established.FirstOrDefault(s => s.Peer == peer) is not { } stream) return false;
         stream.Send(frame(stream));
@@ -116,13 +116,15 @@ internal sealed partial class GossipStreamTable(
     }
 
     /// <summary>Peers with a stream whose handshake is complete.</summary>
-    public IReadOnlyList<NodeId> Peers => [.. Established.Select(s => s.Peer).Distinct()];
+    internal IReadOnlyList<NodeId> Peers => [.. Established.Select(s => s.Peer).Distinct()];
 
+    /// <inheritdoc/>
     public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     /// <summary>Ends every stream, so that the server can stop immediately.</summary>
     public Task StopAsync(CancellationToken cancellationToken) => _stopping.CancelAsync();
 
+    /// <inheritdoc/>
     public void Dispose() => _stopping.Dispose();
 
     private async Task DialBackAsync(CoreOutput.DialBackRequest dialBack)

@@ -2,9 +2,9 @@ using System.Collections.Concurrent;
 using System.Net.Sockets;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Swarm;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Networking.Gossip;
 
@@ -12,13 +12,13 @@ namespace WeightSwarm.Node.Networking.Gossip;
 /// Periodically re-resolves DNS names: this node's <c>--announce-host</c>, the names given to <c>network join</c>, and
 /// those advertised by members. A member's name is resolved only while that member is not connected.
 /// </summary>
-internal sealed partial class HostNameResolver(
+public sealed partial class HostNameResolver(
     DaemonOptions options, NodeStore store, SwarmHandle swarm, AdvertisedEndpoints endpoints,
     InterfaceBoundConnector connector, Clock clock, ILogger<HostNameResolver> log)
     : PeriodicLoop(clock)
 {
     /// <summary>Maximum number of stored host names of each kind: user-entered and advertised by members.</summary>
-    public const int MaxNames = 8;
+    internal const int MaxNames = 8;
 
     private const int MaxAddressesPerName = 4, DialRetriesPerLookup = 4;
     private const long AloneIntervalMs = 10_000;
@@ -30,7 +30,7 @@ internal sealed partial class HostNameResolver(
     private long _resolvedMs;
 
     /// <summary>Stores names that the owner entered, replacing the oldest if there are too many.</summary>
-    public void Remember(NetworkId network, IReadOnlyList<HostAndPort> names)
+    internal void Remember(NetworkId network, IReadOnlyList<HostAndPort> names)
     {
         if (names.Count == 0) return;
         store.Membership.UpdateHostNames(network, stored => names.Select(name => new PeerHostName(name, null))
@@ -39,12 +39,12 @@ internal sealed partial class HostNameResolver(
     }
 
     /// <summary>Resolves a name that the owner entered and dials it. Returns no address if the lookup fails.</summary>
-    public Task<IReadOnlyList<IPEndPoint>> DialAsync(
+    internal Task<IReadOnlyList<IPEndPoint>> DialAsync(
         NetworkId network, HostAndPort name, CancellationToken cancellation) =>
         ResolveMemberAsync(network, new PeerHostName(name, null), dialNow: true, cancellation);
 
     /// <summary>Resolves <c>--announce-host</c> if it is a name. On failure, the old addresses stay.</summary>
-    public async Task ResolveAnnouncedHostAsync(CancellationToken cancellation)
+    internal async Task ResolveAnnouncedHostAsync(CancellationToken cancellation)
     {
         if (endpoints.AnnouncedName is not { } name) return;
         // /etc/hosts often maps a machine's own name to a loopback address.
@@ -53,8 +53,10 @@ internal sealed partial class HostNameResolver(
             LogAnnounced(name.Host, endpoints.AnnouncedAddresses);
     }
 
+    /// <inheritdoc/>
     protected override long IntervalMs => 2_000;
 
+    /// <inheritdoc/>
     protected override async Task RunOnceAsync(CancellationToken stopping)
     {
         if (swarm.Current is not { } status) return;

@@ -1,9 +1,9 @@
 using System.Net.Sockets;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Node.Networking.Torrents;
-using WeightSwarm.Node.Platform.Linux;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Node.Networking.Gossip;

@@ -1,16 +1,17 @@
-using WeightSwarm.Node.Platform.Runtime;
-using WeightSwarm.Node.Platform.Threading;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Platform.Runtime;
+using WeightSwarm.Platform.Threading;
 
 namespace WeightSwarm.Node.Networking.Gossip;
 
 /// <summary>Manages this node's network membership; the node has none until it creates or joins a network.</summary>
-internal sealed class NetworkMembershipService(
+public sealed class NetworkMembershipService(
     StateFolder state, NodeStore store, SwarmCoreLauncher launcher, GossipStreamTable streams,
     GossipAdmissionControl admission, Clock clock)
 {
     private readonly AsyncLock _lock = new();
 
+    /// <summary>This node's id.</summary>
     public NodeId Self => launcher.Self;
 
     /// <summary>The network this node has created or joined; null if none.</summary>
@@ -46,7 +47,7 @@ internal sealed class NetworkMembershipService(
     }
 
     /// <summary>Creates the error for a command that needs the network rules before they have arrived.</summary>
-    public static CommandException NoCharter() => new(
+    internal static CommandException NoCharter() => new(
         CommandExitCode.Refused, ErrorCode.NoCharter,
         "this node has not received the network rules yet: see `weightswarm peers`, and try again once it has " +
         "connected to another node");

@@ -1,22 +1,22 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Messages;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Networking.Gossip;
 
 /// <summary>Keeps the description that this node advertises to its peers up to date.</summary>
-internal sealed class NodeDescriptionPublisher(
+public sealed class NodeDescriptionPublisher(
     NodeStore store, SwarmHandle swarm, AdvertisedEndpoints endpoints, RelayPolicy relay, Clock clock)
 {
     private readonly long _startedMs = clock.Now.UnixMs;
 
     /// <summary>A rule for each catalogued model that the owner declines by hash.</summary>
-    public IReadOnlyList<ModelDeclineRule> DeclinedModels { get; set; } = [];
+    internal IReadOnlyList<ModelDeclineRule> DeclinedModels { get; set; } = [];
 
     /// <summary>From now on, republishes the description whenever the endpoints change. Call it once.</summary>
-    public void FollowEndpoints() => endpoints.Changed += Refresh;
+    internal void FollowEndpoints() => endpoints.Changed += Refresh;
 
     /// <summary>
     /// Starts draining (handing this node's replicas over to other nodes), or cancels that if the request is null.
@@ -36,9 +36,9 @@ internal sealed class NodeDescriptionPublisher(
     }
 
     /// <summary>Republishes this node's addresses, labels and other details to its peers.</summary>
-    public void Refresh() => swarm.Post(new CoreInput.NodeDescriptionChanged(Build()));
+    internal void Refresh() => swarm.Post(new CoreInput.NodeDescriptionChanged(Build()));
 
-    public AdvertisedNodeInfo Build()
+    internal AdvertisedNodeInfo Build()
     {
         var labels = store.Values.Labels.Get();
         return new AdvertisedNodeInfo(

@@ -4,7 +4,7 @@ using WeightSwarm.Core.Swarm;
 namespace WeightSwarm.Node.Networking.Gossip;
 
 /// <summary>Looks up the network addresses that a node has published through gossip.</summary>
-internal static class PeerAddressReader
+public static class PeerAddressReader
 {
     /// <summary>Returns a node's dialable gossip addresses; empty if it is unknown or unreachable from here.</summary>
     public static IReadOnlyList<IPEndPoint> GetGossipAddresses(SwarmStatus? status, NodeId node)
@@ -21,7 +21,7 @@ internal static class PeerAddressReader
             : [];
 
     /// <summary>Whether a node publishes no dialable IPv4 address, as behind NAT; true if it is unknown.</summary>
-    public static bool IsBehindNat(SwarmStatus? status, NodeId node) =>
+    internal static bool IsBehindNat(SwarmStatus? status, NodeId node) =>
         status is null || !status.Nodes.TryGetValue(node, out var record)
             || !NodeRecordAddresses.GetGossip(record).Any();
 

@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Networking.Gossip;
 /// Gets manifests and .torrent files by hash: from the local store, or else from each peer in turn until one returns
 /// complete content with the right hash.
 /// </summary>
-internal sealed class PeerMetadataFetcher(
+public sealed class PeerMetadataFetcher(
     ContentAddressedStore store, PeerMetadataServer server, GossipStreamTable streams, IPeerConnector connector)
 {
     private static readonly TimeSpan _partTimeout = TimeSpan.FromSeconds(10), _sessionTimeout = TimeSpan.FromSeconds(5);
@@ -23,7 +23,7 @@ internal sealed class PeerMetadataFetcher(
     /// <paramref name="maxBytes"/> is not downloaded, and content that <paramref name="isValid"/> rejects is not
     /// stored.
     /// </summary>
-    public async Task<byte[]?> GetAsync(
+    internal async Task<byte[]?> GetAsync(
         Hash256 hash, long maxBytes, IReadOnlyList<NodeId> holders, CancellationToken cancellation,
         Func<byte[], bool>? isValid = null)
     {

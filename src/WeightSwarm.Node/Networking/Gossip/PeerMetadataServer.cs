@@ -14,9 +14,9 @@ namespace WeightSwarm.Node.Networking.Gossip;
 /// Transfers manifests and .torrent files by hash, in chunks over the gossip streams. Serves peers' requests, and
 /// passes incoming chunks to the tasks waiting for them.
 /// </summary>
-internal sealed class PeerMetadataServer(NodeStore store, SwarmHandle swarm)
+public sealed class PeerMetadataServer(NodeStore store, SwarmHandle swarm)
 {
-    public const int PartBytes = 128 * 1024;
+    internal const int PartBytes = 128 * 1024;
 
     private const int CachedContents = 8;
 
@@ -27,7 +27,7 @@ internal sealed class PeerMetadataServer(NodeStore store, SwarmHandle swarm)
     private readonly record struct ChunkRequest(NodeId Peer, Hash256 Hash, long Offset);
 
     /// <summary>Serves a peer's chunk request on a pool thread, since it may read and hash a whole file.</summary>
-    public void Serve(ContentGet get, Action<Frame> send)
+    internal void Serve(ContentGet get, Action<Frame> send)
     {
         if (!Hash256.TryRead(get.Hash.Span, out var hash)) return;
         _ = Task.Run(async () =>
@@ -42,13 +42,13 @@ internal sealed class PeerMetadataServer(NodeStore store, SwarmHandle swarm)
     /// <summary>
     /// Passes a chunk to the task that requested it from this peer. Returns false, dropping it, if there is none.
     /// </summary>
-    public bool TryDeliver(NodeId peer, ContentPart part) =>
+    internal bool TryDeliver(NodeId peer, ContentPart part) =>
         Hash256.TryRead(part.Hash.Span, out var hash) &&
         _waiting.TryRemove(new(peer, hash, (long)part.Offset), out var waiter) && waiter.TrySetResult(part);
 
     /// <summary>Waits for a chunk that was requested from a peer; null on timeout.</summary>
     /// <remarks>After a cancellation the reply is still expected, so that the peer is not penalised for it.</remarks>
-    public Task<ContentPart?> WaitAsync(
+    internal Task<ContentPart?> WaitAsync(
         NodeId peer, Hash256 hash, long offset, TimeSpan timeout, CancellationToken cancellation) =>
         ExpectAsync(new ChunkRequest(peer, hash, offset), timeout).WaitAsync(cancellation);
 

@@ -5,7 +5,7 @@ namespace WeightSwarm.Node.Networking.Gossip;
 /// <param name="Found">Number of distinct addresses the DHT has returned since the daemon started.</param>
 /// <param name="ExternalPort">The router's TCP port that is forwarded to the gossip port; null if none.</param>
 /// <param name="ExternalTorrentPort">The router's port that is forwarded to BitTorrent; null if none.</param>
-internal sealed record ReachabilityState(long? DhtNodes, int Found, int? ExternalPort, int? ExternalTorrentPort)
+public sealed record ReachabilityState(long? DhtNodes, int Found, int? ExternalPort, int? ExternalTorrentPort)
 {
     /// <summary>Number of torrents that this node announces in the DHT; two for a model with a v1 variant.</summary>
     public int Announced { get; init; }
@@ -15,11 +15,12 @@ internal sealed record ReachabilityState(long? DhtNodes, int Found, int? Externa
 }
 
 /// <summary>Holds the results of DHT discovery and port mapping. Thread-safe.</summary>
-internal sealed class ReachabilityTracker
+public sealed class ReachabilityTracker
 {
     private readonly Lock _lock = new();
     private volatile ReachabilityState _state = new(null, 0, null, null);
 
+    /// <summary>What is known now about connections to this node.</summary>
     public ReachabilityState Current => _state;
 
     internal void SetDht(long nodes, int found)

@@ -1,20 +1,20 @@
 using WeightSwarm.Node.Networking.Pausing;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Settings;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Networking.Gossip;
 
 /// <summary>Decides whether this node uses relays, and whether it offers to be one. Thread-safe.</summary>
-internal sealed class RelayPolicy(DaemonOptions options, LiveSettings settings, WorkPauseGate pause)
+public sealed class RelayPolicy(DaemonOptions options, LiveSettings settings, WorkPauseGate pause)
 {
-    public bool UsesRelays => !options.IsLoopbackOnly;
+    internal bool UsesRelays => !options.IsLoopbackOnly;
 
     /// <summary>The limit for relayed traffic in bytes per second; 0 means unlimited.</summary>
-    public int Rate => settings.Latest.Get<int>(SettingTable.RelayRate);
+    internal int Rate => settings.Latest.Get<int>(SettingTable.RelayRate);
 
     /// <summary>
     /// Whether this node currently offers to relay traffic for others. Peers use the offer only if they can connect to
     /// this node directly.
     /// </summary>
-    public bool OffersRelay => UsesRelays && settings.Latest.Get<bool>(SettingTable.Relay) && !pause.IsPaused;
+    internal bool OffersRelay => UsesRelays && settings.Latest.Get<bool>(SettingTable.Relay) && !pause.IsPaused;
 }

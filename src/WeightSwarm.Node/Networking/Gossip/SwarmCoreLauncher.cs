@@ -3,9 +3,9 @@ using Microsoft.Extensions.Hosting;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Core.Swarm.Migration;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Networking.Gossip;
 
@@ -13,26 +13,28 @@ namespace WeightSwarm.Node.Networking.Gossip;
 /// Starts the core from the stored state, at startup and after a change of network. This service starts after the
 /// servers, because it needs their ports.
 /// </summary>
-internal sealed class SwarmCoreLauncher(
+public sealed class SwarmCoreLauncher(
     NodeKey key, NodeStore store, SwarmHandle swarm, NodeDescriptionPublisher description, Clock clock) : IHostedService
 {
-    public NodeId Self => key.Id;
+    internal NodeId Self => key.Id;
 
+    /// <inheritdoc/>
     public Task StartAsync(CancellationToken cancellationToken)
     {
         description.FollowEndpoints();
         return ResumeAsync();
     }
 
+    /// <inheritdoc/>
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     /// <summary>Announces this node's departure from its network, and stops the core.</summary>
-    public Task LeaveAsync() => swarm.StopCoreAsync(core => UnsignedRecord.SignAll(
+    internal Task LeaveAsync() => swarm.StopCoreAsync(core => UnsignedRecord.SignAll(
         LeaveNetworkPlanner.DraftRetractions(core), key, core.Network,
         store.Sequence.Next(core.ClockSuspectReason is null ? clock.Now.UnixMs : 0), clock.Now.UnixMs));
 
     /// <summary>Starts the core of the stored network, if there is one.</summary>
-    public Task ResumeAsync()
+    internal Task ResumeAsync()
     {
         if (store.Membership.Get() is not { } membership) return Task.CompletedTask;
         var core = new SwarmCore(

@@ -1,15 +1,16 @@
 using System.Collections.Concurrent;
 using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Platform.Disks;
 
 namespace WeightSwarm.Node.Networking.Manifests;
 
 /// <summary>Matches models against the owner's rules that decline by hash. Thread-safe.</summary>
-internal sealed class DeclinedHashMatcher(NodeStore store, ManifestFileSearcher searcher)
+public sealed class DeclinedHashMatcher(NodeStore store, ManifestFileSearcher searcher)
 {
     private volatile RuleIndex _index = new(store.Declines.Load());
 
+    /// <summary>Whether no rule declines a file by its hash.</summary>
     public bool IsEmpty => _index.IsEmpty;
 
     /// <summary>Returns the rules that match a model. File hashes match only if its manifest is on this node.</summary>
@@ -24,7 +25,8 @@ internal sealed class DeclinedHashMatcher(NodeStore store, ManifestFileSearcher 
     }
 
     /// <summary>Whether a rule matches, or may match because the model's manifest is not on this node.</summary>
-    public bool MayMatch(CatalogueEntry entry) => MatchFiles(_index, entry.ManifestHash) is null || Match(entry).Any();
+    internal bool MayMatch(CatalogueEntry entry) =>
+        MatchFiles(_index, entry.ManifestHash) is null || Match(entry).Any();
 
     /// <summary>Fetches the manifests that <see cref="Match"/> needs and lacks, for at most 15 seconds.</summary>
     public async Task FetchManifestsAsync(IEnumerable<CatalogueEntry> entries, CancellationToken cancellation)
@@ -41,7 +43,7 @@ internal sealed class DeclinedHashMatcher(NodeStore store, ManifestFileSearcher 
     }
 
     /// <summary>Reads the rules again after a change. Calls must not overlap.</summary>
-    public void Reload() => _index = new RuleIndex(store.Declines.Load());
+    internal void Reload() => _index = new RuleIndex(store.Declines.Load());
 
     /// <summary>Returns the rules that match a manifest's files; null if it is needed but not on this node.</summary>
     private StoredModelDeclineRule[]? MatchFiles(RuleIndex index, Hash256 manifest)

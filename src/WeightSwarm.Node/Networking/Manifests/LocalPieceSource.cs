@@ -1,12 +1,12 @@
 using Microsoft.Win32.SafeHandles;
 using WeightSwarm.Core.Content.Torrents;
-using WeightSwarm.Node.Platform.Disks;
-using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Platform.Disks;
+using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Node.Networking.Manifests;
 
 /// <summary>A local folder that may contain torrent pieces of a model, with the layout of its files.</summary>
-internal sealed record LocalPieceSource(string Root, ModelDiskLayout Files)
+public sealed record LocalPieceSource(string Root, ModelDiskLayout Files)
 {
     /// <summary>The donated folder or the user's folder whose disk has the files.</summary>
     public Disk Disk { get => field ?? Disk.Of(Root); init; }
@@ -21,7 +21,7 @@ internal sealed record LocalPieceSource(string Root, ModelDiskLayout Files)
     /// <summary>Reads unverified bytes from a piece's file, at an offset from the start of the piece.</summary>
     /// <exception cref="IOException">The file is missing, truncated or unreadable.</exception>
     /// <exception cref="UnauthorizedAccessException">Read access is denied.</exception>
-    public void Read(int piece, long offset, Memory<byte> bytes)
+    internal void Read(int piece, long offset, Memory<byte> bytes)
     {
         var (path, start) = Locate(piece);
         DiskFiles.Use(path, FileMode.Open, FileAccess.Read, file =>

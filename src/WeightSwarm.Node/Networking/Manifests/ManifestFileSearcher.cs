@@ -1,21 +1,21 @@
 using System.Collections.Concurrent;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Networking.Gossip;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Networking.Manifests;
 
 /// <summary>The matching models and files, and the number of manifests that no node supplied in time.</summary>
-internal sealed record ManifestSearchResult(
+public sealed record ManifestSearchResult(
     ImmutableArray<(CatalogueEntry Entry, ImmutableArray<ManifestFile> Files)> Models, int Unread);
 
 /// <summary>
 /// Searches the catalogue's manifests for files. A node has the manifests of the models that it stores. It fetches the
 /// others from peers and keeps them.
 /// </summary>
-internal sealed class ManifestFileSearcher(
+public sealed class ManifestFileSearcher(
     SwarmHandle swarm, PeerMetadataFetcher fetcher, ContentAddressedStore store, Clock clock)
 {
     private const int MaxConcurrentFetches = 4;

@@ -7,15 +7,15 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Networking.Manifests;
 
 /// <summary>The metadata a node needs to store or restore a model, already checked for consistency.</summary>
-internal sealed record ModelContent(CatalogueEntry Entry, Manifest Manifest, Metainfo Metainfo)
+public sealed record ModelContent(CatalogueEntry Entry, Manifest Manifest, Metainfo Metainfo)
 {
     /// <summary>Returns a copy for long-term use, which leaves the piece hashes on disk to save memory.</summary>
-    public ModelContent Detach(ContentAddressedStore store) =>
+    internal ModelContent Detach(ContentAddressedStore store) =>
         Metainfo.HasHashes ? this with { Metainfo = store.Metainfos.Detach(Metainfo, Entry.MetainfoHash) } : this;
 }
 
 /// <summary>Gets a catalogue entry's manifest and .torrent, locally or from peers, and cross-checks them.</summary>
-internal sealed class ModelContentProvider(PeerMetadataFetcher fetcher, SwarmHandle swarm)
+public sealed class ModelContentProvider(PeerMetadataFetcher fetcher, SwarmHandle swarm)
 {
     private const long MaxManifestBytes = 64L << 20;
 
@@ -36,7 +36,7 @@ internal sealed class ModelContentProvider(PeerMetadataFetcher fetcher, SwarmHan
     }
 
     /// <summary>Reads a model's manifest and .torrent locally only; returns null and the reason on failure.</summary>
-    internal static (ModelContent? Content, string Problem) Read(
+    public static (ModelContent? Content, string Problem) Read(
         ContentAddressedStore store, CatalogueEntry entry) =>
         store.Read(entry.ManifestHash).Bytes is { } manifest && store.Read(entry.MetainfoHash).Bytes is { } torrent
             ? Check(entry, manifest, torrent) : (null, "its manifest or .torrent is not on this node");

@@ -1,7 +1,7 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Torrents;
-using WeightSwarm.Node.Platform.Disks;
-using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Platform.Disks;
+using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Node.Networking.Manifests;
 
@@ -10,20 +10,20 @@ namespace WeightSwarm.Node.Networking.Manifests;
 /// <param name="Bytes">Size of the complete file.</param>
 /// <param name="FirstPiece">Index of the file's first piece.</param>
 /// <param name="Pieces">Number of pieces in the file; 0 for an empty file.</param>
-internal sealed record StoredModelFile(string Path, long Bytes, int FirstPiece, int Pieces);
+public sealed record StoredModelFile(string Path, long Bytes, int FirstPiece, int Pieces);
 
 /// <summary>
 /// How a model's files are stored: whole, or split at slice boundaries. A split file becomes a folder of the same name
 /// with one file per slice, so a slice takes only its own size even without sparse files. The torrent engine splits
 /// files the same way.
 /// </summary>
-internal sealed class ModelDiskLayout
+public sealed class ModelDiskLayout
 {
     /// <summary>
     /// The name of the file that records how many pieces a slice had when the files in a model's folder were split. It
     /// is needed once the catalogue entry's slice size changes.
     /// </summary>
-    public const string SliceSizeFileName = ".slice-pieces";
+    internal const string SliceSizeFileName = ".slice-pieces";
 
     private readonly ImmutableArray<StoredModelFile> _withPieces;
     private readonly long _pieceLength;
@@ -35,12 +35,12 @@ internal sealed class ModelDiskLayout
     }
 
     /// <summary>Every file on disk, in the order in which the torrent lists the files.</summary>
-    public ImmutableArray<StoredModelFile> All { get; }
+    internal ImmutableArray<StoredModelFile> All { get; }
 
     /// <summary>The slice size, in pieces, at which files are split; 0 if they are stored whole.</summary>
-    public int SlicePieces { get; }
+    internal int SlicePieces { get; }
 
-    public static ModelDiskLayout Create(ModelContent content, bool perSlice) =>
+    internal static ModelDiskLayout Create(ModelContent content, bool perSlice) =>
         perSlice ? CreatePerSlice(content.Metainfo, content.Entry) : CreateWhole(content.Metainfo);
 
     /// <summary>
@@ -55,7 +55,7 @@ internal sealed class ModelDiskLayout
 
     /// <summary>Durably writes a slice size to <see cref="SliceSizeFileName"/>, unless one is recorded.</summary>
     /// <exception cref="IOException">The disk is full or failed.</exception>
-    public static void SaveSliceSize(string saveFolder, int pieces)
+    internal static void SaveSliceSize(string saveFolder, int pieces)
     {
         if (!DiskFiles.FolderExists(saveFolder) || ReadSliceSize(saveFolder) is not null) return;
         DiskFiles.WriteAtomically(
@@ -70,11 +70,12 @@ internal sealed class ModelDiskLayout
         new([.. metainfo.Files.Select(CreateWhole)], metainfo.PieceLength, slicePieces: 0);
 
     /// <summary>Creates the layout with files split at the boundaries between model slices.</summary>
-    public static ModelDiskLayout CreatePerSlice(Metainfo metainfo, CatalogueEntry entry) => CreateSplit(
+    internal static ModelDiskLayout CreatePerSlice(Metainfo metainfo, CatalogueEntry entry) => CreateSplit(
         metainfo, entry.PiecesPerSlice, file => entry.GetSlices(file.FirstPiece, file.Pieces).Count() > 1);
 
     /// <summary>Creates the layout with the chosen files split every <paramref name="slicePieces"/> pieces.</summary>
-    public static ModelDiskLayout CreateSplit(Metainfo metainfo, int slicePieces, Func<MetainfoFileEntry, bool> isSplit)
+    internal static ModelDiskLayout CreateSplit(
+        Metainfo metainfo, int slicePieces, Func<MetainfoFileEntry, bool> isSplit)
     {
         var files = metainfo.Files.SelectMany(
             file => isSplit(file) ? Split(file, metainfo.PieceLength, slicePieces) : [CreateWhole(file)]);
@@ -82,10 +83,10 @@ internal sealed class ModelDiskLayout
     }
 
     /// <summary>Returns a piece's byte offset in a file: 0 for an earlier piece, its size for a later one.</summary>
-    public long GetOffset(StoredModelFile file, int piece) =>
+    internal long GetOffset(StoredModelFile file, int piece) =>
         Math.Clamp((piece - file.FirstPiece) * _pieceLength, 0, file.Bytes);
 
-    public StoredModelFile GetFile(int piece)
+    internal StoredModelFile GetFile(int piece)
     {
         var (low, high) = (0, _withPieces.Length - 1);
         while (low < high)
@@ -97,6 +98,7 @@ internal sealed class ModelDiskLayout
         return _withPieces[low];
     }
 
+    /// <summary>Lists the stored files that overlap a range of pieces.</summary>
     public IEnumerable<StoredModelFile> GetFiles(int firstPiece, int count) => _withPieces
         .Where(file => file.FirstPiece < firstPiece + count && file.FirstPiece + file.Pieces > firstPiece);
 

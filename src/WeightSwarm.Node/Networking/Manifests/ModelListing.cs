@@ -7,14 +7,17 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Networking.Manifests;
 
 /// <summary>The status of a model in this node's current network.</summary>
-internal enum ListingState
+public enum ListingState
 {
     /// <summary>The network does not know the model, or there is no network.</summary>
     Local,
+    /// <summary>The network preserves the model.</summary>
     Catalogued,
     /// <summary>This node has asked for the model to be added to the catalogue.</summary>
     Proposed,
+    /// <summary>A curator has withdrawn it, and it is still seeded.</summary>
     WithdrawnByCurator,
+    /// <summary>The founder has withdrawn it, and it is no longer seeded.</summary>
     WithdrawnByFounder,
 }
 
@@ -22,7 +25,7 @@ internal enum ListingState
 /// A model's status in the network's catalogue. <c>Entry</c> is its catalogue entry, or null if the network does not
 /// know the model. <c>IsPrivate</c> says whether the network's torrents are private.
 /// </summary>
-internal readonly record struct ModelListing(ListingState State, CatalogueEntry? Entry, bool IsPrivate)
+public readonly record struct ModelListing(ListingState State, CatalogueEntry? Entry, bool IsPrivate)
 {
     /// <summary>
     /// Whether nodes seed the model. Only a withdrawal by the founder stops the seeding, so that a curator alone cannot
@@ -30,6 +33,7 @@ internal readonly record struct ModelListing(ListingState State, CatalogueEntry?
     /// </summary>
     public bool IsSeeded => State is not (ListingState.Local or ListingState.WithdrawnByFounder);
 
+    /// <summary>Whether a curator or the founder has withdrawn the model.</summary>
     public bool IsWithdrawn =>
         State is ListingState.WithdrawnByCurator or ListingState.WithdrawnByFounder;
 
@@ -55,16 +59,18 @@ internal readonly record struct ModelListing(ListingState State, CatalogueEntry?
     /// Whether this node may seed and advertise its replicas of the model: <see cref="IsSeeded"/> is true, and the
     /// locally stored entry has the same slice boundaries as the network's.
     /// </summary>
-    public bool CanSeed(CatalogueEntry local) => IsSeeded && LocalCatalogueEntryStore.HaveSameSlices(Entry!, local);
+    internal bool CanSeed(CatalogueEntry local) => IsSeeded && LocalCatalogueEntryStore.HaveSameSlices(Entry!, local);
 }
 
 /// <summary>Looks up models' catalogue status, from any thread but the protocol state machine's.</summary>
-internal sealed class ListingLookup(
+public sealed class ListingLookup(
     SwarmHandle swarm, Func<SwarmCore?, Hash256, ModelListing> find)
 {
+    /// <summary>Asks the core for a model's place in the catalogue.</summary>
     public async Task<ModelListing> FindAsync(Hash256 model, CancellationToken cancellation) =>
         (await FindAsync([model], cancellation))[0].Listing;
 
+    /// <summary>Asks the core for several models at once, and keeps their order.</summary>
     public Task<(Hash256 Model, ModelListing Listing)[]> FindAsync(
         IReadOnlyCollection<Hash256> models, CancellationToken cancellation) =>
         swarm.QueryAsync(core => models.Select(model => (model, find(core, model))).ToArray(), cancellation);

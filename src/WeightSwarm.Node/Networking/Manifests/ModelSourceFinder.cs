@@ -9,7 +9,7 @@ using static WeightSwarm.Core.Replication.Planning.Counting.ReplicaAvailability;
 namespace WeightSwarm.Node.Networking.Manifests;
 
 /// <summary>Finds the current sources of a model's pieces from gossip alone, without a tracker or the DHT.</summary>
-internal static class ModelSourceFinder
+public static class ModelSourceFinder
 {
     private const int EnoughHolders = 2;
 
@@ -36,11 +36,11 @@ internal static class ModelSourceFinder
     }
 
     /// <summary>Returns the BitTorrent addresses of other online nodes storing or fetching any of the model.</summary>
-    public static IReadOnlyList<IPEndPoint> GetSourceAddresses(SwarmSnapshot? snapshot, Hash256 model) =>
+    internal static IReadOnlyList<IPEndPoint> GetSourceAddresses(SwarmSnapshot? snapshot, Hash256 model) =>
         [.. GetSourceNodes(snapshot, model).SelectMany(node => PeerAddressReader.GetTorrentAddresses(snapshot, node))];
 
     /// <summary>Whether another online node that stores or fetches any of the model cannot be dialled.</summary>
-    public static bool HasSourceBehindNat(SwarmSnapshot? snapshot, Hash256 model) =>
+    internal static bool HasSourceBehindNat(SwarmSnapshot? snapshot, Hash256 model) =>
         GetSourceNodes(snapshot, model).Any(node => PeerAddressReader.IsBehindNat(snapshot, node));
 
     /// <summary>
@@ -64,6 +64,7 @@ internal static class ModelSourceFinder
         snapshot?.View?.Find(model) is { } view
             ? [.. view.Holders.Select(h => h.Node).Where(n => IsPresent(snapshot, n))] : [];
 
+    /// <summary>Returns the other nodes from which a model's data or metadata can be requested.</summary>
     public static async Task<IReadOnlyList<NodeId>> GetHoldersAsync(
         this SwarmHandle swarm, Hash256 model, CancellationToken cancellation) =>
         GetHolders(await swarm.GetSourceSnapshotAsync(model, cancellation), model);
@@ -79,7 +80,7 @@ internal static class ModelSourceFinder
     /// Returns the other nodes to download the <paramref name="wanted"/> slices from. A replica that failed an audit is
     /// tried only if a slice has no other source: most of its pieces may be intact, and each is verified on arrival.
     /// </summary>
-    public static IEnumerable<NodeId> GetSources(SwarmSnapshot? snapshot, Hash256 model, IReadOnlyList<int> wanted)
+    internal static IEnumerable<NodeId> GetSources(SwarmSnapshot? snapshot, Hash256 model, IReadOnlyList<int> wanted)
     {
         if (snapshot?.View is not { } view || view.Find(model) is not { } seen) return [];
         var sourceless = view.GetSlicesWithFewerHolders(seen, 1, Fetchable);
@@ -99,13 +100,13 @@ internal static class ModelSourceFinder
     }
 
     /// <summary>Returns the slices that no other node has; all of them if the model is unknown.</summary>
-    public static SliceSet GetSlicesNotHeldByPeers(
+    internal static SliceSet GetSlicesNotHeldByPeers(
         SwarmSnapshot? snapshot, CatalogueEntry entry, ReplicaAvailability atLeast = Readable) =>
         snapshot?.View is { } view && view.Find(entry.ModelId) is { } seen && seen.Entry.Slices == entry.Slices
             ? view.GetSlicesWithFewerHolders(seen, 1, atLeast) : SliceSet.All(entry.Slices);
 
     /// <summary>Returns the slices whose local data must not be erased, because no other node keeps them.</summary>
-    public static async Task<SliceSet> GetSlicesNotHeldByPeersAsync(
+    internal static async Task<SliceSet> GetSlicesNotHeldByPeersAsync(
         this SwarmHandle swarm, CatalogueEntry entry, CancellationToken cancellation) =>
         GetSlicesNotHeldByPeers(await swarm.GetSnapshotAsync(cancellation), entry, Staying);
 

@@ -1,6 +1,6 @@
 using WeightSwarm.Core.Protocol.Messages;
-using WeightSwarm.Node.Platform.Threading;
 using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Threading;
 
 namespace WeightSwarm.Node.Networking.Manifests;
 
@@ -8,7 +8,7 @@ namespace WeightSwarm.Node.Networking.Manifests;
 /// Counts this node's subscriptions to each model. In a very large network, a node learns who stores a model only while
 /// it is subscribed to it.
 /// </summary>
-internal sealed class ModelSubscriptionTracker(SwarmHandle swarm)
+public sealed class ModelSubscriptionTracker(SwarmHandle swarm)
 {
     private readonly Lock _lock = new();
     private ImmutableSortedDictionary<Hash256, int> _wanted = ImmutableSortedDictionary<Hash256, int>.Empty;

@@ -1,10 +1,11 @@
 namespace WeightSwarm.Node.Networking.Origins;
 
 /// <summary>An inclusive, non-empty range of zero-based byte offsets in a file (RFC 9110 section 14).</summary>
-internal readonly record struct ByteRange(long First, long Last)
+public readonly record struct ByteRange(long First, long Last)
 {
     private const string Unit = "bytes=";
 
+    /// <summary>The number of bytes, including both ends.</summary>
     public long Length => Last - First + 1;
 
     /// <summary>
@@ -25,6 +26,7 @@ internal readonly record struct ByteRange(long First, long Last)
         return last is { } end && end >= first ? new ByteRange(first, Math.Min(end, fileBytes - 1)) : null;
     }
 
+    /// <summary>Formats the value of a Content-Range header.</summary>
     public string ToContentRange(long fileBytes) =>
         string.Create(CultureInfo.InvariantCulture, $"bytes {First}-{Last}/{fileBytes}");
 

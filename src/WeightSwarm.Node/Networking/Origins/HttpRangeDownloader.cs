@@ -1,15 +1,15 @@
 using System.Buffers;
 using System.Net.Sockets;
 using WeightSwarm.Core.Common.Policies;
-using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Networking.Origins;
 
 /// <summary>A download origin's HTTP response that contains the requested byte range or a prefix of it.</summary>
-internal sealed class HttpRangeResponse(HttpResponseMessage response, Stream body, long skip, long last) : IDisposable
+public sealed class HttpRangeResponse(HttpResponseMessage response, Stream body, long skip, long last) : IDisposable
 {
     /// <summary>Number of body bytes before the first requested byte.</summary>
-    public long Skip => skip;
+    internal long Skip => skip;
 
     /// <summary>File offset of the last byte in the response.</summary>
     public long Last => last;
@@ -35,6 +35,7 @@ internal sealed class HttpRangeResponse(HttpResponseMessage response, Stream bod
         }
     }
 
+    /// <inheritdoc/>
     public void Dispose() => response.Dispose();
 
     private static OriginError ConnectionLost(string detail) => new(OriginErrorKind.Failing, detail);
@@ -44,7 +45,7 @@ internal sealed class HttpRangeResponse(HttpResponseMessage response, Stream bod
 /// Downloads byte ranges from a model's download origin, following redirects and caching their targets. If a cached
 /// target fails, the origin is asked again; all other retries are left to the caller.
 /// </summary>
-internal sealed class HttpRangeDownloader(RestrictedHttpClient client, Clock clock)
+public sealed class HttpRangeDownloader(RestrictedHttpClient client, Clock clock)
 {
     private const int BufferBytes = 64 << 10;
 
@@ -96,6 +97,9 @@ internal sealed class HttpRangeDownloader(RestrictedHttpClient client, Clock clo
         }
     }
 
+    /// <summary>
+    /// Requests a range of a file. Returns the response, which the caller disposes, or else the error.
+    /// </summary>
     public async Task<(HttpRangeResponse? Response, OriginError? Error)> OpenAsync(
         OriginFileUrls files, int file, ByteRange range, TimingProfile timings, CancellationToken cancellation)
     {

@@ -6,7 +6,7 @@ namespace WeightSwarm.Node.Networking.Origins;
 /// Checks that a response is the requested range or a prefix of it, since servers may cap the response size (RFC 9110
 /// section 14.2). Anything else is rejected before its first byte is forwarded.
 /// </summary>
-internal static class HttpRangeResponseValidator
+public static class HttpRangeResponseValidator
 {
     // A server without range support sends the file from the start; skip at most this many bytes per range.
     private const long MaxSkippedBytes = 256L << 20;
@@ -17,7 +17,7 @@ internal static class HttpRangeResponseValidator
     /// Checks an HTTP response's status and headers before its body is read. It must contain the requested byte range,
     /// the start of that range or the whole file.
     /// </summary>
-    public static OriginError? Validate(
+    internal static OriginError? Validate(
         HttpResponseMessage response, ByteRange range, string path, long fileBytes, DateTimeOffset now)
     {
         var headers = response.Content.Headers;
@@ -30,11 +30,11 @@ internal static class HttpRangeResponseValidator
     }
 
     /// <summary>Returns how many body bytes precede the range; 0 unless the server sent the whole file.</summary>
-    public static long GetBytesToSkip(HttpResponseMessage response, ByteRange range) =>
+    internal static long GetBytesToSkip(HttpResponseMessage response, ByteRange range) =>
         response.StatusCode == HttpStatusCode.OK ? range.First : 0;
 
     /// <summary>Returns the offset of the last byte of the range that the response contains.</summary>
-    public static long GetLastOffset(HttpResponseMessage response, ByteRange range) =>
+    internal static long GetLastOffset(HttpResponseMessage response, ByteRange range) =>
         response.StatusCode == HttpStatusCode.OK ? range.Last : response.Content.Headers.ContentRange!.To!.Value;
 
     /// <summary>
@@ -42,7 +42,7 @@ internal static class HttpRangeResponseValidator
     /// Some servers cap the response size, openly or by disconnecting; this is tolerated unless each request yields
     /// very little. <paramref name="error"/> is null if the response ended normally.
     /// </summary>
-    public static OriginError? CheckPartialDelivery(OriginError? error, long receivedBytes, bool isComplete)
+    internal static OriginError? CheckPartialDelivery(OriginError? error, long receivedBytes, bool isComplete)
     {
         if (receivedBytes >= MinPartBytes) return error is { Kind: OriginErrorKind.Failing } ? null : error;
         return error is null && !isComplete
@@ -50,6 +50,7 @@ internal static class HttpRangeResponseValidator
             : error;
     }
 
+    /// <summary>Converts an unsuccessful status, with any Retry-After header, to an error.</summary>
     public static OriginError ClassifyStatus(HttpResponseMessage response, DateTimeOffset now)
     {
         var status = (int)response.StatusCode;

@@ -6,8 +6,9 @@ namespace WeightSwarm.Node.Networking.Origins;
 /// The policy for HTTP redirects from download origins. The daemon, not the torrent engine, follows them, up to a limit
 /// and never to a less secure URL.
 /// </summary>
-internal static class HttpRedirectPolicy
+public static class HttpRedirectPolicy
 {
+    /// <summary>The most redirects that one request follows.</summary>
     public const int MaxHops = 5;
 
     private const int MaxUrlLength = 8192, MaxHostLength = 254;
@@ -56,7 +57,7 @@ internal static class HttpRedirectPolicy
     /// and any other for ten minutes. The expiry comes from the query: X-Amz-Expires or X-Goog-Expires (in seconds), or
     /// else "Expires" or "se" (a point in time).
     /// </summary>
-    public static long GetLifetimeMs(Uri target, long nowUnixMs)
+    internal static long GetLifetimeMs(Uri target, long nowUnixMs)
     {
         var query = HttpUtility.ParseQueryString(target.Query);
         var signed = (ParseNumber(query["X-Goog-Expires"]) ?? ParseNumber(query["X-Amz-Expires"])) * 1000

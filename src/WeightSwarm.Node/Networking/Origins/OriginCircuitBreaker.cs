@@ -6,7 +6,7 @@ namespace WeightSwarm.Node.Networking.Origins;
 /// A circuit breaker for a download server, or for one model on it. The backoff doubles with each failure, and one
 /// success resets it. Thread-safe.
 /// </summary>
-internal sealed class OriginCircuitBreaker
+public sealed class OriginCircuitBreaker
 {
     // Requested delays are capped at one day, because the origin's clock may be wrong.
     private const long MaxRetryAfterMs = 86_400_000;
@@ -18,6 +18,7 @@ internal sealed class OriginCircuitBreaker
     /// <summary>The latest request error; null if there was none or a request has since succeeded.</summary>
     public OriginError? LastError { get => Volatile.Read(ref field); private set; }
 
+    /// <summary>Returns the wait before the next request, given the monotonic time; 0 if there is none.</summary>
     public long GetRemainingBackoffMs(long nowMs)
     {
         lock (_lock) return Math.Max(0, _untilMs - nowMs);
@@ -48,6 +49,7 @@ internal sealed class OriginCircuitBreaker
         }
     }
 
+    /// <summary>Returns the wait after an error, which grows with the number of earlier ones.</summary>
     public static long ComputeBackoffMs(OriginError error, int faultsBefore, TimingProfile timings)
     {
         var (first, max) = error.Kind switch

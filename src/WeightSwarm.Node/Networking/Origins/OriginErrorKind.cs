@@ -1,12 +1,13 @@
 namespace WeightSwarm.Node.Networking.Origins;
 
 /// <summary>The reason an HTTP request to a model's download origin failed.</summary>
-internal enum OriginErrorKind
+public enum OriginErrorKind
 {
     /// <summary>HTTP 429: too many requests.</summary>
     Busy,
     /// <summary>HTTP 5xx, or a failed or dropped connection.</summary>
     Failing,
+    /// <summary>The server stopped sending data.</summary>
     Stalled,
     /// <summary>HTTP 401 or 403 from the download origin, or from a URL that it has just redirected to.</summary>
     Refused,
@@ -26,7 +27,7 @@ internal enum OriginErrorKind
 /// A failed HTTP request to a model's download origin, with a description for users and the delay requested by
 /// Retry-After or a similar header (0 if none).
 /// </summary>
-internal sealed record OriginError(OriginErrorKind Kind, string Detail, long RetryAfterMs = 0)
+public sealed record OriginError(OriginErrorKind Kind, string Detail, long RetryAfterMs = 0)
 {
     /// <summary>Whether the server denied access because the model's terms of use have not been accepted.</summary>
     public bool IsGated { get; init; }

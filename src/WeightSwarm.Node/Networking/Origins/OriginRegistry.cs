@@ -3,8 +3,8 @@ using System.Security.Cryptography;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Networking.Manifests;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Diagnostics;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Networking.Origins;
 
@@ -13,7 +13,7 @@ namespace WeightSwarm.Node.Networking.Origins;
 /// torrent engines reach them through <see cref="WebSeedProxyServer"/>. An origin is not contacted until an engine
 /// requests data. Thread-safe.
 /// </summary>
-internal sealed class OriginRegistry : IDiagnosticSource, IDisposable
+public sealed class OriginRegistry : IDiagnosticSource, IDisposable
 {
     private const int TokenBytes = 16;
 
@@ -26,6 +26,7 @@ internal sealed class OriginRegistry : IDiagnosticSource, IDisposable
     private readonly Clock _clock;
     private volatile TimingProfile _timings = TimingProfile.Real;
 
+    /// <summary>Creates a registry whose HTTP client obeys the daemon's network options.</summary>
     public OriginRegistry(DaemonOptions options, Clock clock, ILogger<OriginRegistry> log)
     {
         (_options, _clock) = (options, clock);
@@ -46,14 +47,14 @@ internal sealed class OriginRegistry : IDiagnosticSource, IDisposable
     public TimingProfile Timings { get => _timings; set => _timings = value; }
 
     /// <summary>The model URLs that are currently failing.</summary>
-    public IEnumerable<Diagnostic> Warnings =>
+    internal IEnumerable<Diagnostic> Warnings =>
         _models.Values.Select(Diagnose).OfType<Diagnostic>().OrderBy(one => one.Text, StringComparer.Ordinal);
 
     /// <summary>
     /// Whether downloads from any server or model URL are backing off after a failure. If so, the result of
     /// <see cref="IsUsable"/> can change just because time passes.
     /// </summary>
-    public bool HasBackoff => _servers.Select(server => server.Value.Health)
+    internal bool HasBackoff => _servers.Select(server => server.Value.Health)
         .Concat(_models.Select(model => model.Value.Health))
         .Any(breaker => breaker.GetRemainingBackoffMs(_clock.Now.MonotonicMs) > 0);
 
@@ -122,15 +123,17 @@ internal sealed class OriginRegistry : IDiagnosticSource, IDisposable
     /// Returns the circuit breaker and concurrency limit for a download origin's server. They are kept per proxy,
     /// because a server may be unreachable directly but reachable through a proxy.
     /// </summary>
-    internal OriginThrottle GetServer(OriginUrl origin, ProxyEndpoint? proxy = null) => proxy is null
+    public OriginThrottle GetServer(OriginUrl origin, ProxyEndpoint? proxy = null) => proxy is null
         ? _servers.GetOrAdd(origin.Server, _ => new OriginThrottle())
         : _proxied.GetOrAdd((origin.Server, proxy), _ => new OriginThrottle());
 
     /// <summary>Returns the model that a web seed token was issued for; null for an unknown token.</summary>
     internal ModelOriginState? FindByToken(string token) => _modelsByToken.GetValueOrDefault(token);
 
+    /// <inheritdoc/>
     public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot) => Warnings;
 
+    /// <inheritdoc/>
     public void Dispose()
     {
         _client.Dispose();

@@ -1,5 +1,5 @@
 using System.Net.Sockets;
-using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Networking.Origins;
 
@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Networking.Origins;
 /// and so bypasses that check; pass <paramref name="proxies"/> only for a server that the owner chose.
 /// Thread-safe.
 /// </summary>
-internal sealed class OutboundHttpConnector(
+public sealed class OutboundHttpConnector(
     Func<OutboundAddressPolicy> policy, InterfaceBoundConnector connector, ProxySettings? proxies = null)
 {
     /// <summary>
@@ -38,11 +38,11 @@ internal sealed class OutboundHttpConnector(
     }
 
     /// <inheritdoc cref="ResolveAllowedAsync" path="/exception"/>
-    public async Task<Stream> ConnectAsync(string host, int port, CancellationToken cancellation) =>
+    internal async Task<Stream> ConnectAsync(string host, int port, CancellationToken cancellation) =>
         await connector.ConnectAsync(await ResolveAllowedAsync(host, cancellation), port, cancellation);
 
     /// <inheritdoc cref="ResolveProxyAsync" path="/exception"/>
-    public async Task<Stream> ConnectAsync(ProxyEndpoint proxy, CancellationToken cancellation) =>
+    internal async Task<Stream> ConnectAsync(ProxyEndpoint proxy, CancellationToken cancellation) =>
         await connector.ConnectAsync(await ResolveProxyAsync(proxy, cancellation), proxy.Address.Port, cancellation);
 
     /// <summary>Resolves a host name and returns its permitted IP addresses; throws if there are none.</summary>
@@ -82,10 +82,10 @@ internal sealed class OutboundHttpConnector(
 }
 
 /// <summary>Thrown when a download origin's host name resolves only to forbidden IP addresses.</summary>
-internal sealed class ForbiddenAddressException(string message) : IOException(message);
+public sealed class ForbiddenAddressException(string message) : IOException(message);
 
 /// <summary>
 /// Thrown when a connection fails because of a certificate or the proxy settings, so that an immediate retry would fail
 /// too. The message includes a remedy.
 /// </summary>
-internal sealed class ConnectionSetupException(string message) : IOException(message);
+public sealed class ConnectionSetupException(string message) : IOException(message);

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net.Http.Headers;
-using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Networking.Origins;
 
@@ -8,7 +8,7 @@ namespace WeightSwarm.Node.Networking.Origins;
 /// The HTTP client for download origins such as Hugging Face. Uses no cookies, automatic redirects or decompression,
 /// and connects only as its <see cref="OutboundHttpConnector"/> permits.
 /// </summary>
-internal sealed class RestrictedHttpClient(OutboundHttpConnector connector) : IDisposable
+public sealed class RestrictedHttpClient(OutboundHttpConnector connector) : IDisposable
 {
     private static readonly TimeSpan _connectTimeout = TimeSpan.FromSeconds(15),
         _idleTimeout = TimeSpan.FromSeconds(60);
@@ -17,6 +17,7 @@ internal sealed class RestrictedHttpClient(OutboundHttpConnector connector) : ID
     // A proxy has its own handler, so that a redirect to the proxy's address still has to pass the address rule.
     private readonly ConcurrentDictionary<ProxyEndpoint, HttpMessageInvoker> _proxied = new();
 
+    /// <summary>Chooses between a proxy and a direct connection, and checks addresses.</summary>
     public OutboundHttpConnector Router { get; } = connector;
 
     /// <summary>
@@ -63,6 +64,7 @@ internal sealed class RestrictedHttpClient(OutboundHttpConnector connector) : ID
         }
     }
 
+    /// <inheritdoc/>
     public void Dispose()
     {
         _direct.Dispose();

@@ -3,7 +3,7 @@ using System.Net.Http.Headers;
 namespace WeightSwarm.Node.Networking.Origins;
 
 /// <summary>Reads the retry delay that a server requests.</summary>
-internal static class RetryAfterParser
+public static class RetryAfterParser
 {
     /// <summary>
     /// Returns how long the server asks clients to wait, in milliseconds; 0 if it does not ask. Takes the longer of
@@ -11,7 +11,7 @@ internal static class RetryAfterParser
     /// draft-ietf-httpapi-ratelimit-headers). Any response may carry RateLimit, so it is ignored if it says that
     /// requests remain ("r=" above 0).
     /// </summary>
-    public static long GetDelayMs(HttpResponseHeaders headers, DateTimeOffset now)
+    internal static long GetDelayMs(HttpResponseHeaders headers, DateTimeOffset now)
     {
         var delayMs = headers.RetryAfter switch
         {

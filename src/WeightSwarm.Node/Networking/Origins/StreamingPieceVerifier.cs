@@ -7,7 +7,7 @@ namespace WeightSwarm.Node.Networking.Origins;
 /// Checks piece hashes as a file's bytes stream past, starting at a file offset. The engine verifies every piece
 /// anyway, but does not report which source sent bad data. Pieces whose first byte was not seen are skipped.
 /// </summary>
-internal sealed class StreamingPieceVerifier(Metainfo metainfo, MetainfoFileEntry file, long offset) : IDisposable
+public sealed class StreamingPieceVerifier(Metainfo metainfo, MetainfoFileEntry file, long offset) : IDisposable
 {
     private static readonly byte[] _zeros = new byte[64 << 10];
 
@@ -20,6 +20,7 @@ internal sealed class StreamingPieceVerifier(Metainfo metainfo, MetainfoFileEntr
     /// <summary>The first piece that had a wrong hash; null if none.</summary>
     public int? BadPiece { get; private set; }
 
+    /// <summary>Hashes the next bytes of the file.</summary>
     public void Append(ReadOnlySpan<byte> bytes)
     {
         while (!bytes.IsEmpty)
@@ -35,6 +36,7 @@ internal sealed class StreamingPieceVerifier(Metainfo metainfo, MetainfoFileEntr
         }
     }
 
+    /// <inheritdoc/>
     public void Dispose() => _hash.Dispose();
 
     private void FinishPiece()

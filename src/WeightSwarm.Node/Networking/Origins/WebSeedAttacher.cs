@@ -8,15 +8,15 @@ namespace WeightSwarm.Node.Networking.Origins;
 /// attachment uses a new URL, because the torrent engine never asks a URL again for a file that was missing there. Not
 /// thread-safe.
 /// </summary>
-internal sealed class WebSeedAttacher(
+public sealed class WebSeedAttacher(
     OriginRegistry origins, WebSeedProxyServer proxy, ITorrentEngine engine) : IDisposable
 {
     private string? _token;
 
-    public bool IsAttached => _token is not null;
+    internal bool IsAttached => _token is not null;
 
     /// <summary>Adds or removes the download origin as a web seed, depending on whether its data is wanted.</summary>
-    public async Task UpdateAsync(
+    internal async Task UpdateAsync(
         string key, ModelContent metadata, bool wanted, CancellationToken cancellation)
     {
         wanted = wanted && origins.IsUsable(metadata.Entry);

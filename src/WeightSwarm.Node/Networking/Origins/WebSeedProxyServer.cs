@@ -2,7 +2,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
-using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Networking.Origins;
 
@@ -11,10 +11,11 @@ namespace WeightSwarm.Node.Networking.Origins;
 /// engine would follow any redirect and take any error status for a missing file. The proxy therefore passes on
 /// neither: it sends exactly the requested range, or drops the connection so that the engine retries.
 /// </summary>
-internal sealed class WebSeedProxyServer(OriginRegistry origins) : KestrelHostedService("web-seed")
+public sealed class WebSeedProxyServer(OriginRegistry origins) : KestrelHostedService("web-seed")
 {
     private const string Root = "/ws/";
 
+    /// <inheritdoc/>
     protected override void Listen(KestrelServerOptions kestrel)
     {
         kestrel.Limits.MaxRequestBodySize = 0;
@@ -22,6 +23,7 @@ internal sealed class WebSeedProxyServer(OriginRegistry origins) : KestrelHosted
         kestrel.Listen(IPAddress.Loopback, 0);
     }
 
+    /// <inheritdoc/>
     protected override void Map(WebApplication app) => app.Run(HandleAsync);
 
     internal Uri GetUrl(string token) => new($"http://127.0.0.1:{Port}{Root}{token}/");

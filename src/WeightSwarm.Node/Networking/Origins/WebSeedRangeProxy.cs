@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Networking.Origins;
 

@@ -1,10 +1,10 @@
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Networking.Pausing;
 
 /// <summary>A pause requested by the owner, either timed or until resumed. Persists across restarts.</summary>
-internal sealed class ManualPauseCondition(NodeStore store, Clock clock) : IPauseCondition
+public sealed class ManualPauseCondition(NodeStore store, Clock clock) : IPauseCondition
 {
     private readonly Lock _lock = new();
     private NodePauseRequest? _request = store.Values.Pause.Get();
@@ -24,6 +24,7 @@ internal sealed class ManualPauseCondition(NodeStore store, Clock clock) : IPaus
         }
     }
 
+    /// <inheritdoc/>
     public PauseReason? Check()
     {
         if (GetCurrentRequest() is not { } request) return null;

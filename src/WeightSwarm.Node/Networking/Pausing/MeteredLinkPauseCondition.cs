@@ -1,5 +1,5 @@
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Settings;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Networking.Pausing;
 

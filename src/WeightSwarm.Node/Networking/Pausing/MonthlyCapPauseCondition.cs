@@ -3,10 +3,12 @@ using WeightSwarm.Node.Networking.Torrents;
 namespace WeightSwarm.Node.Networking.Pausing;
 
 /// <summary>Pauses work once the monthly traffic cap is reached, until the month ends or the cap is raised.</summary>
-internal sealed class MonthlyCapPauseCondition(MonthlyTrafficCounter traffic) : IPauseCondition
+public sealed class MonthlyCapPauseCondition(MonthlyTrafficCounter traffic) : IPauseCondition
 {
+    /// <summary>The name of this reason for a pause, as scripts see it.</summary>
     public const string Name = "monthly-cap";
 
+    /// <inheritdoc/>
     public PauseReason? Check()
     {
         if (traffic.GetUsage() is not { IsCapReached: true } usage) return null;

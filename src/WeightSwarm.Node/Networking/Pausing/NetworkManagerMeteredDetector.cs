@@ -1,6 +1,6 @@
 using System.ComponentModel;
 using System.Diagnostics;
-using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Node.Networking.Pausing;
 

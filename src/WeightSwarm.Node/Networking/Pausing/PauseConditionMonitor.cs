@@ -1,11 +1,11 @@
 using WeightSwarm.Node.Networking.Torrents;
-using WeightSwarm.Node.Platform.Runtime;
-using WeightSwarm.Node.Platform.Threading;
+using WeightSwarm.Platform.Runtime;
+using WeightSwarm.Platform.Threading;
 
 namespace WeightSwarm.Node.Networking.Pausing;
 
 /// <summary>Polls the pause conditions, and pauses or resumes BitTorrent accordingly.</summary>
-internal sealed partial class PauseConditionMonitor(
+public sealed partial class PauseConditionMonitor(
     WorkPauseGate gate, TorrentEngineHost host, MonthlyTrafficCounter traffic, Clock clock,
     ILogger<PauseConditionMonitor> log)
     : PeriodicLoop(clock)
@@ -27,13 +27,17 @@ internal sealed partial class PauseConditionMonitor(
         else LogResumed();
     }
 
+    /// <inheritdoc/>
     protected override long IntervalMs => 2_000;
 
+    /// <inheritdoc/>
     // On a fast line, waiting for the next poll would overshoot the monthly cap by hundreds of megabytes.
     protected override void OnStarting() => traffic.CapReached += _capReached.Set;
 
+    /// <inheritdoc/>
     protected override Task RunOnceAsync(CancellationToken stopping) => ApplyAsync(stopping);
 
+    /// <inheritdoc/>
     protected override Task WaitAsync(CancellationToken stopping) => _capReached.WaitAsync(base.WaitAsync(stopping));
 
     [LoggerMessage(2110, LogLevel.Information, "Paused: {Reasons}")]

@@ -6,10 +6,10 @@ namespace WeightSwarm.Node.Networking.Pausing;
 /// metered".</param>
 /// <param name="Remedy">How to resume, with the command in backticks.</param>
 /// <param name="UntilMs">When the pause ends, in Unix milliseconds; null if unknown.</param>
-internal sealed record PauseReason(string Name, string Description, string Remedy, long? UntilMs = null);
+public sealed record PauseReason(string Name, string Description, string Remedy, long? UntilMs = null);
 
 /// <summary>A condition that can pause the node. Implementations must be thread-safe.</summary>
-internal interface IPauseCondition
+public interface IPauseCondition
 {
     /// <summary>Returns the current reason to pause; null if none.</summary>
     PauseReason? Check();

@@ -4,7 +4,7 @@ namespace WeightSwarm.Node.Networking.Pausing;
 /// Decides whether weights may currently be uploaded, downloaded or read for verification. Gossip is not affected, so
 /// that peers do not consider a paused node offline. Thread-safe.
 /// </summary>
-internal sealed class WorkPauseGate : IDisposable
+public sealed class WorkPauseGate : IDisposable
 {
     private readonly Lock _lock = new();
     private readonly IPauseCondition[] _conditions;
@@ -12,6 +12,7 @@ internal sealed class WorkPauseGate : IDisposable
     private TaskCompletionSource _open = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private CancellationTokenSource _pauseSource = new();
 
+    /// <summary>Creates the gate, closed if a condition already holds.</summary>
     public WorkPauseGate(IEnumerable<IPauseCondition> conditions)
     {
         _conditions = [.. conditions];
@@ -22,6 +23,7 @@ internal sealed class WorkPauseGate : IDisposable
     /// <summary>All current reasons to pause; empty if work may proceed.</summary>
     public IReadOnlyList<PauseReason> Reasons => _reasons;
 
+    /// <summary>Whether any condition pauses the node.</summary>
     public bool IsPaused => _reasons.Length > 0;
 
     /// <summary>A token that is cancelled when a pause starts, and is already cancelled during one.</summary>
@@ -40,7 +42,7 @@ internal sealed class WorkPauseGate : IDisposable
     }
 
     /// <summary>Re-checks the pause conditions, and pauses or resumes work accordingly.</summary>
-    public void Refresh()
+    internal void Refresh()
     {
         PauseReason[] reasons = [.. _conditions.Select(condition => condition.Check()).OfType<PauseReason>()];
         CancellationTokenSource stopped;
@@ -61,5 +63,6 @@ internal sealed class WorkPauseGate : IDisposable
         stopped.Cancel();
     }
 
+    /// <inheritdoc/>
     public void Dispose() => _pauseSource.Dispose();
 }

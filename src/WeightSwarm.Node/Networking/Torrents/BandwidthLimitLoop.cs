@@ -1,4 +1,4 @@
-using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Networking.Torrents;
 

@@ -1,8 +1,8 @@
 using System.Runtime.CompilerServices;
-using WeightSwarm.Node.Platform.Runtime;
-using WeightSwarm.Node.Platform.Threading;
 using WeightSwarm.Node.State.Settings;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Platform.Runtime;
+using WeightSwarm.Platform.Threading;
 using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Node.Networking.Torrents;
@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.Networking.Torrents;
 /// Divides the owner's rate limits among the torrent engines, the relay and other consumers of bandwidth, and adds
 /// their traffic to the monthly total. Times of day are in the machine's time zone. Thread-safe.
 /// </summary>
-internal sealed class BandwidthLimiter
+public sealed class BandwidthLimiter
 {
     private static readonly TimeSpan _leaveTimeout = TimeSpan.FromSeconds(2);
 
@@ -27,6 +27,7 @@ internal sealed class BandwidthLimiter
     private readonly ConditionalWeakTable<IBandwidthConsumer, ConsumerByteCounter> _counted = [];
     private RateLimitSchedule? _cliRules;
 
+    /// <summary>Loads the stored and the configured limits.</summary>
     public BandwidthLimiter(
         TorrentEngineHost host, NodeStore store, LiveSettings settings, MonthlyTrafficCounter monthly, Clock clock)
     {

@@ -3,7 +3,7 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Node.Networking.Torrents;
 
 /// <summary>Something that transfers data and gets a share of the owner's rate limits.</summary>
-internal interface IBandwidthConsumer
+public interface IBandwidthConsumer
 {
     /// <summary>Returns the bytes sent and received since the consumer was created.</summary>
     Task<(long Up, long Down)> GetByteCountsAsync(CancellationToken cancellation);

@@ -1,6 +1,6 @@
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Settings;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Networking.Torrents;
 
@@ -9,10 +9,11 @@ namespace WeightSwarm.Node.Networking.Torrents;
 /// <param name="RelayedBytes">Bytes forwarded for other nodes, each counted once.</param>
 /// <param name="CapBytes">The cap; 0 if there is none.</param>
 /// <param name="ResetsAt">The start of next month, in local time.</param>
-internal sealed record MonthlyUsage(long Bytes, long RelayedBytes, long CapBytes, DateTimeOffset ResetsAt)
+public sealed record MonthlyUsage(long Bytes, long RelayedBytes, long CapBytes, DateTimeOffset ResetsAt)
 {
     private const long MinTailRate = 16_000, MaxTailRate = 2_000_000;
 
+    /// <summary>Whether a cap is set and used up.</summary>
     public bool IsCapReached => CapBytes > 0 && Bytes >= CapBytes;
 
     /// <summary>
@@ -28,7 +29,7 @@ internal sealed record MonthlyUsage(long Bytes, long RelayedBytes, long CapBytes
 /// Counts the traffic of the calendar month in local time, across restarts. If the clock jumps to another month and
 /// back, counting continues from the earlier total plus the traffic since the jump. Thread-safe.
 /// </summary>
-internal sealed class MonthlyTrafficCounter
+public sealed class MonthlyTrafficCounter
 {
     // Each save may wake a sleeping disk, so small amounts wait for the periodic one.
     private const long MinUnsavedBytes = 1_000_000, MinSaveIntervalMs = 10_000;
@@ -43,6 +44,7 @@ internal sealed class MonthlyTrafficCounter
     private long? _cliCap;
     private long _relayedBytes, _savedMs;
 
+    /// <summary>Loads the month's stored total.</summary>
     public MonthlyTrafficCounter(NodeStore store, LiveSettings settings, RelayStatistics relay, Clock clock)
     {
         (_values, _settings, _relay, _clock) = (store.Values, settings, relay, clock);
@@ -52,7 +54,7 @@ internal sealed class MonthlyTrafficCounter
     }
 
     /// <summary>Raised synchronously by the call to <see cref="Add"/> that reaches the monthly traffic cap.</summary>
-    public event Action? CapReached;
+    internal event Action? CapReached;
 
     /// <summary>The monthly cap in bytes set through the CLI, overriding the setting; 0: no cap, null: unset.</summary>
     public long? CliCap
@@ -65,6 +67,7 @@ internal sealed class MonthlyTrafficCounter
 
     private long Cap => _cliCap ?? _settings.Latest.GetAll<long>(SettingTable.MonthlyTraffic).FirstOrDefault();
 
+    /// <summary>Returns the traffic of the current calendar month.</summary>
     public MonthlyUsage GetUsage()
     {
         lock (_lock)
@@ -88,7 +91,7 @@ internal sealed class MonthlyTrafficCounter
     }
 
     /// <summary>Counts bytes that were uploaded or downloaded.</summary>
-    public void Add(long bytes)
+    internal void Add(long bytes)
     {
         lock (_lock)
         {
@@ -100,7 +103,7 @@ internal sealed class MonthlyTrafficCounter
     }
 
     /// <summary>Saves this month's traffic total if a crash would otherwise lose a significant part of it.</summary>
-    public void SaveIfDue()
+    internal void SaveIfDue()
     {
         lock (_saveLock)
         {
@@ -115,7 +118,7 @@ internal sealed class MonthlyTrafficCounter
     }
 
     /// <summary>Saves the total if it has changed. On a full disk it stays in memory until the next call.</summary>
-    public void Save()
+    internal void Save()
     {
         lock (_saveLock)
         {

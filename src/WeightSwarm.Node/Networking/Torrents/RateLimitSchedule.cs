@@ -3,19 +3,19 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Networking.Torrents;
 
 /// <summary>Rate limits in bytes per second; 0 is unlimited.</summary>
-internal readonly record struct RateLimits(int Up, int Down);
+public readonly record struct RateLimits(int Up, int Down);
 
 /// <summary>The rate limits in force at one moment, and when they next change.</summary>
 /// <param name="Limits">The rates in force.</param>
 /// <param name="When">The time windows of the first matching rule; empty for the default rule or no rule.</param>
 /// <param name="NextChange">When the rates next change; null if not within eight days.</param>
-internal sealed record EffectiveRateLimits(RateLimits Limits, string When, DateTimeOffset? NextChange);
+public sealed record EffectiveRateLimits(RateLimits Limits, string When, DateTimeOffset? NextChange);
 
 /// <summary>
 /// The owner's weekly schedule of rate limits. Rules with time windows are evaluated in order, then the default; for
 /// each direction the first matching rule that sets a rate wins. Immutable and pure: the time and zone are arguments.
 /// </summary>
-internal sealed class RateLimitSchedule(IEnumerable<RateLimitRule> rules)
+public sealed class RateLimitSchedule(IEnumerable<RateLimitRule> rules)
 {
     // One week, plus a day to cover daylight saving changes.
     private static readonly TimeSpan _horizon = TimeSpan.FromDays(8);
@@ -37,7 +37,7 @@ internal sealed class RateLimitSchedule(IEnumerable<RateLimitRule> rules)
     }
 
     /// <summary>Returns the rates in force at a moment in a time zone, and when they next change.</summary>
-    public EffectiveRateLimits Evaluate(DateTimeOffset now, TimeZoneInfo zone)
+    internal EffectiveRateLimits Evaluate(DateTimeOffset now, TimeZoneInfo zone)
     {
         var (limits, when) = GetLimitsAt(now, zone);
         if (Rules.All(r => r.Windows.IsEmpty)) return new EffectiveRateLimits(limits, when, null);

@@ -1,12 +1,12 @@
 namespace WeightSwarm.Node.Networking.Torrents;
 
 /// <summary>The activity of this node's relay, for <c>status</c> and the metrics. Thread-safe.</summary>
-internal sealed class RelayStatistics
+public sealed class RelayStatistics
 {
     private long _bytes;
 
     /// <summary>Bytes forwarded since the daemon started.</summary>
-    public long Bytes => Interlocked.Read(ref _bytes);
+    internal long Bytes => Interlocked.Read(ref _bytes);
 
     /// <summary>The number of connections currently being relayed.</summary>
     public int Circuits { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
@@ -15,5 +15,5 @@ internal sealed class RelayStatistics
     public bool IsOffered { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
     /// <summary>Records forwarded bytes. A byte that is received and sent on counts once.</summary>
-    public void AddBytes(long bytes) => Interlocked.Add(ref _bytes, bytes);
+    internal void AddBytes(long bytes) => Interlocked.Add(ref _bytes, bytes);
 }

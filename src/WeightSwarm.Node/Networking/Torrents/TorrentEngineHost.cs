@@ -1,12 +1,12 @@
 using Microsoft.Extensions.Logging.Abstractions;
-using WeightSwarm.Node.Platform.Linux;
-using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Node.Networking.Torrents;
 
 /// <summary>Creates torrent engines: one for the daemon, and a temporary one for each model being restored.</summary>
-internal interface ITorrentEngineFactory
+public interface ITorrentEngineFactory
 {
     /// <summary>Creates an engine that listens on the address in the options.</summary>
     /// <exception cref="TorrentEngineException">The address is in use or does not belong to this machine.</exception>
@@ -19,7 +19,7 @@ internal sealed class LibtorrentEngineFactory : ITorrentEngineFactory
 }
 
 /// <summary>Owns the daemon's torrent engine, which stays open for the daemon's lifetime.</summary>
-internal sealed partial class TorrentEngineHost : IAsyncDisposable
+public sealed partial class TorrentEngineHost : IAsyncDisposable
 {
     private const long MaxDhtStateBytes = 1 << 20;
 
@@ -54,10 +54,11 @@ internal sealed partial class TorrentEngineHost : IAsyncDisposable
         }
     }
 
+    /// <summary>The engine that seeds and fetches this node's replicas.</summary>
     public ITorrentEngine Engine { get; }
 
     /// <summary>Call once the daemon has started, because a failed start must print nothing but its error.</summary>
-    public void LogEngineVersion()
+    internal void LogEngineVersion()
     {
         if (Engine is LibtorrentEngine)
         {
@@ -75,7 +76,7 @@ internal sealed partial class TorrentEngineHost : IAsyncDisposable
 
     /// <summary>Saves the DHT's routing table, a few hundred addresses, for the next start.</summary>
     /// <exception cref="IOException">The disk is full or faulty.</exception>
-    public async Task SaveDhtStateAsync(CancellationToken cancellation) => AtomicFile.Write(
+    internal async Task SaveDhtStateAsync(CancellationToken cancellation) => AtomicFile.Write(
         _dhtStatePath, await Engine.SaveStateAsync(cancellation), UnixFileMode.UserRead | UnixFileMode.UserWrite,
         replace: true);
 

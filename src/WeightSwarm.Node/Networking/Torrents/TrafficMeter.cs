@@ -1,14 +1,14 @@
-using WeightSwarm.Node.Platform.Runtime;
-using WeightSwarm.Node.Platform.Threading;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Platform.Runtime;
+using WeightSwarm.Platform.Threading;
 
 namespace WeightSwarm.Node.Networking.Torrents;
 
 /// <summary>Upload and download rates of model data, and the rate of relayed data, in bytes per second.</summary>
-internal readonly record struct TrafficRates(long Up, long Down, long Relayed);
+public readonly record struct TrafficRates(long Up, long Down, long Relayed);
 
 /// <summary>Measures current transfer rates and this node's total upload. Thread-safe.</summary>
-internal sealed class TrafficMeter(TorrentEngineHost host, NodeStore store, RelayStatistics relay, Clock clock)
+public sealed class TrafficMeter(TorrentEngineHost host, NodeStore store, RelayStatistics relay, Clock clock)
 {
     private const string Sent = "net.sent_payload_bytes", Received = "net.recv_payload_bytes";
 
@@ -23,6 +23,7 @@ internal sealed class TrafficMeter(TorrentEngineHost host, NodeStore store, Rela
     /// </summary>
     public void AddHubBytes(long bytes) => Interlocked.Add(ref _hubBytes, bytes);
 
+    /// <summary>Returns the recent transfer rates, waiting for a second sample if necessary.</summary>
     public async Task<TrafficRates> GetRatesAsync(CancellationToken cancellation)
     {
         using var locked = await _rateLock.EnterAsync(cancellation);
@@ -42,7 +43,7 @@ internal sealed class TrafficMeter(TorrentEngineHost host, NodeStore store, Rela
     }
 
     /// <summary>Saves the total upload so that it survives a restart.</summary>
-    public async Task SaveAsync(CancellationToken cancellation)
+    internal async Task SaveAsync(CancellationToken cancellation)
     {
         var sent = (await ReadAsync(cancellation)).Up;
         var saved = store.Values.UploadTotal.Get();

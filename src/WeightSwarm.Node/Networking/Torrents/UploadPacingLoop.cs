@@ -1,7 +1,7 @@
 using WeightSwarm.Core.Cluster.Membership;
 using WeightSwarm.Core.Replication.Transfers;
-using WeightSwarm.Node.Platform.Linux;
-using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Networking.Torrents;
 
@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Networking.Torrents;
 /// Makes uploads yield to the owner's traffic, by applying an <see cref="UploadPacer"/> to each of the process's TCP
 /// connections that leaves the LAN. That covers every engine, tunnel and relayed circuit, whichever side dialled.
 /// </summary>
-internal sealed class UploadPacingLoop(Clock clock) : PeriodicLoop(clock)
+public sealed class UploadPacingLoop(Clock clock) : PeriodicLoop(clock)
 {
     private const long MaxLanRttUs = 3_000, LingerMs = 10_000;
 
@@ -23,8 +23,10 @@ internal sealed class UploadPacingLoop(Clock clock) : PeriodicLoop(clock)
     internal static bool IsLocal(IPAddress peer, long minRttUs) =>
         minRttUs < MaxLanRttUs && !IpAddressPrefix.IsPublic(peer);
 
+    /// <inheritdoc/>
     protected override long IntervalMs => Clock.Now.MonotonicMs < _activeUntilMs ? UploadPacer.IntervalMs : 1_000;
 
+    /// <inheritdoc/>
     protected override Task RunOnceAsync(CancellationToken stopping)
     {
         var (previous, active) = (_pacers, _pacers.Values.Where(pacer => pacer.IsActive).ToList());

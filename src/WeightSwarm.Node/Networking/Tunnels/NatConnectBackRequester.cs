@@ -4,14 +4,14 @@ using WeightSwarm.Core.Cluster.Membership;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Networking.Manifests;
-using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Torrent;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Networking.Tunnels;
 
 /// <summary>Asks peers behind NAT, over gossip, to open the BitTorrent connection themselves.</summary>
-internal sealed class NatConnectBackRequester(PeerConnector peers, GossipStreamTable streams, Clock clock)
+public sealed class NatConnectBackRequester(PeerConnector peers, GossipStreamTable streams, Clock clock)
 {
     // Stays far below a peer's rate limit, however many models are being fetched.
     private const long RepeatIntervalMs = 10_000, MinGapMs = 400;
@@ -21,13 +21,13 @@ internal sealed class NatConnectBackRequester(PeerConnector peers, GossipStreamT
     private readonly Dictionary<NodeId, long> _lastMs = [];
 
     /// <summary>Starts opening the gossip stream that a request to this peer needs.</summary>
-    public void Prepare(NodeId peer) => peers.ConnectInBackground(peer);
+    internal void Prepare(NodeId peer) => peers.ConnectInBackground(peer);
 
     /// <summary>
     /// Asks each connected peer that stores the model and is behind NAT to open a BitTorrent connection to this node.
     /// Rate-limited, so it can be called repeatedly.
     /// </summary>
-    public void Request(SwarmSnapshot? snapshot, Hash256 model, ITorrentEngine engine)
+    internal void Request(SwarmSnapshot? snapshot, Hash256 model, ITorrentEngine engine)
     {
         var behindNat = ModelSourceFinder.GetHolders(snapshot, model)
             .Where(node => PeerAddressReader.IsBehindNat(snapshot, node));

@@ -1,14 +1,14 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Hosting;
 using WeightSwarm.Node.Networking.Gossip;
-using WeightSwarm.Node.Platform.Runtime;
-using WeightSwarm.Node.Platform.Threading;
 using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Runtime;
+using WeightSwarm.Platform.Threading;
 
 namespace WeightSwarm.Node.Networking.Tunnels;
 
 /// <inheritdoc cref="IPeerConnector"/>
-internal sealed class PeerConnector(
+public sealed class PeerConnector(
     SwarmHandle swarm, GossipStreamTable streams, TunnelTransport transport, TunnelDialer tunnels, Clock clock,
     IHostApplicationLifetime lifetime) : IPeerConnector
 {
@@ -22,6 +22,7 @@ internal sealed class PeerConnector(
     // The delay after the last attempt, for peers whose last attempt failed or ended quickly.
     private readonly ConcurrentDictionary<NodeId, TimeSpan> _retryDelays = new();
 
+    /// <inheritdoc/>
     public async Task<bool> ConnectAsync(NodeId peer, TimeSpan timeout, CancellationToken cancellation)
     {
         if (await IsConnectedAsync(peer, cancellation)) return true;
@@ -43,7 +44,7 @@ internal sealed class PeerConnector(
     }
 
     /// <summary>Starts connecting to a peer, unless that is already in progress.</summary>
-    public void ConnectInBackground(NodeId peer) => _ = RunExclusiveAsync(
+    internal void ConnectInBackground(NodeId peer) => _ = RunExclusiveAsync(
         _background, peer, () => ConnectAsync(peer, TunnelTransport.SetupTimeout, lifetime.ApplicationStopping));
 
     /// <summary>Runs work for a peer unless it is already running. Cancelled when the daemon stops.</summary>

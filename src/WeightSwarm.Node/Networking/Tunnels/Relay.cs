@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using WeightSwarm.Node.Networking.Torrents;
-using WeightSwarm.Node.Platform.Runtime;
-using WeightSwarm.Node.Platform.Threading;
+using WeightSwarm.Platform.Runtime;
+using WeightSwarm.Platform.Threading;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Networking.Tunnels;

@@ -1,7 +1,7 @@
 namespace WeightSwarm.Node.Networking.Tunnels;
 
 /// <summary>The order in which a relay at its rate limit serves traffic.</summary>
-internal enum RelayPriority
+public enum RelayPriority
 {
     /// <summary>Lowest: data of a model whose slices all have at least two online replicas on other nodes.</summary>
     Normal,
@@ -17,7 +17,7 @@ internal enum RelayPriority
 /// A token bucket with priorities. A lower priority needs a fuller bucket, so it gets only what the higher ones leave.
 /// A chunk that has waited for two seconds is promoted, so that starved connections do not time out. Thread-safe.
 /// </summary>
-internal sealed class RelayRateLimiter(TimeProvider time)
+public sealed class RelayRateLimiter(TimeProvider time)
 {
     private const double BurstSeconds = 0.25, MinBurstBytes = 64 * 1024;
 

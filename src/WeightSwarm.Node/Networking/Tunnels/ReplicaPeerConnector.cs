@@ -4,9 +4,9 @@ using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Torrents;
-using WeightSwarm.Node.Platform.Linux;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Node.Networking.Tunnels;
@@ -17,7 +17,7 @@ namespace WeightSwarm.Node.Networking.Tunnels;
 /// arrives. A tunnel is closed once its node is connected directly. A slow download opens further tunnels for as long
 /// as a <see cref="SlowPathProbe"/> wants them. Thread-safe, with one caller per download.
 /// </summary>
-internal sealed class ReplicaPeerConnector(
+public sealed class ReplicaPeerConnector(
     DaemonOptions options, SwarmHandle swarm, NatConnectBackRequester connectBack, TunnelDialer dialer,
     BandwidthLimiter bandwidth, Clock clock)
 {

@@ -3,7 +3,7 @@ using System.Security.Cryptography;
 using Microsoft.Extensions.Hosting;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Networking.Torrents;
-using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Networking.Tunnels;

@@ -14,7 +14,7 @@ internal enum TunnelRouting { DirectFirst, DirectOnly, RelayFirst }
 /// Opens tunnels (end-to-end TLS connections) to other nodes. By default, relays through a third node only if neither
 /// end accepts incoming connections.
 /// </summary>
-internal sealed partial class TunnelDialer(
+public sealed partial class TunnelDialer(
     TunnelTransport transport, TunnelRendezvous rendezvous, SwarmHandle swarm, IHostApplicationLifetime lifetime,
     ILogger<TunnelDialer> log)
 {
@@ -27,7 +27,7 @@ internal sealed partial class TunnelDialer(
     /// target connects back) or relays. Unless the tunnel is for data, only relays are listed, since direct gossip
     /// needs no tunnel.
     /// </summary>
-    public static IReadOnlyList<NodeId> GetRoutes(SwarmSnapshot? snapshot, NodeId target, bool forData)
+    internal static IReadOnlyList<NodeId> GetRoutes(SwarmSnapshot? snapshot, NodeId target, bool forData)
     {
         if (snapshot?.View is not { } view || view.Nodes.GetValueOrDefault(target) is not { UsesRelays: true } node)
             return [];
@@ -41,21 +41,21 @@ internal sealed partial class TunnelDialer(
     }
 
     /// <inheritdoc cref="TunnelQuota.HasSpareSlot"/>
-    public bool HasSpareSlot(NodeId target) => transport.Quota.HasSpareSlot(target);
+    internal bool HasSpareSlot(NodeId target) => transport.Quota.HasSpareSlot(target);
 
     /// <summary>Names the relays of the tunnels that are open for a model's download; empty for none.</summary>
     public string DescribeRelays(Hash256 model) => string.Join(" and ", _relayed.Values
         .Where(open => open.Model == model).Select(open => swarm.Current?.Describe(open.Via)).Distinct());
 
     /// <summary>Offers the torrent engine a tunnel to a holder; null if too many tunnels or files are open.</summary>
-    public TorrentTunnel? TryListen(NodeId holder, Hash256 model, TunnelRouting routing) => TorrentTunnel.TryStart(
+    internal TorrentTunnel? TryListen(NodeId holder, Hash256 model, TunnelRouting routing) => TorrentTunnel.TryStart(
         holder, token => OpenAsync(holder, model, routing, token), transport.Quota, lifetime.ApplicationStopping);
 
     /// <summary>
     /// Opens a tunnel for BitTorrent, or for gossip if <paramref name="model"/> is null. Returns null if all of
     /// <see cref="GetRoutes"/> fail. The caller must first take a slot from <see cref="TunnelTransport.Quota"/>.
     /// </summary>
-    public async Task<TunnelConnection?> OpenAsync(
+    internal async Task<TunnelConnection?> OpenAsync(
         NodeId target, Hash256? model, TunnelRouting routing, CancellationToken cancellation)
     {
         var snapshot = await swarm.GetSnapshotAsync(cancellation);

@@ -1,4 +1,4 @@
-using WeightSwarm.Node.Platform.Threading;
+using WeightSwarm.Platform.Threading;
 
 namespace WeightSwarm.Node.Networking.Tunnels;
 

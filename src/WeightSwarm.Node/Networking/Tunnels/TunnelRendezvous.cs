@@ -10,9 +10,9 @@ namespace WeightSwarm.Node.Networking.Tunnels;
 /// Gets a connection to a peer that cannot be dialled, by asking it over gossip to dial this node. The request carries
 /// a random token, which the peer sends back to identify the connection. Thread-safe.
 /// </summary>
-internal sealed class TunnelRendezvous(GossipStreamTable streams)
+public sealed class TunnelRendezvous(GossipStreamTable streams)
 {
-    public const int TicketBytes = 16;
+    internal const int TicketBytes = 16;
 
     private readonly ConcurrentDictionary<(NodeId Peer, ByteString Ticket), TaskCompletionSource<TunnelConnection>>
         _waiting = new();
@@ -21,7 +21,7 @@ internal sealed class TunnelRendezvous(GossipStreamTable streams)
     /// Asks a peer over gossip to connect to this node, and returns that connection. The caller must dispose of it.
     /// </summary>
     /// <exception cref="IOException">There is no gossip stream to the peer.</exception>
-    public async Task<TunnelConnection> CallAsync(NodeId peer, CancellationToken cancellation)
+    internal async Task<TunnelConnection> CallAsync(NodeId peer, CancellationToken cancellation)
     {
         var ticket = ByteString.CopyFrom(RandomNumberGenerator.GetBytes(TicketBytes));
         var arrival = _waiting[(peer, ticket)] = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -43,7 +43,7 @@ internal sealed class TunnelRendezvous(GossipStreamTable streams)
     /// random token <paramref name="ticket"/>. Returns a task that ends when the connection is no longer in use, or
     /// null if no such call is waiting.
     /// </summary>
-    public Task? TryDeliver(NodeId peer, ByteString ticket, Stream stream)
+    internal Task? TryDeliver(NodeId peer, ByteString ticket, Stream stream)
     {
         var finished = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         return _waiting.TryRemove((peer, ticket), out var arrival) &&

@@ -3,8 +3,8 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using WeightSwarm.Node.Networking.Gossip;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Networking.Tunnels;
 
@@ -22,20 +22,20 @@ internal sealed class TunnelConnection(Stream stream, NodeId peer, Action close)
 /// inside it, which a relay can neither read nor alter. On failure, throws an exception for which
 /// <see cref="StreamSplice.IsDisconnect"/> returns true.
 /// </summary>
-internal sealed class TunnelTransport(
+public sealed class TunnelTransport(
     X509Certificate2 certificate, GossipAdmissionControl admission, InterfaceBoundConnector connector,
     SwarmHandle swarm)
 {
     /// <summary>The time allowed for each attempt to set up a tunnel.</summary>
-    public static readonly TimeSpan SetupTimeout = TimeSpan.FromSeconds(10);
+    internal static readonly TimeSpan SetupTimeout = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan _connectTimeout = TimeSpan.FromSeconds(4);
 
     /// <summary>Limits the number of open tunnels that end at this node, whichever side opened them.</summary>
-    public TunnelQuota Quota { get; } =
+    internal TunnelQuota Quota { get; } =
         new(FileDescriptorBudget.Current.Tunnels, Math.Max(2, FileDescriptorBudget.Current.Tunnels / 8));
 
-    public static CancellationTokenSource CreateSetupTimeout(CancellationToken cancellation)
+    internal static CancellationTokenSource CreateSetupTimeout(CancellationToken cancellation)
     {
         var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         timeout.CancelAfter(SetupTimeout);
@@ -43,10 +43,10 @@ internal sealed class TunnelTransport(
     }
 
     /// <summary>Whether a node has a live record in this node's network and is not banned.</summary>
-    public bool IsMember(NodeId node) => !admission.IsBanned(node) && swarm.Current?.Nodes.ContainsKey(node) == true;
+    internal bool IsMember(NodeId node) => !admission.IsBanned(node) && swarm.Current?.Nodes.ContainsKey(node) == true;
 
     /// <summary>Like <see cref="IsMember"/>, but also counts a record that is still queued for the core.</summary>
-    public async Task<bool> IsMemberAsync(NodeId node, CancellationToken cancellation)
+    internal async Task<bool> IsMemberAsync(NodeId node, CancellationToken cancellation)
     {
         if (!IsMember(node)) await swarm.FlushAsync(cancellation);
         return IsMember(node);
@@ -56,7 +56,7 @@ internal sealed class TunnelTransport(
     /// Connects to a member's gossip port: at the address from which it was last dialled successfully, or else at those
     /// in its node record.
     /// </summary>
-    public async Task<TunnelConnection> ConnectAsync(NodeId member, CancellationToken cancellation)
+    internal async Task<TunnelConnection> ConnectAsync(NodeId member, CancellationToken cancellation)
     {
         var addresses = (swarm.Current?.Peers ?? [])
             .Where(p => p.Peer == member && p is { IsOutbound: true, IsRelayed: false })
@@ -77,12 +77,12 @@ internal sealed class TunnelTransport(
     }
 
     /// <summary>Starts end-to-end TLS with the expected node. Takes ownership of the outer connection.</summary>
-    public Task<TunnelConnection> SecureAsClientAsync(
+    internal Task<TunnelConnection> SecureAsClientAsync(
         TunnelConnection outer, NodeId expected, CancellationToken cancellation) => AuthenticateAsync(
         outer.Stream, outer, tls => tls.AuthenticateAsClientAsync(CreateClientOptions(expected), cancellation));
 
     /// <summary>Accepts end-to-end TLS from any node that is not banned. Takes ownership of the connection.</summary>
-    public Task<TunnelConnection> SecureAsServerAsync(TunnelConnection outer, CancellationToken cancellation) =>
+    internal Task<TunnelConnection> SecureAsServerAsync(TunnelConnection outer, CancellationToken cancellation) =>
         AuthenticateAsync(outer.Stream, outer, tls => tls.AuthenticateAsServerAsync(
             new SslServerAuthenticationOptions
             {

@@ -1,7 +1,7 @@
 namespace WeightSwarm.Node.State.Diagnostics;
 
 /// <summary>Checks one aspect of the node and reports its current problems.</summary>
-internal interface IDiagnosticSource
+public interface IDiagnosticSource
 {
     /// <summary>Returns all current problems. May block on a slow disk.</summary>
     /// <param name="snapshot">Null while the node has no network.</param>

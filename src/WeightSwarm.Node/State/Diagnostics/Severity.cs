@@ -12,8 +12,9 @@ public enum Severity
 }
 
 /// <summary>Formats severities for machine-readable output.</summary>
-internal static class SeverityText
+public static class SeverityText
 {
+    /// <summary>Returns a severity's name, as scripts see it.</summary>
     public static string Format(Severity severity) => severity switch
     {
         Severity.Danger => "danger",

@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.State.Durability;
 /// the estimate. See docs/internals/durability.md for the limitations. Valid for one snapshot of the network; not
 /// thread-safe.
 /// </summary>
-internal sealed class ModelDurabilityEstimator(
+public sealed class ModelDurabilityEstimator(
     SwarmView view, Instant now, double lifetimeDays, NodeConnectivity? connectivity = null)
 {
     private const double Year = 365;

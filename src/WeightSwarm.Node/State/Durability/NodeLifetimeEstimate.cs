@@ -5,7 +5,7 @@ namespace WeightSwarm.Node.State.Durability;
 /// <param name="Departed">Number of those that left permanently.</param>
 /// <param name="NodeDays">Total days observed, summed over all nodes.</param>
 /// <param name="Days">Days since the first observation.</param>
-internal sealed record NodeLifetimeObservations(int Nodes, int Departed, double NodeDays, double Days);
+public sealed record NodeLifetimeObservations(int Nodes, int Departed, double NodeDays, double Days);
 
 /// <summary>
 /// Estimates how long a node stays in the network on average: observed node-days divided by departures. This is the
@@ -15,14 +15,17 @@ internal sealed record NodeLifetimeObservations(int Nodes, int Departed, double 
 /// <param name="Days">Mean lifetime in days.</param>
 /// <param name="IsMeasured">Whether the observations carry at least as much weight as the prior.</param>
 /// <param name="Record">The observations.</param>
-internal sealed record NodeLifetimeEstimate(double Days, bool IsMeasured, NodeLifetimeObservations Record)
+public sealed record NodeLifetimeEstimate(double Days, bool IsMeasured, NodeLifetimeObservations Record)
 {
     /// <summary>The prior: one departure in this many node-days, which is also the assumed mean lifetime.</summary>
-    public const double AssumedDays = 180;
+    internal const double AssumedDays = 180;
 
     /// <summary>Upper limit on the estimated lifetime: ten years, within which most computers are replaced.</summary>
-    public const double MaxDays = 3650;
+    internal const double MaxDays = 3650;
 
+    /// <summary>
+    /// Estimates from the observed departures, or uses an assumed lifetime if too little was observed.
+    /// </summary>
     public static NodeLifetimeEstimate FromRecord(NodeLifetimeObservations record)
     {
         var isMeasured = record.Departed + (record.NodeDays / AssumedDays) >= 1;

@@ -1,8 +1,8 @@
 using Tomlyn;
 using Tomlyn.Parsing;
 using Tomlyn.Syntax;
-using WeightSwarm.Node.Platform.Linux;
-using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.State.Settings;
 

@@ -1,8 +1,8 @@
 using System.Text.Unicode;
 using Microsoft.Win32.SafeHandles;
-using WeightSwarm.Node.Platform.Linux;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.State.Settings;
 
@@ -44,7 +44,8 @@ public sealed class ConfigFileEdit : IDisposable
         string path, Setting setting, Func<IReadOnlyList<string>, IEnumerable<string>> change)
     {
         if (path.Length == 0)
-            throw CommandException.Usage(ErrorCode.Configuration, "there is no configuration file: name one with --config");
+            throw CommandException.Usage(
+                ErrorCode.Configuration, "there is no configuration file: name one with --config");
         if (FileOwner.CurrentUserId == 0 && SymlinkPathResolver.ListParents(path).Prepend(path)
             .Any(at => FileMetadata.Read(at) is { Kind: FileKind.Link } && FileOwner.GetUserId(at) != 0))
             throw CommandException.NotWritable(

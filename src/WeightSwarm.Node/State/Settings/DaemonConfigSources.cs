@@ -1,5 +1,5 @@
-using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Node.State.Settings;
 

@@ -1,4 +1,4 @@
-using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Node.State.Settings;
 
@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.State.Settings;
 public sealed record Setting(string Name, SettingValueType Kind, string Default, string Description)
 {
     /// <summary>The start of a command that changes this daemon's configuration file, for remedies.</summary>
-    internal static string ConfigCommand => $"{(ServiceSandbox.IsService ? "sudo " : "")}weightswarm config";
+    public static string ConfigCommand => $"{(ServiceSandbox.IsService ? "sudo " : "")}weightswarm config";
 
     /// <summary>The environment variable that sets this setting; empty if there is none.</summary>
     public string Variable { get; init; } = "";

@@ -1,6 +1,6 @@
 using System.Net.Sockets;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.State.Settings;
 

@@ -1,13 +1,14 @@
 using System.Buffers;
-using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>The outcome of reading a manifest or .torrent file from the content-addressed store.</summary>
-internal enum StoredFileReadOutcome
+public enum StoredFileReadOutcome
 {
     /// <summary>The content is present and matches its hash.</summary>
     Found,
+    /// <summary>No file has this hash.</summary>
     Absent,
     /// <summary>The content did not match its hash. The file was quarantined and is now absent.</summary>
     Quarantined,
@@ -16,17 +17,17 @@ internal enum StoredFileReadOutcome
 }
 
 /// <summary>The result of reading by hash: the bytes (null unless found) and an error for the log, if any.</summary>
-internal sealed record StoredFileReadResult(StoredFileReadOutcome Outcome, byte[]? Bytes, string Detail)
+public sealed record StoredFileReadResult(StoredFileReadOutcome Outcome, byte[]? Bytes, string Detail)
 {
     /// <summary>Why the file was <see cref="StoredFileReadOutcome.Unreadable"/>; otherwise null.</summary>
-    public Exception? Error { get; init; }
+    internal Exception? Error { get; init; }
 }
 
 /// <summary>
 /// Stores manifests and .torrent files by SHA-256, as content/HH/HASH under the state folder. Files are written
 /// atomically and hashed on every read, so nothing unverified is served. Thread-safe.
 /// </summary>
-internal sealed class ContentAddressedStore
+public sealed class ContentAddressedStore
 {
     private const UnixFileMode FileMode0640 = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead;
 
@@ -44,10 +45,11 @@ internal sealed class ContentAddressedStore
                 File.Delete(leftover);
     }
 
+    /// <summary>The folder that holds the files.</summary>
     public string Folder => _content;
 
     /// <summary>The parsed form of the .torrent files in this store.</summary>
-    public StoredMetainfoCache Metainfos { get; }
+    internal StoredMetainfoCache Metainfos { get; }
 
     /// <summary>Stores the bytes durably and returns their hash. Idempotent.</summary>
     /// <exception cref="IOException">The disk is full or faulty.</exception>
@@ -91,7 +93,7 @@ internal sealed class ContentAddressedStore
     /// Reads verified content into a pooled buffer and calls <paramref name="use"/>, which must not keep the buffer.
     /// Returns null on any failure; <see cref="Read"/> gives the reason.
     /// </summary>
-    public T? Use<T>(Hash256 hash, Func<ReadOnlyMemory<byte>, T?> use) where T : class
+    internal T? Use<T>(Hash256 hash, Func<ReadOnlyMemory<byte>, T?> use) where T : class
     {
         if (GetSize(hash) is not ({ } size and <= int.MaxValue)) return null;
         var buffer = ArrayPool<byte>.Shared.Rent((int)size);
@@ -127,7 +129,7 @@ internal sealed class ContentAddressedStore
     }
 
     /// <summary>Returns the path of a .torrent's <see cref="InfoHashCacheFile"/>.</summary>
-    public string GetInfoHashPath(Hash256 hash) => GetPath(hash) + ".ids";
+    internal string GetInfoHashPath(Hash256 hash) => GetPath(hash) + ".ids";
 
     private string GetPath(Hash256 hash)
     {

@@ -1,6 +1,6 @@
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
-using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Node.State.Store;
 
@@ -16,7 +16,7 @@ internal enum SqliteRowChange
 /// The single, lock-protected connection to the node's SQLite database. Writes are durable (WAL, synchronous=FULL)
 /// before they return. Any corruption raises <see cref="DatabaseCorruptException"/> and blocks all further writes.
 /// </summary>
-internal sealed class Database : IDisposable
+public sealed class Database : IDisposable
 {
     private const int NoCheckpointOnClose = 1006; // SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE
 

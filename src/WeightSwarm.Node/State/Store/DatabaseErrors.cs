@@ -1,5 +1,5 @@
 using Microsoft.Data.Sqlite;
-using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Node.State.Store;
 

@@ -1,4 +1,4 @@
-using WeightSwarm.Node.Platform.Disks;
+using WeightSwarm.Platform.Disks;
 
 namespace WeightSwarm.Node.State.Store;
 
@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.State.Store;
 /// <param name="Returning">Whether the owner is taking it back: it accepts nothing new, and its replicas move to
 /// other nodes.</param>
 /// <param name="Drain">The evacuation of its replicas after a disk failure; null if the disk is healthy.</param>
-internal sealed record Donation(
+public sealed record Donation(
     Guid Id, string Path, long QuotaBytes, long ReserveBytes, long CreatedMs, bool Returning,
     DiskEvacuationState? Drain = null)
 {
@@ -25,7 +25,7 @@ internal sealed record Donation(
     public Disk Disk => Disk.Of(Path);
 
     /// <summary>Returns this donated folder with new limits, cancelling any take-back or evacuation.</summary>
-    public Donation Renew(long quotaBytes, long reserveBytes, long? deadlineMs) => this with
+    internal Donation Renew(long quotaBytes, long reserveBytes, long? deadlineMs) => this with
     {
         QuotaBytes = quotaBytes,
         ReserveBytes = reserveBytes,
@@ -39,4 +39,4 @@ internal sealed record Donation(
 /// The state of a donated folder whose disk has failed: it accepts no new data, and its replicas are moved to other
 /// storage. <c>SinceMs</c> is in Unix milliseconds, and <c>Reason</c> describes the failure.
 /// </summary>
-internal sealed record DiskEvacuationState(long SinceMs, string Reason);
+public sealed record DiskEvacuationState(long SinceMs, string Reason);

@@ -1,7 +1,7 @@
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>Stores the folders whose disk space this node donates to the network. Thread-safe.</summary>
-internal sealed class DonationStore(Database database, LocalModelFolderStore models, TimeProvider time)
+public sealed class DonationStore(Database database, LocalModelFolderStore models, TimeProvider time)
 {
     /// <summary>Records which slices in donated folders are only cached for HTTP clients, and not replicas.</summary>
     public required CachedSliceStore Cache { get; init; }
@@ -23,7 +23,7 @@ internal sealed class DonationStore(Database database, LocalModelFolderStore mod
     /// with it and go to the front of the scrub queue, because the new folder may be an incomplete copy. A new
     /// deadline covers the models that are in the folder now.
     /// </summary>
-    public void Save(Donation donation) => database.Write(session =>
+    internal void Save(Donation donation) => database.Write(session =>
     {
         var id = ("$id", (object?)SqliteColumnCodec.ToBlob(donation.Id));
         if (session.QueryOne("SELECT path FROM donation WHERE id = $id", row => row.GetString(0), id) is { } old
@@ -61,10 +61,10 @@ internal sealed class DonationStore(Database database, LocalModelFolderStore mod
     /// Returns the bytes that were deleted from a folder without appearing as free space, and the volume's free bytes
     /// before that; 0 bytes if there are none.
     /// </summary>
-    public (long Bytes, long FreeBytes) GetUnfreed(Guid id) =>
+    internal (long Bytes, long FreeBytes) GetUnfreed(Guid id) =>
         (database.GetMeta($"unfreed_bytes:{id}") ?? 0, database.GetMeta($"unfreed_since_free:{id}") ?? 0);
 
-    public void SaveUnfreed(Guid id, long bytes, long freeBytes) => database.Write(session =>
+    internal void SaveUnfreed(Guid id, long bytes, long freeBytes) => database.Write(session =>
     {
         session.SetMeta($"unfreed_bytes:{id}", bytes == 0 ? null : bytes);
         session.SetMeta($"unfreed_since_free:{id}", bytes == 0 ? null : freeBytes);
@@ -75,7 +75,7 @@ internal sealed class DonationStore(Database database, LocalModelFolderStore mod
     /// reveals a folder restored from a snapshot. The bounds differ only while the file is being rewritten, or after
     /// that was interrupted.
     /// </summary>
-    public (long Min, long Max) GetGenerations(Guid id) => database.Read(session =>
+    internal (long Min, long Max) GetGenerations(Guid id) => database.Read(session =>
     {
         var max = session.Scalar(
             "SELECT number FROM donation_generation WHERE donation = $id", ("$id", SqliteColumnCodec.ToBlob(id))) ?? 0;
@@ -83,7 +83,7 @@ internal sealed class DonationStore(Database database, LocalModelFolderStore mod
     });
 
     /// <summary>Durably saves the range of generation numbers expected in a donated folder's marker file.</summary>
-    public void SaveGenerations(Guid id, long min, long max) => database.Write(session =>
+    internal void SaveGenerations(Guid id, long min, long max) => database.Write(session =>
     {
         session.SetMeta(GetMinGenerationKey(id), min == max ? null : min);
         return session.Execute(
@@ -93,14 +93,14 @@ internal sealed class DonationStore(Database database, LocalModelFolderStore mod
     });
 
     /// <summary>Returns the bytes that a smaller quota's deadline may still free; 0 or less if none.</summary>
-    public long GetOrderedBytes(Guid id) => database.GetMeta(GetOrderedBytesKey(id)) ?? 0;
+    internal long GetOrderedBytes(Guid id) => database.GetMeta(GetOrderedBytesKey(id)) ?? 0;
 
-    public void SaveOrderedBytes(Guid id, long bytes) => database.SetMeta(GetOrderedBytesKey(id), bytes);
+    internal void SaveOrderedBytes(Guid id, long bytes) => database.SetMeta(GetOrderedBytesKey(id), bytes);
 
-    public bool HasModels(Guid id) => database.Read(session => ListModels(session, id).Count > 0);
+    internal bool HasModels(Guid id) => database.Read(session => ListModels(session, id).Count > 0);
 
     /// <summary>Deletes a donated folder's rows and those of its models, including pending deletions.</summary>
-    public void Delete(Guid id) => database.Write(session =>
+    internal void Delete(Guid id) => database.Write(session =>
     {
         foreach (var key in ListModels(session, id)) models.Remove(session, key);
         session.SetMeta(GetMinGenerationKey(id), null);

@@ -8,13 +8,13 @@ namespace WeightSwarm.Node.State.Store;
 /// Stores the events that <c>history</c> lists. Changes stay in memory until <see cref="Save"/> succeeds. They use the
 /// <c>meta</c> table, so that the previous release can still open the database. Thread-safe.
 /// </summary>
-internal sealed class EventHistoryStore(Database database, TimeProvider time)
+public sealed class EventHistoryStore(Database database, TimeProvider time)
 {
     /// <summary>
     /// An event displaces only older ones of its own group: the same kind, and the same source (this node's disks,
     /// strangers, or the rest of the network). One model or member can fill only a small part of a group.
     /// </summary>
-    public const int MaxPerGroup = 2_000, MaxPerSubject = 10;
+    internal const int MaxPerGroup = 2_000, MaxPerSubject = 10;
 
     private const int MaxUnsaved = 10 * MaxPerGroup;
     private const ulong MergeMs = 6 * ReplicaCountHistoryStore.HourMs;
@@ -35,11 +35,11 @@ internal sealed class EventHistoryStore(Database database, TimeProvider time)
         }
     }
 
-    public static HistoryEvent CreateEvent(CatalogueEntry entry) =>
+    internal static HistoryEvent CreateEvent(CatalogueEntry entry) =>
         new() { Model = entry.Model, Revision = entry.Revision, InfoHashV2 = entry.ModelId.ToString() };
 
     /// <summary>Adds events and replaces <see cref="States"/>. Both are saved together, so no event repeats.</summary>
-    public void Add(IEnumerable<HistoryEvent> events, ImmutableDictionary<string, HistoryState> states)
+    internal void Add(IEnumerable<HistoryEvent> events, ImmutableDictionary<string, HistoryState> states)
     {
         lock (_lock)
         {
@@ -49,11 +49,11 @@ internal sealed class EventHistoryStore(Database database, TimeProvider time)
     }
 
     /// <summary>Adds a change to slices on this node's disks. Those at most six hours apart become one event.</summary>
-    public void AddLocal(CatalogueEntry entry, IEnumerable<int> slices, string kind, string text) =>
+    internal void AddLocal(CatalogueEntry entry, IEnumerable<int> slices, string kind, string text) =>
         AddLocal(entry, slices.Sum(entry.GetSliceBytes), kind, text);
 
     /// <summary>Adds a change to this many bytes of a model on this node's disks; nothing for 0.</summary>
-    public void AddLocal(CatalogueEntry entry, long bytes, string kind, string text)
+    internal void AddLocal(CatalogueEntry entry, long bytes, string kind, string text)
     {
         var item = CreateEvent(entry);
         (item.Kind, item.Text, item.Bytes) = (kind, text, (ulong)bytes);
@@ -72,7 +72,7 @@ internal sealed class EventHistoryStore(Database database, TimeProvider time)
 
     /// <summary>Writes the changes, if any, in one transaction.</summary>
     /// <exception cref="NodeStoreException">The write failed. The next call tries again.</exception>
-    public void Save()
+    internal void Save()
     {
         lock (_lock)
         {

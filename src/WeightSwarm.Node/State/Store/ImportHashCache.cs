@@ -4,7 +4,7 @@ namespace WeightSwarm.Node.State.Store;
 /// The key of cached hashes: the torrent's name, its piece length in bytes, and whether the last v1 piece of each file
 /// is padded with zeros.
 /// </summary>
-internal sealed record ImportHashCacheKey(string Torrent, long PieceLength, bool Padded);
+public sealed record ImportHashCacheKey(string Torrent, long PieceLength, bool Padded);
 
 /// <summary>One file's cached hashes from an unfinished <c>add</c>; valid only while it is unchanged.</summary>
 /// <param name="Path">Absolute.</param>
@@ -16,7 +16,7 @@ internal sealed record ImportHashCacheKey(string Torrent, long PieceLength, bool
 /// <param name="Root">The BEP 52 pieces root for a single-piece file; otherwise zero.</param>
 /// <param name="PiecesV1">SHA-1 of each piece, 20 bytes each.</param>
 /// <param name="Layer">The BEP 52 piece layer; empty for a file of at most one piece.</param>
-internal sealed record CachedFileHashes(
+public sealed record CachedFileHashes(
     string Path, long Bytes, long ModifiedNs, long ChangedNs, ulong Inode, Hash256 Sha256, Hash256 Root,
     byte[] PiecesV1, byte[] Layer);
 
@@ -24,9 +24,9 @@ internal sealed record CachedFileHashes(
 /// Caches the file hashes of an unfinished <c>add</c> command, so that a retry need not read the files again. Entries
 /// expire after <see cref="MaxAge"/>. Thread-safe.
 /// </summary>
-internal sealed class ImportHashCache(Database database, TimeProvider time)
+public sealed class ImportHashCache(Database database, TimeProvider time)
 {
-    public static readonly TimeSpan MaxAge = TimeSpan.FromDays(7);
+    internal static readonly TimeSpan MaxAge = TimeSpan.FromDays(7);
 
     private const string KeyCondition = "torrent = $torrent AND piece_length = $length AND padded = $padded";
 

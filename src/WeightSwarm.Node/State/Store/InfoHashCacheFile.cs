@@ -1,5 +1,5 @@
 using WeightSwarm.Core.Content.Torrents;
-using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Node.State.Store;
 

@@ -6,7 +6,7 @@ namespace WeightSwarm.Node.State.Store;
 /// peers confirm the new time. A wrong clock can therefore delay a deletion but not bring it forward. All values are
 /// milliseconds. Thread-safe.
 /// </summary>
-internal sealed class JumpResistantClock
+public sealed class JumpResistantClock
 {
     private const string NowKey = "deadline_clock_ms", ConfirmedKey = "deadline_clock_confirmed_offset_ms";
     private const string Deadlines =
@@ -24,7 +24,7 @@ internal sealed class JumpResistantClock
     private long _offsetMs;
     private long? _confirmedOffsetMs;
 
-    public JumpResistantClock(Database database, TimeProvider time)
+    internal JumpResistantClock(Database database, TimeProvider time)
     {
         (_database, _time, _timestamp) = (database, time, time.GetTimestamp());
         var (savedMs, confirmed) = database.Read(session => (session.GetMeta(NowKey), session.GetMeta(ConfirmedKey)));
@@ -38,7 +38,7 @@ internal sealed class JumpResistantClock
     /// <summary>
     /// Returns this clock's time, as used by stored deadlines: Unix milliseconds minus the ignored jumps.
     /// </summary>
-    public long Read()
+    internal long Read()
     {
         lock (_lock)
         {
@@ -86,7 +86,7 @@ internal sealed class JumpResistantClock
     /// </summary>
     /// <param name="confirmedUnixMs">The wall clock reading that peers agree with; null if they do not.</param>
     /// <exception cref="NodeStoreException">The reading cannot be saved.</exception>
-    public void Update(long? confirmedUnixMs)
+    internal void Update(long? confirmedUnixMs)
     {
         lock (_lock)
         {
@@ -104,7 +104,7 @@ internal sealed class JumpResistantClock
 
     /// <summary>Saves the current time if a deadline is pending, so that a restart continues from it.</summary>
     /// <exception cref="NodeStoreException">The reading cannot be saved.</exception>
-    public void Flush()
+    internal void Flush()
     {
         lock (_lock)
         {

@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
-using WeightSwarm.Node.Platform.Linux;
-using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.State.Store;
 
@@ -22,7 +22,8 @@ public static class KeyBackup
     public static IReadOnlyList<NodeId> Write(string stateFolder, string file, uint? owner = null)
     {
         if (FileMetadata.Read(file) is not null)
-            throw new CommandException(CommandExitCode.Refused, ErrorCode.Exists, $"{file} exists: choose another name");
+            throw new CommandException(
+                CommandExitCode.Refused, ErrorCode.Exists, $"{file} exists: choose another name");
         var own = Path.Combine(stateFolder, NodeKeyName);
         if (FileAccessCheck.IsReadDenied(own))
             throw new CommandException(
@@ -45,7 +46,8 @@ public static class KeyBackup
         var keys = Parse(BoundedFileReader.ReadText(file, MaxChars, mayWait: true) ?? "");
         if (keys.Count == 0)
             throw CommandException.Usage(
-                ErrorCode.BadBackup, $"{file} is damaged, or is not a file from `weightswarm keys backup`: use another copy");
+                ErrorCode.BadBackup,
+                $"{file} is damaged, or is not a file from `weightswarm keys backup`: use another copy");
         var own = Path.Combine(stateFolder, NodeKeyName);
         var writer = FileOwner.FindWriter(SymlinkPathResolver.FindNearestExisting(stateFolder));
         return UnixUserImpersonation.Run(writer, () =>

@@ -9,14 +9,15 @@ namespace WeightSwarm.Node.State.Store;
 /// catalogue lists the model. The stored entry defines the slice numbers in all other tables, and is never marked as
 /// withdrawn. Thread-safe.
 /// </summary>
-internal sealed class LocalCatalogueEntryStore(Database database)
+public sealed class LocalCatalogueEntryStore(Database database)
 {
     private readonly Lock _lock = new();
     private volatile ImmutableDictionary<Hash256, CatalogueEntry>? _cache;
 
     /// <summary>All locally stored catalogue entries by model id; the same instance until one changes.</summary>
-    internal ImmutableDictionary<Hash256, CatalogueEntry> Snapshot => _cache ?? Load();
+    public ImmutableDictionary<Hash256, CatalogueEntry> Snapshot => _cache ?? Load();
 
+    /// <summary>Returns a local model's entry, or null if there is none.</summary>
     public CatalogueEntry? Get(Hash256 model) => Snapshot.GetValueOrDefault(model);
 
     /// <summary>Lists the locally stored catalogue entries, ordered by model id.</summary>
@@ -34,7 +35,7 @@ internal sealed class LocalCatalogueEntryStore(Database database)
     }
 
     /// <summary>Removes a model's catalogue entry, unless the database still lists a folder for that model.</summary>
-    public void Remove(Hash256 model)
+    internal void Remove(Hash256 model)
     {
         lock (_lock)
         {
@@ -69,7 +70,7 @@ internal sealed class LocalCatalogueEntryStore(Database database)
     }
 
     /// <summary>Whether two catalogue entries of one model divide it into the same slices.</summary>
-    internal static bool HaveSameSlices(CatalogueEntry left, CatalogueEntry right) =>
+    public static bool HaveSameSlices(CatalogueEntry left, CatalogueEntry right) =>
         left.PiecesPerSlice == right.PiecesPerSlice && left.Pieces == right.Pieces;
 
     /// <summary>Compares two entries by value; record equality would compare their arrays by reference.</summary>

@@ -7,7 +7,7 @@ namespace WeightSwarm.Node.State.Store;
 /// Stores where each model's files are and which of its slices are verified. Every change is on disk before the call
 /// returns, so whatever is advertised afterwards survives a crash. Thread-safe.
 /// </summary>
-internal sealed class LocalModelFolderStore(Database database, TimeProvider time)
+public sealed class LocalModelFolderStore(Database database, TimeProvider time)
 {
     internal const string IdSubquery = "(SELECT id FROM local_model WHERE model = $model AND folder = $folder)";
 
@@ -19,13 +19,15 @@ internal sealed class LocalModelFolderStore(Database database, TimeProvider time
 
     private sealed record ModelRow(long Id, LocalModelKey Key, Guid? Donation);
 
-    internal ModelFolderStateStore Flags => new(database);
+    /// <summary>The flags and numbers stored for each model folder.</summary>
+    public ModelFolderStateStore Flags => new(database);
 
     /// <summary>Lists the ids of all local models, from a cache.</summary>
-    internal IReadOnlySet<Hash256> ListIds() => database.Read(session =>
+    public IReadOnlySet<Hash256> ListIds() => database.Read(session =>
         _ids ??= [.. session.Query("SELECT model FROM local_model", row => row.ReadHash(0))]);
 
-    internal IReadOnlyList<LocalModelFolder> ListFolders(Hash256 model) =>
+    /// <summary>Lists one model's folders by path.</summary>
+    public IReadOnlyList<LocalModelFolder> ListFolders(Hash256 model) =>
         Load("model = $model ORDER BY folder", ("$model", model.ToArray()));
 
     /// <summary>Lists all local models, ordered by model and folder.</summary>
@@ -49,14 +51,14 @@ internal sealed class LocalModelFolderStore(Database database, TimeProvider time
         ("$ms", unixMs)).ConvertAll(local => local.Key);
 
     /// <summary>Returns the record of a model in one folder; null if there is none.</summary>
-    public LocalModelFolder? Find(LocalModelKey key) =>
+    internal LocalModelFolder? Find(LocalModelKey key) =>
         Load("model = $model AND folder = $folder", key.ToParameters()) is [var folder] ? folder : null;
 
     /// <summary>
     /// Adds a model's folder with no verified slices; if it is already recorded, replaces only its file fingerprints.
     /// <paramref name="donation"/> is the donated folder's id, or null for the user's own files.
     /// </summary>
-    public void Add(LocalModelKey key, Guid? donation, IEnumerable<UserFileFingerprint> files) =>
+    internal void Add(LocalModelKey key, Guid? donation, IEnumerable<UserFileFingerprint> files) =>
         database.Write(session =>
     {
         session.Execute(
@@ -79,7 +81,7 @@ internal sealed class LocalModelFolderStore(Database database, TimeProvider time
     }
 
     /// <summary>Records that a model's folder is now at another absolute path. The files are not touched.</summary>
-    public void Move(LocalModelKey key, string folder) => database.Write(session => Move(session, key, folder));
+    internal void Move(LocalModelKey key, string folder) => database.Write(session => Move(session, key, folder));
 
     internal static int Move(SqlSession session, LocalModelKey key, string folder)
     {
@@ -93,7 +95,7 @@ internal sealed class LocalModelFolderStore(Database database, TimeProvider time
     /// Atomically records that slices are now stored in another folder of the model. They must be verified and synced
     /// there.
     /// </summary>
-    public void MoveSlices(LocalModelKey from, LocalModelKey to, SliceSet slices) => database.Write(session =>
+    internal void MoveSlices(LocalModelKey from, LocalModelKey to, SliceSet slices) => database.Write(session =>
     {
         foreach (var slice in slices.Slices)
         {
@@ -128,11 +130,11 @@ internal sealed class LocalModelFolderStore(Database database, TimeProvider time
 
     /// <summary>Records a slice as verified. Its files and folder must already be synced to disk.</summary>
     /// <exception cref="InvalidOperationException">The model is not in this folder.</exception>
-    public void MarkSliceVerified(LocalModelKey key, int slice) =>
+    internal void MarkSliceVerified(LocalModelKey key, int slice) =>
         database.Write(session => MarkSliceVerified(session, key, slice));
 
     /// <summary>Records that a model slice is no longer stored here. Does nothing if it was not stored.</summary>
-    public void WithdrawSlice(LocalModelKey key, int slice) => database.Write(
+    internal void WithdrawSlice(LocalModelKey key, int slice) => database.Write(
         $"DELETE FROM local_slice WHERE local_model = {IdSubquery} AND slice = $slice",
         [.. key.ToParameters(), ("$slice", slice)]);
 
@@ -140,7 +142,7 @@ internal sealed class LocalModelFolderStore(Database database, TimeProvider time
     /// Forgets that a folder stores or has trashed some slices, and flags it to be scanned, so that their data is found
     /// again if it is needed. The files are not touched.
     /// </summary>
-    public void ForgetSlices(LocalModelKey key, SliceSet slices) => database.Write(session =>
+    internal void ForgetSlices(LocalModelKey key, SliceSet slices) => database.Write(session =>
     {
         foreach (var table in (ReadOnlySpan<string>)["local_slice", "local_trash", "doubted_slice"])
             session.ExecuteEach(
@@ -151,7 +153,7 @@ internal sealed class LocalModelFolderStore(Database database, TimeProvider time
 
     /// <summary>Replaces the fingerprints of the user's own files in a model's folder.</summary>
     /// <exception cref="InvalidOperationException">The model is not in this folder.</exception>
-    public void SaveFiles(LocalModelKey key, IEnumerable<UserFileFingerprint> files) =>
+    internal void SaveFiles(LocalModelKey key, IEnumerable<UserFileFingerprint> files) =>
         database.Write(session => ReplaceFiles(session, key, files));
 
     private int MarkSliceVerified(SqlSession session, LocalModelKey key, int slice)

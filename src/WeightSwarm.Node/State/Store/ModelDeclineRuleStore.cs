@@ -6,7 +6,7 @@ namespace WeightSwarm.Node.State.Store;
 /// A stored rule for models that the node's owner refuses to host. The owner refers to it by its number, which is
 /// stable while the rule exists. The creation time is in Unix milliseconds.
 /// </summary>
-internal sealed record StoredModelDeclineRule(int Number, ModelDeclineRule Rule, long SinceMs)
+public sealed record StoredModelDeclineRule(int Number, ModelDeclineRule Rule, long SinceMs)
 {
     /// <summary>Set for a rule that declines by hash, whose <see cref="Rule"/> then has only a reason.</summary>
     public DeclinedHash? Hash { get; init; }
@@ -16,23 +16,23 @@ internal sealed record StoredModelDeclineRule(int Number, ModelDeclineRule Rule,
 /// An info-hash or a file's SHA-256, in lower-case hex; the other is empty. <c>Manifest</c> is the manifest hash of the
 /// model with that info-hash, if known. Unlike the info-hash, it does not change when the model is renamed.
 /// </summary>
-internal sealed record DeclinedHash(string InfoHash, string FileHash, string Manifest = "");
+public sealed record DeclinedHash(string InfoHash, string FileHash, string Manifest = "");
 
 /// <summary>Stores the rules that specify which models the node's owner refuses to host. Thread-safe.</summary>
-internal sealed class ModelDeclineRuleStore(Database database)
+public sealed class ModelDeclineRuleStore(Database database)
 {
     /// <summary>The prefix of the <c>meta</c> keys that map a rule's number to its hash.</summary>
     internal const string HashPrefix = "declined-hash:";
 
     /// <summary>The reason in a rule that <c>unshare</c> added. Stored rules are recognised by this text.</summary>
-    internal const string UnshareReason = "not shared any more";
+    public const string UnshareReason = "not shared any more";
 
     /// <summary>Returns the rule that <c>unshare</c> adds for a model's name.</summary>
     public static ModelDeclineRule CreateUnshareRule(string name) =>
         new() { Name = name, Reason = UnshareReason, AllowsRelay = true };
 
     /// <summary>Loads the rules, ordered by number.</summary>
-    public IReadOnlyList<StoredModelDeclineRule> Load() => database.Read(session => session.Query(
+    internal IReadOnlyList<StoredModelDeclineRule> Load() => database.Read(session => session.Query(
         "SELECT number, licence, larger_than, name, hazard, reason, since_ms, coalesce(value, '') FROM decline_rule "
             + $"LEFT JOIN meta ON key = '{HashPrefix}' || number ORDER BY number",
         row => new StoredModelDeclineRule(
@@ -51,7 +51,7 @@ internal sealed class ModelDeclineRuleStore(Database database)
         }));
 
     /// <summary>Adds a rule durably and returns its number.</summary>
-    public int Add(ModelDeclineRule rule, long sinceMs, DeclinedHash? hash = null) => database.Write(session =>
+    internal int Add(ModelDeclineRule rule, long sinceMs, DeclinedHash? hash = null) => database.Write(session =>
     {
         session.Execute(
             "INSERT INTO decline_rule (licence, larger_than, name, hazard, reason, since_ms) "
@@ -67,7 +67,7 @@ internal sealed class ModelDeclineRuleStore(Database database)
     /// Removes a rule durably; false if there is none with that number. Also ends any <see cref="UnsharedModelStore"/>
     /// entry that refers to the rule.
     /// </summary>
-    public bool Remove(int number) => database.Write(session =>
+    internal bool Remove(int number) => database.Write(session =>
     {
         session.SetMeta(HashPrefix + number, null);
         var models = session.Execute(

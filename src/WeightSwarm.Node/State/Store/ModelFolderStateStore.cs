@@ -5,7 +5,7 @@ namespace WeightSwarm.Node.State.Store;
 /// <summary>
 /// The kinds of state recorded for a local model's folder; some carry a value. The names are persisted.
 /// </summary>
-internal enum ModelFolderStateKey
+public enum ModelFolderStateKey
 {
     /// <summary>The folder may have complete model slices that the database lacks, and must be scanned.</summary>
     Scan,
@@ -38,26 +38,28 @@ internal enum DeletionOrder
 /// Stores each <see cref="ModelFolderStateKey"/> of a local model's folder until that folder is removed from the
 /// database. Thread-safe.
 /// </summary>
-internal sealed class ModelFolderStateStore(Database database)
+public sealed class ModelFolderStateStore(Database database)
 {
+    /// <summary>Whether a flag is set for a model folder.</summary>
     public bool Has(LocalModelKey key, ModelFolderStateKey flag) => GetNumber(key, flag) is not null;
 
-    public void Set(LocalModelKey key, ModelFolderStateKey flag) =>
+    internal void Set(LocalModelKey key, ModelFolderStateKey flag) =>
         database.Write(session => Set(session, key, flag, 1));
 
-    public void Clear(LocalModelKey key, ModelFolderStateKey flag) =>
+    internal void Clear(LocalModelKey key, ModelFolderStateKey flag) =>
         database.Write(session => Clear(session, key, flag));
 
-    public long? GetNumber(LocalModelKey key, ModelFolderStateKey flag) =>
+    internal long? GetNumber(LocalModelKey key, ModelFolderStateKey flag) =>
         database.Read(session => GetNumber(session, key, flag));
 
+    /// <summary>Returns the incomplete slices whose pieces must be kept.</summary>
     public SliceSet GetPartial(LocalModelKey key) => database.Read(session => GetPartial(session, key));
 
-    public void SetPartial(LocalModelKey key, SliceSet slices) => database.Write(session => slices.IsEmpty
+    internal void SetPartial(LocalModelKey key, SliceSet slices) => database.Write(session => slices.IsEmpty
         ? Clear(session, key, ModelFolderStateKey.Partial)
         : Set(session, key, ModelFolderStateKey.Partial, slices.ToBitmap()));
 
-    public IReadOnlyList<LocalModelKey> List(ModelFolderStateKey flag) => database.Read(session => session.Query(
+    internal IReadOnlyList<LocalModelKey> List(ModelFolderStateKey flag) => database.Read(session => session.Query(
         $"SELECT key FROM meta WHERE key GLOB 'folder:{flag}:*'", row => row.GetString(0).Split(':', 4)))
         .ConvertAll(parts => new LocalModelKey(new Hash256(Convert.FromHexString(parts[2])), parts[3]));
 

@@ -1,10 +1,10 @@
 using WeightSwarm.Core.Protocol.Records;
-using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>A peer to dial from a network invite. The node id is null if the invite has none.</summary>
-internal sealed record InviteBootstrapPeer(IPEndPoint EndPoint, NodeId? Node);
+public sealed record InviteBootstrapPeer(IPEndPoint EndPoint, NodeId? Node);
 
 /// <summary>
 /// A network member's DNS name and gossip port. <c>Node</c> is the member that announced the name, or null if this
@@ -17,11 +17,11 @@ internal sealed record PeerHostName(HostAndPort Name, NodeId? Node);
 /// and is empty until they arrive. <c>JoinedMs</c> is when the node joined or created the network, in Unix
 /// milliseconds.
 /// </summary>
-internal sealed record NetworkMembership(
+public sealed record NetworkMembership(
     NetworkId Network, ReadOnlyMemory<byte> Charter, ImmutableArray<InviteBootstrapPeer> InvitePeers, long JoinedMs);
 
 /// <summary>Stores the node's membership of at most one network. Thread-safe.</summary>
-internal sealed class NetworkMembershipStore(Database database, TimeProvider time)
+public sealed class NetworkMembershipStore(Database database, TimeProvider time)
 {
     private const string RecordColumns = "author, kind, subject, seq, expires_ms, envelope";
 
@@ -48,7 +48,7 @@ internal sealed class NetworkMembershipStore(Database database, TimeProvider tim
     /// unless a new one is given.
     /// </summary>
     /// <exception cref="InvalidOperationException">The node belongs to another network.</exception>
-    public void Join(NetworkId network, ReadOnlyMemory<byte> charter, IEnumerable<InviteBootstrapPeer> peers) =>
+    internal void Join(NetworkId network, ReadOnlyMemory<byte> charter, IEnumerable<InviteBootstrapPeer> peers) =>
         database.Write(session =>
         {
             var known = session.QueryOne("SELECT network FROM membership", row => row.ReadBytes(0));
@@ -61,7 +61,7 @@ internal sealed class NetworkMembershipStore(Database database, TimeProvider tim
     /// Leaves the current network, if any, and joins the new one, in one durable transaction. The old network's rules
     /// and catalogue entries are archived and restored on rejoining, because this node might have the only copy.
     /// </summary>
-    public void Replace(NetworkMembershipChange change) => database.Write(session =>
+    internal void Replace(NetworkMembershipChange change) => database.Write(session =>
     {
         session.Execute(
             $"INSERT OR REPLACE INTO former_record (network, {RecordColumns}) " +
@@ -78,18 +78,18 @@ internal sealed class NetworkMembershipStore(Database database, TimeProvider tim
 
     /// <summary>Replaces the stored signed charter (network rules) with a newer one.</summary>
     /// <exception cref="InvalidOperationException">The node belongs to no network.</exception>
-    public void SaveCharter(ReadOnlyMemory<byte> envelope)
+    internal void SaveCharter(ReadOnlyMemory<byte> envelope)
     {
         if (database.Write("UPDATE membership SET charter = $charter", ("$charter", envelope.ToArray())) == 0)
             throw new InvalidOperationException("cannot save network rules: this node is not in a network");
     }
 
     /// <summary>Returns the stored host names of a network's members, newest first.</summary>
-    public IReadOnlyList<PeerHostName> GetHostNames(NetworkId network) =>
+    internal IReadOnlyList<PeerHostName> GetHostNames(NetworkId network) =>
         database.Read(session => ReadHostNames(session, network));
 
     /// <summary>Changes a network's host names in one durable transaction. They remain stored after leaving.</summary>
-    public void UpdateHostNames(
+    internal void UpdateHostNames(
         NetworkId network, Func<IReadOnlyList<PeerHostName>, IEnumerable<PeerHostName>> update) =>
         database.Write(session => session.SetMeta(
             GetHostNamesKey(network),
@@ -99,10 +99,10 @@ internal sealed class NetworkMembershipStore(Database database, TimeProvider tim
     /// Whether the daemon has ever acted on an invite to this network from WEIGHTSWARM_INVITE or
     /// WEIGHTSWARM_INVITE_FILE. It remains true after the node leaves.
     /// </summary>
-    public bool IsConfigured(NetworkId network) => database.GetMeta(GetConfiguredKey(network)) is not null;
+    internal bool IsConfigured(NetworkId network) => database.GetMeta(GetConfiguredKey(network)) is not null;
 
     /// <summary>Durably records that an invite from the environment was applied, even to an existing member.</summary>
-    public void SetConfigured(NetworkId network) => database.SetMeta(GetConfiguredKey(network), 1);
+    internal void SetConfigured(NetworkId network) => database.SetMeta(GetConfiguredKey(network), 1);
 
     private static string GetConfiguredKey(NetworkId network) => $"configured-invite:{network}";
 

@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
-using WeightSwarm.Node.Platform.Linux;
-using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.State.Store;
 
@@ -8,7 +8,7 @@ namespace WeightSwarm.Node.State.Store;
 /// The private key of a node, the network's founder or a curator (who may add models). ECDSA over P-256, stored as
 /// PKCS#8 in PEM (RFC 7468) and readable only by its owner. Thread-safe.
 /// </summary>
-internal sealed class NodeKey : ISigner, IDisposable
+public sealed class NodeKey : ISigner, IDisposable
 {
     private const string P256 = "1.2.840.10045.3.1.7";
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
@@ -24,17 +24,18 @@ internal sealed class NodeKey : ISigner, IDisposable
         Id = NodeId.FromPublicKey(PublicKey);
     }
 
+    /// <inheritdoc/>
     public byte[] PublicKey { get; }
 
     /// <summary>SHA-256 of <see cref="PublicKey"/>. For a founder's key, this is the network id.</summary>
     public NodeId Id { get; }
 
     /// <summary>Generates a key without saving it.</summary>
-    public static NodeKey Generate() => new(ECDsa.Create(ECCurve.NamedCurves.nistP256));
+    internal static NodeKey Generate() => new(ECDsa.Create(ECCurve.NamedCurves.nistP256));
 
     /// <summary>Reads the key at <paramref name="path"/>, or creates it if it does not exist.</summary>
     /// <exception cref="DaemonSetupException">See <see cref="Load"/>.</exception>
-    public static NodeKey LoadOrCreate(string path)
+    internal static NodeKey LoadOrCreate(string path)
     {
         if (FileMetadata.Read(path) is not null) return Load(path);
         var key = Generate();
@@ -45,7 +46,7 @@ internal sealed class NodeKey : ISigner, IDisposable
     /// <summary>Reads the key at <paramref name="path"/>.</summary>
     /// <exception cref="DaemonSetupException">The key is missing, unreadable, accessible to other users, or not a P-256
     /// key.</exception>
-    public static NodeKey Load(string path)
+    internal static NodeKey Load(string path)
     {
         EnsureOwnerOnly(path);
         var key = ECDsa.Create();
@@ -71,7 +72,7 @@ internal sealed class NodeKey : ISigner, IDisposable
 
     /// <summary>Writes the key with mode 0600, atomically and durably; the folder must exist.</summary>
     /// <exception cref="IOException">The file already exists, or the write failed.</exception>
-    public void Save(string path)
+    internal void Save(string path)
     {
         var pem = Encoding.ASCII.GetBytes(_key.ExportPkcs8PrivateKeyPem() + "\n");
         AtomicFile.Write(path, pem, OwnerOnly, replace: false);
@@ -89,7 +90,7 @@ internal sealed class NodeKey : ISigner, IDisposable
     /// Derives the key that signs a network's published site. The founder's own key cannot: any signature reveals the
     /// public key, whose hash lets anyone join. A derived key needs no backup of its own.
     /// </summary>
-    public NodeKey DeriveSiteKey(NetworkId network)
+    internal NodeKey DeriveSiteKey(NetworkId network)
     {
         var secret = Use(key => key.ExportParameters(includePrivateParameters: true).D!);
         var scalar = new byte[secret.Length];
@@ -113,6 +114,7 @@ internal sealed class NodeKey : ISigner, IDisposable
         lock (_lock) return work(_key);
     }
 
+    /// <inheritdoc/>
     public void Dispose() => _key.Dispose();
 
     private static void EnsureOwnerOnly(string path)

@@ -4,9 +4,9 @@ namespace WeightSwarm.Node.State.Store;
 /// A node's persistent state: one SQLite file and a content folder. Synchronous; every write is on disk before it
 /// returns. Thread-safe, but limited to one process at a time by the state folder's lock.
 /// </summary>
-internal sealed class NodeStore : IDisposable
+public sealed class NodeStore : IDisposable
 {
-    public const string DatabaseName = "weightswarm.db";
+    internal const string DatabaseName = "weightswarm.db";
 
     /// <summary>The key in the <c>meta</c> table that records whether the last run shut down cleanly.</summary>
     internal const string CleanKey = "closed_cleanly";
@@ -62,7 +62,8 @@ internal sealed class NodeStore : IDisposable
     /// <remarks>A corrupt database is set aside and replaced with its backup; see <see cref="LastRecovery"/>.</remarks>
     /// <exception cref="DatabaseCorruptException">The database is corrupt and cannot be set aside.</exception>
     /// <exception cref="NodeStoreException">The database cannot be opened, or has a newer version.</exception>
-    public static NodeStore Open(string folder, TimeProvider time) => Open(folder, time, PowerCutRecovery.ReadBootId());
+    internal static NodeStore Open(string folder, TimeProvider time) =>
+        Open(folder, time, PowerCutRecovery.ReadBootId());
 
     /// <summary>
     /// Opens or creates the store, given the kernel's boot id. A changed id means that the system rebooted.
@@ -82,51 +83,85 @@ internal sealed class NodeStore : IDisposable
     }
 
     /// <summary>Whether the previous run ended with <see cref="Dispose"/>; true on the first run.</summary>
-    public bool ClosedCleanly { get; }
+    internal bool ClosedCleanly { get; }
 
     /// <summary>
     /// Number of model slices marked at startup for re-verification, because power may have failed soon after they were
     /// verified.
     /// </summary>
-    public int SuspectSliceCount { get; }
+    internal int SuspectSliceCount { get; }
 
     /// <summary>Whether the database was rebuilt at startup without a backup, so the disks must be rescanned.</summary>
-    public bool WasRebuilt { get; }
+    internal bool WasRebuilt { get; }
 
     /// <summary>Details of the last recovery from corruption; null if there was none or it has been cleared.</summary>
-    public DatabaseRecoveryInfo? LastRecovery { get; private set; }
+    internal DatabaseRecoveryInfo? LastRecovery { get; private set; }
 
+    /// <summary>The network that this node belongs to.</summary>
     public NetworkMembershipStore Membership { get; }
-    public SequenceNumberStore Sequence { get; }
-    public GossipRecordStore Records { get; }
+    internal SequenceNumberStore Sequence { get; }
+    internal GossipRecordStore Records { get; }
+
+    /// <summary>The donated folders.</summary>
     public DonationStore Donations { get; }
+
+    /// <summary>The folders that hold models, with their verified slices.</summary>
     public LocalModelFolderStore Models { get; }
+
+    /// <summary>The entries of the models stored here, catalogued or not.</summary>
     public LocalCatalogueEntryStore Entries { get; }
+
+    /// <summary>The local models to catalogue or propose.</summary>
     public OfferStore Offers { get; }
+
+    /// <summary>The hashes with which an interrupted <c>add</c> resumes.</summary>
     public ImportHashCache ImportHashes { get; }
-    public KnownPeerStore Peers { get; }
-    public PeerReputationStore Reputation { get; }
+    internal KnownPeerStore Peers { get; }
+    internal PeerReputationStore Reputation { get; }
+
+    /// <summary>The recipients, and what each has been told.</summary>
     public NotificationStore Notifications { get; }
-    public RateLimitRuleStore Limits { get; }
+    internal RateLimitRuleStore Limits { get; }
+
+    /// <summary>Single values, such as the node's name.</summary>
     public StoredValues Values { get; }
-    public TestRestoreHistoryStore TestRestores { get; }
+    internal TestRestoreHistoryStore TestRestores { get; }
+
+    /// <summary>Each model's number of copies over time.</summary>
     public ReplicaCountHistoryStore CopyHistory { get; }
+
+    /// <summary>The events that <c>history</c> lists.</summary>
     public EventHistoryStore History { get; }
+
+    /// <summary>The traffic totals over time.</summary>
     public TrafficHistoryStore TrafficHistory { get; }
+
+    /// <summary>When each slice was last read, and which are suspect.</summary>
     public ScrubStateStore Scrubs { get; }
+
+    /// <summary>The released slices that have not been erased yet.</summary>
     public SliceTrashStore Trash { get; }
-    internal JumpResistantClock Deadlines { get; }
 
-    public AbsenceHistoryStore Absences { get; }
+    /// <summary>The clock for deletions, which a wrong system time cannot advance.</summary>
+    public JumpResistantClock Deadlines { get; }
 
-    public ModelDeclineRuleStore Declines { get; }
+    internal AbsenceHistoryStore Absences { get; }
+
+    internal ModelDeclineRuleStore Declines { get; }
+
+    /// <summary>How long peers have stayed in the network.</summary>
     public PeerChurnStatisticsStore Lifetimes { get; }
-    public AuditResultStore Audits { get; }
+    internal AuditResultStore Audits { get; }
+
+    /// <summary>The models that the owner has unshared.</summary>
     public UnsharedModelStore Unshared { get; }
 
+    /// <summary>The models that the owner has pinned.</summary>
     public PinnedModelStore Pins { get; }
+
+    /// <summary>The slices fetched only for clients of the endpoint.</summary>
     public CachedSliceStore Cache { get; }
-    public SliceValueStore SurplusTimers { get; }
+    internal SliceValueStore SurplusTimers { get; }
     /// <summary>Manifests and .torrent files by hash.</summary>
     public ContentAddressedStore Content { get; }
 
@@ -134,16 +169,16 @@ internal sealed class NodeStore : IDisposable
     /// Waits for a change to data that cannot be restored from the disks or from other nodes. Returns true immediately
     /// if there was one since the last successful wait, and false after <paramref name="timeout"/>.
     /// </summary>
-    public Task<bool> WaitForIrreplaceableChangeAsync(TimeSpan timeout, CancellationToken cancellation) =>
+    internal Task<bool> WaitForIrreplaceableChangeAsync(TimeSpan timeout, CancellationToken cancellation) =>
         _irreplaceableChanged.WaitAsync(timeout, cancellation);
 
     /// <summary>Makes and verifies a backup, then replaces the old one. Does not block reads or writes.</summary>
     /// <exception cref="DatabaseCorruptException">The database is corrupt.</exception>
     /// <exception cref="NodeStoreException">There is not enough free space, or the write failed.</exception>
-    public void SaveBackup(CancellationToken cancellation) => DatabaseBackup.Save(_database, cancellation);
+    internal void SaveBackup(CancellationToken cancellation) => DatabaseBackup.Save(_database, cancellation);
 
     /// <summary>Clears <see cref="LastRecovery"/>, which ends the warning, and deletes the corrupt files.</summary>
-    public void ClearLastRecovery()
+    internal void ClearLastRecovery()
     {
         CorruptDatabaseRecovery.Clear(_database);
         LastRecovery = null;

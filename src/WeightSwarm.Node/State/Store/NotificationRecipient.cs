@@ -1,5 +1,5 @@
 using System.Net.Mail;
-using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.State.Store;
 
@@ -18,7 +18,7 @@ public enum NotificationChannel
 /// <param name="Address">A program's path, an http:// or https:// URL, or a mail address.</param>
 /// <param name="IsHeartbeat">Whether it receives a heartbeat every few minutes instead of problems. A missed heartbeat
 /// shows that the node is down.</param>
-internal sealed record NotificationRecipient(string Address, bool IsHeartbeat = false)
+public sealed record NotificationRecipient(string Address, bool IsHeartbeat = false)
 {
     private const int MaxLength = 2000;
 
@@ -27,7 +27,7 @@ internal sealed record NotificationRecipient(string Address, bool IsHeartbeat = 
         : Address.Contains("://", StringComparison.Ordinal) ? NotificationChannel.Webhook : NotificationChannel.Mail;
 
     /// <summary>The address for display. A webhook's path is removed because it contains a secret.</summary>
-    public string Name => Kind == NotificationChannel.Webhook && new Uri(Address) is var url
+    internal string Name => Kind == NotificationChannel.Webhook && new Uri(Address) is var url
         ? $"{url.Scheme}://{url.Authority}/…" : Address;
 
     /// <summary>The full address with a webhook's password masked. Show it only to the node's owner.</summary>

@@ -7,20 +7,20 @@ namespace WeightSwarm.Node.State.Store;
 /// <param name="NotifiedMs">The time of the last message that mentioned it, Unix milliseconds.</param>
 /// <param name="Occurrences">Number of occurrences reported, including the first.</param>
 /// <param name="ResolvedMs">The time it was reported resolved, Unix milliseconds; 0 if unresolved.</param>
-internal sealed record ProblemNotification(
+public sealed record ProblemNotification(
     string Name, string About, string Text, long NotifiedMs, int Occurrences, long ResolvedMs);
 
 /// <summary>The notification history of one recipient.</summary>
 /// <param name="SentMs">The time of the last delivered message, Unix milliseconds; 0 if there was none.</param>
 /// <param name="GapMs">Minimum delay before the next message.</param>
 /// <param name="Diagnostics">The reported problems that are open or were resolved in the last few days.</param>
-internal sealed record NotificationHistory(long SentMs, long GapMs, ImmutableArray<ProblemNotification> Diagnostics)
+public sealed record NotificationHistory(long SentMs, long GapMs, ImmutableArray<ProblemNotification> Diagnostics)
 {
-    public static NotificationHistory Empty { get; } = new(0, 0, []);
+    internal static NotificationHistory Empty { get; } = new(0, 0, []);
 }
 
 /// <summary>Stores notification recipients and their histories. Thread-safe.</summary>
-internal sealed class NotificationStore(Database database)
+public sealed class NotificationStore(Database database)
 {
     // The tables keyed by a recipient's address.
     private static readonly string[] _tables = ["receiver", "notice", "told_trouble"];
@@ -44,9 +44,10 @@ internal sealed class NotificationStore(Database database)
     });
 
     /// <summary>Forgets that any recipient was notified of problems with this name.</summary>
-    public void ForgetProblem(string name) =>
+    internal void ForgetProblem(string name) =>
         database.Write("DELETE FROM told_trouble WHERE name = $name", ("$name", name));
 
+    /// <summary>Returns what has been sent to a recipient.</summary>
     public NotificationHistory GetHistory(string address) => database.Read(session =>
     {
         var diagnostics = session.Query(
@@ -61,7 +62,7 @@ internal sealed class NotificationStore(Database database)
             .FirstOrDefault(NotificationHistory.Empty);
     });
 
-    public void Save(string address, NotificationHistory history) => database.Write(session =>
+    internal void Save(string address, NotificationHistory history) => database.Write(session =>
     {
         session.Execute(
             "INSERT OR REPLACE INTO notice (address, sent_ms, gap_ms) VALUES ($address, $sent, $gap)",

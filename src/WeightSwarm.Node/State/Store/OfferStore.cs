@@ -8,7 +8,7 @@ namespace WeightSwarm.Node.State.Store;
 /// A reason not to submit a local model to a network's catalogue unless the owner selects that model explicitly. The
 /// values are persisted.
 /// </summary>
-internal enum OfferRestriction
+public enum OfferRestriction
 {
     /// <summary>The model may be submitted without being selected explicitly.</summary>
     None = 0,
@@ -19,10 +19,10 @@ internal enum OfferRestriction
 }
 
 /// <summary>Durable, thread-safe queue of local models to submit to the current network's catalogue.</summary>
-internal sealed class OfferStore(Database database)
+public sealed class OfferStore(Database database)
 {
     /// <summary>Whether the queue has no offers, either pending or rejected.</summary>
-    public bool IsEmpty => database.Read(session => session.Scalar("SELECT 1 FROM offer LIMIT 1")) is null;
+    internal bool IsEmpty => database.Read(session => session.Scalar("SELECT 1 FROM offer LIMIT 1")) is null;
 
     /// <summary>Lists the queued offers, oldest first.</summary>
     public IReadOnlyList<PendingOffer> List() =>
@@ -36,22 +36,24 @@ internal sealed class OfferStore(Database database)
     ];
 
     /// <summary>Lists the models submitted to the catalogue that still have files on this node.</summary>
-    public IReadOnlyList<Hash256> ListHeld() => database.Read(session => session.Query(
+    internal IReadOnlyList<Hash256> ListHeld() => database.Read(session => session.Query(
         "SELECT model FROM offer WHERE model IN (SELECT model FROM local_model)", row => row.ReadHash(0)));
 
     /// <summary>Queues models for the catalogue. A model that is already queued is updated in place.</summary>
-    public void Save(IEnumerable<PendingOffer> offers) =>
+    internal void Save(IEnumerable<PendingOffer> offers) =>
         database.Write(session => Save(session, offers));
 
-    public void Remove(IEnumerable<Hash256> models) => database.Write(session =>
+    internal void Remove(IEnumerable<Hash256> models) => database.Write(session =>
         session.ExecuteEach("DELETE FROM offer WHERE model = $model", models, model => [("$model", model.ToArray())]));
 
+    /// <summary>Returns the models that must not be offered without being named, and why.</summary>
     public IReadOnlyDictionary<Hash256, OfferRestriction> GetRestrictions() =>
         database.Read(session => session.Query(
         "SELECT model, restriction FROM offer_restriction",
         row => (row.ReadHash(0), (OfferRestriction)row.GetInt32(1))))
         .ToDictionary();
 
+    /// <summary>Records why a model must not be offered without being named.</summary>
     public void Restrict(Hash256 model, OfferRestriction restriction) =>
         database.Write(session => Restrict(session, [new(model, restriction)]));
 

@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.State.Store;
 /// briefly. A peer has departed after 30 days of absence, so observation ends at a cut-off 30 days before the last
 /// contact with any peer. The statistics therefore do not advance while this node is off. Thread-safe.
 /// </summary>
-internal sealed class PeerChurnStatisticsStore(Database database)
+public sealed class PeerChurnStatisticsStore(Database database)
 {
     private const long DayMs = 86_400_000;
 
@@ -41,7 +41,7 @@ internal sealed class PeerChurnStatisticsStore(Database database)
     }
 
     /// <summary>Whether this node remembers any other node, whether or not that is still a member.</summary>
-    public bool HasSeenPeers(NodeId self) => database.Read(session => session.Scalar(
+    internal bool HasSeenPeers(NodeId self) => database.Read(session => session.Scalar(
         "SELECT EXISTS (SELECT 1 FROM acquaintance WHERE node != $self) OR (SELECT nodes FROM departure) > 0",
         ("$self", self.Hash.ToArray()))) == 1;
 

@@ -20,7 +20,6 @@ internal static class PowerCutRecovery
 
     private const string BootKey = "boot";
 
-
     // Times after $now mean that the clock was ahead then or is behind now, as after any power cut on a board without
     // a clock. The last slices under both readings are suspect, but not all those in between.
     private const string RecentSlicesSql =

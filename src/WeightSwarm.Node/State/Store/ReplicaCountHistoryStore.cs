@@ -3,14 +3,14 @@ namespace WeightSwarm.Node.State.Store;
 /// <summary>
 /// The number of counted replicas of a model's least replicated slice, from a time (Unix milliseconds) onwards.
 /// </summary>
-internal sealed record ReplicaCountHistoryEntry(Hash256 Model, long SinceMs, int Copies);
+public sealed record ReplicaCountHistoryEntry(Hash256 Model, long SinceMs, int Copies);
 
 /// <summary>
 /// Stores a year of replica counts per model: one row per change, and at most one per hour, holding that hour's
 /// minimum. An unchanged model gets one row per month, so that gaps in observation can be distinguished from periods
 /// without change. Thread-safe.
 /// </summary>
-internal sealed class ReplicaCountHistoryStore(Database database)
+public sealed class ReplicaCountHistoryStore(Database database)
 {
     /// <summary>One hour. Changes to a model's replica count within that period share one row.</summary>
     public const long HourMs = 3_600_000;
@@ -30,7 +30,7 @@ internal sealed class ReplicaCountHistoryStore(Database database)
     /// Records the counts (at most one per model) at a Unix time and deletes rows more than a year old. Other models
     /// are unaffected.
     /// </summary>
-    public void Record(IEnumerable<(Hash256 Model, int Copies)> counts, long nowMs)
+    internal void Record(IEnumerable<(Hash256 Model, int Copies)> counts, long nowMs)
     {
         lock (_lock)
         {

@@ -4,13 +4,13 @@ namespace WeightSwarm.Node.State.Store;
 /// When a local model slice was verified on arrival, and when it was last scrubbed (read in full and found intact), in
 /// Unix milliseconds. A scrub time of null means never; 0 means that the slice is to be scrubbed before others.
 /// </summary>
-internal sealed record SliceScrubTime(LocalModelKey Key, int Slice, long VerifiedMs, long? ReadMs);
+public sealed record SliceScrubTime(LocalModelKey Key, int Slice, long VerifiedMs, long? ReadMs);
 
 /// <summary>
 /// The progress of an unfinished scrub of a model slice: the next piece to read, and the time (Unix milliseconds) at
 /// which the first piece was read.
 /// </summary>
-internal sealed record ScrubCursor(LocalModelKey Key, int Slice, int Piece, long StartedMs);
+public sealed record ScrubCursor(LocalModelKey Key, int Slice, int Piece, long StartedMs);
 
 /// <summary>
 /// A disk fault in a donated folder or in the user's own files. <c>AtMs</c> is Unix time, and <c>BadPieces</c> is the
@@ -19,7 +19,7 @@ internal sealed record ScrubCursor(LocalModelKey Key, int Slice, int Piece, long
 internal sealed record DiskFault(string Folder, long AtMs, int BadPieces, string Description);
 
 /// <summary>Stores scrub times and progress, suspect model slices and disk faults. Thread-safe.</summary>
-internal sealed class ScrubStateStore(Database database, TimeProvider time)
+public sealed class ScrubStateStore(Database database, TimeProvider time)
 {
     private const string SelectModelRow =
         "SELECT id, $slice, $value FROM local_model WHERE model = $model AND folder = $folder";
@@ -32,14 +32,14 @@ internal sealed class ScrubStateStore(Database database, TimeProvider time)
     /// A counter that increases with each <see cref="RequestReread"/> and <see cref="AddFault"/>, so that the scrub
     /// notices them without querying the database.
     /// </summary>
-    public long UrgentRequests => Interlocked.Read(ref _urgentRequests);
+    internal long UrgentRequests => Interlocked.Read(ref _urgentRequests);
 
     /// <summary>
     /// Calls <paramref name="visit"/> with the scrub times of each verified slice of a model, or of all models if it is
     /// null. A folder's slices are consecutive and have the same <see cref="LocalModelKey"/> instance. The database is
     /// locked meanwhile.
     /// </summary>
-    public void VisitReadTimes(Hash256? model, Action<SliceScrubTime> visit)
+    internal void VisitReadTimes(Hash256? model, Action<SliceScrubTime> visit)
     {
         (long Row, LocalModelKey? Key) folder = default;
         database.Read(session => session.Visit(
@@ -57,7 +57,7 @@ internal sealed class ScrubStateStore(Database database, TimeProvider time)
             ("$model", model?.ToArray())));
     }
 
-    public IReadOnlyList<ScrubCursor> ListCursors() => database.Read(session => session.Query(
+    internal IReadOnlyList<ScrubCursor> ListCursors() => database.Read(session => session.Query(
         "SELECT m.model, m.folder, c.slice, c.piece, c.started_ms FROM scrub_cursor c " +
         "JOIN local_model m ON m.id = c.local_model ORDER BY m.model, m.folder",
         row => new ScrubCursor(
@@ -67,7 +67,7 @@ internal sealed class ScrubStateStore(Database database, TimeProvider time)
     /// Records finished scrubs (times in Unix milliseconds) and replaces all cursors of unfinished ones. Removed models
     /// are skipped.
     /// </summary>
-    public void Save(
+    internal void Save(
         IReadOnlyCollection<(LocalModelKey Key, int Slice, long ReadMs)> reads,
         IReadOnlyCollection<ScrubCursor> cursors) => database.Write(session =>
     {
@@ -84,7 +84,7 @@ internal sealed class ScrubStateStore(Database database, TimeProvider time)
     /// Marks a model slice as suspect: no longer trusted, though probably mostly intact. It will be re-verified and
     /// repaired, and afterwards scrubbed before other slices.
     /// </summary>
-    public void MarkSuspect(LocalModelKey key, int slice) => database.Write(session =>
+    internal void MarkSuspect(LocalModelKey key, int slice) => database.Write(session =>
     {
         var now = time.GetUtcNow().ToUnixTimeMilliseconds();
         session.Execute(
@@ -97,7 +97,7 @@ internal sealed class ScrubStateStore(Database database, TimeProvider time)
     /// Atomically marks every slice in a donated folder as needing re-verification, and flags its models to be scanned.
     /// Slices in the trash are included and their deletion is cancelled, because they may be the last copy by now.
     /// </summary>
-    public void MarkAllSuspect(Guid donation) => database.Write(session =>
+    internal void MarkAllSuspect(Guid donation) => database.Write(session =>
     {
         const string InDonation = "local_model IN (SELECT id FROM local_model WHERE donation = $id)";
         var id = ("$id", (object?)SqliteColumnCodec.ToBlob(donation));
@@ -118,7 +118,7 @@ internal sealed class ScrubStateStore(Database database, TimeProvider time)
     /// user's own files. The data stays advertised. Does nothing within <paramref name="minIntervalMs"/> of the
     /// previous request.
     /// </summary>
-    public void RequestReread(Guid? donation, Hash256 model, long minIntervalMs)
+    internal void RequestReread(Guid? donation, Hash256 model, long minIntervalMs)
     {
         var nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
         if (nowMs - GetRereadMs(donation, model) < minIntervalMs) return;
@@ -127,7 +127,7 @@ internal sealed class ScrubStateStore(Database database, TimeProvider time)
     }
 
     /// <summary>Returns the Unix time in milliseconds of the last <see cref="RequestReread"/>; 0 if none.</summary>
-    public long GetRereadMs(Guid? donation, Hash256 model) =>
+    internal long GetRereadMs(Guid? donation, Hash256 model) =>
         // A time in the future, from a wrong clock, would have everything read over and over.
         database.GetMeta(GetRereadKey(donation, model)) is { } ms
             && ms <= time.GetUtcNow().ToUnixTimeMilliseconds() ? ms : 0;
@@ -136,19 +136,20 @@ internal sealed class ScrubStateStore(Database database, TimeProvider time)
         donation is null ? $"reread:{model}" : $"reread:{donation}";
 
     /// <summary>Clears a model slice's suspect flag once it has been verified again.</summary>
-    public void ClearSuspect(LocalModelKey key, int slice) => database.Write(
+    internal void ClearSuspect(LocalModelKey key, int slice) => database.Write(
         $"DELETE FROM doubted_slice WHERE slice = $slice AND local_model = {LocalModelFolderStore.IdSubquery}",
         [.. key.ToParameters(), ("$slice", slice)]);
 
+    /// <summary>Lists a folder's slices that must be verified before they are advertised again.</summary>
     public IReadOnlyList<int> ListSuspect(LocalModelKey key) => database.Read(session => session.Query(
         "SELECT d.slice FROM doubted_slice d JOIN local_model m ON m.id = d.local_model " +
         "WHERE m.model = $model AND m.folder = $folder ORDER BY d.slice", row => row.GetInt32(0),
         key.ToParameters()));
 
     /// <summary>Counts the model slices that are flagged for re-verification, across all models.</summary>
-    public long CountSuspect() => database.Read(session => session.Scalar("SELECT count(*) FROM doubted_slice")) ?? 0;
+    internal long CountSuspect() => database.Read(session => session.Scalar("SELECT count(*) FROM doubted_slice")) ?? 0;
 
-    public void AddFault(DiskFault fault)
+    internal void AddFault(DiskFault fault)
     {
         database.Write(
             "INSERT INTO disk_fault (folder, at_ms, bad_pieces, what) VALUES ($folder, $at, $pieces, $what)",
@@ -157,7 +158,7 @@ internal sealed class ScrubStateStore(Database database, TimeProvider time)
     }
 
     /// <summary>Deletes faults before the given time and returns the rest, oldest first.</summary>
-    public IReadOnlyList<DiskFault> GetFaultsSince(long unixMs) => database.Write(session =>
+    internal IReadOnlyList<DiskFault> GetFaultsSince(long unixMs) => database.Write(session =>
     {
         session.Execute("DELETE FROM disk_fault WHERE at_ms < $ms", ("$ms", unixMs));
         // A fault dated in the future by a wrong clock would count as recent until that date.

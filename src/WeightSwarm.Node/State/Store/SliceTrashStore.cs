@@ -12,7 +12,7 @@ namespace WeightSwarm.Node.State.Store;
 /// <param name="Unproven">Whether it was trashed without proofs of possession for those replicas, because a deadline
 /// set by the owner had passed.</param>
 /// <param name="Emptying">Whether deletion has started, so that it can no longer be restored.</param>
-internal sealed record TrashedSlice(
+public sealed record TrashedSlice(
     LocalModelKey Key, int Slice, long TrashedMs, ReleaseReason Reason, int CopiesLeft, bool Unproven,
     bool Emptying);
 
@@ -21,7 +21,7 @@ internal sealed record TrashedSlice(
 /// never both. It is marked before its bytes are deleted, so that a crash cannot leave this node advertising deleted
 /// data. Thread-safe.
 /// </summary>
-internal sealed class SliceTrashStore(Database database, TimeProvider time, JumpResistantClock deadlines)
+public sealed class SliceTrashStore(Database database, TimeProvider time, JumpResistantClock deadlines)
 {
     private const string IdSubquery = LocalModelFolderStore.IdSubquery;
 
@@ -29,11 +29,11 @@ internal sealed class SliceTrashStore(Database database, TimeProvider time, Jump
     public IReadOnlyList<TrashedSlice> List() => Load("true");
 
     /// <summary>Lists the slices in the trash of one model folder, oldest first.</summary>
-    public IReadOnlyList<TrashedSlice> List(LocalModelKey key) =>
+    internal IReadOnlyList<TrashedSlice> List(LocalModelKey key) =>
         Load("model = $model AND folder = $folder", key.ToParameters());
 
     /// <summary>Lists a folder's trashed slices, including those whose deletion has started.</summary>
-    public IReadOnlyList<int> ListSlices(LocalModelKey key) => database.Read(session => session.Query(
+    internal IReadOnlyList<int> ListSlices(LocalModelKey key) => database.Read(session => session.Query(
         $"SELECT slice FROM local_trash WHERE local_model = {IdSubquery}", row => row.GetInt32(0),
         key.ToParameters()));
 
@@ -46,7 +46,7 @@ internal sealed class SliceTrashStore(Database database, TimeProvider time, Jump
     /// Moves a slice to the trash; false, changing nothing, unless it is stored and verified here. See
     /// <see cref="TrashedSlice"/> for the parameters.
     /// </summary>
-    public bool Put(LocalModelKey key, int slice, ReleaseReason reason, int copiesLeft, bool unproven)
+    internal bool Put(LocalModelKey key, int slice, ReleaseReason reason, int copiesLeft, bool unproven)
     {
         var trashedMs = deadlines.StartTimer();
         return database.Write(session =>
@@ -66,7 +66,7 @@ internal sealed class SliceTrashStore(Database database, TimeProvider time, Jump
     }
 
     /// <summary>Restores a trashed model slice as verified; false unless it is in the trash and intact.</summary>
-    public bool Restore(LocalModelKey key, int slice) => database.Write(session =>
+    internal bool Restore(LocalModelKey key, int slice) => database.Write(session =>
     {
         (string, object?)[] parameters = [.. key.ToParameters(), ("$slice", slice)];
         var kept = session.Execute(
@@ -80,13 +80,13 @@ internal sealed class SliceTrashStore(Database database, TimeProvider time, Jump
     });
 
     /// <summary>Marks trashed model slices whose bytes are about to be deleted from disk.</summary>
-    public void MarkEmptying(LocalModelKey key, IEnumerable<int> slices) => database.Write(session =>
+    internal void MarkEmptying(LocalModelKey key, IEnumerable<int> slices) => database.Write(session =>
         session.ExecuteEach(
             $"UPDATE local_trash SET emptying = 1 WHERE local_model = {IdSubquery} AND slice = $slice", slices,
             slice => [.. key.ToParameters(), ("$slice", slice)]));
 
     /// <summary>Removes the rows of trashed model slices whose bytes have been deleted from disk.</summary>
-    public void RemoveEmptied(LocalModelKey key, IEnumerable<int> slices) => database.Write(session =>
+    internal void RemoveEmptied(LocalModelKey key, IEnumerable<int> slices) => database.Write(session =>
         session.ExecuteEach(
             $"DELETE FROM local_trash WHERE local_model = {IdSubquery} AND slice = $slice AND emptying = 1", slices,
             slice => [.. key.ToParameters(), ("$slice", slice)]));

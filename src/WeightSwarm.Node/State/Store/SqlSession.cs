@@ -4,7 +4,7 @@ using SQLitePCL;
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>Runs the statements of one unit of work. Valid only inside <see cref="Database"/>'s lock.</summary>
-internal sealed class SqlSession(SqliteConnection connection)
+public sealed class SqlSession(SqliteConnection connection)
 {
     /// <summary>Runs <paramref name="work"/> in a transaction, and rolls back if it throws.</summary>
     internal T InTransaction<T>(Func<T> work)

@@ -1,12 +1,12 @@
 using System.Collections.Concurrent;
 using WeightSwarm.Core.Content.Torrents;
-using WeightSwarm.Node.Platform.Disks;
-using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Platform.Disks;
+using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>Thrown when a stored .torrent file cannot be read. The model's data may still be intact.</summary>
-internal sealed class PieceHashesUnavailableException(string message, Exception? inner) : IOException(message, inner);
+public sealed class PieceHashesUnavailableException(string message, Exception? inner) : IOException(message, inner);
 
 /// <summary>
 /// Loads piece hashes from stored .torrent files on demand, because keeping them all in memory would take 50 MB per

@@ -3,25 +3,25 @@ namespace WeightSwarm.Node.State.Store;
 /// <summary>The owner's request to pause the node.</summary>
 /// <param name="UntilMs">The end of the pause, Unix milliseconds; null until the owner resumes.</param>
 /// <param name="DurationMs">The requested duration; null if unlimited or unknown.</param>
-internal sealed record NodePauseRequest(long? UntilMs, long? DurationMs = null);
+public sealed record NodePauseRequest(long? UntilMs, long? DurationMs = null);
 
 /// <summary>The owner's request to drain the node, that is, to move all its replicas to other nodes.</summary>
 /// <param name="SinceMs">The time of the request, Unix milliseconds.</param>
 /// <param name="DeadlineMs">The <see cref="JumpResistantClock"/> time at which to stop waiting for other nodes; null
 /// for never.</param>
-internal sealed record NodeDrainRequest(long SinceMs, long? DeadlineMs);
+public sealed record NodeDrainRequest(long SinceMs, long? DeadlineMs);
 
 /// <summary>
 /// Labels that the owner gives a node so that replicas can be spread across failure domains: operator, location,
 /// autonomous system number and country (upper-case ISO 3166-1 alpha-2). Each is empty or 0 if unspecified.
 /// </summary>
-internal sealed record FailureDomainLabels(string Operator, string Site, uint Asn, string Country)
+public sealed record FailureDomainLabels(string Operator, string Site, uint Asn, string Country)
 {
-    public static FailureDomainLabels None { get; } = new("", "", 0, "");
+    internal static FailureDomainLabels None { get; } = new("", "", 0, "");
 }
 
 /// <summary>The bytes of model data uploaded over BitTorrent since a time in Unix milliseconds.</summary>
-internal sealed record UploadTotal(long Bytes, long SinceMs);
+public sealed record UploadTotal(long Bytes, long SinceMs);
 
 /// <summary>The traffic of one calendar month.</summary>
 /// <param name="Month">12 times the year plus the zero-based month, in local time.</param>
@@ -46,10 +46,10 @@ internal sealed record FewCopiesAcknowledgement(string Network, int Nodes, int S
 /// A donated folder's id and quota as set by the configuration file. If the current values differ, they were changed
 /// through the CLI.
 /// </summary>
-internal sealed record ConfiguredFolderQuota(Guid Id, long Bytes);
+public sealed record ConfiguredFolderQuota(Guid Id, long Bytes);
 
 /// <summary>
 /// The quota that WEIGHTSWARM_DONATE last specified for a donated folder. While that quota is not yet applied,
 /// <c>Superseded</c> is the one that a CLI command had set before, if any.
 /// </summary>
-internal sealed record QuotaFromEnvironment(long Bytes, long? Superseded);
+public sealed record QuotaFromEnvironment(long Bytes, long? Superseded);

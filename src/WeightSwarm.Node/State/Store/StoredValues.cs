@@ -3,8 +3,9 @@ using Google.Protobuf;
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>One value in the database. Thread-safe.</summary>
-internal sealed class StoredValue<T>(Database database, Func<SqlSession, T> read, Action<SqlSession, T> write)
+public sealed class StoredValue<T>(Database database, Func<SqlSession, T> read, Action<SqlSession, T> write)
 {
+    /// <summary>Reads the value from the database.</summary>
     public T Get() => database.Read(read);
 
     /// <summary>Durably replaces the value in one transaction. Null removes it.</summary>
@@ -12,34 +13,34 @@ internal sealed class StoredValue<T>(Database database, Func<SqlSession, T> read
 }
 
 /// <summary>The node's single values. Their keys and encodings are part of the stored format.</summary>
-internal sealed class StoredValues(Database database)
+public sealed class StoredValues(Database database)
 {
     internal const string CapKey = "traffic_cap", PauseKey = "paused_until_ms", PauseDurationKey = "paused_for_ms",
         SingleCopyKey = "single_copy_network", FewCopiesKey = "few_copies", BlockedKey = "blocked_nodes",
         NameKey = "node_name";
 
     /// <summary>The owner's pause request, even if it has expired.</summary>
-    public StoredValue<NodePauseRequest?> Pause => Numbers<NodePauseRequest>(
+    internal StoredValue<NodePauseRequest?> Pause => Numbers<NodePauseRequest>(
         [PauseKey, PauseDurationKey],
         n => n[0] is { } until ? new(until == long.MaxValue ? null : until, n[1]) : null,
         pause => [pause.UntilMs ?? long.MaxValue, pause.DurationMs]);
 
-    public StoredValue<UploadTotal?> UploadTotal => Numbers<UploadTotal>(
+    internal StoredValue<UploadTotal?> UploadTotal => Numbers<UploadTotal>(
         ["given_bytes", "given_since_ms"],
         n => n is [{ } bytes, { } since] ? new(bytes, since) : null, total => [total.Bytes, total.SinceMs]);
 
-    public StoredValue<MonthlyTrafficState?> MonthlyTraffic => Numbers<MonthlyTrafficState>(
+    internal StoredValue<MonthlyTrafficState?> MonthlyTraffic => Numbers<MonthlyTrafficState>(
         [.. GetMonthKeys("traffic"), .. GetMonthKeys("traffic_previous"), "traffic_changed_ms"],
         n => ReadMonth(n) is { } current ? new(current, ReadMonth(n[3..]), n[6] ?? 0) : null,
         state => [.. WriteMonth(state.Current), .. WriteMonth(state.Previous), state.ChangedMs]);
 
     /// <summary>The monthly traffic cap in bytes: 0 for unlimited, or null if no command has set one.</summary>
-    public StoredValue<long?> TrafficCap => Number(CapKey);
+    internal StoredValue<long?> TrafficCap => Number(CapKey);
 
     /// <summary>The id, in hex, of the one network in which the owner accepts having no redundancy.</summary>
-    public StoredValue<string?> SingleCopyNetwork => Text<string>(SingleCopyKey, text => text, id => $"{id}");
+    internal StoredValue<string?> SingleCopyNetwork => Text<string>(SingleCopyKey, text => text, id => $"{id}");
 
-    public StoredValue<FewCopiesAcknowledgement?> FewCopies => Text<FewCopiesAcknowledgement>(
+    internal StoredValue<FewCopiesAcknowledgement?> FewCopies => Text<FewCopiesAcknowledgement>(
         FewCopiesKey,
         text => text.Split(' ') is [var id, var first, var second]
             && int.TryParse(first, CultureInfo.InvariantCulture, out var nodes)
@@ -61,7 +62,7 @@ internal sealed class StoredValues(Database database)
         site => $"{Convert.ToBase64String(site.ToByteArray())}");
 
     /// <summary>When this node first ran a version that observes locations, in Unix milliseconds.</summary>
-    public StoredValue<long?> LocatingSince => Number("locating_since_ms");
+    internal StoredValue<long?> LocatingSince => Number("locating_since_ms");
 
     /// <summary>The owner's request to drain. Its deadline covers the models that are here when it is saved.</summary>
     public StoredValue<NodeDrainRequest?> Drain => new(
@@ -80,9 +81,10 @@ internal sealed class StoredValues(Database database)
         });
 
     /// <summary>Removes the drain's deadline, unless the owner has replaced it. The drain continues.</summary>
-    public void EndDrainDeadline(long deadlineMs) =>
+    internal void EndDrainDeadline(long deadlineMs) =>
         database.Write("UPDATE drain SET deadline_ms = NULL WHERE deadline_ms = $ms", ("$ms", deadlineMs));
 
+    /// <summary>The operator, site, autonomous system and country that the owner declared.</summary>
     public StoredValue<FailureDomainLabels> Labels => new(
         database,
         session => session.QueryOne(
@@ -95,10 +97,10 @@ internal sealed class StoredValues(Database database)
             ("$country", labels.Country)));
 
     /// <summary>The digest of the proposed entry that was last reviewed under a model's id or name.</summary>
-    public StoredValue<string?> ReviewedProposal(string key) => Text<string>($"reviewed:{key}", t => t, t => $"{t}");
+    internal StoredValue<string?> ReviewedProposal(string key) => Text<string>($"reviewed:{key}", t => t, t => $"{t}");
 
     /// <summary>How long a donation's volume has lacked its reserved free space, in milliseconds of uptime.</summary>
-    public StoredValue<long?> Shortage(Guid donation) => Number($"short_for_ms:{donation}");
+    internal StoredValue<long?> Shortage(Guid donation) => Number($"short_for_ms:{donation}");
 
     /// <summary>The quota that the configuration file last applied to the folder at this path.</summary>
     public StoredValue<ConfiguredFolderQuota?> ConfiguredQuota(string path) => Text<ConfiguredFolderQuota>(
@@ -107,6 +109,7 @@ internal sealed class StoredValues(Database database)
             ? new(Guid.Parse(id), long.Parse(bytes, CultureInfo.InvariantCulture)) : null,
         quota => $"{quota.Id} {quota.Bytes}");
 
+    /// <summary>The size that an environment variable last gave a donated folder; null if none did.</summary>
     public StoredValue<QuotaFromEnvironment?> EnvironmentQuota(string path) => Numbers<QuotaFromEnvironment>(
         [$"donation-variable:size:{path}", $"donation-variable:superseded:{path}"],
         n => n[0] is { } bytes ? new(bytes, n[1]) : null, quota => [quota.Bytes, quota.Superseded]);

@@ -4,12 +4,12 @@ namespace WeightSwarm.Node.State.Store;
 /// The result of one test restore. The start is in Unix milliseconds and the duration in milliseconds. If every file
 /// was fetched and verified, the outcome is "ok". Otherwise it is the error code and the byte count is 0.
 /// </summary>
-internal sealed record TestRestoreResult(Hash256 Model, long AtMs, long TookMs, long Bytes, bool Ok, string Outcome);
+public sealed record TestRestoreResult(Hash256 Model, long AtMs, long TookMs, long Bytes, bool Ok, string Outcome);
 
 /// <summary>Stores the most recent test restores of each model. Thread-safe.</summary>
-internal sealed class TestRestoreHistoryStore(Database database)
+public sealed class TestRestoreHistoryStore(Database database)
 {
-    public const int MaxPerModel = 20;
+    internal const int MaxPerModel = 20;
 
     /// <summary>Adds a result and deletes all but the model's last <see cref="MaxPerModel"/>.</summary>
     public void Add(TestRestoreResult drill) => database.Write(session =>
@@ -25,6 +25,7 @@ internal sealed class TestRestoreHistoryStore(Database database)
             ("$model", drill.Model.ToArray()), ("$kept", MaxPerModel));
     });
 
+    /// <summary>Returns each model's most recent test restore.</summary>
     public IReadOnlyList<TestRestoreResult> GetLatest() => database.Read(session => session.Query(
         "SELECT model, at_ms, took_ms, bytes, ok, outcome FROM restore_drill " +
         "WHERE id IN (SELECT max(id) FROM restore_drill GROUP BY model) ORDER BY model",

@@ -3,10 +3,10 @@ using System.Runtime.InteropServices;
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>The bytes sent and received in one hour, which is counted from the Unix epoch. A stored format.</summary>
-internal readonly record struct HourlyTraffic(long Hour, long Up, long Down);
+public readonly record struct HourlyTraffic(long Hour, long Up, long Down);
 
 /// <summary>Stores the traffic of each hour in which the daemon ran, in a ring of 32 days. Thread-safe.</summary>
-internal sealed class TrafficHistoryStore(Database database, TimeProvider time)
+public sealed class TrafficHistoryStore(Database database, TimeProvider time)
 {
     private const string Key = "traffic_hours";
     private const int Hours = 32 * 24;
@@ -18,7 +18,7 @@ internal sealed class TrafficHistoryStore(Database database, TimeProvider time)
     private byte[] _saved = [];
 
     /// <summary>Counts bytes in memory. Adding none still shows that the daemon ran in this hour.</summary>
-    public void Add(long up, long down)
+    internal void Add(long up, long down)
     {
         var hour = time.GetUtcNow().ToUnixTimeMilliseconds() / ReplicaCountHistoryStore.HourMs;
         lock (_lock)
@@ -35,7 +35,7 @@ internal sealed class TrafficHistoryStore(Database database, TimeProvider time)
     }
 
     /// <summary>Writes the counts if they have changed. Calls must not overlap.</summary>
-    public void Save()
+    internal void Save()
     {
         byte[] bytes;
         lock (_lock) bytes = MemoryMarshal.AsBytes(_ring.AsSpan()).ToArray();

@@ -4,7 +4,7 @@ namespace WeightSwarm.Node.State.Store;
 /// Stores the models that the owner has stopped sharing, whose replicas in donated folders move to other nodes. Each
 /// refers, by rule number, to a rule that refuses to host it, so that this node does not fetch it again. Thread-safe.
 /// </summary>
-internal sealed class UnsharedModelStore(Database database)
+public sealed class UnsharedModelStore(Database database)
 {
     /// <summary>The prefix of the <c>meta</c> keys that map a model id to its rule number.</summary>
     internal const string Prefix = "unshared:";
@@ -13,12 +13,13 @@ internal sealed class UnsharedModelStore(Database database)
     /// Rule numbers from this one up denote local rules. These refuse one model each, are not published, and do not
     /// count towards the maximum number of rules.
     /// </summary>
-    internal const int FirstLocalRule = 100_001;
+    public const int FirstLocalRule = 100_001;
 
+    /// <summary>Returns the ids of the unshared models.</summary>
     public IReadOnlySet<Hash256> List() => database.ListMetaModels(Prefix).ToHashSet();
 
     /// <summary>Returns the number of the rule that stops a model from being shared; null if it is shared.</summary>
-    internal int? GetRule(Hash256 model) => (int?)database.GetMeta(Prefix + model);
+    public int? GetRule(Hash256 model) => (int?)database.GetMeta(Prefix + model);
 
     /// <summary>Durably stops sharing a model for as long as the rule with this number exists.</summary>
     public void Add(Hash256 model, int rule) => database.SetMeta(Prefix + model, rule);
@@ -26,7 +27,7 @@ internal sealed class UnsharedModelStore(Database database)
     /// <summary>
     /// Stops sharing a model and returns its rule number. Creates a local rule if the model has no rule yet.
     /// </summary>
-    internal int AddWithLocalRule(Hash256 model) => database.Write(session =>
+    public int AddWithLocalRule(Hash256 model) => database.Write(session =>
     {
         session.Execute(
             $"INSERT OR IGNORE INTO meta (key, value) SELECT $key, max({FirstLocalRule}, coalesce(max(value), 0) + 1) "
@@ -35,10 +36,10 @@ internal sealed class UnsharedModelStore(Database database)
     });
 
     /// <summary>Lists the unpublished rules that each stop sharing one model (id in hex), in numerical order.</summary>
-    internal IReadOnlyList<(int Number, string Model)> ListLocalRules() => database.Read(session => session.Query(
+    public IReadOnlyList<(int Number, string Model)> ListLocalRules() => database.Read(session => session.Query(
         $"SELECT value, substr(key, {Prefix.Length + 1}) FROM meta WHERE key GLOB '{Prefix}*' "
             + $"AND value >= {FirstLocalRule} ORDER BY value", row => (row.GetInt32(0), row.GetString(1))));
 
     /// <summary>Resumes sharing a model. Does nothing if it is already shared.</summary>
-    public void Remove(Hash256 model) => database.SetMeta(Prefix + model, null);
+    internal void Remove(Hash256 model) => database.SetMeta(Prefix + model, null);
 }

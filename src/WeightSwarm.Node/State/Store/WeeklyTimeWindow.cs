@@ -7,7 +7,7 @@ namespace WeightSwarm.Node.State.Store;
 /// <param name="Days">Bit 0 is Monday, bit 6 Sunday; at least one.</param>
 /// <param name="From">First minute of the day, 0 to 1439.</param>
 /// <param name="To">The exclusive end minute, 1 to 1440; never equal to <paramref name="From"/>.</param>
-internal sealed record WeeklyTimeWindow(int Days, int From, int To)
+public sealed record WeeklyTimeWindow(int Days, int From, int To)
 {
     private const int MinutesPerDay = 24 * 60, EveryDay = 0x7F;
     private static readonly string[] _dayNames = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"];
@@ -27,7 +27,7 @@ internal sealed record WeeklyTimeWindow(int Days, int From, int To)
         return days == 0 || from == to ? null : new WeeklyTimeWindow(days, from, to);
     }
 
-    public bool Contains(DayOfWeek day, TimeSpan timeOfDay)
+    internal bool Contains(DayOfWeek day, TimeSpan timeOfDay)
     {
         var minute = (int)timeOfDay.TotalMinutes;
         var today = ((int)day + 6) % 7;

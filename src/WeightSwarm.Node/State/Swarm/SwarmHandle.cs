@@ -4,7 +4,7 @@ using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Core.Swarm;
-using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.State.Swarm;
 
@@ -12,7 +12,7 @@ namespace WeightSwarm.Node.State.Swarm;
 /// Gives any thread access to the single-threaded <see cref="SwarmCore"/>. Inputs and queries share one ordered queue,
 /// so a query sees all earlier inputs. The properties do not wait: call <see cref="FlushAsync"/> first if they must.
 /// </summary>
-internal sealed class SwarmHandle(DaemonOptions? options = null)
+public sealed class SwarmHandle(DaemonOptions? options = null)
 {
     private readonly Channel<WorkItem> _work =
         Channel.CreateUnbounded<WorkItem>(new UnboundedChannelOptions { SingleReader = true });
@@ -37,13 +37,15 @@ internal sealed class SwarmHandle(DaemonOptions? options = null)
     /// A counter for detecting catalogue changes. It increases when the node stores network rules, a catalogue entry or
     /// the rejection of a submitted model, and when its protocol state machine is replaced.
     /// </summary>
-    internal long CatalogueVersion { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+    public long CatalogueVersion { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
     /// <summary>The state after the last persisted input; null while the node has no network.</summary>
     public SwarmStatus? Current { get => Volatile.Read(ref field); internal set => Volatile.Write(ref field, value); }
 
+    /// <summary>The network's id; null if the node has none.</summary>
     public NetworkId? Network => Current?.Network;
 
+    /// <summary>The network's rules; null until they have arrived.</summary>
     public Charter? Charter => Current?.Charter;
 
     /// <summary>The network's timeouts and intervals; the defaults until its rules have arrived.</summary>
@@ -61,6 +63,7 @@ internal sealed class SwarmHandle(DaemonOptions? options = null)
 
     internal ChannelReader<WorkItem> Reader => _work.Reader;
 
+    /// <summary>Creates the error for a command that needs a network.</summary>
     public static CommandException NoNetwork() => new(
         CommandExitCode.Refused, ErrorCode.NoNetwork,
         "this node belongs to no network yet: run `weightswarm setup`, `weightswarm network create NAME` or " +
@@ -73,7 +76,7 @@ internal sealed class SwarmHandle(DaemonOptions? options = null)
     public void Post(CoreInput input, Action? handled = null) => _work.Writer.TryWrite(new InputItem(input, handled));
 
     /// <summary>Runs a callback on the state machine's thread after all earlier items, changing no state.</summary>
-    public void PostMarker(Action reached) => _work.Writer.TryWrite(new CallbackItem(reached));
+    internal void PostMarker(Action reached) => _work.Writer.TryWrite(new CallbackItem(reached));
 
     /// <summary>
     /// Runs a read-only query on the protocol state machine's thread, after all earlier items have been handled and
@@ -109,14 +112,14 @@ internal sealed class SwarmHandle(DaemonOptions? options = null)
     public Task FlushAsync(CancellationToken cancellation) => QueryAsync(_ => true, cancellation);
 
     /// <summary>Publishes a signed record to the network; returns once it is stored on disk.</summary>
-    public Task PublishAsync(Record record, CancellationToken cancellation)
+    internal Task PublishAsync(Record record, CancellationToken cancellation)
     {
         Post(new CoreInput.RecordPublishRequested(record));
         return FlushAsync(cancellation);
     }
 
     /// <summary>Starts a protocol state machine; completes when its initial inputs have been handled.</summary>
-    public Task StartCoreAsync(SwarmCore core, IReadOnlyList<CoreInput> first)
+    internal Task StartCoreAsync(SwarmCore core, IReadOnlyList<CoreInput> first)
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         _work.Writer.TryWrite(new StartStateMachineItem(core, first, done));

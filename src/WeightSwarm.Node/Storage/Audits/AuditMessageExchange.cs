@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using WeightSwarm.Core.Protocol.Proofs;
 using WeightSwarm.Node.Networking.Gossip;
-using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Storage.Audits;

@@ -1,10 +1,10 @@
 using System.Threading.Channels;
 using WeightSwarm.Core.Protocol.Proofs;
 using WeightSwarm.Core.Swarm;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Storage.Audits;

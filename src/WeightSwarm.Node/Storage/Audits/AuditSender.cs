@@ -2,10 +2,10 @@ using System.Threading.Channels;
 using Google.Protobuf;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Protocol.Proofs;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Replicas.Erasure;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Storage.Audits;

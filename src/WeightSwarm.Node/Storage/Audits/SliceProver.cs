@@ -5,10 +5,10 @@ using WeightSwarm.Core.Protocol.Proofs;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Pausing;
 using WeightSwarm.Node.Networking.Torrents;
-using WeightSwarm.Node.Platform.Disks;
-using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Platform.Disks;
+using WeightSwarm.Platform.Linux;
 using WeightSwarm.Torrent;
 using WeightSwarm.V1;
 

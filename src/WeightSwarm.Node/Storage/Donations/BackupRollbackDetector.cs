@@ -1,6 +1,6 @@
-using WeightSwarm.Node.Platform.Disks;
-using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Platform.Disks;
+using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Node.Storage.Donations;
 

@@ -5,7 +5,7 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Storage.Donations;
 
 /// <summary>Requests eviction of cached slices to make space for the user's downloads. Thread-safe.</summary>
-internal sealed class CacheEvictionRequests(CachedSliceStore store)
+public sealed class CacheEvictionRequests(CachedSliceStore store)
 {
     private readonly ConcurrentQueue<(Guid Donation, long Bytes)> _requests = new();
 
@@ -20,7 +20,7 @@ internal sealed class CacheEvictionRequests(CachedSliceStore store)
     /// <summary>
     /// Turns the queued requests into state machine inputs, skipping folders that now have enough space.
     /// </summary>
-    public IEnumerable<CoreInput.EvictionRequested> TakeRequests(Func<Guid, DonationStatus?> getStatus)
+    internal IEnumerable<CoreInput.EvictionRequested> TakeRequests(Func<Guid, DonationStatus?> getStatus)
     {
         while (_requests.TryDequeue(out var request))
             if (getStatus(request.Donation) is { AcceptsSlices: true } status && status.AvailableBytes < request.Bytes)

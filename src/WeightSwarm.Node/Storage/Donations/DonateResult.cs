@@ -1,13 +1,16 @@
-using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Node.Storage.Donations;
 
-internal enum DonateOutcome
+/// <summary>The result of a request to donate a folder or change its size.</summary>
+public enum DonateOutcome
 {
+    /// <summary>The folder is now donated.</summary>
     Created,
     /// <summary>The folder was already donated and has the new quota. If it was being emptied, that stops.</summary>
     QuotaChanged,
+    /// <summary>The donation ends once its replicas have moved elsewhere.</summary>
     ReturnStarted,
     /// <summary>The folder was unavailable, so it was removed from the database. No file was touched.</summary>
     Forgotten,
@@ -25,6 +28,7 @@ internal enum DonateOutcome
     NotOurs,
     /// <summary>The folder overlaps a donated folder or the state folder's own files.</summary>
     Overlaps,
+    /// <summary>This process cannot write to the folder.</summary>
     NotWritable,
     /// <summary>The donated folder at that path is unavailable.</summary>
     Unavailable,
@@ -36,8 +40,9 @@ internal enum DonateOutcome
 /// Result of the donate command. <c>Donation</c> is the updated donation, or null if rejected. <c>Message</c> tells the
 /// owner what was done, or the error and its remedy. <c>Warning</c> is empty if there is none.
 /// </summary>
-internal sealed record DonateResult(DonateOutcome Outcome, Donation? Donation, string Message, string Warning)
+public sealed record DonateResult(DonateOutcome Outcome, Donation? Donation, string Message, string Warning)
 {
+    /// <summary>Whether the request was carried out.</summary>
     public bool Accepted => Donation is not null;
 
     internal static DonateResult Reject(DonateOutcome outcome, string message) => new(outcome, null, message, "");

@@ -1,22 +1,26 @@
 using System.Text.Json;
-using WeightSwarm.Node.Platform.Disks;
-using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Platform.Disks;
+using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Node.Storage.Donations;
 
-internal enum DonationFaultCause
+/// <summary>Why a donated folder cannot be used normally.</summary>
+public enum DonationFaultCause
 {
     /// <summary>The folder is missing, or its volume is unresponsive or has been replaced.</summary>
     Away,
+    /// <summary>The volume is mounted read-only.</summary>
     ReadOnly,
     /// <summary>This process lacks read or write permission.</summary>
     NotPermitted,
+    /// <summary>Reading the folder fails with a disk error.</summary>
     Unreadable,
     /// <summary>The folder's disk is failing, so its data is being moved elsewhere.</summary>
     Failing,
     /// <summary>A write to the folder's volume failed, so downloads to it are paused for a while.</summary>
     BackingOff,
+    /// <summary>The folder was set up for sparse files, which its volume lacks.</summary>
     NoSparseFiles,
     /// <summary>The process or the system has run out of file descriptors.</summary>
     TooManyOpenFiles,
@@ -26,22 +30,23 @@ internal enum DonationFaultCause
 /// A problem that prevents normal use of a donated folder. The description and remedy are sentence fragments for use in
 /// longer messages. The remedy has commands in backticks, and is empty if there is none.
 /// </summary>
-internal sealed record DonationFault(DonationFaultCause Cause, string Description, string Remedy)
+public sealed record DonationFault(DonationFaultCause Cause, string Description, string Remedy)
 {
-    public static DonationFault BackingOff { get; } = new(
+    internal static DonationFault BackingOff { get; } = new(
         DonationFaultCause.BackingOff, "a write to its volume failed",
         "downloads to this folder will resume after a delay");
 
     /// <summary>Whether the disk is healthy, and this process only lacks permissions or file descriptors.</summary>
-    public bool IsTemporary =>
+    internal bool IsTemporary =>
         Cause is DonationFaultCause.NotPermitted or DonationFaultCause.TooManyOpenFiles;
 
+    /// <inheritdoc/>
     public override string ToString() => Remedy.Length == 0 ? Description : $"{Description}: {Remedy}";
 
-    public static DonationFault Missing(Donation donation) => new(
+    internal static DonationFault Missing(Donation donation) => new(
         DonationFaultCause.Away, $"the folder {donation.Path} is missing", SuggestMount(donation));
 
-    public static DonationFault NoMarker(Donation donation)
+    internal static DonationFault NoMarker(Donation donation)
     {
         var missing = $"{DonationMarkerFile.GetPath(donation.Path)} is missing";
         return DiskFiles.FolderExists(DonationStructure.GetModelsFolder(donation.Path))
@@ -56,7 +61,7 @@ internal sealed record DonationFault(DonationFaultCause Cause, string Descriptio
     /// <summary>
     /// The wrong disk is mounted: its marker file names another donated folder, of this node or another.
     /// </summary>
-    public static DonationFault OtherDisk(Donation donation, DonationMarkerFile marker, bool isOwn) => new(
+    internal static DonationFault OtherDisk(Donation donation, DonationMarkerFile marker, bool isOwn) => new(
         DonationFaultCause.Away,
         $"{DonationMarkerFile.GetPath(donation.Path)} belongs to another donated folder " +
         (isOwn ? "of this node" : $"(of node {marker.Node})"),
@@ -65,26 +70,26 @@ internal sealed record DonationFault(DonationFaultCause Cause, string Descriptio
                 $"`{FormatDonate(marker.QuotaBytes > 0 ? marker.QuotaBytes : donation.QuotaBytes, donation.Path)}`"
             : SuggestForget(donation.Path)));
 
-    public static DonationFault NotResponding(string path) => new(
+    internal static DonationFault NotResponding(string path) => new(
         DonationFaultCause.Away, $"the volume of {path} is not responding",
         "check its disk or file server; the folder is used again once it responds. If it is permanently gone, " +
         SuggestForget(path));
 
-    public static DonationFault Failing(Donation donation) => new(
+    internal static DonationFault Failing(Donation donation) => new(
         DonationFaultCause.Failing, donation.Drain!.Reason,
         $"replace the disk, and stop donating the folder with `weightswarm donate 0 " +
         $"{ShellQuoting.Quote(donation.Path)}`; " +
         $"or, if the disk is healthy, keep using it with `{FormatDonate(donation.QuotaBytes, donation.Path)}`");
 
     /// <summary>The folder was set up for sparse files, but its volume does not support them.</summary>
-    public static DonationFault NoSparseFiles(string path) => new(
+    internal static DonationFault NoSparseFiles(string path) => new(
         DonationFaultCause.NoSparseFiles,
         $"the file system of {path} (exFAT, FAT or similar) does not support sparse files, so nothing new is stored " +
         "there",
         $"empty the folder with `weightswarm donate 0 {ShellQuoting.Quote(path)}`, and donate it again once other " +
         "nodes have copied its models");
 
-    public static DonationFault NotWritable(string path, string reason, bool isReadOnly)
+    internal static DonationFault NotWritable(string path, string reason, bool isReadOnly)
     {
         var remedy = isReadOnly ? FileSystemIdentifier.FormatRemountHint(path) : FileAccessCheck.SuggestFix(path, path);
         // Inside the service's sandbox, any folder that it has not been granted appears read-only.
@@ -97,14 +102,14 @@ internal sealed record DonationFault(DonationFaultCause Cause, string Descriptio
     }
 
     /// <summary>Creates the fault for a marker file that is unreadable or malformed.</summary>
-    public static DonationFault FromMarkerError(Donation donation, Exception error) =>
+    internal static DonationFault FromMarkerError(Donation donation, Exception error) =>
         (error is InvalidDataException ? error.InnerException : error) is { } cause and not JsonException
             ? FromReadError(donation.Path, cause)
             : new(DonationFaultCause.Away, error.Message,
                 $"if this is the disk that you donated, {SuggestTakeOver(donation.QuotaBytes, donation.Path)}; " +
                 $"otherwise {SuggestMount(donation)}");
 
-    public static DonationFault FromReadError(string path, Exception error)
+    internal static DonationFault FromReadError(string path, Exception error)
     {
         var description = $"{path} cannot be read ({error.Message})";
         var checkDisk = $"check its disk or file server; if the disk is dead, {SuggestForget(path)}";
@@ -121,14 +126,14 @@ internal sealed record DonationFault(DonationFaultCause Cause, string Descriptio
     }
 
     /// <summary>Returns the command that donates a folder with a quota in bytes.</summary>
-    public static string FormatDonate(long quotaBytes, string path)
+    internal static string FormatDonate(long quotaBytes, string path)
     {
         const long Megabyte = 1_000_000;
         var size = quotaBytes % Megabyte == 0 ? $"{quotaBytes / Megabyte}MB" : $"{quotaBytes}B";
         return $"weightswarm donate {size} {ShellQuoting.Quote(path)}";
     }
 
-    public static string SuggestTakeOver(long quotaBytes, string path) =>
+    internal static string SuggestTakeOver(long quotaBytes, string path) =>
         $"adopt the folder and its models with `{FormatDonate(quotaBytes, path)} --take-over`";
 
     private static string SuggestMount(Donation donation) =>

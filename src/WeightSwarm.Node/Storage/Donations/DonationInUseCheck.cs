@@ -1,4 +1,4 @@
-using WeightSwarm.Node.Platform.Disks;
+using WeightSwarm.Platform.Disks;
 
 namespace WeightSwarm.Node.Storage.Donations;
 

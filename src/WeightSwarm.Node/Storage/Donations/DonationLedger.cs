@@ -1,6 +1,6 @@
-using WeightSwarm.Node.Platform.Disks;
-using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Platform.Disks;
+using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Node.Storage.Donations;
 
@@ -8,7 +8,7 @@ namespace WeightSwarm.Node.Storage.Donations;
 /// Tracks this node's donated folders: their quotas, availability and free space. Every write is limited by the user's
 /// quota and free-space reserve. Thread-safe; calls perform disk I/O.
 /// </summary>
-internal sealed class DonationLedger
+public sealed class DonationLedger
 {
     private readonly Lock _lock = new();
     private readonly DonationStore _store;
@@ -26,7 +26,7 @@ internal sealed class DonationLedger
     /// Loads the donated folders from the store. <paramref name="stateFolder"/> must be absolute and exist; its
     /// subfolder "donation" is the one donated by default.
     /// </summary>
-    public DonationLedger(
+    internal DonationLedger(
         DonationStore store, NodeId self, string stateFolder, IVolumeInspector volumes, TimeProvider time)
     {
         (_store, _self, _volumes, _time) = (store, self, volumes, time);
@@ -43,13 +43,15 @@ internal sealed class DonationLedger
         Rollbacks = new BackupRollbackDetector(store, this);
     }
 
+    /// <summary>The space that cached slices use, and requests to free it.</summary>
     public CacheEvictionRequests Cache { get; }
 
+    /// <summary>The space that downloads need, and the followed models that may make way.</summary>
     public IntakeSpace Intake { get; }
 
-    public UnfreedSpaceTracker Unfreed { get; }
+    internal UnfreedSpaceTracker Unfreed { get; }
 
-    public BackupRollbackDetector Rollbacks { get; }
+    internal BackupRollbackDetector Rollbacks { get; }
 
     /// <summary>
     /// Donates a folder or changes its quota. A quota of 0 starts emptying the folder to give the space back, or
@@ -61,7 +63,7 @@ internal sealed class DonationLedger
     /// user, the system service uses its <see cref="ServiceSandbox.Subfolder"/> instead.</param>
     /// <param name="deadlineMs">Unix time in milliseconds after which slices over the quota are deleted without waiting
     /// for other nodes; null to wait indefinitely.</param>
-    public DonateResult Donate(long quotaBytes, string? path, long? deadlineMs = null)
+    internal DonateResult Donate(long quotaBytes, string? path, long? deadlineMs = null)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(quotaBytes);
         var wanted = string.IsNullOrEmpty(path) ? DefaultPath : path;
@@ -88,7 +90,7 @@ internal sealed class DonationLedger
     }
 
     /// <summary>The folder that is donated when none is named.</summary>
-    internal string DefaultPath =>
+    public string DefaultPath =>
         ContainerEnvironment.IsCurrent && !_donations.Any(d => d.Path == _validator.DefaultPath)
             ? ContainerEnvironment.DataFolder : _validator.DefaultPath;
 
@@ -162,7 +164,7 @@ internal sealed class DonationLedger
     /// Registers the default donated folder again, from its marker file, after the database lost its list of donated
     /// folders. If the marker has no quota, the quota is set to the current usage, so nothing new is stored.
     /// </summary>
-    public void RecoverDefault()
+    internal void RecoverDefault()
     {
         var path = _validator.DefaultPath;
         if (_donations.Any(d => d.Path == path) || _probe.ReadOwnMarker(path) is not { } marker) return;
@@ -170,7 +172,7 @@ internal sealed class DonationLedger
     }
 
     /// <summary>Updates the default donated folder's path after the state folder has been moved or copied.</summary>
-    public void FollowStateFolder()
+    internal void FollowStateFolder()
     {
         var path = _validator.DefaultPath;
         lock (_lock)
@@ -216,7 +218,7 @@ internal sealed class DonationLedger
     /// Chooses a folder with space for a slice: one of <paramref name="preferred"/> (those that already hold the
     /// model) if possible, otherwise the one with the most space. Returns null if the slice fits nowhere.
     /// </summary>
-    public Donation? Choose(
+    internal Donation? Choose(
         long bytes, IReadOnlyCollection<Guid>? preferred = null, IReadOnlyCollection<Guid>? excluded = null) =>
         GetStatus()
             .Where(s => s.AcceptsSlices && s.AvailableBytes >= bytes && excluded?.Contains(s.Donation.Id) != true)
@@ -225,6 +227,7 @@ internal sealed class DonationLedger
             .ThenBy(s => s.Donation.Path, StringComparer.Ordinal)
             .FirstOrDefault()?.Donation;
 
+    /// <summary>Whether a donated folder stores one file per slice, as on FAT.</summary>
     public bool UsesSliceFiles(Guid donation)
     {
         lock (_lock) return _space.Find(donation)?.Layout == DonationLayout.SliceFiles;
@@ -261,19 +264,19 @@ internal sealed class DonationLedger
     /// The folder accepts no slices during a backoff that doubles from <paramref name="initialBackoff"/> up to
     /// <paramref name="maxBackoff"/>, until <see cref="OnWriteSucceeded"/> resets it.
     /// </summary>
-    public void OnWriteFailed(Guid donation, TimeSpan initialBackoff, TimeSpan maxBackoff)
+    internal void OnWriteFailed(Guid donation, TimeSpan initialBackoff, TimeSpan maxBackoff)
     {
         lock (_lock) _space.BackOff(donation, initialBackoff, maxBackoff);
     }
 
     /// <summary>Resets the folder's write backoff, after a slice was written durably.</summary>
-    public void OnWriteSucceeded(Guid donation)
+    internal void OnWriteSucceeded(Guid donation)
     {
         lock (_lock) _space.Find(donation)?.ResetBackoff();
     }
 
     /// <summary>Adjusts a folder's usage after a file was written (positive) or deleted (negative).</summary>
-    public void AddUsed(Guid donation, long deltaBytes)
+    internal void AddUsed(Guid donation, long deltaBytes)
     {
         lock (_lock) _space.Find(donation)?.Adjust(deltaBytes, reserved: 0);
     }
@@ -289,7 +292,7 @@ internal sealed class DonationLedger
     /// Unregisters a folder that is no longer donated. Deletes its empty subfolders, and its marker file if no other
     /// files remain. Returns false and does nothing while the database still lists a model in the folder.
     /// </summary>
-    public bool Forget(Guid id)
+    internal bool Forget(Guid id)
     {
         lock (_lock)
         {
@@ -313,7 +316,7 @@ internal sealed class DonationLedger
     /// Durably cancels the deadline given to <see cref="Donate"/>. Slices over the quota are then deleted only after
     /// peers have copied them.
     /// </summary>
-    public void CancelDeadline(Guid id)
+    internal void CancelDeadline(Guid id)
     {
         lock (_lock)
             if (_donations.FirstOrDefault(d => d.Id == id) is { } donation)
@@ -325,7 +328,7 @@ internal sealed class DonationLedger
     /// nothing new and its data moves elsewhere, until the user runs <c>donate</c> on it again. Returns the newly
     /// marked folders.
     /// </summary>
-    public ImmutableArray<Donation> DrainVolume(Guid donation, string reason)
+    internal ImmutableArray<Donation> DrainVolume(Guid donation, string reason)
     {
         lock (_lock)
         {

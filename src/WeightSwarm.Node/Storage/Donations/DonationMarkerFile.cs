@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using WeightSwarm.Node.Platform.Disks;
-using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Platform.Disks;
+using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Node.Storage.Donations;
 
@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Storage.Donations;
 /// The file that ties a donated folder to one node. A folder without it is treated as unavailable, because it is an
 /// empty mount point or belongs to someone else.
 /// </summary>
-internal sealed record DonationMarkerFile(
+public sealed record DonationMarkerFile(
     [property: JsonPropertyName("node")] string Node,
     [property: JsonPropertyName("donation")] Guid Donation,
     [property: JsonPropertyName("about")] string About)
@@ -42,7 +42,8 @@ internal sealed record DonationMarkerFile(
         "This folder is donated to WeightSwarm. The daemon uses models/, trash/ and quarantine/ in it. " +
         "README-WeightSwarm.txt explains how to recover the models.");
 
-    internal static string GetPath(string folder) => Path.Combine(folder, FileName);
+    /// <summary>Returns the path of a folder's marker file, which need not exist.</summary>
+    public static string GetPath(string folder) => Path.Combine(folder, FileName);
 
     /// <summary>Reads a folder's marker; null if there is none.</summary>
     /// <exception cref="InvalidDataException">The marker exists but cannot be read.</exception>

@@ -21,7 +21,7 @@ public enum DonationState
 /// <c>UsedBytes</c> is the last measurement and <c>VolumeFreeBytes</c> (free for this process) is 0.
 /// <c>AvailableBytes</c> is the space for new slices; 0 unless <see cref="AcceptsSlices"/>.
 /// </summary>
-internal sealed record DonationStatus(
+public sealed record DonationStatus(
     Donation Donation, DonationState State, DonationFault? Fault, long UsedBytes, long ReservedBytes,
     long VolumeFreeBytes, long AvailableBytes)
 {
@@ -38,34 +38,34 @@ internal sealed record DonationStatus(
     /// Bytes of recovery metadata (the files needed to restore models from this disk alone) that are unwritten for lack
     /// of space. Space that becomes free goes to them before any model slice.
     /// </summary>
-    public long MetadataBacklogBytes { get; init; }
+    internal long MetadataBacklogBytes { get; init; }
 
     /// <summary>
     /// Bytes that recovery metadata may still use without exceeding the quota or touching the volume's free-space
     /// reserve. May be positive even if the folder accepts no slices.
     /// </summary>
-    public long MetadataAvailableBytes { get; init; }
+    internal long MetadataAvailableBytes { get; init; }
 
     /// <summary>
     /// Bytes deleted from the volume's donated folders that have not appeared as free space: see
     /// <see cref="UnfreedSpaceTracker"/>.
     /// </summary>
-    public long UnfreedBytes { get; init; }
+    internal long UnfreedBytes { get; init; }
 
     /// <summary>Whether the folder is available, and its volume has less free space than the reserve.</summary>
-    public bool IsLowOnSpace => State != DonationState.Away && VolumeFreeBytes < Donation.ReserveBytes;
+    internal bool IsLowOnSpace => State != DonationState.Away && VolumeFreeBytes < Donation.ReserveBytes;
 
     /// <summary>The folder's <see cref="VolumeInfo.Device"/>; 0 while it is unavailable.</summary>
-    public ulong Volume { get; init; }
+    internal ulong Volume { get; init; }
 
     /// <summary>Whether the folder is available and this process may write to it.</summary>
     public bool IsWritable { get; init; }
 
     /// <summary>The marker file's counter for <see cref="BackupRollbackDetector"/>; 0 while unavailable.</summary>
-    public long Generation { get; init; }
+    internal long Generation { get; init; }
 
     /// <summary>Whether <see cref="UsedBytes"/> may be too high, and should be measured again.</summary>
-    public bool NeedsRecount { get; init; }
+    internal bool NeedsRecount { get; init; }
 
     /// <summary>Whether new slices may be stored there, space permitting.</summary>
     public bool AcceptsSlices => State == DonationState.Present && !IsSuspended;

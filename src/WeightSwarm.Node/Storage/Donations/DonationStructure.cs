@@ -1,5 +1,5 @@
-using WeightSwarm.Node.Platform.Disks;
-using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Platform.Disks;
+using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Node.Storage.Donations;
 
@@ -55,7 +55,7 @@ public static class DonationStructure
     /// <summary>
     /// Returns the path of the recovery instructions, named so as not to clash with the user's files.
     /// </summary>
-    internal static string GetReadmePath(string donation) => Path.Combine(donation, "README-WeightSwarm.txt");
+    public static string GetReadmePath(string donation) => Path.Combine(donation, "README-WeightSwarm.txt");
 
     internal static string[] ListDataFolders(string donation) =>
         [GetModelsFolder(donation), GetTrashFolder(donation), GetQuarantineFolder(donation)];
@@ -90,11 +90,11 @@ public static class DonationStructure
         DiskFiles.FileExists(DonationMarkerFile.GetPath(folder)) || ListModels(folder).Any();
 
     /// <summary>Whether a folder, whatever its name, holds a stored model's recovery metadata.</summary>
-    internal static bool HasMetadata(string folder) =>
+    public static bool HasMetadata(string folder) =>
         MetadataNames.Any(name => DiskFiles.FileExists(Path.Combine(folder, name, TorrentFile)));
 
     /// <summary>Whether a file name is slice-NNNNN, as in <see cref="DonationLayout.SliceFiles"/>.</summary>
-    internal static bool IsSliceFile(string name) =>
+    public static bool IsSliceFile(string name) =>
         name.Split('-') is ["slice", { Length: 5 } number] && number.All(char.IsAsciiDigit);
 
     /// <summary>

@@ -1,6 +1,6 @@
-using WeightSwarm.Node.Platform.Disks;
-using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Platform.Disks;
+using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Node.Storage.Donations;
 
@@ -13,10 +13,7 @@ internal sealed class DonationValidator(
 
     private const long Megabyte = 1_000_000;
 
-
-
     private readonly string _state = DiskFiles.Resolve(stateFolder);
-
 
     /// <summary>Rejects a path that overlaps another donated folder or the daemon's own files.</summary>
     internal DonateResult? CheckOverlap(string path, ImmutableArray<Donation> others)
@@ -122,7 +119,8 @@ internal sealed class DonationValidator(
             return RejectNotOurs(
                 $"{path} holds donated models, but its marker file is missing: {SuggestTakeOver(quotaBytes, path)}");
         foreach (var folder in DonationStructure.ListDataFolders(path))
-            if (DiskFiles.FileExists(folder) || DiskFiles.FolderExists(folder) && DiskFiles.ListEntries(folder).Length > 0)
+            if (DiskFiles.FileExists(folder)
+                || DiskFiles.FolderExists(folder) && DiskFiles.ListEntries(folder).Length > 0)
                 return RejectNotOurs(
                     $"{folder} already exists, but WeightSwarm must create it itself: choose another folder, or " +
                     "move it away");

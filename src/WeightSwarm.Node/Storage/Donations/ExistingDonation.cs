@@ -1,5 +1,5 @@
-using WeightSwarm.Node.Platform.Disks;
-using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Platform.Disks;
+using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Node.Storage.Donations;
 
@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Storage.Donations;
 /// <param name="UsedBytes">The disk space allocated to its contents.</param>
 /// <param name="CutFiles">Whether it has one file per slice (<see cref="DonationMarkerFile.CutFiles"/>).</param>
 /// <param name="Rejection">Why the folder cannot be taken over; null if it can.</param>
-internal sealed record ExistingDonation(
+public sealed record ExistingDonation(
     string Path, DonationMarkerFile? Marker, long UsedBytes, bool CutFiles, DonateResult? Rejection)
 {
     /// <summary>
@@ -29,7 +29,7 @@ internal sealed record ExistingDonation(
     /// data and changes nothing.
     /// </summary>
     /// <exception cref="IOException">The disk fails.</exception>
-    public static ExistingDonation Inspect(string given, CancellationToken cancellation)
+    internal static ExistingDonation Inspect(string given, CancellationToken cancellation)
     {
         var path = Locate(given);
         ExistingDonation Reject(DonateResult rejection) => new(path, null, 0, false, rejection);

@@ -1,26 +1,27 @@
 using System.Collections.Concurrent;
-using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Platform.Disks;
 
 namespace WeightSwarm.Node.Storage.Donations;
 
 /// <summary>Why other nodes cannot take over followed models, and the founder's commands, if any, that help.</summary>
-internal sealed record HandoverObstacle(string Reason, string? Commands);
+public sealed record HandoverObstacle(string Reason, string? Commands);
 
 /// <summary>
 /// The state that downloads share with the replica loop: the space that they wait for, and the followed models that may
 /// be handed over to free it. Thread-safe.
 /// </summary>
-internal sealed class IntakeSpace
+public sealed class IntakeSpace
 {
     // One empty file per followed model, so that the list survives the loss of the database.
     private readonly string _folder;
     private ImmutableHashSet<string> _followed;
 
-    public IntakeSpace(string stateFolder)
+    internal IntakeSpace(string stateFolder)
     {
         _folder = Path.Combine(stateFolder, "jobs", "followed");
-        _followed = DiskFiles.FolderExists(_folder) ? [.. DiskFiles.ListFiles(_folder).Select(f => Path.GetFileName(f))] : [];
+        _followed = DiskFiles.FolderExists(_folder)
+            ? [.. DiskFiles.ListFiles(_folder).Select(f => Path.GetFileName(f))] : [];
     }
 
     /// <summary>Whether this node has a <c>follow</c> rule. Otherwise it keeps no headroom.</summary>
@@ -41,10 +42,11 @@ internal sealed class IntakeSpace
     /// <summary>Returns the bytes to free ahead of need, because a release takes over half an hour.</summary>
     public long GetHeadroomBytes(Donation donation) => IsFollowing ? donation.QuotaBytes / 4 : 0;
 
-    public long GetRequestedBytes(Guid donation) => Requests.Sum(request => request.Value.GetValueOrDefault(donation));
+    internal long GetRequestedBytes(Guid donation) =>
+        Requests.Sum(request => request.Value.GetValueOrDefault(donation));
 
     /// <summary>Returns the free bytes that ordinary repairs must leave in a donated folder.</summary>
-    public long GetKeptBytes(Donation donation) =>
+    internal long GetKeptBytes(Donation donation) =>
         GetHeadroomBytes(donation) + (Obstacle is null || IsHandingOver ? GetRequestedBytes(donation.Id) : 0);
 
     /// <summary>Whether a <c>follow</c> rule, and not a user, added the model on this node.</summary>

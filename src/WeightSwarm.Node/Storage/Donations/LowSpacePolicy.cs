@@ -1,7 +1,7 @@
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Protocol.Messages;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Storage.Donations;
 

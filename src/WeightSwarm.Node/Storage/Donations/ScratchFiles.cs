@@ -1,4 +1,4 @@
-using WeightSwarm.Node.Platform.Disks;
+using WeightSwarm.Platform.Disks;
 
 namespace WeightSwarm.Node.Storage.Donations;
 
@@ -7,8 +7,9 @@ namespace WeightSwarm.Node.Storage.Donations;
 /// Every method throws <see cref="IOException"/> for a path in a stored model's folder, which only the erasure gate may
 /// remove data from.
 /// </summary>
-internal static class ScratchFiles
+public static class ScratchFiles
 {
+    /// <summary>Deletes a file or link, if it exists.</summary>
     public static void Delete(string path) => DiskFiles.DeleteFile(Check(path));
 
     /// <summary>Deletes a folder and its contents, if it exists. Symbolic links are not followed.</summary>
@@ -20,18 +21,20 @@ internal static class ScratchFiles
     }
 
     /// <summary>Creates a file, or empties an existing one. Call it inside <see cref="Disk.Run{T}"/>.</summary>
-    public static FileStream Create(string path) => DiskFiles.OpenStream(Check(path), FileMode.Create, FileAccess.Write);
+    internal static FileStream Create(string path) =>
+        DiskFiles.OpenStream(Check(path), FileMode.Create, FileAccess.Write);
 
     /// <summary>Creates a sparse file of a size in bytes. It must not exist.</summary>
     public static void CreateSparse(string path, long bytes) =>
         DiskFiles.Use(Check(path), FileMode.CreateNew, FileAccess.Write, file => RandomAccess.SetLength(file, bytes));
 
     /// <summary>Creates an empty file, unless the path exists.</summary>
-    public static void Touch(string path)
+    internal static void Touch(string path)
     {
         if (!DiskFiles.Exists(Check(path))) DiskFiles.CreateEmptyFile(path);
     }
 
+    /// <summary>Truncates or extends an open file.</summary>
     public static void SetLength(FileStream file, long bytes)
     {
         Check(file.Name);
@@ -39,7 +42,7 @@ internal static class ScratchFiles
     }
 
     /// <summary>Renames a file or folder. The target must not exist, and may be in a stored model's folder.</summary>
-    public static void Move(string from, string to)
+    internal static void Move(string from, string to)
     {
         if (DiskFiles.FolderExists(Check(from))) DiskFiles.Rename(from, to);
         else DiskFiles.MoveFile(from, to);

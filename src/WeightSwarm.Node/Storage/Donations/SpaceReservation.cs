@@ -3,7 +3,7 @@ namespace WeightSwarm.Node.Storage.Donations;
 /// <summary>
 /// Space reserved in a donated folder for a slice being fetched. Disposing frees the unwritten remainder. Thread-safe.
 /// </summary>
-internal sealed class SpaceReservation : IDisposable
+public sealed class SpaceReservation : IDisposable
 {
     private readonly DonationUsageTracker _usage;
     private readonly Lock _lock = new();
@@ -17,6 +17,7 @@ internal sealed class SpaceReservation : IDisposable
         usage.Adjust(used: 0, reserved: bytes);
     }
 
+    /// <summary>The id of the donated folder that the space is in.</summary>
     public Guid Donation => _usage.Donation;
 
     /// <summary>The size originally reserved.</summary>

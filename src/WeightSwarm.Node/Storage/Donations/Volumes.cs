@@ -1,5 +1,5 @@
-using WeightSwarm.Node.Platform.Disks;
-using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Platform.Disks;
+using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Node.Storage.Donations;
 
@@ -8,20 +8,20 @@ namespace WeightSwarm.Node.Storage.Donations;
 /// is equal for all folders that share the volume's space, and may change after a remount. <c>NotWritableReason</c> is
 /// null if the folder is writable.
 /// </summary>
-internal sealed record VolumeInfo(long TotalBytes, long FreeBytes, ulong Device, string? NotWritableReason)
+public sealed record VolumeInfo(long TotalBytes, long FreeBytes, ulong Device, string? NotWritableReason)
 {
     /// <summary>Whether the volume is mounted read-only, at least for this process.</summary>
-    public bool IsReadOnly { get; init; }
+    internal bool IsReadOnly { get; init; }
 
     /// <summary>
     /// Space kept free for the user: 2% of the volume, at most 5 GiB. A fixed size would take up all of a small
     /// volume.
     /// </summary>
-    public long ReserveBytes => Math.Min(5L << 30, TotalBytes / 50);
+    internal long ReserveBytes => Math.Min(5L << 30, TotalBytes / 50);
 }
 
 /// <summary>Reads the size, free space and capabilities of the volume that holds a folder. Thread-safe.</summary>
-internal interface IVolumeInspector
+public interface IVolumeInspector
 {
     /// <summary>Returns a folder's volume; null if the folder is missing or the volume does not respond.</summary>
     /// <exception cref="IOException">The process has no free file descriptor.</exception>
@@ -33,8 +33,10 @@ internal interface IVolumeInspector
     bool SupportsSparseFiles(string folder);
 }
 
-internal sealed class LinuxVolumeInspector : IVolumeInspector
+/// <summary>Asks the kernel about real volumes.</summary>
+public sealed class LinuxVolumeInspector : IVolumeInspector
 {
+    /// <inheritdoc/>
     public VolumeInfo? GetVolume(string folder)
     {
         try
@@ -52,5 +54,7 @@ internal sealed class LinuxVolumeInspector : IVolumeInspector
             return null;
         }
     }
+
+    /// <inheritdoc/>
     public bool SupportsSparseFiles(string folder) => DiskFiles.SupportsSparseFiles(folder);
 }

@@ -4,7 +4,7 @@ using WeightSwarm.Node.State.Diagnostics;
 namespace WeightSwarm.Node.Storage.Replicas;
 
 /// <summary>Explains why other nodes cannot take over some models, and which lower target would let them.</summary>
-internal static class BlockedHandoverAdvice
+public static class BlockedHandoverAdvice
 {
     /// <summary>Returns a sentence for each kind of obstacle.</summary>
     public static List<string> Explain(IReadOnlyList<ModelBlockingDrain> obstacles, Instant now)

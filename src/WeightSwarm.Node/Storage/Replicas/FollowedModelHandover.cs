@@ -3,13 +3,13 @@ using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Replication.Holdings;
 using WeightSwarm.Core.Replication.Planning.Counting;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Erasure;
 using WeightSwarm.Node.Storage.Replicas.Fetch;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Storage.Replicas;
 

@@ -1,9 +1,9 @@
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.Storage.Replicas.Fetch;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Replicas.InPlace;
 using WeightSwarm.Node.Storage.Replicas.Repair;
 using WeightSwarm.Node.Storage.Replicas.Seeding;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Torrent;
 using static WeightSwarm.Node.Storage.Replicas.Holdings.ReplicaWorkQueue;
 

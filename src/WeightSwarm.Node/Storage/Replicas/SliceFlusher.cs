@@ -1,8 +1,8 @@
 using WeightSwarm.Node.Networking.Torrents;
-using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Storage.Replicas.Dedup;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Replicas.Repair;
+using WeightSwarm.Platform.Disks;
 using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Node.Storage.Replicas;

@@ -1,8 +1,8 @@
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Replicas.Erasure;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Node.Storage.Replicas;

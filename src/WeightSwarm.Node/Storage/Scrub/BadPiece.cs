@@ -1,6 +1,6 @@
-using WeightSwarm.Node.Platform.Disks;
-using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Platform.Disks;
+using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Node.Storage.Scrub;
 
@@ -32,13 +32,13 @@ public enum PieceFault
 /// A piece that failed verification. <c>Piece</c> is its index in the model, <c>Path</c> is relative to the model's
 /// folder, and <c>Detail</c> includes the full path.
 /// </summary>
-internal sealed record BadPiece(int Piece, PieceFault Fault, string Path, string Detail)
+public sealed record BadPiece(int Piece, PieceFault Fault, string Path, string Detail)
 {
     /// <summary>Whether the piece could not be checked for now, and may well be intact.</summary>
     public bool IsInconclusive => Fault is PieceFault.TooManyOpenFiles or PieceFault.NoHash;
 
     /// <summary>Returns the fault that corresponds to an error from opening or reading a file.</summary>
-    public static PieceFault Classify(Exception error) =>
+    internal static PieceFault Classify(Exception error) =>
         error is PieceHashesUnavailableException ? PieceFault.NoHash
         : Disk.Classify(error) == DiskError.Failing ? PieceFault.Unreadable
         : Disk.Classify(error) == DiskError.TooManyOpenFiles ? PieceFault.TooManyOpenFiles : PieceFault.AccessDenied;
@@ -48,18 +48,18 @@ internal sealed record BadPiece(int Piece, PieceFault Fault, string Path, string
 /// The result of verifying a model slice. <c>Bad</c> has the bad pieces so far, in order. If <c>IsComplete</c> is
 /// set, the entire slice was read and every other piece is intact.
 /// </summary>
-internal sealed record SliceVerificationResult(
+public sealed record SliceVerificationResult(
     LocalModelKey Key, int Slice, ImmutableArray<BadPiece> Bad, bool IsComplete)
 {
     /// <summary>
     /// The model's repair count (<see cref="StoredModel.Repairs"/>) before the read started, used to detect a
     /// stale result; null if the result is known to be current.
     /// </summary>
-    public int? Repairs { get; init; }
+    internal int? Repairs { get; init; }
 
     /// <summary>
     /// The slice size, in pieces, that <see cref="Slice"/> refers to; null for the current size. The catalogue may
     /// change it during a verification.
     /// </summary>
-    public int? PiecesPerSlice { get; init; }
+    internal int? PiecesPerSlice { get; init; }
 }

@@ -1,5 +1,5 @@
-using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Platform.Disks;
 
 namespace WeightSwarm.Node.Storage.Scrub;
 

@@ -1,8 +1,8 @@
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Node.Networking.Manifests;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Storage.Scrub;
 

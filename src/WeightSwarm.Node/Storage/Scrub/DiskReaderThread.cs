@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using WeightSwarm.Node.Platform.Disks;
+using WeightSwarm.Platform.Disks;
 
 namespace WeightSwarm.Node.Storage.Scrub;
 

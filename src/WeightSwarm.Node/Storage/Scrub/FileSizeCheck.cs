@@ -1,5 +1,5 @@
 using WeightSwarm.Node.Networking.Manifests;
-using WeightSwarm.Node.Platform.Disks;
+using WeightSwarm.Platform.Disks;
 
 namespace WeightSwarm.Node.Storage.Scrub;
 

@@ -1,19 +1,19 @@
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Storage.Scrub;
 
 /// <summary>The result of verifying a model: its state, the bytes read and every bad piece.</summary>
-internal sealed record ModelVerificationResult(StoredModel Model, long Bytes, IReadOnlyList<BadPiece> Bad);
+public sealed record ModelVerificationResult(StoredModel Model, long Bytes, IReadOnlyList<BadPiece> Bad);
 
 /// <summary>Progress of a verification: the current model's name, the bytes read and the total to read.</summary>
-internal sealed record VerificationProgress(string Model, long Bytes, long TotalBytes);
+public sealed record VerificationProgress(string Model, long Bytes, long TotalBytes);
 
 /// <summary>
 /// Verifies held data on demand, as fast as the disk allows but at lower priority than other I/O. Corruption is handled
 /// in the same way as in a scrub.
 /// </summary>
-internal sealed class OnDemandModelVerifier(
+public sealed class OnDemandModelVerifier(
     IStoredModelSource source, Func<IScrubReader> readers, ScrubProgressTracker progress, DiskReadSpeedTracker speed,
     DonationLedger ledger, Clock clock)
 {

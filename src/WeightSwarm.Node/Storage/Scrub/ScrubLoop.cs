@@ -1,10 +1,10 @@
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Replication.Audits;
 using WeightSwarm.Node.Networking.Manifests;
-using WeightSwarm.Node.Platform.Disks;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Platform.Disks;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Storage.Scrub;
 

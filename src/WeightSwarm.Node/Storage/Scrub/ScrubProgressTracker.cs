@@ -6,7 +6,7 @@ namespace WeightSwarm.Node.Storage.Scrub;
 /// Tracks when each slice was last scrubbed and how far the current reads are. Saved at most once a minute to spare the
 /// disk, so a crash loses up to a minute of progress. Thread-safe.
 /// </summary>
-internal sealed class ScrubProgressTracker(ScrubStateStore store, TimeProvider time)
+public sealed class ScrubProgressTracker(ScrubStateStore store, TimeProvider time)
 {
     private static readonly TimeSpan _saveInterval = TimeSpan.FromSeconds(60);
 
@@ -18,7 +18,7 @@ internal sealed class ScrubProgressTracker(ScrubStateStore store, TimeProvider t
     private bool _changed;
 
     /// <summary>Returns every verified slice with the time of its last read.</summary>
-    public IReadOnlyList<SliceScrubTime> GetReadTimes()
+    internal IReadOnlyList<SliceScrubTime> GetReadTimes()
     {
         List<SliceScrubTime> reads = [];
         VisitReadTimes(model: null, reads.Add);
@@ -37,12 +37,12 @@ internal sealed class ScrubProgressTracker(ScrubStateStore store, TimeProvider t
     }
 
     /// <summary>Returns where an earlier read of the slice stopped; null to start from its beginning.</summary>
-    public ScrubCursor? GetCursor(LocalModelKey key, int slice)
+    internal ScrubCursor? GetCursor(LocalModelKey key, int slice)
     {
         lock (_lock) return _cursors.GetValueOrDefault(key) is { } cursor && cursor.Slice == slice ? cursor : null;
     }
 
-    public void SetCursor(ScrubCursor cursor)
+    internal void SetCursor(ScrubCursor cursor)
     {
         lock (_lock)
         {
@@ -55,7 +55,7 @@ internal sealed class ScrubProgressTracker(ScrubStateStore store, TimeProvider t
     /// Records that a slice was read in full. <paramref name="startedMs"/> is when its first piece was read, or null if
     /// it was corrupt and the read does not count.
     /// </summary>
-    public void RecordFinished(LocalModelKey key, int slice, long? startedMs)
+    internal void RecordFinished(LocalModelKey key, int slice, long? startedMs)
     {
         lock (_lock)
         {
@@ -67,7 +67,7 @@ internal sealed class ScrubProgressTracker(ScrubStateStore store, TimeProvider t
     }
 
     /// <summary>Saves changes if the save interval has elapsed, or if <paramref name="force"/> is set.</summary>
-    public void Save(bool force)
+    internal void Save(bool force)
     {
         lock (_lock)
         {

@@ -1,7 +1,7 @@
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Networking.Manifests;
-using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Platform.Disks;
 
 namespace WeightSwarm.Node.Storage.Scrub;
 
@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Storage.Scrub;
 /// Reads a slice piece by piece and compares each with its BEP 52 hash. A bad piece is read a second time before it
 /// counts. Modifies nothing.
 /// </summary>
-internal sealed class SliceVerifier
+public sealed class SliceVerifier
 {
     private readonly IScrubReader _reader;
     private readonly int _end;
@@ -40,16 +40,20 @@ internal sealed class SliceVerifier
     }
 
     /// <summary>Verifies a single piece; null if it is intact.</summary>
-    public static BadPiece? Verify(StoredModel model, int piece, IScrubReader reader) =>
+    internal static BadPiece? Verify(StoredModel model, int piece, IScrubReader reader) =>
         new SliceVerifier(model, model.Content.Entry.GetSliceIndex(piece), piece, reader, startedMs: 0)
             .VerifyNextPiece().Bad;
 
-    public StoredModel Model { get; }
-    public int Slice { get; }
-    public int Piece { get; private set; }
+    internal StoredModel Model { get; }
+    internal int Slice { get; }
+    internal int Piece { get; private set; }
     /// <summary>The time of the first read, in Unix milliseconds.</summary>
-    public long StartedMs { get; }
+    internal long StartedMs { get; }
+
+    /// <summary>Whether the slice's last piece has been read.</summary>
     public bool IsDone => Piece == _end;
+
+    /// <summary>The bad pieces found so far.</summary>
     public SliceVerificationResult Finding => new(Model.Key, Slice, [.. _bad], IsDone)
     {
         Repairs = Model.Repairs,

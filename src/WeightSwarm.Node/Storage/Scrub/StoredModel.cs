@@ -1,7 +1,7 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Networking.Manifests;
-using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Platform.Disks;
 
 namespace WeightSwarm.Node.Storage.Scrub;
 
@@ -14,32 +14,35 @@ namespace WeightSwarm.Node.Storage.Scrub;
 /// <param name="Held">The verified, advertised slices.</param>
 /// <param name="Suspect">Slices that may be corrupt, and are not advertised until verified again.</param>
 /// <param name="Repairing">Corrupt slices whose bad pieces are being fetched.</param>
-internal sealed record StoredModel(
+public sealed record StoredModel(
     LocalModelKey Key, ModelContent Content, Guid? Donation, ModelDiskLayout Files, string Root,
     SliceSet Held, SliceSet Suspect, SliceSet Repairing)
 {
     /// <summary>The number of repairs so far, used to recognise verification results that are out of date.</summary>
-    public int Repairs { get; init; }
+    internal int Repairs { get; init; }
 
     /// <summary>The donated folder, or where the user's files are.</summary>
     public Disk Disk { get => field ?? Disk.Of(Key.Folder); init; }
 
+    /// <summary>Reads the model's pieces from this folder.</summary>
     public LocalPieceSource Folder => new(Root, Files) { Disk = Disk };
 
+    /// <summary>Whether the folder has no slice to verify.</summary>
     public bool IsEmpty => Held.IsEmpty && Suspect.IsEmpty && Repairing.IsEmpty;
 
     /// <summary>Whether the model is served from the user's own files, which are never written to.</summary>
     public bool InPlace => Donation is null;
 
     /// <summary>Describes the user's own files in order to read them, without any slice states.</summary>
-    public static StoredModel ForUserFiles(LocalModelKey key, ModelContent content) => new(
+    internal static StoredModel ForUserFiles(LocalModelKey key, ModelContent content) => new(
         key, content, Donation: null, ModelDiskLayout.CreateWhole(content.Metainfo), key.Folder, SliceSet.Empty,
         SliceSet.Empty, SliceSet.Empty);
 }
 
 /// <summary>Lists the models on this node's disks for verification, and receives the results.</summary>
-internal interface IStoredModelSource
+public interface IStoredModelSource
 {
+    /// <summary>Takes a snapshot of every loaded model folder.</summary>
     IReadOnlyList<StoredModel> List();
 
     /// <summary>

@@ -1,8 +1,9 @@
-using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Node.Storage.Scrub;
 
-internal interface ISystemLoadGauge
+/// <summary>Tells background reads when to slow down.</summary>
+public interface ISystemLoadGauge
 {
     /// <summary>Whether processes on this machine are waiting for the disk or the CPU. Thread-safe.</summary>
     bool IsBusy { get; }

@@ -1,6 +1,6 @@
 using Google.Protobuf;
-using WeightSwarm.Tests.Core.Content.Formats;
-using WeightSwarm.Tests.Node.Import.Add;
+using WeightSwarm.Tests.Formats.Files;
+using WeightSwarm.Tests.Import.Add;
 using WeightSwarm.Tests.Support;
 using WeightSwarm.V1;
 

@@ -1,5 +1,5 @@
 using WeightSwarm.Cli.Output;
-using WeightSwarm.Node.Api.Control;
+using WeightSwarm.Control.Settings;
 using WeightSwarm.Node.State.Settings;
 using WeightSwarm.V1;
 

@@ -3,6 +3,7 @@ using Grpc.Core;
 using WeightSwarm.Cli;
 using WeightSwarm.Cli.Service;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Tests.Cli.Commands;

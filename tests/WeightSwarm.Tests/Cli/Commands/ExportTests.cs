@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
 using WeightSwarm.Cli.Output;
-using WeightSwarm.Node.Import.Adopt;
-using WeightSwarm.Node.Platform.Linux;
-using WeightSwarm.Tests.Core.Content.Formats;
-using WeightSwarm.Tests.Node.Import.Add;
+using WeightSwarm.Import.Adopt;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Tests.Formats.Files;
+using WeightSwarm.Tests.Import.Add;
 using WeightSwarm.Tests.Support;
 using WeightSwarm.V1;
 

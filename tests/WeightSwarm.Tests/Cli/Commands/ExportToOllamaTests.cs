@@ -1,8 +1,8 @@
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using WeightSwarm.Node.Import.Adopt;
-using WeightSwarm.Tests.Node.Import.Add;
+using WeightSwarm.Import.Adopt;
+using WeightSwarm.Tests.Import.Add;
 using WeightSwarm.Tests.Support;
 using WeightSwarm.V1;
 

@@ -1,5 +1,5 @@
 using System.Reflection;
-using WeightSwarm.Node.Api.Control;
+using WeightSwarm.Control.Replies;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.V1;
 

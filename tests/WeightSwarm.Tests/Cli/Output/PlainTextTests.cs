@@ -4,10 +4,10 @@ using WeightSwarm.Cli.Output;
 using WeightSwarm.Core.Common.Names;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Records;
-using WeightSwarm.Node.Api.Dashboard.Markup;
-using WeightSwarm.Node.Platform.Linux;
-using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Tests.Core.Content.Models;
+using WeightSwarm.Web.Dashboard.Markup;
 
 namespace WeightSwarm.Tests.Cli.Output;
 

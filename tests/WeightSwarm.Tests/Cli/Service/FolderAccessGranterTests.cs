@@ -1,7 +1,7 @@
 using Google.Protobuf;
 using Grpc.Core;
 using WeightSwarm.Cli.Service;
-using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Platform.Linux;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Tests.Cli.Service;

@@ -1,5 +1,6 @@
 using WeightSwarm.Cli;
 using WeightSwarm.Cli.Service;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Tests.Cli.Service;
 

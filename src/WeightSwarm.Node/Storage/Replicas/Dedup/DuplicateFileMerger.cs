@@ -1,9 +1,9 @@
-using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Erasure;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Replicas.Seeding;
 using WeightSwarm.Node.Storage.Scrub;
+using WeightSwarm.Platform.Disks;
 
 namespace WeightSwarm.Node.Storage.Replicas.Dedup;
 

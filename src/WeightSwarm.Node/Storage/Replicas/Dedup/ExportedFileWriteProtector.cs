@@ -1,5 +1,5 @@
-using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Platform.Disks;
 
 namespace WeightSwarm.Node.Storage.Replicas.Dedup;
 

@@ -1,7 +1,7 @@
 using WeightSwarm.Node.Networking.Pausing;
-using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Scrub;
+using WeightSwarm.Platform.Disks;
 
 namespace WeightSwarm.Node.Storage.Replicas.Dedup;
 

@@ -1,7 +1,7 @@
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Networking.Manifests;
-using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Platform.Disks;
 
 namespace WeightSwarm.Node.Storage.Replicas.Donated;
 

@@ -1,12 +1,12 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.Holdings;
-using WeightSwarm.Node.Platform.Disks;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Erasure;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Platform.Disks;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Storage.Replicas.Donated;
 

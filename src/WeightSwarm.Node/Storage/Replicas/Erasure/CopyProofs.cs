@@ -4,10 +4,10 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Gossip.Admission;
 using WeightSwarm.Core.Protocol.Proofs;
 using WeightSwarm.Core.Replication.Planning.Counting;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Storage.Replicas.Erasure;
 

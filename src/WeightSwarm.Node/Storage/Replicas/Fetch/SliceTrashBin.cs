@@ -4,13 +4,13 @@ using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Replication.Holdings;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Networking.Manifests;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Donated;
 using WeightSwarm.Node.Storage.Replicas.Erasure;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Storage.Replicas.Fetch;
 

@@ -1,13 +1,13 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Networking.Manifests;
-using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Scrub;
+using WeightSwarm.Platform.Disks;
 
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
 /// <summary>One loaded model, as code outside the storage layer sees it. Its values may change between reads.</summary>
-internal interface IReadOnlyReplica
+public interface IReadOnlyReplica
 {
     /// <summary>The catalogue entry, manifest and .torrent.</summary>
     ModelContent Content { get; }
@@ -62,7 +62,7 @@ internal interface IReadOnlyReplica
 }
 
 /// <summary>A folder in which this node stores a model.</summary>
-internal interface IReadOnlyReplicaFolder
+public interface IReadOnlyReplicaFolder
 {
     /// <summary>The model and the folder's path.</summary>
     LocalModelKey Key { get; }

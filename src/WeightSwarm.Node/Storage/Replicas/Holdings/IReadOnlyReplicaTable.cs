@@ -5,7 +5,7 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
 /// <summary>The replicas on this node, as code outside the storage layer sees them. Thread-safe.</summary>
-internal interface IReadOnlyReplicaTable
+public interface IReadOnlyReplicaTable
 {
     /// <summary>The loaded models, in no particular order.</summary>
     IEnumerable<IReadOnlyReplica> All { get; }

@@ -13,7 +13,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 /// Slices that must leave this disk to free space, but belong to a model that is not in the catalogue. No peer will
 /// take a copy, so only an explicit command deletes them.
 /// </summary>
-internal sealed record BlockedRelease(ReleaseReason Reason, SliceSet Slices);
+public sealed record BlockedRelease(ReleaseReason Reason, SliceSet Slices);
 
 /// <summary>
 /// This node's data for one loaded model: its folders, its slices and which pieces are present. A change marks the

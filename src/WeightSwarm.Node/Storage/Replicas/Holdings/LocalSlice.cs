@@ -4,7 +4,7 @@ using WeightSwarm.Node.Storage.Donations;
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
 /// <summary>The state of a model slice on this node.</summary>
-internal enum SliceState : byte
+public enum SliceState : byte
 {
     /// <summary>Neither held nor wanted.</summary>
     Missing,

@@ -10,7 +10,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 /// A model folder that failed to load; its database rows are kept for a retry. <c>UnreadablePath</c> is a file that
 /// this process may not read, or null if the whole donated folder was unavailable.
 /// </summary>
-internal sealed record UnavailableFolder(LocalModelKey Key, Guid Donation, string? UnreadablePath);
+public sealed record UnavailableFolder(LocalModelKey Key, Guid Donation, string? UnreadablePath);
 
 /// <summary>
 /// The loaded models, by id. Only <see cref="LocalReplicaEventLoop"/> modifies the table. Any thread may read it, to

@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
-using WeightSwarm.Node.Platform.Disks;
-using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Platform.Disks;
+using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 

@@ -2,9 +2,9 @@ using System.Threading.Channels;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Node.Networking.Manifests;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Scrub;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
@@ -12,7 +12,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 /// The ordered work queue of <see cref="LocalReplicaEventLoop"/>: requests to fetch, serve and delete model slices, and
 /// the results of background work. A method that waits for its request is cancelled if the loop stops first.
 /// </summary>
-internal sealed class ReplicaWorkQueue
+public sealed class ReplicaWorkQueue
 {
     private readonly Channel<(WorkItem, TaskCompletionSource?)> _work =
         Channel.CreateUnbounded<(WorkItem, TaskCompletionSource?)>(new UnboundedChannelOptions { SingleReader = true });
@@ -61,15 +61,15 @@ internal sealed class ReplicaWorkQueue
     /// <summary>The queued work. <c>Done</c> is null if nobody waits for it.</summary>
     internal ChannelReader<(WorkItem Work, TaskCompletionSource? Done)> Reader => _work.Reader;
 
-    public void Start(Hash256 model, int slice) => Post(new CoreOutput.StartFetchRequest(model, slice));
+    internal void Start(Hash256 model, int slice) => Post(new CoreOutput.StartFetchRequest(model, slice));
 
-    public void Stop(Hash256 model, int slice) => Post(new CoreOutput.StopFetchRequest(model, slice));
+    internal void Stop(Hash256 model, int slice) => Post(new CoreOutput.StopFetchRequest(model, slice));
 
     /// <summary>Queues moving a slice to the trash, after this node has decided to give up its replica.</summary>
-    public void MoveToTrash(CoreOutput.TrashSliceRequest release) => Post(release);
+    internal void MoveToTrash(CoreOutput.TrashSliceRequest release) => Post(release);
 
     /// <summary>Queues the deletion of a cached slice, after another node has proved that it has a copy.</summary>
-    public void Evict(Hash256 model, int slice) => Post(new CoreOutput.EvictSliceRequest(model, slice));
+    internal void Evict(Hash256 model, int slice) => Post(new CoreOutput.EvictSliceRequest(model, slice));
 
     /// <summary>
     /// Serves the user's own files in place. Completes once they are in the torrent engine and the database.
@@ -86,7 +86,7 @@ internal sealed class ReplicaWorkQueue
     /// <paramref name="folder"/> must have been hashed and flushed. Completes once the model is loaded into the
     /// torrent engine and recorded in the database.
     /// </summary>
-    public Task IngestAsync(ModelContent content, Guid donation, string folder) =>
+    internal Task IngestAsync(ModelContent content, Guid donation, string folder) =>
         RunAsync(new ImportDownloadedFilesRequest(content, donation, folder));
 
     /// <summary>
@@ -100,7 +100,7 @@ internal sealed class ReplicaWorkQueue
     /// machine, and then reports the stored slices and free space to the new one.
     /// </summary>
     /// <param name="replaceCore">Must not wait for the replica loop. Its exceptions are propagated.</param>
-    public async Task ReplaceNetworkAsync(Func<Task> replaceCore)
+    internal async Task ReplaceNetworkAsync(Func<Task> replaceCore)
     {
         var replaced = Task.CompletedTask;
         await RunAsync(new SwitchNetworkRequest(() => replaced = Task.Run(replaceCore)));
@@ -127,11 +127,11 @@ internal sealed class ReplicaWorkQueue
     /// served by the torrent engine.
     /// </summary>
     /// <exception cref="OperationCanceledException">The replica loop has stopped.</exception>
-    public Task ReportFindingAsync(SliceVerificationResult finding) =>
+    internal Task ReportFindingAsync(SliceVerificationResult finding) =>
         RunAsync(new SliceChecked(finding));
 
     /// <summary>Reports that a slice was corrupt or unreadable when a peer asked for proof of it.</summary>
-    public void ReportFailedAudit(LocalReplica replica, int slice) => Post(new AuditFailed(replica, slice));
+    internal void ReportFailedAudit(LocalReplica replica, int slice) => Post(new AuditFailed(replica, slice));
 
     /// <summary>
     /// Runs a function on <see cref="LocalReplicaEventLoop"/>, between two work items, and returns its result.

@@ -1,7 +1,7 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Torrents;
-using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Storage.Scrub;
+using WeightSwarm.Platform.Disks;
 
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 

@@ -1,6 +1,6 @@
-using WeightSwarm.Node.Platform.Disks;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Platform.Disks;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Storage.Replicas.InPlace;
 
@@ -13,7 +13,6 @@ internal sealed record WatchedFolder(string Path, string Name, bool IsRecursive)
 /// <summary>Selects the folders to watch for changes to the user's own files that this node seeds.</summary>
 internal static class FoldersToWatchSelector
 {
-
 
     /// <summary>Returns the folders to watch for file changes, up to the maximum number of watches.</summary>
     public static HashSet<WatchedFolder> List(IEnumerable<LocalModelFolder> locals) =>

@@ -1,9 +1,9 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Torrents;
-using WeightSwarm.Node.Platform.Disks;
-using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Platform.Disks;
+using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Node.Storage.Replicas.InPlace;
 
@@ -12,20 +12,20 @@ namespace WeightSwarm.Node.Storage.Replicas.InPlace;
 /// that has the torrent's name. Detects changed files by size, timestamp and inode number. Neither this class nor the
 /// engine ever writes to the files.
 /// </summary>
-internal static class InPlaceModelFiles
+public static class InPlaceModelFiles
 {
     /// <summary>Returns the BitTorrent save path for a model that is served from the user's own files.</summary>
-    public static string GetSaveFolder(StateFolder state, Hash256 model) =>
+    internal static string GetSaveFolder(StateFolder state, Hash256 model) =>
         Path.Combine(state.FolderPath, "in-place", model.ToString());
 
     /// <summary>
     /// Returns the save path to use when some files have changed. It has links to only the unchanged ones.
     /// </summary>
-    public static string GetUnchangedFolder(StateFolder state, Hash256 model) =>
+    internal static string GetUnchangedFolder(StateFolder state, Hash256 model) =>
         Path.Combine(GetSaveFolder(state, model), "unchanged");
 
     /// <summary>Creates or corrects the symbolic link to the user's folder in the BitTorrent save path.</summary>
-    public static void Link(Metainfo metainfo, string ownerFolder, string saveFolder)
+    internal static void Link(Metainfo metainfo, string ownerFolder, string saveFolder)
     {
         DiskFiles.CreateFolder(saveFolder);
         var link = Path.Combine(saveFolder, metainfo.Name);
@@ -38,13 +38,13 @@ internal static class InPlaceModelFiles
     }
 
     /// <summary>Deletes the links to the user's files, never their targets.</summary>
-    public static void Unlink(string saveFolder) => ScratchFiles.DeleteFolder(saveFolder);
+    internal static void Unlink(string saveFolder) => ScratchFiles.DeleteFolder(saveFolder);
 
     /// <summary>
     /// Creates a folder of links to the unchanged files. If the engine then creates a missing file or truncates an
     /// oversized one, it does so in this folder and never in the user's.
     /// </summary>
-    public static void LinkUnchanged(
+    internal static void LinkUnchanged(
         Metainfo metainfo, string ownerFolder, string saveFolder, IReadOnlySet<string> unchanged)
     {
         Unlink(saveFolder);
@@ -57,7 +57,7 @@ internal static class InPlaceModelFiles
     }
 
     /// <summary>Returns the current size, timestamp and inode number of each model file that exists.</summary>
-    public static ImmutableArray<UserFileFingerprint> ReadStamps(Manifest manifest, string folder) =>
+    internal static ImmutableArray<UserFileFingerprint> ReadStamps(Manifest manifest, string folder) =>
     [
         .. manifest.Files.Select(f => (f.Path, Stamp: DiskFiles.ReadStamp(Path.Combine(folder, f.Path))))
             .Where(f => f.Stamp is { Kind: FileKind.File })
@@ -65,7 +65,7 @@ internal static class InPlaceModelFiles
     ];
 
     /// <summary>Returns the user's folder that a BitTorrent save path links to; null if it has no link.</summary>
-    public static string? FindOwnerFolder(string saveFolder) =>
+    internal static string? FindOwnerFolder(string saveFolder) =>
         DiskFiles.ListEntries(saveFolder).Select(DiskFiles.ReadLink)
             .FirstOrDefault(target => target is not null);
 
@@ -77,7 +77,7 @@ internal static class InPlaceModelFiles
     /// Returns the files whose size, timestamp or inode number differs from the recorded one; all of them if their disk
     /// hangs.
     /// </summary>
-    public static ImmutableArray<FileChange> FindChanges(string folder, ImmutableArray<UserFileFingerprint> files)
+    internal static ImmutableArray<FileChange> FindChanges(string folder, ImmutableArray<UserFileFingerprint> files)
     {
         var disk = GetDisk(folder, files);
         return disk.RunOr<ImmutableArray<FileChange>?>(
@@ -90,7 +90,7 @@ internal static class InPlaceModelFiles
     /// in two cases: only the inode number differs, or the size is the same and the file is named after its hash.
     /// Programs may touch or download such a file again, but never edit it.
     /// </summary>
-    public static UserFileFingerprint? FindRenewedStamp(string folder, UserFileFingerprint file)
+    internal static UserFileFingerprint? FindRenewedStamp(string folder, UserFileFingerprint file)
     {
         var path = Path.Combine(folder, file.Path);
         if (DiskFiles.ReadStamp(path) is not { Kind: FileKind.File } now) return null;

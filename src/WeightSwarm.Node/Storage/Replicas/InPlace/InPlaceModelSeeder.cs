@@ -1,11 +1,11 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Networking.Manifests;
-using WeightSwarm.Node.Platform.Disks;
-using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Replicas.Seeding;
+using WeightSwarm.Platform.Disks;
+using WeightSwarm.Platform.Linux;
 using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Node.Storage.Replicas.InPlace;

@@ -1,6 +1,6 @@
-using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Platform.Disks;
 
 namespace WeightSwarm.Node.Storage.Replicas.InPlace;
 
@@ -8,7 +8,7 @@ namespace WeightSwarm.Node.Storage.Replicas.InPlace;
 /// Maps files that another program stores under different names to their names in the model, using a folder of symbolic
 /// links under the state folder. That folder is served in place; no data is copied or written.
 /// </summary>
-internal static class ModelSymlinkFolders
+public static class ModelSymlinkFolders
 {
     private const int NameLength = 16;
     private const string RootName = "adopted";
@@ -66,7 +66,7 @@ internal static class ModelSymlinkFolders
     }
 
     /// <summary>Corrects the link folders' paths in the database after the state folder was moved or copied.</summary>
-    public static void FollowStateFolder(StateFolder state, LocalModelFolderStore models)
+    internal static void FollowStateFolder(StateFolder state, LocalModelFolderStore models)
     {
         var root = GetRoot(state);
         if (!DiskFiles.FolderExists(root)) return;
@@ -81,7 +81,7 @@ internal static class ModelSymlinkFolders
     /// Returns the folder that the first link among <paramref name="files"/> points into, without following it; null
     /// unless <paramref name="folder"/> is a generated folder of symbolic links.
     /// </summary>
-    public static string? FindTargetFolder(string folder, IEnumerable<string> files) =>
+    internal static string? FindTargetFolder(string folder, IEnumerable<string> files) =>
         folder.Split('/') is not [.., RootName, { Length: NameLength }] ? null : Path.GetDirectoryName(files
             .Select(file => DiskFiles.ReadLink(Path.Combine(folder, file))).FirstOrDefault(to => to is not null));
 

@@ -1,7 +1,7 @@
 using WeightSwarm.Node.Networking.Manifests;
-using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Scrub;
+using WeightSwarm.Platform.Disks;
 
 namespace WeightSwarm.Node.Storage.Replicas.InPlace;
 

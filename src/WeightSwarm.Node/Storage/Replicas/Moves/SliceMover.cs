@@ -1,7 +1,5 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.Holdings;
-using WeightSwarm.Node.Platform.Disks;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Donated;
@@ -9,6 +7,8 @@ using WeightSwarm.Node.Storage.Replicas.Fetch;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Replicas.Seeding;
 using WeightSwarm.Node.Storage.Scrub;
+using WeightSwarm.Platform.Disks;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Storage.Replicas.Moves;
 

@@ -1,6 +1,6 @@
-using WeightSwarm.Node.Platform.Linux;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Node.Storage.Replicas.Repair;

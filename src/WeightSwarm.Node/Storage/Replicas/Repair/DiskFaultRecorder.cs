@@ -1,5 +1,3 @@
-using WeightSwarm.Node.Platform.Disks;
-using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
@@ -7,6 +5,8 @@ using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Dedup;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Scrub;
+using WeightSwarm.Platform.Disks;
+using WeightSwarm.Platform.Linux;
 using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Node.Storage.Replicas.Repair;

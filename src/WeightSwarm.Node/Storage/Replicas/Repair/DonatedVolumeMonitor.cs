@@ -1,10 +1,10 @@
-using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Donated;
 using WeightSwarm.Node.Storage.Replicas.Erasure;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Platform.Disks;
 
 namespace WeightSwarm.Node.Storage.Replicas.Repair;
 

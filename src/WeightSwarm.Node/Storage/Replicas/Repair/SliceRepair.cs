@@ -1,6 +1,4 @@
 using WeightSwarm.Node.Networking.Manifests;
-using WeightSwarm.Node.Platform.Disks;
-using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
@@ -10,6 +8,8 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Replicas.Inventory;
 using WeightSwarm.Node.Storage.Replicas.Seeding;
 using WeightSwarm.Node.Storage.Scrub;
+using WeightSwarm.Platform.Disks;
+using WeightSwarm.Platform.Linux;
 using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Node.Storage.Replicas.Repair;
@@ -108,7 +108,8 @@ internal sealed partial class SliceRepair(
     {
         var (first, count) = replica.Entry.GetPieceRange(finding.Slice);
         if (finding.Bad.Any(bad => bad.Piece == first)) await WithdrawIfCorruptAsync(replica, first - 1);
-        if (finding.Bad.Any(bad => bad.Piece == first + count - 1)) await WithdrawIfCorruptAsync(replica, first + count);
+        if (finding.Bad.Any(bad => bad.Piece == first + count - 1))
+            await WithdrawIfCorruptAsync(replica, first + count);
     }
 
     private async Task WithdrawIfCorruptAsync(LocalReplica replica, int piece)

@@ -1,9 +1,9 @@
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.Networking.Tunnels;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Node.Storage.Replicas.Seeding;

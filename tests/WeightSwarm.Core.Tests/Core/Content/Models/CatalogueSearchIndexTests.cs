@@ -1,6 +1,6 @@
 using WeightSwarm.Core.Common.Values;
-using WeightSwarm.Core.Content.Formats;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Weights;
 
 namespace WeightSwarm.Tests.Core.Content.Models;
 

@@ -1,8 +1,8 @@
 using Google.Protobuf;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Values;
-using WeightSwarm.Core.Content.Formats;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Tests.Core.Protocol.Records;
 using Record = WeightSwarm.Core.Protocol.Records.Record;

@@ -1,5 +1,5 @@
-using WeightSwarm.Core.Content.Formats;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Tests.Core.Replication.Planning;
 
 namespace WeightSwarm.Tests.Core.Content.Models;

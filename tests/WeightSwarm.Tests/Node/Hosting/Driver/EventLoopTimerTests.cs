@@ -1,8 +1,8 @@
 using Microsoft.Extensions.Time.Testing;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Node.Hosting.Driver;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Tests.Node.Hosting.Driver;
 

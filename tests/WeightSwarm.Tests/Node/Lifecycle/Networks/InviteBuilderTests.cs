@@ -1,7 +1,7 @@
 using System.Net;
 using WeightSwarm.Node.Lifecycle.Networks;
 using WeightSwarm.Node.Networking.Gossip;
-using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Tests.Node.Lifecycle.Networks;
 

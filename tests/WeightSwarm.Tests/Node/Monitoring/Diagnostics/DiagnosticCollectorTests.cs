@@ -1,7 +1,7 @@
 using WeightSwarm.Node.Monitoring.Diagnostics;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Tests.Node.Storage.Scrub;
 
 namespace WeightSwarm.Tests.Node.Monitoring.Diagnostics;

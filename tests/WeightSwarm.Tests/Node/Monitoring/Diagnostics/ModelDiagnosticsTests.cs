@@ -1,5 +1,5 @@
 using WeightSwarm.Core.Cluster.Views;
-using WeightSwarm.Core.Content.Formats;
+using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.State.Diagnostics;

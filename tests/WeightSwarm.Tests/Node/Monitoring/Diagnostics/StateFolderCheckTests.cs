@@ -1,5 +1,5 @@
 using WeightSwarm.Node.Monitoring.Diagnostics;
-using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Platform.Linux;
 using WeightSwarm.Tests.Node.State.Store;
 using WeightSwarm.Tests.Support;
 

@@ -1,7 +1,7 @@
 using Microsoft.Win32.SafeHandles;
 using WeightSwarm.Node.Monitoring.Notifications;
-using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Platform.Linux;
 using WeightSwarm.Tests.Node.State.Store;
 
 namespace WeightSwarm.Tests.Node.Monitoring.Notifications;

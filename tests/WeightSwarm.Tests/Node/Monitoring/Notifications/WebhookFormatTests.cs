@@ -1,8 +1,8 @@
 using System.Text;
 using System.Text.Json;
 using WeightSwarm.Node.Monitoring.Notifications;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Diagnostics;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Tests.Node.Monitoring.Notifications;
 

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Time.Testing;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Node.Networking.Gossip;
-using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Tests.Node.Networking.Gossip;
 

@@ -1,6 +1,6 @@
 using WeightSwarm.Node.Networking.Pausing;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Tests.Node.State.Store;
 
 namespace WeightSwarm.Tests.Node.Networking.Pausing;

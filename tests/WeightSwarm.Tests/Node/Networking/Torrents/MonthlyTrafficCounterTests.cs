@@ -2,9 +2,9 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using WeightSwarm.Node.Networking.Pausing;
 using WeightSwarm.Node.Networking.Torrents;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Settings;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Tests.Node.State.Store;
 
 namespace WeightSwarm.Tests.Node.Networking.Torrents;

@@ -1,8 +1,8 @@
 using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Networking.Tunnels;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Simulation.World;
 using WeightSwarm.Tests.Core.Gossip;
 using WeightSwarm.Tests.Core.Protocol.Records;

@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using WeightSwarm.Core.Common.Identity;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Tests.Node.State.Store;
 

@@ -1,9 +1,9 @@
 using System.Net.Sockets;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Values;
-using WeightSwarm.Node.Platform.Linux;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Tests.Node.State.Store;
 

@@ -3,8 +3,8 @@ using Microsoft.Extensions.Time.Testing;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Protocol.Proofs;
 using WeightSwarm.Node.Networking.Gossip;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.Storage.Audits;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Tests.Node.Storage.Replicas;
 
 namespace WeightSwarm.Tests.Node.Storage.Audits;

@@ -4,9 +4,9 @@ using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Messages;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Tests.Node.State.Store;
 
 namespace WeightSwarm.Tests.Node.Storage.Donations;

@@ -1,11 +1,11 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Node.Networking.Manifests;
-using WeightSwarm.Node.Platform.Linux;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Tests.Node.Storage.Donations;
 using WeightSwarm.Tests.Node.Storage.Scrub;
 

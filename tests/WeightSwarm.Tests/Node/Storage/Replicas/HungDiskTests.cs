@@ -1,5 +1,5 @@
-using WeightSwarm.Node.Platform.Disks;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Platform.Disks;
 using WeightSwarm.Tests.Node.Storage.Scrub;
 
 namespace WeightSwarm.Tests.Node.Storage.Replicas;

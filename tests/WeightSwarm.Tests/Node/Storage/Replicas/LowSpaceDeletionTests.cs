@@ -2,10 +2,10 @@ using System.Collections.Immutable;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Messages;
-using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Replicas.Inventory;
+using WeightSwarm.Platform.Linux;
 using WeightSwarm.Tests.Node.Storage.Donations;
 using WeightSwarm.Tests.Node.Storage.Scrub;
 

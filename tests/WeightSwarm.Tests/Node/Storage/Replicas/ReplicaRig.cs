@@ -2,16 +2,18 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Reflection;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Swarm;
-using WeightSwarm.Node.Hosting;
+using WeightSwarm.Export;
+using WeightSwarm.Import;
+using WeightSwarm.Node;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Torrents;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Settings;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
@@ -20,6 +22,8 @@ using WeightSwarm.Node.Storage.Replicas;
 using WeightSwarm.Node.Storage.Replicas.Erasure;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Replicas.InPlace;
+using WeightSwarm.Platform;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Tests.Node.Networking.Manifests;
 using WeightSwarm.Tests.Node.Storage.Donations;
 using WeightSwarm.Tests.Node.Storage.Scrub;
@@ -56,9 +60,10 @@ internal sealed class ReplicaRig : IAsyncDisposable
             new DaemonOptions { StateFolder = _folder.At("state"), Listen = IPAddress.Loopback, TorrentPort = 0 };
         _services = new ServiceCollection().AddLogging()
             .AddSingleton<IHostApplicationLifetime>(new RecordingLifetime(_steps))
-            .AddPlatform(options).AddState(NodeSettings.Read(DaemonConfigSources.Empty)).AddNetworking(options)
-            .AddStorage()
-            .AddCatalogue().AddImport().AddExport().AddHosting().AddBackgroundServices(options)
+            .AddPlatform(options).AddNode(options, NodeSettings.Read(DaemonConfigSources.Empty))
+            .AddImport(options).AddExport()
+            // These tests compare the folders' contents, so no recovery metadata is written there.
+            .RemoveAll<IModelFolderObserver>()
             .AddSingleton<TimeProvider>(new AutoAdvancingTimeProvider(1_800_000_000_000))
             .AddSingleton<IVolumeInspector>(new FakeVolumes())
             .AddSingleton<ICopyChallenger>(new FakeChallenger(this))

@@ -1,5 +1,4 @@
 using WeightSwarm.Core.Common.Policies;
-using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas;
@@ -7,6 +6,7 @@ using WeightSwarm.Node.Storage.Replicas.Fetch;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Replicas.Inventory;
 using WeightSwarm.Node.Storage.Scrub;
+using WeightSwarm.Platform.Linux;
 using WeightSwarm.Tests.Node.Storage.Scrub;
 using WeightSwarm.Tests.Support;
 using WeightSwarm.Torrent;

@@ -1,10 +1,10 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Policies;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Scrub;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Tests.Node.State.Store;
 using WeightSwarm.Tests.Node.Storage.Donations;
 

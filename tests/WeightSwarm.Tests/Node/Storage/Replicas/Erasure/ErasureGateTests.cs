@@ -1,10 +1,10 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.Holdings;
-using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Donated;
 using WeightSwarm.Node.Storage.Replicas.Fetch;
 using WeightSwarm.Node.Storage.Replicas.Seeding;
+using WeightSwarm.Platform.Linux;
 using WeightSwarm.Tests.Node.Storage.Scrub;
 using WeightSwarm.Tests.Support;
 

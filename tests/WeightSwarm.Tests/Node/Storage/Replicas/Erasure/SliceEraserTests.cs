@@ -1,8 +1,8 @@
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Networking.Manifests;
-using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.Node.Storage.Replicas.Erasure;
+using WeightSwarm.Platform.Linux;
 using WeightSwarm.Tests.Core.Replication.Audits;
 using WeightSwarm.Tests.Node.State.Store;
 

@@ -1,10 +1,10 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using WeightSwarm.Core.Common.Values;
-using WeightSwarm.Node.Platform.Linux;
-using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Replicas.InPlace;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
 using TempFolder = WeightSwarm.Tests.Node.State.Store.TempFolder;
 
 namespace WeightSwarm.Tests.Node.Storage.Replicas.InPlace;

@@ -1,0 +1,148 @@
+using Grpc.Core;
+using WeightSwarm.Control.Server;
+using WeightSwarm.Core.Content.Weights;
+using WeightSwarm.Import.Add;
+using WeightSwarm.Import.Downloads;
+using WeightSwarm.Import.Follow;
+using WeightSwarm.Node.Catalogue.Curation;
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Control.Adding;
+
+/// <summary>Handles <c>add</c> and its preview, for a folder, a hub or a torrent.</summary>
+public sealed class AddHandler(
+    ModelAdder adder, AddModelPlanner planner, HuggingFaceAdder huggingFace, TorrentAddPlanner torrents,
+    FollowSiteReader sites, DownloadJobManager jobs, AddReplyWriter replies, CatalogueService catalogue,
+    DonationLedger ledger) : IControlHandler
+{
+    /// <inheritdoc/>
+    public IEnumerable<Rpc> Rpcs =>
+    [
+        new("Add", (AddRequest request, IServerStreamWriter<AddEvent> events, ServerCallContext call) =>
+            AddAsync(request, call.GetCaller(), events, call.CancellationToken)),
+        new("Preview", (AddRequest request, ServerCallContext call) =>
+            PreviewAsync(request, call.GetCaller(), call.CancellationToken)),
+    ];
+
+    internal Task AddAsync(
+        AddRequest request, UnixUser caller, IServerStreamWriter<AddEvent> client, CancellationToken cancellation) =>
+        request is { FromHub: null, FromTorrent: null }
+            ? replies.RunAsync(
+                client, progress => adder.AddAsync(Map(request, caller), progress, cancellation), cancellation)
+            : DownloadAsync(request, client, cancellation);
+
+    /// <summary>
+    /// Downloads a model from Hugging Face or a torrent, and returns once it is added. Cancelling the call does not
+    /// stop the download job.
+    /// </summary>
+    public async Task DownloadAsync(
+        AddRequest request, IServerStreamWriter<AddEvent> client, CancellationToken cancellation)
+    {
+        var options = ToOptions(request);
+        AddResult result;
+        if (request.FromTorrent is null)
+        {
+            var (plan, job) = await huggingFace.AddAsync(
+                ToHubRequest(request), running => replies.WatchAsync(running, client, cancellation), cancellation);
+            result = await replies.MapDownloadAsync(job, plan.Known, options, plan.Notes, cancellation);
+        }
+        else
+        {
+            var plan = await PlanTorrentAsync(request, cancellation);
+            var job = plan.Preserved is null
+                ? await jobs.StartAsync(plan.ToDownload(options), lookup: null, cancellation) : null;
+            if (job is not null) await replies.WatchAsync(job, client, cancellation);
+            result = await replies.MapDownloadAsync(job, plan.Preserved, options, [], cancellation);
+        }
+        await client.WriteAsync(new AddEvent { Result = result }, cancellation);
+    }
+
+    internal async Task<PreviewReply> PreviewAsync(AddRequest request, UnixUser caller, CancellationToken cancellation)
+    {
+        var reply = request is { FromHub: null, FromTorrent: null }
+            ? await PreviewPathAsync(Map(request, caller), cancellation)
+            : await PreviewDownloadAsync(request, cancellation);
+        var (bytes, proposals) = await catalogue.GetAllowanceAsync(
+            reply.Models.FirstOrDefault(model => model.Name.Length > 0)?.Name ?? "", cancellation);
+        if (bytes is not null) reply.BudgetBytes = (ulong)Math.Max(0, bytes.Value);
+        if (proposals is not null) reply.ProposalsLeft = (uint)Math.Max(0, proposals.Value);
+        return reply;
+    }
+
+    private async Task<PreviewReply> PreviewPathAsync(AddModelRequest request, CancellationToken cancellation)
+    {
+        var previews = await planner.PreviewAsync(request, adder.CheckAsync, cancellation);
+        return await replies.MapAsync(
+            [.. previews.Select(preview => (AddModelPreviewMapper.Map(preview), preview.Related))], cancellation);
+    }
+
+    private async Task<PreviewReply> PreviewDownloadAsync(AddRequest request, CancellationToken cancellation)
+    {
+        (PreviewInfo, RelatedModels?) preview;
+        if (request.FromTorrent is null)
+        {
+            var (plan, related) = await huggingFace.PreviewAsync(ToHubRequest(request), cancellation);
+            preview = (AddModelPreviewMapper.Map(plan), related);
+        }
+        else preview = (AddModelPreviewMapper.Map(await PlanTorrentAsync(request, cancellation)), null);
+
+        var reply = await replies.MapAsync([preview], cancellation);
+        reply.HubExclude = true;
+        reply.FreeBytes = (ulong)ledger.GetRecentStatus().Where(status => status.AcceptsSlices)
+            .Sum(status => Math.Max(0, status.AvailableBytes));
+        return reply;
+    }
+
+    private static AddOptions ToOptions(AddRequest request) => new()
+    {
+        Name = request.Name,
+        Licence = request.Licence,
+        Revision = request.Revision,
+        Copies = (int)request.Copies,
+        Force = request.Force,
+        Exclude = request.Exclude,
+    };
+
+    private async Task<TorrentAddPlan> PlanTorrentAsync(AddRequest request, CancellationToken cancellation)
+    {
+        var torrent = new TorrentAddRequest(
+            request.FromTorrent.Magnet, request.FromTorrent.Metainfo.ToByteArray(), ToOptions(request));
+        return await torrents.PlanRepairAsync(torrent, sites.FindAsync, cancellation)
+            ?? await torrents.PlanAsync(torrent, cancellation);
+    }
+
+    /// <summary>Converts a request that has a <c>FromHub</c> source.</summary>
+    public static HuggingFaceAddRequest ToHubRequest(AddRequest request)
+    {
+        var source = request.FromHub;
+        // A clone URL may contain a token. It is never used, and must not reach a stored job.
+        return new HuggingFaceAddRequest(UrlPasswordRedactor.Mask(source.Model), ToOptions(request))
+        {
+            Hub = source.Hub,
+            Endpoint = source.Endpoint,
+            Files = source.Files,
+            Token = source.Token,
+            Proxy = source.Proxy is { } proxy
+                ? new ProxyEnvironmentVariables(proxy.Https, proxy.Http, proxy.NoProxy)
+                : ProxyEnvironmentVariables.None,
+        };
+    }
+
+    private static AddModelRequest Map(AddRequest request, UnixUser caller)
+    {
+        if (!Path.IsPathRooted(request.Path))
+            throw CommandException.Usage(ErrorCode.BadPath, $"{request.Path} is not an absolute path");
+        if (ServiceSandbox.Detect().ExplainNotReadable(request.Path) is { } reason)
+            throw CommandException.NotReadable(reason);
+        return new AddModelRequest(request.Path, ToOptions(request))
+        {
+            Include = request.Include,
+            Origin = request.Origin,
+            Caller = caller,
+            IsNameUnconfirmed = request.NameUnconfirmed,
+        };
+    }
+}

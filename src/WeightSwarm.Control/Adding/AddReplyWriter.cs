@@ -1,0 +1,118 @@
+using Grpc.Core;
+using WeightSwarm.Control.Lookup;
+using WeightSwarm.Control.Replies;
+using WeightSwarm.Control.Server;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Weights;
+using WeightSwarm.Core.Replication.Planning.Forecasts;
+using WeightSwarm.Import.Add;
+using WeightSwarm.Import.Add.Hashing;
+using WeightSwarm.Import.Downloads;
+using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Node.Catalogue.Curation;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Runtime;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Control.Adding;
+
+/// <summary>Reports the preview, progress and result of <c>add</c> and <c>adopt</c> to a control client.</summary>
+public sealed class AddReplyWriter(SwarmHandle swarm, ModelLookup lookup, DownloadJobManager jobs, Clock clock)
+{
+    private static readonly TimeSpan _pollInterval = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>Adds local files, and streams the progress and the result.</summary>
+    internal async Task RunAsync(
+        IServerStreamWriter<AddEvent> client, Func<AddModelProgress, Task<AddModelResult>> add,
+        CancellationToken cancellation)
+    {
+        var stream = new ThrottledProgressStream<AddEvent>(client, clock.Time);
+        var result = await add(new AddModelProgress((phase, hashed) =>
+        {
+            if (hashed is not null) stream.Offer(new AddEvent { Progress = Map(phase, hashed) });
+        }));
+        await stream.FinishAsync(new AddEvent { Result = await MapAsync(result, isPreserved: false, cancellation) });
+    }
+
+    /// <summary>Sends a job's progress until it ends, and throws its error if it fails.</summary>
+    internal async Task WatchAsync(
+        DownloadJob job, IServerStreamWriter<AddEvent> client, CancellationToken cancellation)
+    {
+        await client.WriteAsync(new AddEvent { Job = DownloadJobMapper.Map(job) }, cancellation);
+        while (!job.Done.IsCompleted)
+        {
+            await Task.WhenAny(job.Done, Task.Delay(_pollInterval, clock.Time, cancellation));
+            cancellation.ThrowIfCancellationRequested();
+            await client.WriteAsync(new AddEvent { Job = DownloadJobMapper.Map(job) }, cancellation);
+        }
+        await job.Done;
+    }
+
+    /// <summary>Completes previews with the state of the models that each depends on.</summary>
+    public async Task<PreviewReply> MapAsync(
+        IReadOnlyList<(PreviewInfo Info, RelatedModels? Related)> previews, CancellationToken cancellation)
+    {
+        var reply = new PreviewReply
+        {
+            Models = { previews.Select(one => one.Info) },
+            PrivateNetwork = swarm.Charter is { Policy.IsPrivate: true },
+        };
+        if (previews.All(one => one.Related is null)) return reply;
+        var dependencies = new ModelDependencyMapper(
+            await swarm.GetViewAsync(cancellation), await swarm.ListProposalsAsync(cancellation), jobs.Fetching,
+            clock.Now, previews.Select(one => one.Related));
+        foreach (var (info, related) in previews) info.Needed.AddRange(dependencies.Map(related));
+        return reply;
+    }
+
+    /// <summary>Maps a finished download or, without a job, the model that the network already preserves.</summary>
+    internal async Task<AddResult> MapDownloadAsync(
+        DownloadJob? job, CatalogueEntry? preserved, AddOptions options, IEnumerable<string> notes,
+        CancellationToken cancellation)
+    {
+        var result = job?.Added ?? new AddModelResult(preserved!, Existing: true, Notes: [], Paths: []);
+        var reply = await MapAsync(result, isPreserved: job is null, cancellation);
+        reply.Notes.AddRange(job is { IsTokenRejected: true }
+            ? notes.Union([HuggingFaceErrors.FormatRejectedTokenNote(job.Stored.Source)]) : notes);
+        // An earlier command may have started the job with a different number of copies.
+        if (job?.Stored.Copies != options.Copies)
+            reply.Notes.AddRange(IgnoredOptionMessages.Format(
+                result.Entry, swarm.Charter?.Policy.Copies ?? 0, options.Copies, origin: ""));
+        return reply;
+    }
+
+    private async Task<AddResult> MapAsync(AddModelResult result, bool isPreserved, CancellationToken cancellation)
+    {
+        var entry = result.Entry;
+        var related = (result.Inspection?.WeightMetadata ?? entry.WeightMetadata)?.Related;
+        var snapshot = await swarm.RequireSnapshotAsync(cancellation);
+        var proposals = await swarm.ListProposalsAsync(cancellation);
+        var isHolder = !isPreserved || snapshot.Held.GetValueOrDefault(entry.ModelId)?.Count == entry.Slices;
+        var dependencies = new ModelDependencyMapper(snapshot.View, proposals, jobs.Fetching, clock.Now, related);
+        var reply = new AddResult
+        {
+            Model = (await lookup.MapAsync([entry], cancellation))[0],
+            Existing = result.Existing,
+            Preserved = isPreserved,
+            Held = isPreserved ? isHolder : result.AlreadyHeld,
+            Proposed = result.Proposed,
+            Holders = (uint)(ModelSourceFinder.GetCompleteHolders(snapshot, entry.ModelId).Count + (isHolder ? 1 : 0)),
+            Facts = result.Inspection is { } inspection
+                ? ModelMetadataReplyMapper.Map(inspection) : ModelMetadataReplyMapper.Map(entry, result.Paths),
+            Notes = { result.Notes },
+            Needed = { dependencies.Map(related) },
+        };
+        if (!isPreserved && snapshot.View is { } view)
+            reply.SpaceNeededBytes = (ulong)SpaceShortfallCalculator.Compute(view, clock.Now, entry.ModelId);
+        return reply;
+    }
+
+    private static AddProgress Map(AddPhase phase, FileHashProgress hashed) => new()
+    {
+        Phase = phase.ToName(),
+        File = hashed.File,
+        BytesDone = (ulong)hashed.Bytes,
+        BytesTotal = (ulong)hashed.TotalBytes,
+    };
+}

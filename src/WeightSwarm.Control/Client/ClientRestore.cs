@@ -1,0 +1,92 @@
+using WeightSwarm.Control.Replies;
+using WeightSwarm.Control.Restoring;
+using WeightSwarm.Export.Offline;
+using WeightSwarm.Export.Restore;
+using WeightSwarm.Node.Catalogue.Provenance;
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Platform.Disks;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
+using WeightSwarm.Torrent;
+using WeightSwarm.V1;
+using ManifestFile = WeightSwarm.Core.Content.Models.ManifestFile;
+using RestoreProgress = WeightSwarm.Export.Restore.RestoreProgress;
+
+namespace WeightSwarm.Control.Client;
+
+/// <summary>A model's files to restore, with their commit proof (null if unavailable) and a way to get them.</summary>
+internal sealed record RestoreSource(RestoreFileSelection Selection, byte[]? Proof, RestoreFetcher Fetch)
+{
+    /// <summary>The result to report if the entry refers to a proof that is unavailable.</summary>
+    public CommitProofResult? MissingProof { get; init; }
+
+    /// <inheritdoc cref="RestorePipeline.EnforcesProof"/>
+    public bool EnforcesProof { get; init; }
+
+    /// <summary>The model as the source describes it; null to describe it from its entry.</summary>
+    public ModelInfo? Model { get; init; }
+}
+
+/// <summary>A restore or verification in the CLI's process, whether from a daemon, disks or seeders.</summary>
+/// <param name="Request">The model, the files and the absolute path of the folder.</param>
+/// <param name="User">The user whose permissions apply to the folder; null for this process's own.</param>
+/// <param name="Report">Receives the progress.</param>
+/// <param name="Cancellation">Stops the restore, which can then be resumed.</param>
+public sealed record ClientRestore(
+    RestoreRequest Request, UnixUser? User, Action<RestoreProgress> Report, CancellationToken Cancellation)
+{
+    /// <summary>Whether the folder is a shelf copy, which gets the whole model and its recovery metadata.</summary>
+    public bool IsArchive { get; init; }
+
+    internal ImmutableArray<FileGlob> Globs => [.. Request.Files.Select(RestoreHandler.ParseGlob)];
+
+    /// <exception cref="CommandException">A file is in the way, data is missing or corrupt, or there is no
+    /// space.</exception>
+    internal async Task<RestoreResult> RunAsync(RestoreSource source)
+    {
+        var content = source.Selection.Content;
+        using var rights = UnixUserImpersonation.Become(User);
+        try
+        {
+            var result = await RestoreAsync(source);
+            result.Model = source.Model ?? ModelReplyMapper.Map(null, [content.Entry])[0];
+            return result;
+        }
+        catch (TorrentEngineException e)
+        {
+            throw new IOException($"{content.Entry.Model} cannot be downloaded: {e.Message}", e);
+        }
+        catch (IOException e) when (Disk.Classify(e) == DiskError.Full)
+        {
+            throw new CommandException(
+                CommandExitCode.NoSpace, ErrorCode.NoSpace,
+                $"the volume of {Request.Folder} is full; free some space and run the same command to resume");
+        }
+    }
+
+    private async Task<RestoreResult> RestoreAsync(RestoreSource source)
+    {
+        var content = source.Selection.Content;
+        var shelf = IsArchive && !Request.Verify ? new ShelfCopyWriter(Request.Folder, content, source.Proof) : null;
+        var selection = shelf is null ? source.Selection : RestoreFileSelection.Create(content, []);
+        var folder = shelf?.DataFolder ?? Request.Folder;
+        var files = new ModelRestoreSource(
+            selection, source.Fetch, (intact, root) => Task.FromResult(CheckProof(source, intact, root)));
+        var pipeline = new RestorePipeline(files, folder, new LinuxVolumeInspector(), Report, Cancellation)
+        {
+            Repairs = IsArchive,
+            EnforcesProof = source.EnforcesProof,
+        };
+        var outcome = shelf is null ? await pipeline.RunAsync(Request.Verify)
+            : await shelf.WriteAsync(() => pipeline.RunAsync(onlyVerifies: false));
+        return RestoreReplyMapper.Map(folder, outcome, inspects: source.Model?.GetState() == ModelState.Proposed);
+    }
+
+    private CommitProofResult? CheckProof(RestoreSource source, IEnumerable<ManifestFile> files, string folder)
+    {
+        var content = source.Selection.Content;
+        if (content.Entry.ProofHash is null) return null;
+        if (source.Proof is null) return source.MissingProof;
+        return CommitProofProvider.CheckFiles(source.Proof, content, files, folder, Cancellation);
+    }
+}

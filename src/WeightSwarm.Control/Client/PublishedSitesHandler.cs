@@ -1,0 +1,253 @@
+using System.Collections.Concurrent;
+using WeightSwarm.Control.Models;
+using WeightSwarm.Control.Replies;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Export.Restore;
+using WeightSwarm.Import.Sites;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Control.Client;
+
+/// <summary>Handles <c>ls</c>, <c>find</c> and <c>restore</c> with <c>--from URL</c> in the caller's process.</summary>
+public sealed class PublishedSitesHandler : IDisposable
+{
+    private const int MaxConcurrentReads = 8, MinCommitDigits = 7;
+
+    private readonly List<PublishedSite> _sites = [];
+    private readonly Action<string> _warn;
+
+    private PublishedSitesHandler(Action<string> warn) => _warn = warn;
+
+    /// <summary>The sites whose catalogues were read.</summary>
+    public IEnumerable<CatalogueSite> Sites => _sites.Select(site => new CatalogueSite
+    {
+        Name = site.Catalogue.Name,
+        Url = site.Address.Root.AbsoluteUri,
+        PinnedUrl = site.PinnedLink,
+        Pinned = site.Address.Key is not null,
+        UpdatedMs = (ulong)site.Catalogue.UpdatedMs,
+    });
+
+    /// <summary>Whether a value of <c>--from</c> names a site instead of a disk.</summary>
+    public static bool IsUrl(string text) => SiteAddress.IsUrl(text);
+
+    /// <summary>Reads the sites' catalogues concurrently. Unreachable sites go to <paramref name="warn"/>.</summary>
+    /// <exception cref="CommandException">A URL is invalid, a site fails verification, or none responds.</exception>
+    public static async Task<PublishedSitesHandler> OpenAsync(
+        IEnumerable<string> urls, ProxyEnvironmentVariables proxies, TimeProvider time, Action<string> warn,
+        CancellationToken cancellation)
+    {
+        var (handler, errors) = (new PublishedSitesHandler(warn), new List<CommandException>());
+        var addresses = urls.Select(SiteAddress.Parse).Distinct().ToList();
+        foreach (var opening in addresses.ConvertAll(one => PublishedSite.OpenAsync(one, proxies, time, cancellation)))
+        {
+            try
+            {
+                handler._sites.Add(await opening);
+            }
+            catch (CommandException e)
+            {
+                errors.Add(e);
+            }
+        }
+        var fatal = errors.Find(error => IsForgery(error) || handler._sites.Count == 0);
+        foreach (var error in errors.Where(error => error != fatal)) warn(error.Message);
+        if (fatal is null) return handler;
+        handler.Dispose();
+        throw fatal;
+    }
+
+    /// <summary>Lists the models by name, once for each site that has them.</summary>
+    public IEnumerable<ModelOnSite> List() => _sites
+        .SelectMany(site => site.Catalogue.Models.Select(model => Map(site, model)))
+        .OrderBy(listed => listed.Model.Name, StringComparer.Ordinal);
+
+    /// <summary>Searches the catalogues as <c>find</c> searches a network, and then the sites' file lists.</summary>
+    /// <exception cref="CommandException">Nothing matches, or a file list fails verification.</exception>
+    public async Task<FindSitesOutput> FindAsync(FindRequest request, CancellationToken cancellation)
+    {
+        var listed = _sites.SelectMany(site => site.Catalogue.Models.Select(model => (Site: site, Model: model)));
+        var text = _sites.Aggregate(request.Text, (current, site) => site.ResolveVersion1(current));
+        var named = new CatalogueSearchIndex([.. listed.Select(one => one.Model.Entry)]).Find(text, out var by)
+            .Select(entry => entry.ModelId).ToHashSet();
+        var output = new FindSitesOutput { By = FindModelHandler.FormatFoundBy(by), Sites = { Sites } };
+        var found = new ConcurrentBag<ModelOnSite>(
+            listed.Where(one => named.Contains(one.Model.Entry.ModelId)).Select(one => Map(one.Site, one.Model)));
+        if (found.IsEmpty && FindModelHandler.CreateFileQuery(request) is { } query)
+        {
+            output.By = FindModelHandler.ByFile;
+            foreach (var site in _sites) output.Unread += await SearchFilesAsync(site, query, found, cancellation);
+        }
+        output.Found.Add(found.OrderByDescending(one => one.Copies)
+            .ThenBy(one => $"{one.Model.Name} {one.Model.InfoHashV2} {one.Site}", StringComparer.Ordinal));
+        return !found.IsEmpty ? output : throw CreateNotFoundError(ErrorCode.NotFound, request.Text + request.Sha256);
+    }
+
+    /// <summary>Restores a model from its seeders into a folder, or only verifies that folder.</summary>
+    /// <exception cref="CommandException">The model is unknown, ambiguous, forged or unavailable, or its files cannot
+    /// be written.</exception>
+    public async Task<RestoreResult> RestoreAsync(ClientRestore restore, StandaloneOptions options)
+    {
+        var cancellation = restore.Cancellation;
+        var (matches, globs) = await ChooseAsync(restore.Request.Model, restore.Globs, cancellation);
+        CheckRequestedCommit(restore.Request.Model, matches.Select(match => match.Entry));
+        var (site, (content, _, proof)) = await ReadModelAsync(matches, cancellation);
+        CheckRequestedHash(restore.Request.Model, site, content);
+        var downloader = new StandaloneDownloader(options, _sites.TrueForAll(s => s.Policy.Loopback), restore.Report)
+        {
+            OriginPolicy = site.Policy,
+        };
+        var id = content.Entry.ModelId;
+        return await restore.RunAsync(new RestoreSource(RestoreFileSelection.Create(content, globs), proof, FetchAsync)
+        {
+            EnforcesProof = true,
+            Model = Map(site, site.Catalogue.Models.First(model => model.Entry.ModelId == id)).Model,
+        });
+
+        async Task<long> FetchAsync(RestoreFileSelection selection, RestoreStagingFolder staging)
+        {
+            await downloader.AddSeedersAsync(options.Peers, _ => true, cancellation);
+            foreach (var holder in _sites.Where(one => one.Entries.Any(entry => entry.ModelId == id)))
+                await downloader.AddSeedersAsync(holder.Catalogue.Seeders, holder.AllowsSeeder, cancellation);
+            return await downloader.FetchAsync(selection.ToTorrent(), staging, cancellation);
+        }
+    }
+
+    /// <inheritdoc />
+    public void Dispose()
+    {
+        foreach (var site in _sites) site.Client.Dispose();
+    }
+
+    private static bool IsForgery(CommandException error) => error.Exit == CommandExitCode.VerificationFailed;
+
+    /// <summary>Finds the one model that a name means on each site that has it, and the files to restore.</summary>
+    private async Task<(List<(PublishedSite Site, CatalogueEntry Entry)>, ImmutableArray<FileGlob>)> ChooseAsync(
+        string name, ImmutableArray<FileGlob> globs, CancellationToken cancellation)
+    {
+        List<(PublishedSite Site, CatalogueEntry Entry, ImmutableArray<FileGlob> Globs)> matches = [];
+        List<(PublishedSite Site, CommandException Error)> failures = [];
+        // Each site is searched separately, so that one site's entry cannot supersede another's.
+        foreach (var site in _sites)
+        {
+            try
+            {
+                if (await site.CreateResolver().ResolveAsync(name, globs, cancellation) is var (entry, files))
+                    matches.Add((site, entry, files));
+            }
+            catch (CommandException e) when (!IsForgery(e) && e.Code != ErrorCode.Ambiguous)
+            {
+                failures.Add((site, e));
+            }
+        }
+        ImmutableArray<CatalogueEntry> models = [.. matches.Select(match => match.Entry).DistinctBy(e => e.ModelId)];
+        if (models.Length > 1) throw ModelFileResolver.CreateAmbiguousError(name, models);
+        foreach (var (site, error) in failures)
+        {
+            // A site that knows the name must not be overruled by another site's model.
+            if (models.IsEmpty || !site.Entries.Any(entry => entry.ModelId == models[0].ModelId)) throw error;
+            _warn(error.Message);
+        }
+        if (models.IsEmpty) throw CreateNotFoundError(ErrorCode.NoSuchModel, name);
+        matches = [.. matches.OrderBy(match => (match.Entry.ProofHash is null, match.Site.Address.Key is null))];
+        return (matches.ConvertAll(match => (match.Site, match.Entry)), matches[0].Globs);
+    }
+
+    private async Task<(PublishedSite, SiteModelMetadata)> ReadModelAsync(
+        List<(PublishedSite Site, CatalogueEntry Entry)> matches, CancellationToken cancellation)
+    {
+        var (site, entry) = matches[0];
+        try
+        {
+            return (site, await site.Reader.ReadModelAsync(entry, cancellation));
+        }
+        catch (CommandException e) when (matches.Count > 1 && !IsForgery(e))
+        {
+            _warn(e.Message);
+            return await ReadModelAsync(matches[1..], cancellation);
+        }
+    }
+
+    // Aliases and refs are a site's claims, and only the revision can be proved.
+    private static void CheckRequestedCommit(string name, IEnumerable<CatalogueEntry> entries)
+    {
+        var (reference, _) = ModelReference.Parse(name).SplitTag();
+        var commit = reference.Revision;
+        if (commit.Length < MinCommitDigits || !commit.All(char.IsAsciiHexDigit)) return;
+        if (entries.FirstOrDefault(entry => !entry.Revision.StartsWith(commit, StringComparison.OrdinalIgnoreCase)
+            && !$"{entry.ModelId}".StartsWith(commit, StringComparison.OrdinalIgnoreCase)) is { } other)
+            throw new CommandException(
+                CommandExitCode.VerificationFailed, ErrorCode.VerificationFailed,
+                $"the site offers revision {other.Revision} for the commit {commit}, without proof that their files " +
+                $"are the same; to accept it, restore {ShellQuoting.Quote($"{other.Model}@{other.Revision}")}");
+    }
+
+    // A catalogue only claims that a v1 link belongs to a model.
+    private static void CheckRequestedHash(string name, PublishedSite site, ModelContent content)
+    {
+        var hash = MagnetLink.Parse(name)?.InfoHashes.Last() ?? (site.ResolveVersion1(name) == name ? "" : name);
+        if (hash.Length != 2 * Sha1.Size) return;
+        ImmutableArray<byte>[] own = [content.Metainfo.InfoHashV1, content.Metainfo.GetVersion1InfoHash()];
+        if (!own.Any(one => Convert.ToHexString(one.AsSpan()).Equals(hash, StringComparison.OrdinalIgnoreCase)))
+            throw new CommandException(
+                CommandExitCode.VerificationFailed, ErrorCode.VerificationFailed,
+                $"{site.Address.Root} lists the torrent {hash} as {content.Entry.Model}, which has another " +
+                "info-hash; restore that model by name, or the link without --from");
+    }
+
+    /// <summary>Adds a site's models that have a matching file. Returns the number of unread file lists.</summary>
+    private async Task<uint> SearchFilesAsync(
+        PublishedSite site, ManifestFileQuery query, ConcurrentBag<ModelOnSite> found, CancellationToken cancellation)
+    {
+        var (unread, unanswered, errors) = ((uint)site.Entries.Length, 0, new ConcurrentQueue<string>());
+        var options = new ParallelOptions
+        {
+            MaxDegreeOfParallelism = MaxConcurrentReads,
+            CancellationToken = cancellation,
+        };
+        // A site that stops responding must not cost one timeout for each of its models.
+        var models = site.Catalogue.Models.TakeWhile(_ => unanswered < MaxConcurrentReads);
+        await Parallel.ForEachAsync(models, options, async (model, token) =>
+        {
+            try
+            {
+                var files = (await site.Reader.ReadManifestAsync(model.Entry, token)).Files.Where(query.Matches)
+                    .Select(ModelReplyMapper.Map).ToList();
+                if (files.Count > 0) found.Add(new ModelOnSite(Map(site, model)) { MatchingFiles = { files } });
+                Interlocked.Decrement(ref unread);
+            }
+            catch (CommandException e) when (!IsForgery(e))
+            {
+                errors.Enqueue(e.Message);
+                if (e.Code == ErrorCode.SiteUnreachable) Interlocked.Increment(ref unanswered);
+            }
+        });
+        if (errors.TryPeek(out var first)) _warn($"{Plural.Format(unread, "model")} could not be searched: {first}");
+        return unread;
+    }
+
+    private CommandException CreateNotFoundError(ErrorCode code, string name) => new(
+        CommandExitCode.NotFound, code,
+        $"'{name}' is not listed at {string.Join(" or ", _sites.Select(site => site.Address.Root))}; " +
+        NameSuggestions.FormatQuestion(ModelReferenceResolver.Suggest(name, [.. _sites.SelectMany(s => s.Entries)])) +
+        $"`weightswarm ls --from {string.Join(' ', _sites.Select(site => ShellQuoting.Quote(site.PinnedLink)))}` " +
+        "lists the models");
+
+    private static ModelOnSite Map(PublishedSite site, SiteModel model) => new()
+    {
+        Model = new ModelInfo(ModelReplyMapper.Map(null, [model.Entry])[0])
+        {
+            State = ModelState.Active.ToName(),
+            TargetCopies = (uint)model.Target,
+            AddedMs = (ulong)model.AddedMs,
+        },
+        Site = site.PinnedLink,
+        Health = model.Health,
+        Copies = (uint)model.Copies,
+        Vanished = model.IsVanished,
+    };
+}

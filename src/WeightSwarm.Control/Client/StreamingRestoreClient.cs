@@ -1,0 +1,93 @@
+using Grpc.Core;
+using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Export.Restore;
+using WeightSwarm.Node.Catalogue.Provenance;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Control.Client;
+
+/// <summary>
+/// Runs <c>restore</c> in the CLI process, writing pieces that the daemon streams to it, so the daemon needs no access
+/// to the target folder. Returns the same result type as a restore run by the daemon.
+/// </summary>
+public sealed class StreamingRestoreClient
+{
+    private readonly AsyncDuplexStreamingCall<TransferRequest, TransferEvent> _call;
+    private readonly TransferOffer _offer;
+    private readonly RestoreFileSelection _selection;
+
+    private StreamingRestoreClient(AsyncDuplexStreamingCall<TransferRequest, TransferEvent> call, TransferOffer offer)
+    {
+        // Validated here too, because a compromised daemon must not choose the paths that the caller writes to.
+        var (content, problem) = RecordBodyCodec.ParseEntry(offer.Entry.Span) is { } entry
+            ? ModelContentProvider.Check(entry, offer.Manifest.ToByteArray(), offer.Metainfo.ToByteArray())
+            : (null, "the daemon sent an invalid catalogue entry");
+        (_call, _offer) = (call, offer);
+        _selection = RestoreFileSelection.Create(
+            content ?? throw new CommandException(CommandExitCode.Incomplete, ErrorCode.NoMetainfo, problem),
+            [.. offer.Files.Select(pattern => new FileGlob(pattern))]);
+    }
+
+    /// <summary>Whether the node's monthly traffic cap is reached.</summary>
+    public bool IsOverCap => _offer.OverCap;
+
+    /// <summary>Whether this process lacks permission to restore into a folder, or to verify it.</summary>
+    public static bool IsDenied(string folder, bool onlyReads) =>
+        onlyReads ? FileAccessCheck.IsReadDenied(folder) : FileAccessCheck.IsWriteDenied(folder);
+
+    /// <summary>Gets a model's metadata on a new call, which must stay open for <see cref="RunAsync"/>.</summary>
+    /// <exception cref="RpcException">The daemon cannot find the model, or is too old for this call.</exception>
+    /// <exception cref="CommandException">No file matches.</exception>
+    public static async Task<StreamingRestoreClient> OpenAsync(
+        AsyncDuplexStreamingCall<TransferRequest, TransferEvent> call, RestoreRequest request,
+        CancellationToken cancellation)
+    {
+        try
+        {
+            await call.RequestStream.WriteAsync(
+                new TransferRequest { Model = request.Model, Files = { request.Files } }, cancellation);
+        }
+        catch (Exception e) when (e is RpcException or InvalidOperationException)
+        {
+            // The call has already ended, and its response says why.
+        }
+        return await call.ResponseStream.MoveNext(cancellation) && call.ResponseStream.Current.Offer is { } offer
+            ? new StreamingRestoreClient(call, offer)
+            : throw new IOException("the daemon ended the transfer before sending model metadata; see its log");
+    }
+
+    /// <summary>Restores the model into the request's folder, or verifies that folder.</summary>
+    /// <exception cref="CommandException">A file is in the way, or the volume is full or faulty.</exception>
+    /// <exception cref="RpcException">The daemon cannot get all the data.</exception>
+    public Task<RestoreResult> RunAsync(ClientRestore restore, TimeProvider time)
+    {
+        var proof = _offer.Proof.IsEmpty ? null : _offer.Proof.ToByteArray();
+        return restore.RunAsync(new RestoreSource(_selection, proof, FetchAsync)
+        {
+            Model = _offer.Model,
+            MissingProof = _offer.ProofRejected ? CommitProofResult.Reject(_offer.ProofProblem)
+                : CommitProofResult.CreateUnavailable(_offer.ProofProblem),
+        });
+
+        async Task<long> FetchAsync(RestoreFileSelection selection, RestoreStagingFolder staging)
+        {
+            var wasEmpty = staging.GetAllocatedBytes() == 0;
+            try
+            {
+                return await new PieceReceiver(_call, selection, staging, time, restore.Report)
+                    .ReceiveAsync(restore.Cancellation);
+            }
+            catch (RpcException e) when (
+                !_offer.Catalogued && wasEmpty
+                    && e.Trailers.GetValue("weightswarm-code") == ErrorCode.Incomplete.ToName())
+            {
+                // No other node will supply the rest.
+                staging.Delete();
+                throw;
+            }
+        }
+    }
+}

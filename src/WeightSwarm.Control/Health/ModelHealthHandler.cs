@@ -1,0 +1,190 @@
+using WeightSwarm.Control.Lookup;
+using WeightSwarm.Control.Replies;
+using WeightSwarm.Control.Restoring;
+using WeightSwarm.Control.Server;
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Replication.Planning.Alerts;
+using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Core.Replication.Planning.Forecasts;
+using WeightSwarm.Core.Replication.Planning.Selection;
+using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.State.Diagnostics;
+using WeightSwarm.Node.State.Durability;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
+using WeightSwarm.V1;
+using ModelHealth = WeightSwarm.Core.Replication.Planning.Counting.ModelHealth;
+
+namespace WeightSwarm.Control.Health;
+
+/// <summary>Handles <c>health</c>: each model's replica count and yearly loss risk, with explanations.</summary>
+public sealed class ModelHealthHandler(
+    ModelReportReader reports, ModelLookup lookup, DaemonRuntimeInfo daemon, NodeStore store,
+    TestRestoreHistoryStore testRestores, SwarmHandle swarm, NetworkMembershipService network,
+    PortForwardingAdvice ports) : IControlHandler
+{
+    private const string Basis =
+        "counted: the holder has hashed every piece and signed a statement that it has the copy, and no audit by " +
+        "this node contradicts that; verified: a counted copy that is this node's own or was recently audited with " +
+        "random samples by a node in another failure domain; claimed: any other counted copy";
+    private const string NoEstimate =
+        "not estimated: a yearly risk is meaningless with this network's short test timers (--pace drill)";
+
+    /// <inheritdoc/>
+    public IEnumerable<Rpc> Rpcs => [new("Health", ReadAsync)];
+
+    /// <summary>Rates the named model, or all catalogued ones.</summary>
+    public async Task<HealthReply> ReadAsync(HealthRequest request, CancellationToken cancellation)
+    {
+        var only = request.Model.Length > 0 ? await FindCataloguedAsync(request.Model, cancellation) : (Hash256?)null;
+        var report = await reports.ReadAsync(only, cancellation);
+        var reply = report is null ? DescribeNotJoined() : DescribeModels(report, only);
+        if (report is not null) AddNetworkProblems(reply, report.Reach, only);
+        if (only is null) reply.ModelsUnlisted = (uint)ModelLookup.ListUnlisted(report?.Swarm, store).Count();
+        return reply;
+    }
+
+    private async Task<Hash256> FindCataloguedAsync(string name, CancellationToken cancellation)
+    {
+        var entry = await lookup.FindForCheckAsync(name, cancellation);
+        var model = await lookup.DescribeAsync(entry, cancellation);
+        if (model.GetState() == ModelState.Active) return entry.ModelId;
+        throw new CommandException(
+            CommandExitCode.NotFound, ErrorCode.NoSuchModel,
+            $"{entry.Model} is not in the catalogue ({model.State}), so its copies are " +
+            $"neither tracked nor repaired; `weightswarm show {ShellQuoting.Quote(name)}` shows what this node has " +
+            "of it");
+    }
+
+    /// <summary>Narrows the view to one model, unless <paramref name="only"/> is null.</summary>
+    private static PeerReachability Select(PeerReachability reach, Hash256? only) => only is null ? reach
+        : reach.WithView(reach.View with { Models = reach.View.Find(only.Value) is { } one ? [one] : [] });
+
+    private HealthReply DescribeNotJoined()
+    {
+        var status = swarm.Current ?? throw SwarmHandle.NoNetwork();
+        var reply = new HealthReply { Basis = Basis, CutOff = status.Peers.IsEmpty };
+        if (reply.CutOff) reply.Troubles.Add(DiagnosticMapper.Map(NetworkDiagnostics.CreateNotJoined(ports.Text)));
+        return reply;
+    }
+
+    private HealthReply DescribeModels(ModelReportSnapshot report, Hash256? only)
+    {
+        var (reach, view, now) = (report.Reach, report.View, report.Reach.Now);
+        var lastDrills = testRestores.GetLatest().ToDictionary(d => d.Model);
+        var lifetime = NodeLifetimeEstimate.FromRecord(store.Lifetimes.Load(daemon.StartedMs, now.UnixMs));
+        var requested = Select(reach, only).View;
+        var isEstimated = view.Policy.Timings == TimingProfile.Real;
+        var reply = new HealthReply
+        {
+            Basis = Basis,
+            Lifetime = isEstimated ? Map(lifetime) : new LifetimeInfo { Words = NoEstimate },
+            WatchedByOthers = view.WatchesAll ? 0 : (uint)requested.Models.Count(m => !m.IsWatched),
+            SpaceNeededBytes = (ulong)SpaceShortfallCalculator.Compute(view, now),
+        };
+        var verified = report.Audits.CreateEvaluator().CountMinVerified(requested.Watched);
+        var unwanted = new UnplaceableSliceFinder(view, now, reach.Connectivity);
+        var sharesSubnet = SharedSubnetCheck.Check(view, now, isFounder: false) is not null;
+        var needed = reports.FindDependencies(report, requested.Watched);
+        var gettingRoom = ListBeneficiariesOfHostedModels(view);
+        var next = new NextReplicaTimeEstimator(view, now);
+        var loss = isEstimated ? new ModelDurabilityEstimator(view, now, lifetime.Days, reach.Connectivity) : null;
+        foreach (var health in ModelHealthReport.Compute(reach.WithView(requested)).Models)
+        {
+            var model = view.Find(health.Entry.ModelId)!;
+            var info = Map(health, view);
+            info.Verified = (uint)verified[health.Entry.ModelId];
+            info.Origin = OriginStatusMapper.Map(model, view.Policy);
+            info.MakingRoom = model.Origin.HasVanished && health.Counted < health.Target
+                && gettingRoom.Contains(health.Entry.ModelId);
+            var failure = unwanted.Find(model);
+            info.WantedByNobody = failure?.Text ?? "";
+            if (failure is { LacksPath: true }) info.StalledBy = UnreachableNodeFormatter.NoPath;
+            else if (failure is { SharesDomain: true } && sharesSubnet)
+                info.StalledBy = DiagnosticKinds.SharedSubnet.Name;
+            info.HasSpareNode = health.Entry.Slices > 0 && unwanted.HasCandidate(model, health.WorstSlice);
+            if (health.Risk != ModelLossRisk.Safe && info.WantedByNobody.Length == 0
+                && next.Estimate(model) is { } copy)
+                info.NextCopy = Map(copy, now);
+            info.Needed.AddRange(needed.Map(model.Entry.WeightMetadata?.Related));
+            if (loss is not null) info.LossWithinAYear = loss.Compute(model);
+            info.LastDrill = lastDrills.TryGetValue(health.Entry.ModelId, out var drill)
+                ? RestoreHandler.MapTestRestore(drill) : null;
+            reply.Models.Add(info);
+        }
+        return reply;
+    }
+
+    /// <summary>Adds the problems of the network that explain poor health.</summary>
+    private void AddNetworkProblems(HealthReply reply, PeerReachability reach, Hash256? only)
+    {
+        var portAdvice = ports.Text;
+        reply.CutOff = !reach.Connectivity.HasPeers && reach.View.Nodes.Keys.Any(node => node != reach.View.Self);
+        if (reply.CutOff || new AlertEvaluator(reach).CheckIsolation() != AlertState.None)
+            Add(NetworkDiagnostics.CreateIsolated(reach, portAdvice));
+        else if (!reach.Others.Any() && portAdvice.Length > 0)
+            Add(NetworkDiagnostics.CreateNoSpareNode(reach, portAdvice));
+        Add(UnreachableHolderDiagnostics.Check(Select(reach, only), portAdvice));
+        if (reply.Models.Count == 0 || reply.Models.Any(model => model.StalledBy == DiagnosticKinds.SharedSubnet.Name))
+            Add(SharedSubnetCheck.Check(reach.View, reach.Now, network.IsFounder));
+
+        void Add(Diagnostic? problem)
+        {
+            if (problem is not null) reply.Troubles.Add(DiagnosticMapper.Map(problem));
+        }
+    }
+
+    /// <summary>Lists the models for which nodes have announced deletions of hosted models, rescues aside.</summary>
+    private static HashSet<Hash256?> ListBeneficiariesOfHostedModels(SwarmView view) =>
+    [
+        .. view.Watched.Where(model => view.Policy.RebalancesWhenFull && model.Origin.IsHosted)
+            .SelectMany(model => model.Intents.Where(intent => view.Policy.RebalanceFloor <= model.Holders.Count(
+                holder => holder.Node != intent.Ticket.Node && holder.Verified.Contains(intent.Slice))))
+            .Select(intent => intent.Beneficiary),
+    ];
+
+    private static V1.ModelHealth Map(ModelHealth health, SwarmView view) => new()
+    {
+        Name = health.Entry.Model,
+        Revision = health.Entry.Revision,
+        Source = health.Entry.Source,
+        InfoHashV2 = health.Entry.ModelId.ToString(),
+        Bytes = (ulong)health.Entry.Bytes,
+        Slices = (uint)health.Entry.Slices,
+        TargetCopies = (uint)health.Target,
+        Counted = (uint)health.Counted,
+        Leaving = (uint)health.Leaving,
+        Whole = (uint)health.Whole,
+        Fetching = (uint)health.Fetching,
+        Online = (uint)health.Online,
+        Risk = health.Risk.ToName(),
+        UnreachableHolders = { health.Unreachable.Holders.Select(each => UnreachableNodeFormatter.Map(each, view)) },
+        SlicesUnreachable = (uint)health.Unreachable.Slices,
+        SlicesBelowTarget = (uint)health.SlicesBelowTarget,
+        Missing = ModelMetadataReplyMapper.MapMissingFiles(health.Entry),
+        Extent = ModelReplyMapper.FormatExtent(health.Entry),
+    };
+
+    private static NextCopyInfo Map(NextReplicaTimeEstimate copy, Instant now) => new()
+    {
+        Bytes = (ulong)copy.Bytes,
+        BytesDone = (ulong)copy.BytesDone,
+        BeginsMs = copy.StartsInMs > 0 ? (ulong)(now.UnixMs + copy.StartsInMs) : 0,
+        ExpectedMs = copy.EndsInMs is { } ends ? (ulong)(now.UnixMs + ends) : 0,
+        WaitsFor = copy.WaitReason,
+    };
+
+    private static LifetimeInfo Map(NodeLifetimeEstimate lifetime) => new()
+    {
+        Days = lifetime.Days,
+        Measured = lifetime.IsMeasured,
+        Nodes = (uint)lifetime.Record.Nodes,
+        Departed = (uint)lifetime.Record.Departed,
+        ObservedDays = lifetime.Record.Days,
+        Words = lifetime.Describe(),
+    };
+}

@@ -1,0 +1,95 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Export.Endpoint;
+using WeightSwarm.Export.Restore;
+using WeightSwarm.Node.Catalogue.Curation;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
+
+namespace WeightSwarm.Control.Lookup;
+
+/// <summary>
+/// Finds the model for a command that reads its files. If the name is ambiguous, prefers the main branch and the
+/// catalogue entry that has the requested files. Other commands use <see cref="ModelLookup"/>.
+/// </summary>
+public sealed class ModelFileLookup(
+    SwarmHandle swarm, NodeStore store, ModelContentProvider metadata, ServedModelLibrary library,
+    ProposalReviews reviews)
+{
+    /// <summary>
+    /// Returns the model's catalogue entry and the globs of the files to read (empty for all). Without
+    /// <paramref name="patterns"/>, a quantisation suffix on the name, such as <c>:Q4_K_M</c>, selects the files.
+    /// </summary>
+    /// <exception cref="CommandException">No model or several match, or a file list is unavailable.</exception>
+    internal async Task<(CatalogueEntry Entry, ImmutableArray<FileGlob> Globs)> FindAsync(
+        string name, IEnumerable<string> patterns, CancellationToken cancellation)
+    {
+        var snapshot = await swarm.GetSnapshotAsync(cancellation);
+        ImmutableArray<FileGlob> globs = [.. patterns.Select(pattern => new FileGlob(pattern))];
+        return await new MemberResolver(snapshot, store, metadata, library).ResolveAsync(name, globs, cancellation)
+            ?? (ModelLookup.FindEntry(snapshot, store, name), globs);
+    }
+
+    /// <summary>Like <see cref="FindAsync"/>, but falls back on a proposal if no model matches.</summary>
+    internal async Task<(CatalogueEntry Entry, ImmutableArray<FileGlob> Globs, CatalogueProposal? Proposal)>
+        FindOrProposedAsync(string name, IReadOnlyList<string> patterns, CancellationToken cancellation)
+    {
+        try
+        {
+            var (entry, globs) = await FindAsync(name, patterns, cancellation);
+            return (entry, globs, null);
+        }
+        catch (CommandException e) when (e.Code == ErrorCode.NoSuchModel)
+        {
+            if (!await reviews.MayResolveAsync(name, cancellation)) throw;
+        }
+
+        var proposal = (await reviews.FindAsync(name, cancellation))[0];
+        // A proposal must not supply a branch or commit that a catalogued name lacks.
+        var snapshot = await swarm.GetSnapshotAsync(cancellation);
+        if (!ModelLookup.FindAll(snapshot, store, ModelReference.Parse(name).Name).IsEmpty)
+            throw new CommandException(
+                CommandExitCode.NotFound, ErrorCode.NoSuchModel,
+                $"'{name}' is only proposed; to review it, use its ID instead: {proposal.Entry.ModelId}");
+        // Only `show` displays a change, so only it replaces an earlier review.
+        if (!reviews.HasChanged(proposal.Entry)) reviews.SetReviewed(proposal.Entry, isReviewed: true);
+        return (proposal.Entry, [.. patterns.Select(pattern => new FileGlob(pattern))], proposal);
+    }
+
+    /// <summary>Returns a model's manifest and torrent, from its holders if need be, or else why it cannot.</summary>
+    internal Task<(ModelContent? Content, string Problem)> GetMetadataAsync(
+        CatalogueEntry entry, CancellationToken cancellation) => metadata.GetAsync(entry, cancellation);
+
+    internal async Task<IEnumerable<ServedModelFile>> GetFilesAsync(
+        ModelContent content, CancellationToken cancellation) => await library.GetFilesAsync(
+            content, await swarm.GetHoldersAsync(content.Entry.ModelId, cancellation), cancellation);
+
+    private sealed class MemberResolver(
+        SwarmSnapshot? snapshot, NodeStore store, ModelContentProvider metadata, ServedModelLibrary library)
+        : ModelFileResolver
+    {
+        protected override ImmutableArray<CatalogueEntry> Find(string name) =>
+            ModelLookup.FindAll(snapshot, store, name);
+
+        protected override async Task<(IEnumerable<string>? Paths, string Problem)> ListFilesAsync(
+            CatalogueEntry entry, CancellationToken cancellation)
+        {
+            var (content, problem) = await metadata.GetAsync(entry, cancellation);
+            return (content?.Manifest.Files.Select(file => file.Path), problem);
+        }
+
+        protected override string SuggestFileList(CatalogueEntry entry) =>
+            $"`weightswarm show {ShellQuoting.Quote(ModelReferenceResolver.FormatShortName(entry))}` lists its files";
+
+        protected override long? GetAddedMs(CatalogueEntry entry) => snapshot?.View?.Find(entry.ModelId)?.AddedMs ?? 0;
+
+        protected override bool IsStored(CatalogueEntry entry) => store.Entries.Get(entry.ModelId) is not null;
+
+        protected override async Task<ImmutableArray<CatalogueEntry>> RemoveFalseClaimsAsync(
+            ImmutableArray<CatalogueEntry> entries, CancellationToken cancellation) =>
+            await library.RemoveFalseClaimsAsync(entries, cancellation);
+    }
+}

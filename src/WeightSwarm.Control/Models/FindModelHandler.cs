@@ -1,0 +1,116 @@
+using WeightSwarm.Control.Lookup;
+using WeightSwarm.Control.Replies;
+using WeightSwarm.Control.Server;
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Runtime;
+using WeightSwarm.V1;
+using ManifestFile = WeightSwarm.Core.Content.Models.ManifestFile;
+using ModelHealth = WeightSwarm.Core.Replication.Planning.Counting.ModelHealth;
+
+namespace WeightSwarm.Control.Models;
+
+/// <summary>Handles <c>find</c>, which searches the network for a model, a revision or a single file.</summary>
+internal sealed class FindModelHandler(SwarmHandle swarm, ManifestFileSearcher files, Clock clock) : IControlHandler
+{
+    internal const string ByFile = "file";
+
+    private volatile CatalogueSearchIndex _index = new([]);
+
+    public IEnumerable<Rpc> Rpcs => [new("Find", FindAsync)];
+
+    public async Task<FindReply> FindAsync(FindRequest request, CancellationToken cancellation)
+    {
+        if (request.Text.Length == 0 == (request.Sha256.Length == 0))
+            throw CommandException.Usage(ErrorCode.BadFind, "give either text to search for or the SHA-256 of a file");
+        var snapshot = await swarm.GetSnapshotAsync(cancellation);
+        var index = GetIndex(ModelLookup.RequireModels(snapshot));
+        var named = index.Find(request.Text, out var by);
+        if (!named.IsEmpty)
+            return BuildReply(snapshot!, FormatFoundBy(by), [.. named.Select(entry => (entry, NoFiles))], 0);
+        if (CreateFileQuery(request) is not { } query) throw CreateNotFoundError(request, index.Entries, 0);
+        var found = await files.FindAsync(index.Entries, query, cancellation);
+        return found.Models.IsEmpty
+            ? throw CreateNotFoundError(request, index.Entries, found.Unread)
+            : BuildReply(snapshot!, ByFile, found.Models, found.Unread);
+    }
+
+    private static ImmutableArray<ManifestFile> NoFiles => [];
+
+    /// <summary>Returns the cached search index, rebuilding it if any model's catalogue entry has changed.</summary>
+    private CatalogueSearchIndex GetIndex(ImmutableArray<ModelView> models)
+    {
+        var (index, entries) = (_index, models.Select(model => model.Entry));
+        return entries.SequenceEqual(index.Entries) ? index : _index = new CatalogueSearchIndex([.. entries]);
+    }
+
+    /// <summary>Creates a query for files; null if the text is neither a hash nor a file name.</summary>
+    internal static ManifestFileQuery? CreateFileQuery(FindRequest request)
+    {
+        var hash = request.Sha256.Length > 0 ? request.Sha256 : StripHashPrefix(request.Text);
+        if (Hash256.TryParseHex(hash, out var sha256)) return ManifestFileQuery.ByHash(sha256);
+        return Path.HasExtension(request.Text.Split('/')[^1]) ? ManifestFileQuery.ByName(request.Text) : null;
+    }
+
+    // Other programs write hashes as "sha256:…" or "sha256-…".
+    private static string StripHashPrefix(string text) =>
+        text.StartsWith("sha256", StringComparison.OrdinalIgnoreCase) && text.Length > 7 ? text[7..] : text;
+
+    private static CommandException CreateNotFoundError(
+        FindRequest request, ImmutableArray<CatalogueEntry> entries, int unread)
+    {
+        var what = request.Text.Length > 0 ? $"'{request.Text}'" : $"a file with the SHA-256 {request.Sha256}";
+        var more = unread == 0 ? "" : $"the file lists of {Plural.Format(unread, "model")} are currently unavailable; ";
+        return new CommandException(
+            CommandExitCode.NotFound, ErrorCode.NotFound,
+            $"no node in this network has {what}, as far as this node knows; {more}"
+                + NameSuggestions.FormatQuestion(ModelReferenceResolver.Suggest(request.Text, entries))
+                + "if it is still on Hugging Face or on a disk, preserve it with `weightswarm add`");
+    }
+
+    private FindReply BuildReply(
+        SwarmSnapshot snapshot, string by,
+        ImmutableArray<(CatalogueEntry Entry, ImmutableArray<ManifestFile> Files)> found, int unread)
+    {
+        var models = found.Select(item => snapshot.View!.Find(item.Entry.ModelId)!)
+            .OrderBy(model => model.Entry.ModelId);
+        var healths = ModelHealthReport.FromView(snapshot.View! with { Models = [.. models] }, clock.Now).Models
+            .ToDictionary(health => health.Entry.ModelId);
+        var reply = new FindReply { By = by, Unread = (uint)unread };
+        var byName = snapshot.View!.Models.Select(model => model.Entry)
+            .ToLookup(entry => (entry.Model, entry.Revision));
+        reply.Found.AddRange(found
+            .Select(item => MapFound(
+                snapshot, item.Entry, item.Files, healths.GetValueOrDefault(item.Entry.ModelId),
+                [.. byName[(item.Entry.Model, item.Entry.Revision)]]))
+            .OrderBy(item => item.Superseded).ThenByDescending(item => item.Copies)
+            .ThenBy(item => item.Model.Name, StringComparer.Ordinal));
+        return reply;
+    }
+
+    private static FoundInfo MapFound(
+        SwarmSnapshot snapshot, CatalogueEntry entry, ImmutableArray<ManifestFile> files, ModelHealth? health,
+        ImmutableArray<CatalogueEntry> sameRevision) => new()
+        {
+            Model = ModelReplyMapper.MapCatalogued(snapshot, entry),
+            Copies = (uint)(health?.Counted ?? 0),
+            Online = (uint)(health?.Online ?? 0),
+            Superseded = !CommitEntryRanking.SelectBest(sameRevision).Contains(entry),
+            Watched = health is not null,
+            Files = { files.Select(ModelReplyMapper.Map) },
+        };
+
+    internal static string FormatFoundBy(CatalogueMatchKind by) => by switch
+    {
+        CatalogueMatchKind.Name => "name",
+        CatalogueMatchKind.Revision => "revision",
+        CatalogueMatchKind.OtherRevision => "other-revision",
+        CatalogueMatchKind.Source => "source",
+        CatalogueMatchKind.Words => "words",
+        _ => "relative",
+    };
+}

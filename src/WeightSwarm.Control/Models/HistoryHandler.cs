@@ -1,0 +1,77 @@
+using WeightSwarm.Control.Lookup;
+using WeightSwarm.Control.Server;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Monitoring.History;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Runtime;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Control.Models;
+
+/// <summary>Formats history events for the CLI and the dashboard.</summary>
+public static class HistoryFormatter
+{
+    /// <summary>The kinds of event. Programs read these names, and they are stored.</summary>
+    public static ImmutableArray<string> Kinds { get; } =
+    [
+        "added", "withdrawn", "copied", "degraded", "lost", "repaired", "released", "erased", "origin-vanished",
+        "origin-returned", "joined", "offline", "returned", "left",
+    ];
+
+    /// <summary>Returns the name of the model or member that an event is about.</summary>
+    public static string FormatSubject(HistoryEvent item) =>
+        item.Model.Length > 0 ? item.Model : NodeName.Format(item.NodeName, item.NodeId);
+
+    /// <summary>Describes an event, with the size of the affected parts if it has one.</summary>
+    public static string FormatDetails(HistoryEvent item) =>
+        item.Bytes == 0 ? item.Text : $"{ByteSize.FormatCompact(item.Bytes)} {item.Text}";
+}
+
+/// <summary>Handles <c>history</c>.</summary>
+public sealed class HistoryHandler(HistoryRecorder recorder, NodeStore store, SwarmHandle swarm) : IControlHandler
+{
+    /// <inheritdoc/>
+    public IEnumerable<Rpc> Rpcs => [new("History", ListAsync)];
+
+    /// <summary>Lists the events that match the request.</summary>
+    public async Task<HistoryReply> ListAsync(HistoryRequest request, CancellationToken cancellation)
+    {
+        if (request.Kind.Length > 0 && !HistoryFormatter.Kinds.Contains(request.Kind))
+            throw CommandException.Usage(
+                ErrorCode.BadKind,
+                $"'{request.Kind}' is not a kind of event: use {string.Join(", ", HistoryFormatter.Kinds)}");
+        await recorder.RefreshAsync(cancellation);
+        var events = store.History.List();
+        if (request.Model.Length > 0) events = await SelectModelAsync(events, request.Model, cancellation);
+        events.RemoveAll(item => request.Kind.Length > 0 && item.Kind != request.Kind
+            || item.AtMs < request.SinceMs || request.UntilMs > 0 && item.AtMs >= request.UntilMs);
+
+        var max = request.MaxPerKind == 0 ? int.MaxValue : int.CreateSaturating(request.MaxPerKind);
+        var shown = events.GroupBy(item => (item.Kind, item.Stranger)).SelectMany(kind => kind.TakeLast(max));
+        var reply = new HistoryReply { Events = { events.Intersect(shown).Select(WithCurrentName) } };
+        reply.Omitted = (uint)(events.Count - reply.Events.Count);
+        return reply;
+    }
+
+    private HistoryEvent WithCurrentName(HistoryEvent item) =>
+        store.History.States.GetValueOrDefault(item.NodeId)?.Subject is { } member
+            ? new HistoryEvent(item) { NodeName = member.NodeName } : item;
+
+    /// <summary>Also finds models that have left the catalogue. Part of a name is the last resort.</summary>
+    private async Task<List<HistoryEvent>> SelectModelAsync(
+        List<HistoryEvent> events, string name, CancellationToken cancellation)
+    {
+        const StringComparison AnyCase = StringComparison.OrdinalIgnoreCase;
+        var ids = ModelLookup.FindAll(await swarm.GetSnapshotAsync(cancellation), store, name, prefersCatalogue: false)
+            .Select(entry => entry.ModelId.ToString()).ToHashSet();
+        var found = events.FindAll(item => ids.Contains(item.InfoHashV2) || item.Model.Equals(name, AnyCase)
+            || name.Length >= ModelReferenceResolver.MinPrefixLength && item.InfoHashV2.StartsWith(name, AnyCase));
+        if (found.Count + ids.Count > 0) return found;
+        found = events.FindAll(item => item.Model.Length > 0
+            && (name.Contains('@', AnyCase) ? $"{item.Model}@{item.Revision}" : item.Model).Contains(name, AnyCase));
+        return found.Count > 0 ? found : throw new CommandException(
+            CommandExitCode.NotFound, ErrorCode.NoSuchModel,
+            $"no model '{name}' in the catalogue or the history; `weightswarm ls` lists the models");
+    }
+}

@@ -1,0 +1,51 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Export.Endpoint;
+
+namespace WeightSwarm.Control.Models;
+
+/// <summary>Describes what accepting a proposal would change, beyond adding a model.</summary>
+internal static class ProposalEffects
+{
+    /// <summary>Returns a lower-case clause for each effect of accepting at a Unix time.</summary>
+    public static IEnumerable<string> List(CatalogueProposal proposal, SwarmView view, bool wasWithdrawn, long nowMs)
+    {
+        var entry = proposal.ToAcceptedEntry(nowMs);
+        if (entry.Copies > 0 && entry.Copies != view.Policy.Copies)
+            yield return $"asks for {Plural.Format(entry.Copies, "copy", "copies")} instead of {view.Policy.Copies}";
+        if (wasWithdrawn) yield return "was withdrawn from the catalogue before";
+        foreach (var hash in entry.Aliases.Torrents) yield return $"answers for the torrent {hash}";
+
+        var before = CataloguedModelRevision.FindAll(entry.Repository, view.Models);
+        if (DescribeName(entry.Model, view, before) is { } clash) yield return clash;
+        if (before.Count == 0) yield break;
+        // The endpoint's own lookup decides, so that the prediction cannot differ from what it will serve.
+        var after = CataloguedModelRevision.FindAll(
+            entry.Repository, view.Models.Add(new ModelView(entry, [], []) { AddedMs = long.MaxValue }));
+        var commit = CataloguedModelRevision.GetCommit(entry);
+        if (before.Any(revision => revision.Commit == commit))
+            yield return $"claims the catalogued commit {commit[..12]}, and may be served for it";
+        foreach (var name in entry.Aliases.Refs.Select(one => one.Name).Union([GitRef.Main, entry.Revision]))
+        {
+            var (old, next) = (CataloguedModelRevision.Find(before, name), CataloguedModelRevision.Find(after, name));
+            if (old?.Commit == next?.Commit || old is null && name != GitRef.Main) continue;
+            yield return (next?.Commit == commit ? "becomes" : "changes") + $" {name} of {entry.Model}"
+                + (old is null ? "" : $", which is now {ModelReferenceResolver.FormatShortName(old.Best)}");
+        }
+    }
+
+    private static string? DescribeName(string name, SwarmView view, IReadOnlyList<CataloguedModelRevision> served)
+    {
+        const StringComparison anyCase = StringComparison.OrdinalIgnoreCase;
+        var names = view.Models.Select(model => model.Entry.Model).ToList();
+        var (organisation, shortName) = (ModelPath.GetFolder(name), name[name.IndexOf('/')..]);
+        if (names.Contains(name)) return "adds a revision to a catalogued name";
+        if (names.Find(other => other.Equals(name, anyCase)) is { } twin) return $"differs only in case from {twin}";
+        if (served.Count > 0) return $"takes a name that now refers to {served[0].Best.Model}";
+        if (!names.Exists(other => other.StartsWith(organisation, StringComparison.Ordinal))
+            && names.Find(other => other.StartsWith(organisation, anyCase)) is { } sibling)
+            return $"has an organisation that differs only in case from that of {sibling}";
+        return names.Find(other => other.EndsWith(shortName, anyCase)) is { } same
+            ? $"shares its short name with {same}" : null;
+    }
+}

@@ -1,0 +1,76 @@
+using WeightSwarm.Control.Server;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Import.Downloads;
+using WeightSwarm.Node.Lifecycle.Networks;
+using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.State.Diagnostics;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Control.Networks;
+
+/// <summary>Handles <c>network leave</c>, and previews the consequences of any command that leaves a network.</summary>
+internal sealed class LeaveNetworkHandler(
+    NetworkMembershipService network, NetworkMembershipManager membership, SwarmHandle swarm, NodeStore store,
+    InviteBuilder invites, DownloadJobManager jobs) : IControlHandler
+{
+    public IEnumerable<Rpc> Rpcs => [new("PreviewLeave", PreviewAsync), new("LeaveNetwork", LeaveAsync)];
+
+    public async Task<NetworkReply> LeaveAsync(CancellationToken cancellation)
+    {
+        await membership.LeaveAsync(cancellation);
+        return new NetworkReply();
+    }
+
+    public async Task<LeavePreview> PreviewAsync(CancellationToken cancellation)
+    {
+        var snapshot = await swarm.RequireSnapshotAsync(cancellation);
+        var lastCopies = snapshot.View?.FindLastCopies(snapshot.Held) ?? [];
+        return new LeavePreview
+        {
+            NetworkId = snapshot.Network.ToString(),
+            Name = snapshot.Charter?.Name ?? "",
+            LastCopies = { lastCopies.Select(ModelReferenceResolver.FormatShortName).Order(StringComparer.Ordinal) },
+            Warnings = { GetNetworkWarnings(snapshot), GetLocalWarnings() },
+            Curators = { snapshot.Charter?.Curators.Select(curator => curator.Key.ToString()) ?? [] },
+            CaughtUp = snapshot.HasReconciled || network.IsFounder && !KnowsOthers(snapshot),
+            Private = snapshot.Charter?.Policy.IsPrivate ?? false,
+            Invite = (await invites.CreateAsync(cancellation)).Invite.ToString(),
+        };
+    }
+
+    private static bool KnowsOthers(SwarmSnapshot snapshot) => snapshot.Nodes.Keys.Any(node => node != snapshot.Self);
+
+    private static IEnumerable<string> GetNetworkWarnings(SwarmSnapshot snapshot)
+    {
+        if (snapshot.View is not { } view) yield break;
+        var held = snapshot.Held;
+        var incomplete = view.Models.Select(model => model.Entry)
+            .Where(entry => held.GetValueOrDefault(entry.ModelId)?.Count != entry.Slices)
+            .Select(entry => entry.Model).ToList();
+        if (incomplete.Count > 0)
+            yield return $"Without the other members, this node cannot restore " +
+                $"{SentenceFormatter.JoinFirst(incomplete)}.";
+        if (KnowsOthers(snapshot) && snapshot.Peers.IsEmpty)
+            yield return "No member is connected, so this node cannot announce that it is leaving. The network will "
+                + $"still count the copies here for up to {DurationFormatter.Format(view.Policy.Timings.LeaseTtlMs)}.";
+    }
+
+    private IEnumerable<string> GetLocalWarnings()
+    {
+        if (network.IsFounder)
+            yield return "This node founded the network and keeps the founder's key. Unless it rejoins, nobody can "
+                + "change the network rules or who may add models.";
+        var offered = store.Offers.List().Where(o => o.RejectionReason is null).Select(o => o.Entry.Model).ToList();
+        if (offered.Count > 0)
+            yield return $"This node will stop offering {SentenceFormatter.JoinFirst(offered)} to the network.";
+        if (jobs.Fetching.ToList() is { Count: > 0 } fetching)
+            yield return $"This node will stop downloading {SentenceFormatter.JoinFirst(fetching)}; repeating the " +
+                "'add' command resumes the download.";
+        if (store.Values.Drain.Get() is not null)
+            yield return "This node will stop moving its copies to other nodes, and keep the remaining data.";
+    }
+}

@@ -1,0 +1,160 @@
+using WeightSwarm.Control.Replies;
+using WeightSwarm.Control.Server;
+using WeightSwarm.Core.Cluster.Membership;
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Catalogue.Curation;
+using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Runtime;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Control.Networks;
+
+/// <summary>Handles <c>network members</c>, and the commands that block and approve members.</summary>
+public sealed class MemberHandler(
+    SwarmHandle swarm, NodeStore store, NetworkMembershipService network, SigningKeySelector keys,
+    CatalogueService catalogue) : IControlHandler
+{
+    /// <inheritdoc/>
+    public IEnumerable<Rpc> Rpcs =>
+    [
+        new("Members", ListAsync),
+        new("BlockHere", BlockHereAsync),
+        new("BlockMembers", BlockAsync),
+        new("ApproveMembers", ApproveAsync),
+    ];
+
+    /// <summary>Lists the members, and whether their replicas count.</summary>
+    public async Task<MembersReply> ListAsync(CancellationToken cancellation) =>
+        Map(await swarm.RequireSnapshotAsync(cancellation));
+
+    internal async Task<MembersReply> BlockHereAsync(ChangeMembersRequest request, CancellationToken cancellation)
+    {
+        using var membership = await network.LockAsync(cancellation);
+        var nodes = Resolve(request, isBlock: true);
+        var blocked = Apply(store.Values.Blocked.Get() ?? [], nodes, request.Undo);
+        store.Values.Blocked.Save(blocked);
+        swarm.Post(new CoreInput.BlocksChanged(blocked));
+        return await ReportBlockAsync(nodes, request.Undo, cancellation);
+    }
+
+    internal async Task<MembersReply> BlockAsync(ChangeMembersRequest request, CancellationToken cancellation)
+    {
+        using var membership = await network.LockAsync(cancellation);
+        var nodes = Resolve(request, isBlock: true);
+        // The remedy gives full ids, because a prefix only resolves for a known node.
+        if (!network.IsFounder)
+            throw new CommandException(
+                CommandExitCode.Refused, ErrorCode.NoFounder,
+                "only the founder can change the blocks of the whole network. For this node alone, run " +
+                $"`weightswarm peers {(request.Undo ? "unblock" : "block")} {string.Join(' ', nodes)}`");
+        if (!request.Undo && swarm.RequireCharter().Curators.FirstOrDefault(c => nodes.Contains(c.Key)) is { } curator)
+            throw new CommandException(
+                CommandExitCode.Refused, ErrorCode.IsCurator,
+                $"{swarm.Current!.Describe(curator.Key)} is a curator, and could still change the catalogue: " +
+                $"first run `weightswarm network curator remove {curator.Key.ShortId}`");
+        using var key = keys.LoadFounder();
+        await catalogue.ChangeMembersAsync(
+            key, list => list with { Blocked = Apply(list.Blocked, nodes, request.Undo) }, cancellation);
+        return await ReportBlockAsync(nodes, request.Undo, cancellation);
+    }
+
+    internal async Task<MembersReply> ApproveAsync(ChangeMembersRequest request, CancellationToken cancellation)
+    {
+        using var membership = await network.LockAsync(cancellation);
+        var (nodes, charter) = (Resolve(request, isBlock: false), swarm.RequireCharter());
+        // A scope limits a curator's models, not its approvals.
+        using var key = keys.FindForModel(charter.FindCurator(network.Self)?.Scope ?? "") ?? throw new CommandException(
+            CommandExitCode.Refused, ErrorCode.NoCurator,
+            "only the founder and curators can approve members; `weightswarm network curator list` shows them");
+        await catalogue.ChangeMembersAsync(
+            key, list => list with { Approved = Apply(list.Approved, nodes, request.Undo) }, cancellation);
+        var snapshot = await swarm.RequireSnapshotAsync(cancellation);
+        var reply = Map(snapshot);
+        reply.Notes.AddRange(nodes
+            .Where(node => !request.Undo && request.Nodes.Any(text => NodeName.Matches(text, snapshot.GetName(node))))
+            .Select(node => $"Anyone can choose any name: confirm the id of {snapshot.Describe(node)} with its owner"));
+        if (nodes.Where(node => snapshot.Roster.IsApproved(node) == request.Undo).ToList() is [_, ..] unchanged)
+            reply.Notes.Add((request.Undo ? "Still approved, as a curator or by another key: "
+                : "An approval has no effect on a blocked member: ") + FormatIds(unchanged));
+        return reply;
+    }
+
+    /// <summary>Returns a node's standing as programs read it. A member is a node with a node record.</summary>
+    internal static string FormatStanding(SwarmView? view, MemberRoster roster, NodeId id, bool isMember)
+    {
+        var node = view?.FindMember(id);
+        var standing = (node?.Standing ?? roster.GetStanding(id)) switch
+        {
+            MemberStanding.Blocked => ReportedStanding.Blocked,
+            MemberStanding.BlockedHere => ReportedStanding.BlockedHere,
+            _ when !isMember => ReportedStanding.Absent,
+            MemberStanding.OverLimit => ReportedStanding.OverLimit,
+            MemberStanding.Unapproved => ReportedStanding.Unapproved,
+            MemberStanding.Counted when view is not null => ReportedStanding.Counted,
+            _ => ReportedStanding.Unconfirmed,
+        };
+        return standing.ToName();
+    }
+
+    private async Task<MembersReply> ReportBlockAsync(List<NodeId> nodes, bool undo, CancellationToken cancellation)
+    {
+        var snapshot = await swarm.RequireSnapshotAsync(cancellation);
+        var reply = Map(snapshot);
+        if (!undo)
+            reply.Notes.Add(
+                "A blocked member's copies, downloads and proposals do not count. Nothing was deleted, and it can " +
+                "still read the catalogue and the models. Keys are free, so it can rejoin under a new id" +
+                (network.IsFounder && snapshot.Charter is { Policy.RequiresApproval: false }
+                    ? "; to count only members that you approve, run `weightswarm network set --approval on`" : ""));
+        else
+            reply.Notes.AddRange(nodes.Where(snapshot.Roster.IsBlocked).Select(node =>
+                $"{snapshot.Describe(node)} is still {MemberRoster.Describe(snapshot.Roster.GetStanding(node))}"));
+        return reply;
+    }
+
+    /// <summary>Resolves every id before anything changes. A full id need not belong to a member yet.</summary>
+    private List<NodeId> Resolve(ChangeMembersRequest request, bool isBlock)
+    {
+        swarm.RequireCharter();
+        var known = ListIds(swarm.Current!).ToList();
+        var nodes = request.Nodes.Select(text => NodeId.TryParse(text, out var id)
+            ? id : NodeIdPrefixResolver.Find(text, known, swarm.Current!.Nodes, "node", "network members"))
+            .Distinct().ToList();
+        return !isBlock || request.Undo || !nodes.Contains(network.Self) ? nodes : throw CommandException.Usage(
+            ErrorCode.OwnNode, $"{network.Self.ShortId} is this node; `weightswarm peers` lists the others");
+    }
+
+    private static ImmutableSortedSet<NodeId> Apply(ImmutableSortedSet<NodeId> set, List<NodeId> nodes, bool undo) =>
+        undo ? set.Except(nodes) : set.Union(nodes);
+
+    private static string FormatIds(IEnumerable<NodeId> nodes) => string.Join(' ', nodes.Select(node => node.ShortId));
+
+    private static IEnumerable<NodeId> ListIds(SwarmStatus status) => status.Nodes.Keys
+        .Union(status.Roster.Listed.Approved).Union(status.Roster.Listed.Blocked).Union(status.Roster.BlockedHere);
+
+    private static MembersReply Map(SwarmSnapshot snapshot) => new()
+    {
+        // Identities in one location appear together.
+        Members =
+        {
+            ListIds(snapshot).Select(id => Map(snapshot, id, snapshot.Locations.GetValueOrDefault(id)))
+                .OrderBy(member => member.Subnets.FirstOrDefault(), StringComparer.Ordinal),
+        },
+    };
+
+    private static MemberInfo Map(SwarmSnapshot snapshot, NodeId id, MemberLocation? location) => new()
+    {
+        NodeId = id.ToString(),
+        NodeName = snapshot.GetName(id),
+        Self = id == snapshot.Self,
+        Standing = FormatStanding(snapshot.View, snapshot.Roster, id, snapshot.Nodes.ContainsKey(id)),
+        Approved = snapshot.Roster.IsApproved(id),
+        Subnets = { (location?.Subnets ?? []).Select(FailureDomains.WithoutFamily) },
+        Evidence = (location?.Evidence ?? LocationEvidence.None).ToString().ToLowerInvariant(),
+    };
+}

@@ -1,0 +1,27 @@
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Control.Replies;
+
+/// <summary>
+/// Groups the problems that need the owner's attention into action items, so that the CLI and the dashboard count them
+/// the same way.
+/// </summary>
+public static class DiagnosticGrouper
+{
+    private const string Note = "note";
+
+    /// <summary>
+    /// Groups problems in their given order, omitting notes. Problems with the same remedy share a group, unless they
+    /// are about a particular item such as a model or a folder. A next step leads its group.
+    /// </summary>
+    public static IReadOnlyList<IReadOnlyList<TroubleInfo>> Group(IEnumerable<TroubleInfo> diagnostics)
+    {
+        var items = new List<List<TroubleInfo>>();
+        foreach (var diagnostic in diagnostics.Where(t => t.Gravity != Note))
+            if (diagnostic is { About.Length: 0, Remedy.Length: > 0 }
+                && items.Find(item => item[0].About.Length == 0 && item[0].Remedy == diagnostic.Remedy) is { } same)
+                same.Insert(diagnostic.NextStep ? 0 : same.Count, diagnostic);
+            else items.Add([diagnostic]);
+        return items;
+    }
+}

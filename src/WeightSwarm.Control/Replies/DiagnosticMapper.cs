@@ -1,0 +1,22 @@
+using WeightSwarm.Node.State.Diagnostics;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Control.Replies;
+
+/// <summary>Maps diagnostics to control API replies.</summary>
+public static class DiagnosticMapper
+{
+    /// <summary>Converts a diagnostic to its control API message.</summary>
+    public static TroubleInfo Map(Diagnostic diagnostic) => new()
+    {
+        Name = diagnostic.Kind.Name,
+        Gravity = SeverityText.Format(diagnostic.Kind.Severity),
+        About = diagnostic.About,
+        Brief = diagnostic.Kind.Brief,
+        Text = diagnostic.Text,
+        Remedy = diagnostic.Remedy,
+        Command = diagnostic.Command,
+        NextStep = diagnostic.IsNextStep,
+        SinceMs = (ulong)diagnostic.SinceMs,
+    };
+}

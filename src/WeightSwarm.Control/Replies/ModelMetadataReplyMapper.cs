@@ -1,0 +1,47 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Weights;
+using WeightSwarm.Formats.Files;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Control.Replies;
+
+/// <summary>Maps the metadata read from a model's weight files to control API replies.</summary>
+public static class ModelMetadataReplyMapper
+{
+    internal static ModelFactsInfo Map(ModelInspectionResult facts) => Map(facts.WeightMetadata, facts.MissingShards);
+
+    /// <summary>
+    /// Maps the model metadata in a catalogue entry; null if the model was never inspected. An entry names only the
+    /// first missing files, so further shards are inferred from the other file names.
+    /// </summary>
+    internal static ModelFactsInfo? Map(CatalogueEntry entry, IEnumerable<string> paths)
+    {
+        if (entry.WeightMetadata is not { } facts) return null;
+        var inferred = WeightShardFileInventory.FromPaths(
+            paths.Where(path => ModelFileClassifier.IsWeights(ModelFileClassifier.Classify(path, [])))).Missing;
+        var count = facts.ShardsExpected - facts.ShardsPresent;
+        return Map(facts, facts.Missing.Union(inferred).Take(count).Order(StringComparer.Ordinal));
+    }
+
+    /// <summary>Maps the weight files that a catalogue entry reports as missing; null if there are none.</summary>
+    public static MissingFiles? MapMissingFiles(CatalogueEntry entry) =>
+        entry.WeightMetadata is not { } facts || facts.ShardsPresent == facts.ShardsExpected ? null
+        : new MissingFiles { Count = (uint)(facts.ShardsExpected - facts.ShardsPresent), Paths = { facts.Missing } };
+
+    private static ModelFactsInfo Map(ModelWeightMetadata facts, IEnumerable<string> missing) => new()
+    {
+        Parameters = (ulong)facts.Parameters,
+        Architecture = facts.Architecture,
+        ShardsPresent = (uint)facts.ShardsPresent,
+        ShardsExpected = (uint)facts.ShardsExpected,
+        BrokenFiles = (uint)facts.BrokenFiles,
+        Dtypes =
+        {
+            facts.Dtypes.Select(
+                d => new DtypeInfo { Dtype = d.Dtype, Parameters = (ulong)d.Parameters, Bytes = (ulong)d.Bytes }),
+        },
+        MissingShards = { missing },
+        Hazards = { facts.Hazards },
+        MadeFrom = { facts.Related.DerivedFrom },
+    };
+}

@@ -1,0 +1,72 @@
+using WeightSwarm.Core.Replication.Planning.Selection;
+using WeightSwarm.Export.Restore;
+using WeightSwarm.Import.Add;
+using WeightSwarm.Import.Adopt;
+using WeightSwarm.Import.Follow;
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Control.Replies;
+
+/// <summary>
+/// Reads the states that replies carry as text. Each method returns null for an empty value or one that only a newer
+/// daemon knows, so display the text itself, and make decisions with these.
+/// </summary>
+public static class ReplyStateReader
+{
+    /// <inheritdoc cref="ModelState"/>
+    public static ModelState? GetState(this ModelInfo reply) => EnumNames.Parse<ModelState>(reply.State);
+
+    /// <inheritdoc cref="ModelState"/>
+    public static ModelState? GetState(this UnshareReply reply) => EnumNames.Parse<ModelState>(reply.State);
+
+    /// <inheritdoc cref="ModelLossRisk"/>
+    public static ModelLossRisk? GetRisk(this V1.ModelHealth reply) => EnumNames.Parse<ModelLossRisk>(reply.Risk);
+
+    /// <inheritdoc cref="ModelLossRisk"/>
+    public static ModelLossRisk? GetRisk(this NeededInfo reply) => EnumNames.Parse<ModelLossRisk>(reply.State);
+
+    /// <inheritdoc cref="DependencyState"/>
+    public static DependencyState? GetState(this NeededInfo reply) => EnumNames.Parse<DependencyState>(reply.State);
+
+    /// <inheritdoc cref="JobState"/>
+    public static JobState? GetState(this JobInfo reply) => EnumNames.Parse<JobState>(reply.State);
+
+    /// <inheritdoc cref="AddPhase"/>
+    public static AddPhase? GetPhase(this JobInfo reply) => EnumNames.Parse<AddPhase>(reply.Phase);
+
+    /// <inheritdoc cref="OfferState"/>
+    public static OfferState? GetState(this OfferInfo reply) => EnumNames.Parse<OfferState>(reply.State);
+
+    /// <inheritdoc cref="DonationState"/>
+    public static DonationState? GetState(this DonationInfo reply) => EnumNames.Parse<DonationState>(reply.State);
+
+    /// <inheritdoc cref="FollowStatus"/>
+    public static FollowStatus? GetState(this FollowedModelInfo reply) => EnumNames.Parse<FollowStatus>(reply.State);
+
+    /// <inheritdoc cref="FileVerificationStatus"/>
+    public static FileVerificationStatus? GetState(this RestoredFile reply) =>
+        EnumNames.Parse<FileVerificationStatus>(reply.State);
+
+    /// <inheritdoc cref="RestorePhase"/>
+    public static RestorePhase? GetPhase(this V1.RestoreProgress reply) => EnumNames.Parse<RestorePhase>(reply.Phase);
+
+    /// <inheritdoc cref="ReportedStanding"/>
+    public static ReportedStanding? GetStanding(this MemberInfo reply) =>
+        EnumNames.Parse<ReportedStanding>(reply.Standing);
+
+    /// <inheritdoc cref="ReportedStanding"/>
+    public static ReportedStanding? GetStanding(this PeerInfo reply) =>
+        EnumNames.Parse<ReportedStanding>(reply.Standing);
+
+    /// <inheritdoc cref="SharingStatus"/>
+    public static SharingStatus? GetStanding(this StandingInfo reply) => EnumNames.Parse<SharingStatus>(reply.Standing);
+
+    /// <inheritdoc cref="ReplicationPlanAction"/>
+    public static ReplicationPlanAction? GetAction(this PlanLine reply) =>
+        EnumNames.Parse<ReplicationPlanAction>(reply.Action);
+
+    /// <summary>Whether the network has no usable copy of a required model, and none is on its way.</summary>
+    public static bool IsMissing(this NeededInfo needed) =>
+        needed.GetState() == DependencyState.None || needed.GetRisk() == ModelLossRisk.Lost;
+}

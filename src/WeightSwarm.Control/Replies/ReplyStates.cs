@@ -1,0 +1,93 @@
+namespace WeightSwarm.Control.Replies;
+
+/// <summary>A model's place in the network.</summary>
+public enum ModelState
+{
+    /// <summary>It is in the catalogue.</summary>
+    Active,
+
+    /// <summary>It was removed from the catalogue.</summary>
+    Withdrawn,
+
+    /// <summary>It waits for a curator.</summary>
+    Proposed,
+
+    /// <summary>The network does not know it.</summary>
+    Local,
+}
+
+/// <summary>The state of a download job.</summary>
+public enum JobState
+{
+    /// <summary>It is making progress.</summary>
+    Running,
+
+    /// <summary>It continues once its reason for waiting has ended.</summary>
+    Waiting,
+
+    /// <summary>It has succeeded.</summary>
+    Done,
+
+    /// <summary>It has ended with an error.</summary>
+    Failed,
+}
+
+/// <summary>Whether a local model was offered to the network.</summary>
+public enum OfferState
+{
+    /// <summary>The owner has not offered it.</summary>
+    NotOffered,
+
+    /// <summary>It waits to be catalogued or proposed.</summary>
+    Offered,
+
+    /// <summary>The network does not accept it.</summary>
+    Refused,
+
+    /// <summary>It is in the catalogue.</summary>
+    Catalogued,
+}
+
+/// <summary>The state of a required model that has no risk rating.</summary>
+public enum DependencyState
+{
+    /// <summary>The network does not know it.</summary>
+    None,
+
+    /// <summary>It waits for a curator.</summary>
+    Proposed,
+
+    /// <summary>This node is downloading it.</summary>
+    Fetching,
+
+    /// <summary>It is catalogued, but only other nodes count its copies.</summary>
+    Unwatched,
+
+    /// <summary>Only some of its files are catalogued.</summary>
+    Partial,
+}
+
+/// <summary>Whether a member's replicas count, as <c>members</c> and <c>peers</c> report it.</summary>
+public enum ReportedStanding
+{
+    /// <summary>They count.</summary>
+    Counted,
+
+    /// <summary>Other members have not confirmed its location.</summary>
+    Unconfirmed,
+
+    /// <summary>The network requires an approval that it lacks.</summary>
+    Unapproved,
+
+    /// <summary>This node's owner has blocked it.</summary>
+    BlockedHere,
+
+    /// <summary>The founder has blocked it.</summary>
+    Blocked,
+
+    /// <summary>Its subnet has too many members.</summary>
+    OverLimit,
+
+    /// <summary>It is not a member now.</summary>
+    Absent,
+}

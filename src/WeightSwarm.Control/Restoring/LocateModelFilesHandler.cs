@@ -1,0 +1,83 @@
+using WeightSwarm.Control.Lookup;
+using WeightSwarm.Control.Server;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Export.Endpoint;
+using WeightSwarm.Import.Adopt;
+using WeightSwarm.Node.Catalogue.Provenance;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Node.Storage.Scrub;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Control.Restoring;
+
+/// <summary>Locates a model's files on disk, so that <c>export</c> can link them for other programs.</summary>
+internal sealed class LocateModelFilesHandler(
+    ModelLookup lookup, ModelFileLookup fileLookup, IReadOnlyReplicaTable table, ServedModelLibrary library,
+    IStoredModelSource models, StateFolder state) : IControlHandler
+{
+    public IEnumerable<Rpc> Rpcs => [new("Locate", LocateAsync)];
+
+    public async Task<LocateReply> LocateAsync(LocateRequest request, CancellationToken cancellation)
+    {
+        // An empty or overlong pattern cannot match any file, which the command reports.
+        var patterns = request.Files.Where(glob => glob.Length is > 0 and <= ModelPath.MaxPathBytes);
+        var (entry, globs) = await fileLookup.FindAsync(request.Model, patterns, cancellation);
+        var reply = new LocateReply { Model = await lookup.DescribeAsync(entry, cancellation) };
+        // Programs will ask their cache for the commit that the user named.
+        var alias = ModelReferenceResolver.FindCommitAlias(
+            entry, ModelReference.Parse(request.Model).SplitTag().Reference);
+        reply.Model.Name = alias?.Model ?? entry.Model;
+        reply.Commit = alias?.Commit ?? CataloguedModelRevision.GetCommit(entry);
+        var catalogue = await library.GetCatalogueAsync(cancellation);
+        var revisions = CataloguedModelRevision.FindAll(
+            DatasetName.ToRepository(reply.Model.Name, entry.Source), catalogue);
+        reply.Newest = revisions.Count == 0 ? !CommitEntryRanking.IsOffMain([entry])
+            : CataloguedModelRevision.Find(revisions, "main")?.Commit == reply.Commit;
+        reply.Refs.AddRange(revisions.Where(revision => revision.Commit == reply.Commit)
+            .SelectMany(revision => revision.Refs, (_, one) => one.Name));
+        reply.OllamaLayers.AddRange(entry.OllamaLayers);
+        reply.Architecture = entry.WeightMetadata?.Architecture ?? "";
+        var content = table.GetContent(entry.ModelId) ?? throw new CommandException(
+            CommandExitCode.Incomplete, ErrorCode.NotHere,
+            $"this node has no part of {entry.Model}: `weightswarm restore {ShellQuoting.Quote(entry.Model)} DIR` " +
+            "downloads it to a folder that programs can load it from");
+        var getPath = LocalModelFileLocator.CreatePathResolver(models, entry.ModelId);
+        var isDonated = table.Find(entry.ModelId) is { InPlace: false };
+        var files = await fileLookup.GetFilesAsync(content, cancellation);
+        // The command applies its own patterns, and needs the other files to complete what they select.
+        if (request.Files.Count == 0 && !globs.IsEmpty)
+            files = files.Where(file => globs.Any(glob => glob.Matches(file.File.Path)));
+        reply.Files.AddRange(files.Select(file =>
+            new LocatedFileInfo
+            {
+                Path = file.File.Path,
+                Bytes = (ulong)file.File.Bytes,
+                Sha256 = file.File.Sha256.ToString(),
+                Place = ResolvePath(getPath(file.File)),
+                Blob = file.Tag,
+                Donated = isDonated,
+            }));
+        reply.OllamaSetups.AddRange(content.Manifest.Files
+            .Where(file => file.Path.EndsWith(".gguf", StringComparison.OrdinalIgnoreCase))
+            .Select(file => SavedOllamaSettings.FindForOwner(state, entry.Model, file.Sha256))
+            .OfType<OllamaSetupInfo>());
+        return reply;
+    }
+
+    /// <summary>Resolves symbolic links, because a hard link must be made to the file itself.</summary>
+    private static string ResolvePath(string? path)
+    {
+        try
+        {
+            return path is null ? "" : Posix.RealPath(path);
+        }
+        catch (IOException)
+        {
+            // Deleted since it was last checked.
+            return "";
+        }
+    }
+}

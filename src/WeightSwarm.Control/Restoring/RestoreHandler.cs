@@ -1,0 +1,165 @@
+using System.Collections;
+using Google.Protobuf;
+using Google.Protobuf.Collections;
+using Grpc.Core;
+using WeightSwarm.Control.Client;
+using WeightSwarm.Control.Lookup;
+using WeightSwarm.Control.Replies;
+using WeightSwarm.Control.Server;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Export.Restore;
+using WeightSwarm.Node.Networking.Torrents;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Control.Restoring;
+
+/// <summary>Handles <c>restore</c>, including <c>--verify</c> and <c>--drill</c>.</summary>
+internal sealed class RestoreHandler(
+    ModelLookup lookup, ModelFileLookup files, ModelRestorer restorer, TestRestoreService testRestores,
+    MonthlyTrafficCounter traffic, Clock clock) : IControlHandler
+{
+    private const int MaxGlobs = 1024;
+
+    public IEnumerable<Rpc> Rpcs => [new("Restore", RestoreAsync), new("Transfer", TransferAsync)];
+
+    public async Task RestoreAsync(
+        RestoreRequest request, IServerStreamWriter<RestoreEvent> responseStream, CancellationToken cancellation)
+    {
+        var started = clock.Now;
+        CheckRestore(request);
+        if (!request.Verify && traffic.GetUsage().IsCapReached)
+            await responseStream.WriteAsync(
+                new RestoreEvent { Progress = new V1.RestoreProgress { Phase = RestorePhase.OverCap.ToName() } },
+                cancellation);
+        var stream = new ThrottledProgressStream<RestoreEvent>(responseStream, clock.Time);
+        void Report(Export.Restore.RestoreProgress p) => stream.Offer(new RestoreEvent { Progress = MapProgress(p) });
+        var (entry, globs, proposal) = request is { Drill: true, Model: "" }
+            ? (testRestores.PickRandom(await lookup.ListCataloguedAsync(cancellation), request.Folder), [], null)
+            : await files.FindOrProposedAsync(request.Model, request.Files, cancellation);
+        RestoreResult result;
+        if (request.Drill) result = await DrillAsync(entry, request.Folder, Report, cancellation);
+        else
+        {
+            var job = new RestoreJob(entry, Path.GetFullPath(request.Folder), globs) { OnlyVerifies = request.Verify };
+            var outcome = await restorer.RestoreAsync(job, Report, cancellation);
+            result = RestoreReplyMapper.Map(job.Folder, outcome, inspects: proposal is not null);
+        }
+        result.Milliseconds = (ulong)clock.Now.Since(started);
+        result.Model = await lookup.DescribeAsync(entry, cancellation);
+        if (proposal is not null) result.Model.State = ModelState.Proposed.ToName();
+        await stream.FinishAsync(new RestoreEvent { Result = result });
+    }
+
+    /// <summary>
+    /// Streams a model's metadata and pieces to the CLI (<see cref="StreamingRestoreClient"/>), which writes the
+    /// restored files.
+    /// </summary>
+    public async Task TransferAsync(
+        IAsyncStreamReader<TransferRequest> requests, IServerStreamWriter<TransferEvent> responseStream,
+        CancellationToken cancellation)
+    {
+        if (!await requests.MoveNext(cancellation)) return;
+        CheckGlobs(requests.Current.Files);
+        var (entry, globs, proposal) =
+            await files.FindOrProposedAsync(requests.Current.Model, requests.Current.Files, cancellation);
+        var (content, proof) = await restorer.DescribeAsync(entry, cancellation);
+        var model = await lookup.DescribeAsync(entry, cancellation);
+        if (proposal is not null) model.State = ModelState.Proposed.ToName();
+        await responseStream.WriteAsync(new TransferEvent
+        {
+            Offer = new TransferOffer
+            {
+                Model = model,
+                Entry = RecordBodyCodec.MapEntry(entry).ToByteString(),
+                Manifest = UnsafeByteOperations.UnsafeWrap(content.Manifest.ToBytes()),
+                Metainfo = UnsafeByteOperations.UnsafeWrap(content.Metainfo.ToEngineBytes()),
+                Files = { globs.Select(glob => glob.Pattern) },
+                Proof = UnsafeByteOperations.UnsafeWrap(proof?.Proof?.Proof.ToBytes() ?? []),
+                ProofProblem = proof?.Problem ?? "",
+                ProofRejected = proof?.IsRejected ?? false,
+                Catalogued = model.GetState() == ModelState.Active || proposal is not null,
+                OverCap = traffic.GetUsage().IsCapReached,
+            },
+        }, cancellation);
+        // The command may hash files for hours between requests, which must not delay the daemon's shutdown.
+        while (await restorer.RunUntilStoppedAsync(entry, token => requests.MoveNext(token), cancellation))
+        {
+            var bits = requests.Current.Pieces.ToByteArray();
+            if (bits.Length != (entry.Pieces + 7) / 8)
+                throw CommandException.Usage(
+                    ErrorCode.BadPieces,
+                    $"{entry.Model} has {entry.Pieces} pieces, but the request's piece bitmap has {bits.Length} bytes");
+            var wanted = new BitArray(bits);
+            var sender = new PieceSender(content, Enumerable.Range(0, entry.Pieces).Where(wanted.Get), responseStream);
+            var fetched = await restorer.SendAsync(content, sender, requests.Current.StagingFolder, cancellation);
+            await responseStream.WriteAsync(
+                new TransferEvent { Done = new TransferDone { BytesFetched = (ulong)fetched } }, cancellation);
+        }
+    }
+
+    private static void CheckRestore(RestoreRequest request)
+    {
+        if (request.Drill && (request.Verify || request.Files.Count > 0))
+            throw CommandException.Usage(
+                ErrorCode.BadDrill,
+                "--drill restores a complete model, so it cannot be combined with --verify or --files");
+        if (!(request.Drill && request.Folder.Length == 0) && !Path.IsPathRooted(request.Folder))
+            throw CommandException.Usage(ErrorCode.BadPath, $"{request.Folder} is not an absolute path");
+        if (request.Folder.Length > 0) CheckSandbox(request.Folder, request.Verify);
+        CheckGlobs(request.Files);
+    }
+
+    private static void CheckGlobs(RepeatedField<string> globs)
+    {
+        if (globs.Count > MaxGlobs)
+            throw CommandException.Usage(
+                ErrorCode.TooManyGlobs, $"--files is given {globs.Count} times; the limit is {MaxGlobs}");
+        foreach (var pattern in globs) _ = ParseGlob(pattern);
+    }
+
+    private static void CheckSandbox(string folder, bool isReadOnly)
+    {
+        var sandbox = ServiceSandbox.Detect();
+        if (!isReadOnly && sandbox.ExplainNotWritable(folder) is { } notWritable)
+            throw CommandException.NotWritable(notWritable);
+        if (isReadOnly && sandbox.ExplainNotReadable(folder) is { } notReadable)
+            throw CommandException.NotReadable(notReadable);
+    }
+
+    private async Task<RestoreResult> DrillAsync(
+        CatalogueEntry entry, string into, Action<Export.Restore.RestoreProgress> report,
+        CancellationToken cancellation)
+    {
+        var record = await testRestores.RunAsync(entry, into, report, cancellation);
+        return new() { Files = (uint)entry.Files, Bytes = (ulong)record.Bytes, Drill = MapTestRestore(record) };
+    }
+
+    internal static DrillInfo MapTestRestore(TestRestoreResult record) => new()
+    {
+        AtMs = (ulong)record.AtMs,
+        Milliseconds = (ulong)record.TookMs,
+        Bytes = (ulong)record.Bytes,
+        Ok = record.Ok,
+        Outcome = record.Outcome,
+    };
+
+    private static V1.RestoreProgress MapProgress(Export.Restore.RestoreProgress p) => new()
+    {
+        Phase = p.Phase.ToName(),
+        BytesDone = (ulong)p.Bytes,
+        BytesTotal = (ulong)p.TotalBytes,
+        Sources = (uint)p.Sources,
+        BytesPerSecond = (ulong)p.BytesPerSecond,
+        File = p.File,
+    };
+
+    internal static FileGlob ParseGlob(string pattern) => pattern.Length is > 0 and <= ModelPath.MaxPathBytes
+        ? new FileGlob(pattern)
+        : throw CommandException.Usage(
+            ErrorCode.BadGlob,
+            $"a glob must have 1 to {ModelPath.MaxPathBytes} characters, but one has {pattern.Length}");
+}

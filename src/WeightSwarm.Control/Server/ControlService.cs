@@ -1,0 +1,130 @@
+using Grpc.Core;
+using WeightSwarm.Platform.Disks;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
+using WeightSwarm.Torrent;
+
+namespace WeightSwarm.Control.Server;
+
+/// <summary>
+/// Builds the gRPC service of the control socket from its handlers. During startup, every call is rejected with an
+/// error that shows the progress. Expected failures become statuses that carry the CLI's exit code; other exceptions
+/// reach the client without details.
+/// </summary>
+public sealed class ControlService(IEnumerable<IControlHandler> handlers, StartupProgress startup) : ServiceBinderBase
+{
+    // Long enough for most daemons to finish starting.
+    private static readonly TimeSpan _startupWait = TimeSpan.FromSeconds(1);
+
+    private readonly ServerServiceDefinition.Builder _service = ServerServiceDefinition.CreateBuilder();
+
+    private readonly Dictionary<string, Delegate> _unbound =
+        handlers.SelectMany(handler => handler.Rpcs).ToDictionary(rpc => rpc.Name, rpc => rpc.Method);
+
+    /// <summary>Binds every RPC of control.proto. Call it once.</summary>
+    /// <exception cref="InvalidOperationException">The handlers do not match control.proto.</exception>
+    internal ServerServiceDefinition Build()
+    {
+        // The generated code calls AddMethod with the types of each RPC, so no reflection is needed.
+        V1.Control.BindService(this, serviceImpl: null);
+        return _unbound.Count == 0 ? _service.Build() : throw CreateMismatchError(_unbound.Keys.First());
+    }
+
+    /// <inheritdoc/>
+    public override void AddMethod<TRequest, TResponse>(
+        Method<TRequest, TResponse> method, UnaryServerMethod<TRequest, TResponse>? handler)
+    {
+        Func<TRequest, ServerCallContext, Task<TResponse>> run = Take(method) switch
+        {
+            Func<TResponse> get => (_, _) => Task.FromResult(get()),
+            Func<TRequest, TResponse> get => (request, _) => Task.FromResult(get(request)),
+            Func<TRequest, Task<TResponse>> get => (request, _) => get(request),
+            Func<CancellationToken, Task<TResponse>> get => (_, call) => get(call.CancellationToken),
+            Func<TRequest, CancellationToken, Task<TResponse>> get =>
+                (request, call) => get(request, call.CancellationToken),
+            Func<TRequest, ServerCallContext, Task<TResponse>> get => get,
+            _ => throw CreateMismatchError(method.Name),
+        };
+        _service.AddMethod(
+            method, (TRequest request, ServerCallContext call) => InvokeAsync(() => run(request, call)).Unwrap());
+    }
+
+    /// <inheritdoc/>
+    public override void AddMethod<TRequest, TResponse>(
+        Method<TRequest, TResponse> method, ServerStreamingServerMethod<TRequest, TResponse>? handler) =>
+        _service.AddMethod(
+            method, new ServerStreamingServerMethod<TRequest, TResponse>(BindStream<TRequest, TResponse>(method)));
+
+    /// <inheritdoc/>
+    public override void AddMethod<TRequest, TResponse>(
+        Method<TRequest, TResponse> method, DuplexStreamingServerMethod<TRequest, TResponse>? handler) =>
+        _service.AddMethod(method, new DuplexStreamingServerMethod<TRequest, TResponse>(
+            BindStream<IAsyncStreamReader<TRequest>, TResponse>(method)));
+
+    private Func<TInput, IServerStreamWriter<TEvent>, ServerCallContext, Task> BindStream<TInput, TEvent>(
+        IMethod method) => Take(method) switch
+        {
+            Func<TInput, IServerStreamWriter<TEvent>, CancellationToken, Task> run =>
+                (input, events, call) => InvokeAsync(() => run(input, events, call.CancellationToken)),
+            Func<TInput, IServerStreamWriter<TEvent>, ServerCallContext, Task> run =>
+                (input, events, call) => InvokeAsync(() => run(input, events, call)),
+            _ => throw CreateMismatchError(method.Name),
+        };
+
+    private Delegate? Take(IMethod method) => _unbound.Remove(method.Name, out var found) ? found : null;
+
+    private static InvalidOperationException CreateMismatchError(string name) =>
+        new($"the RPC {name} needs a definition in control.proto and a handler with a matching signature");
+
+    /// <summary>Runs a handler if the daemon is ready, and returns its completed task.</summary>
+    private async Task<TTask> InvokeAsync<TTask>(Func<TTask> handler)
+        where TTask : Task
+    {
+        await startup.Ready.WaitAsync(_startupWait).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        // Scripts wait for a daemon by retrying until a command succeeds, so this must fail as it does without one.
+        if (!startup.Ready.IsCompleted)
+            throw new RpcException(
+                new Status(StatusCode.Unavailable, $"the daemon is starting ({startup.Describe()}); try again shortly"),
+                new Metadata { { ControlChannel.StartingTrailer, startup.Describe() } });
+        try
+        {
+            var task = handler();
+            await task;
+            return task;
+        }
+        catch (Exception e) when (ToExpectedError(e) is { } error)
+        {
+            throw ToRpc(error);
+        }
+    }
+
+    /// <summary>Returns the error to report for a handler's exception; null if the exception is a bug.</summary>
+    public static CommandException? ToExpectedError(Exception e) => e switch
+    {
+        CommandException expected => expected,
+        IOException when Disk.Classify(e) == DiskError.Full =>
+            new CommandException(CommandExitCode.NoSpace, ErrorCode.NoSpace, $"{e.Message}; free some space"),
+        IOException or UnauthorizedAccessException or TorrentEngineException =>
+            new CommandException(CommandExitCode.Failure, ErrorCode.Failure, e.Message),
+        _ => null,
+    };
+
+    private static RpcException ToRpc(CommandException e) => new(
+        new Status(ToStatusCode(e.Exit), e.Message),
+        new Metadata
+        {
+            { "weightswarm-exit", ((int)e.Exit).ToString(CultureInfo.InvariantCulture) },
+            { "weightswarm-code", e.Code.ToName() },
+        });
+
+    private static StatusCode ToStatusCode(CommandExitCode exit) => exit switch
+    {
+        CommandExitCode.Usage => StatusCode.InvalidArgument,
+        CommandExitCode.NotFound => StatusCode.NotFound,
+        CommandExitCode.Refused => StatusCode.FailedPrecondition,
+        CommandExitCode.VerificationFailed => StatusCode.DataLoss,
+        CommandExitCode.Incomplete => StatusCode.DeadlineExceeded,
+        CommandExitCode.NoSpace => StatusCode.ResourceExhausted,
+        _ => StatusCode.Unknown,
+    };
+}

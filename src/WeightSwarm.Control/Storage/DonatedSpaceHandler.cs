@@ -1,0 +1,118 @@
+using WeightSwarm.Control.Networks;
+using WeightSwarm.Control.Server;
+using WeightSwarm.Node.Lifecycle.Recovery;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Control.Storage;
+
+/// <summary>Handles <c>donate</c>.</summary>
+public sealed class DonatedSpaceHandler(
+    SwarmHandle swarm, DonationReporter reporter, DonationLedger ledger, NodeStore store,
+    OrphanedDonationImporter importer, IReplicaOperations operations)
+    : IControlHandler
+{
+    private const ulong MaxDeadlineS = 10L * 365 * 86_400;
+    private const uint FullShare = 10_000;
+    private const long Megabyte = 1_000_000;
+
+    /// <inheritdoc/>
+    public IEnumerable<Rpc> Rpcs => [new("Donate", DonateAsync)];
+
+    /// <summary>Donates a folder, changes its size, or ends the donation if the size is 0.</summary>
+    public async Task<DonationsReply> DonateAsync(DonateRequest request, CancellationToken cancellation)
+    {
+        var sandbox = ServiceSandbox.Detect();
+        var bytes = request.Share == 0 ? (long)Math.Min(request.Bytes, long.MaxValue) : ComputeShareBytes(request);
+        if (bytes > 0 && sandbox.ExplainNotPersistent(request.Path) is { } notPersistent)
+            throw CommandException.NotWritable(notPersistent);
+        if (request.TakeOver && (bytes == 0 || request.DeadlineS > 0))
+            throw CommandException.Usage(
+                ErrorCode.BadTakeOver,
+                "--take-over reuses another node's donated folder and keeps all its models, so it " +
+                "requires a size above 0 and cannot be used with --deadline, which is for taking space back");
+
+        List<string> warnings = [];
+        var result = request.TakeOver ? await importer.RunAsync(bytes, request.Path, warnings, cancellation)
+            : await operations.ChangeDonationAsync(bytes, request.Path, ComputeDeadline(store, request.DeadlineS))
+                .WaitAsync(cancellation);
+        if (result.Accepted)
+        {
+            var reply = await reporter.GetDonationsAsync(cancellation);
+            if (result.Warning.Length > 0) reply.Warnings.Add(result.Warning);
+            reply.Warnings.AddRange(warnings);
+            if (request.TakeOver && result.Outcome == DonateOutcome.Created)
+                reply.Notes.Add(
+                    $"{result.Message}. Its parts count as copies once they are verified: see `weightswarm ls`");
+            if (result.Outcome is DonateOutcome.Forgotten or DonateOutcome.Moved) reply.Notes.Add(result.Message);
+            if (bytes > 0) reply.Notes.AddRange(FailureDomainWarnings.Build(await swarm.GetViewAsync(cancellation)));
+            return reply;
+        }
+        // A folder that the sandbox hides causes misleading errors: too small, wrong owner or missing.
+        var isKnown = result.Outcome is DonateOutcome.Unavailable or DonateOutcome.Overlaps
+            or DonateOutcome.SmallerThanContents || result.Outcome == DonateOutcome.NotFound && !request.TakeOver;
+        if (!isKnown && Path.IsPathRooted(request.Path) && sandbox.ExplainNotWritable(request.Path) is { } notWritable)
+            throw CommandException.NotWritable(notWritable);
+        throw ToError(result);
+    }
+
+    /// <summary>
+    /// Converts the requested percentage of the volume's free space to bytes, rounded down to whole megabytes.
+    /// </summary>
+    private long ComputeShareBytes(DonateRequest request)
+    {
+        if (request.Share > FullShare)
+            throw CommandException.Usage(
+                ErrorCode.BadShare,
+                $"cannot donate {request.Share / 100}.{request.Share % 100:00} % of the free space: use at most 100 %");
+        var free = ledger.GetMaxQuota(request.Path);
+        var bytes = (long)((Int128)free * request.Share / FullShare) / Megabyte * Megabyte;
+        // The contents of a folder that is taken over come on top of the share, since they are not free space.
+        if (request.TakeOver && ledger.Find(request.Path) is null)
+        {
+            var path = ExistingDonation.Locate(request.Path.Length == 0 ? ledger.DefaultPath : request.Path);
+            var used = DonationStructure.CountBytes(path, CancellationToken.None);
+            bytes = Math.Max(used, (bytes + used) / Megabyte * Megabyte);
+        }
+        if (bytes > 0) return bytes;
+        // A folder that the sandbox hides seems to have no space.
+        if (Path.IsPathRooted(request.Path) && ledger.Find(request.Path) is null
+            && ServiceSandbox.Detect().ExplainNotWritable(request.Path) is { } notWritable)
+            throw CommandException.NotWritable(notWritable);
+        var folder = request.Path.Length == 0 ? "the default folder" : request.Path;
+        throw new CommandException(
+            CommandExitCode.NoSpace, ErrorCode.NoRoom,
+            $"nothing can be donated in {folder}: all free space on its volume is " +
+            "reserved or already donated. Free some space there, or choose another disk");
+    }
+
+    /// <summary>Converts <c>--deadline</c> to the time at which it ends; null for 0, which means none.</summary>
+    internal static long? ComputeDeadline(NodeStore store, ulong seconds)
+    {
+        if (seconds > MaxDeadlineS)
+            throw CommandException.Usage(
+                ErrorCode.BadDeadline, $"a deadline of {seconds} seconds exceeds the limit of ten years");
+        return seconds == 0 ? null : store.Deadlines.StartTimer() + (long)seconds * 1000;
+    }
+
+    private static CommandException ToError(DonateResult result) => result.Outcome switch
+    {
+        DonateOutcome.NotFound =>
+            new CommandException(CommandExitCode.NotFound, ErrorCode.NoSuchDonation, result.Message),
+        DonateOutcome.BadPath => new CommandException(CommandExitCode.Usage, ErrorCode.BadPath, result.Message),
+        DonateOutcome.TooLargeForVolume =>
+            new CommandException(CommandExitCode.NoSpace, ErrorCode.TooLarge, result.Message),
+        DonateOutcome.SmallerThanContents =>
+            new CommandException(CommandExitCode.Refused, ErrorCode.TooSmall, result.Message),
+        DonateOutcome.NotOnVolume =>
+            new CommandException(CommandExitCode.Refused, ErrorCode.NotOnVolume, result.Message),
+        DonateOutcome.NotWritable or DonateOutcome.Unavailable =>
+            new CommandException(CommandExitCode.Failure, ErrorCode.NotWritable, result.Message),
+        _ => new CommandException(CommandExitCode.Refused, ErrorCode.Refused, result.Message),
+    };
+}

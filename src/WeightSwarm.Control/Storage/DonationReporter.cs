@@ -1,0 +1,103 @@
+using WeightSwarm.Control.Replies;
+using WeightSwarm.Control.Server;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Platform.Runtime;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Control.Storage;
+
+/// <summary>Handles <c>donations</c>: the donated folders, the pending handovers and the trash.</summary>
+public sealed class DonationReporter(
+    SwarmHandle swarm, Clock clock, NetworkMembershipService network, DonationLedger ledger,
+    IReadOnlyReplicaTable table, NodeStore store) : IControlHandler, IStatusSource
+{
+    /// <inheritdoc/>
+    public IEnumerable<Rpc> Rpcs => [new("Donations", GetDonationsAsync)];
+
+    /// <inheritdoc/>
+    public Task AddStatusAsync(StatusReply reply, CancellationToken cancellation)
+    {
+        reply.Donations.AddRange(ListDonations());
+        return Task.CompletedTask;
+    }
+
+    /// <summary>Describes the donated folders, using a recent state if a disk is slow.</summary>
+    public IEnumerable<DonationInfo> ListDonations() => ledger.GetRecentStatus().Select(Map);
+
+    internal async Task<DonationsReply> GetDonationsAsync(CancellationToken cancellation)
+    {
+        var reply = new DonationsReply { DefaultPath = ledger.Find(path: null)?.Path ?? ledger.DefaultPath };
+        reply.Donations.AddRange(ListDonations());
+        var (snapshot, releases) = await ReleaseReplyMapper.ReadAsync(swarm, cancellation);
+        var view = snapshot?.View;
+        reply.Releases.AddRange(ReleaseReplyMapper.Map(releases, view));
+        reply.Advice.AddRange(
+            BlockedDrainExplainer.Build(view, releases, reply.Donations, network.IsFounder, clock.Now));
+        reply.Releases.AddRange(ReleaseReplyMapper.ListUnlisted(table));
+        reply.Trash.AddRange(ListTrash());
+        return reply;
+    }
+
+    internal async Task<DrainReply> GetDrainAsync(CancellationToken cancellation)
+    {
+        var (drain, donations) = (store.Values.Drain.Get(), await GetDonationsAsync(cancellation));
+        var isFounder = network.IsFounder;
+        return new DrainReply
+        {
+            Draining = drain is not null,
+            SinceMs = (ulong)(drain?.SinceMs ?? 0),
+            DeadlineMs = (ulong)(store.Deadlines.ToUnixMs(drain?.DeadlineMs) ?? 0),
+            SlicesLeft = (uint)donations.Donations.Sum(d => d.SlicesHeld + d.SlicesCached),
+            BytesLeft = (ulong)donations.Donations.Sum(d => (long)(d.BytesHeld + d.CachedBytes)),
+            SlicesInPlace = (uint)table.CountInPlace(),
+            Donations = { donations.Donations },
+            Releases = { donations.Releases },
+            Trash = { donations.Trash },
+            Advice = { BlockedDrainExplainer.Build(await swarm.GetViewAsync(cancellation), isFounder, clock.Now) },
+        };
+    }
+
+    private IEnumerable<TrashInfo> ListTrash()
+    {
+        var trashMs = swarm.Timings.TrashMs;
+        return store.Trash.List()
+            .Select(item => item with { TrashedMs = store.Deadlines.ToUnixMs(item.TrashedMs)!.Value })
+            .GroupBy(item => (item.Key, item.Reason))
+            .Select(group =>
+                ReleaseReplyMapper.MapTrash([.. group], table.GetContent(group.Key.Key.Model)?.Entry, trashMs));
+    }
+
+    private IEnumerable<long> ListCachedSizes(CachedSliceLruOrder marks, Guid donation) =>
+        table.Find(marks.Model) is not { } replica ? [] : replica.Held.Slices
+            .Where(slice => marks.LastReads.ContainsKey(slice) && replica.GetFolder(slice).Donation == donation)
+            .Select(replica.Entry.GetSliceBytes);
+
+    private DonationInfo Map(DonationStatus status)
+    {
+        var (held, heldBytes, trash, trashBytes) = table.CountSlices(status.Donation.Id);
+        var cached = store.Cache.List().SelectMany(marks => ListCachedSizes(marks, status.Donation.Id)).ToList();
+        return new DonationInfo
+        {
+            Path = status.Donation.Path,
+            QuotaBytes = (ulong)status.Donation.QuotaBytes,
+            ReserveBytes = (ulong)status.Donation.ReserveBytes,
+            UsedBytes = (ulong)status.UsedBytes,
+            VolumeFreeBytes = (ulong)status.VolumeFreeBytes,
+            State = status.State.ToName(),
+            Reason = status.Reason,
+            DeadlineMs = (ulong)(store.Deadlines.ToUnixMs(status.Donation.DeadlineMs) ?? 0),
+            SlicesCached = (uint)cached.Count,
+            CachedBytes = (ulong)cached.Sum(),
+            // A slice may have arrived between the two counts.
+            SlicesHeld = (uint)Math.Max(0, held - cached.Count),
+            BytesHeld = (ulong)Math.Max(0, heldBytes - cached.Sum()),
+            SlicesTrash = (uint)trash,
+            TrashBytes = (ulong)trashBytes,
+        };
+    }
+}

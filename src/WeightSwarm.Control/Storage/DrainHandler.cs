@@ -1,0 +1,33 @@
+using WeightSwarm.Control.Server;
+using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Platform.Runtime;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Control.Storage;
+
+/// <summary>Handles <c>drain</c>, which moves all of this node's replicas to other nodes.</summary>
+internal sealed class DrainHandler(
+    NodeDescriptionPublisher description, ReplicaWorkQueue replicas, DonationReporter reporter, NodeStore store,
+    Clock clock) : IControlHandler
+{
+    public IEnumerable<Rpc> Rpcs => [new("Drain", DrainAsync)];
+
+    public async Task<DrainReply> DrainAsync(DrainRequest request, CancellationToken cancellation)
+    {
+        if (store.Membership.Get() is null) throw SwarmHandle.NoNetwork();
+        var known = store.Values.Drain.Get();
+        if (request.Action == DrainAction.Start)
+            description.SetDrain(new NodeDrainRequest(
+                known?.SinceMs ?? clock.Now.UnixMs, DonatedSpaceHandler.ComputeDeadline(store, request.DeadlineS)));
+        else if (request.Action == DrainAction.Cancel && known is not null) description.SetDrain(null);
+        // A second cancel restores the slices that were still moving to the trash during the first.
+        var restored = request.Action == DrainAction.Cancel
+            ? await replicas.EndDrainAsync().WaitAsync(cancellation) : 0;
+        var reply = await reporter.GetDrainAsync(cancellation);
+        reply.SlicesBack = (uint)restored;
+        return reply;
+    }
+}

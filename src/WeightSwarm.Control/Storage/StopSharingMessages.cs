@@ -1,0 +1,44 @@
+using WeightSwarm.Control.Replies;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Control.Storage;
+
+/// <summary>Describes the effects of <c>unshare</c>, for the CLI and the dashboard.</summary>
+public static class StopSharingMessages
+{
+    /// <summary>Describes how much a previewed <c>unshare --now</c> would delete.</summary>
+    public static string DescribeDeletion(UnshareReply preview) =>
+        $"This deletes {FormatAmount(preview)} of {preview.Name}@{preview.Revision} from donated folders.";
+
+    /// <summary>Describes the copies that would remain on other nodes after <c>unshare --now</c>.</summary>
+    public static string DescribeOtherCopies(UnshareReply preview) => preview switch
+    {
+        { HasOtherCopies: false } =>
+            "This node cannot tell whether other nodes have it. If this is the last copy, the model will be lost.",
+        { OtherCopies: 0 } =>
+            $"This node has the last online copy of {Plural.Format(preview.SlicesOnlyHere, "part")}. Unless " +
+            "another copy appears, the network loses the model.",
+        _ => "At last report, each part of the model was on at least " +
+            $"{Plural.Format(preview.OtherCopies, "other node")}.",
+    };
+
+    /// <summary>Describes what happens to the model's files, in sentences without a final full stop.</summary>
+    public static IEnumerable<string> DescribeEffects(UnshareReply reply)
+    {
+        foreach (var folder in reply.Folders) yield return $"Your files in {folder} are unchanged";
+        foreach (var folder in reply.PendingFolders)
+            yield return $"{folder} will be deleted once its disk is available and writable: see `weightswarm status`";
+        if (reply is { Deletes: true, InDonation: true, PendingFolders.Count: 0 })
+            yield return $"Deleted {FormatAmount(reply)} from donated folders";
+        if (reply is { Deletes: false, SlicesLeft: > 0 })
+            yield return $"{Plural.Format(reply.SlicesLeft, "part")} in donated folders, " +
+                $"{ByteSize.FormatCompact(reply.BytesLeft)}, "
+                + (reply.GetState() is ModelState.Local or ModelState.Proposed
+                    ? "will stay: no node copies a model that is not in the catalogue, and this may be the last copy"
+                    : "will be deleted once other nodes' copies are audited: `weightswarm donations` shows the " +
+                        "progress");
+    }
+
+    private static string FormatAmount(UnshareReply reply) => reply.SlicesDeleted == 0 ? "the unverified parts"
+        : $"{Plural.Format(reply.SlicesDeleted, "part")} ({ByteSize.FormatCompact(reply.BytesDeleted)})";
+}

@@ -1,0 +1,105 @@
+using Grpc.Core;
+using WeightSwarm.Control.Lookup;
+using WeightSwarm.Control.Server;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Replicas;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Node.Storage.Scrub;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Control.Storage;
+
+/// <summary>Handles <c>verify</c>.</summary>
+internal sealed class VerifyHandler(
+    ModelLookup lookup, Clock clock, OnDemandModelVerifier verifier, NodeStore store, IReadOnlyReplicaTable table,
+    IReplicaOperations operations) : IControlHandler
+{
+    public IEnumerable<Rpc> Rpcs => [new("Verify", VerifyAsync)];
+
+    public async Task VerifyAsync(
+        VerifyRequest request, IServerStreamWriter<VerifyEvent> responseStream, CancellationToken cancellation)
+    {
+        var started = clock.Now;
+        var stream = new ThrottledProgressStream<VerifyEvent>(responseStream, clock.Time);
+        var only = request.Model.Length == 0 ? (Hash256?)null
+            : (await lookup.FindForCheckAsync(request.Model, cancellation)).ModelId;
+        await operations.InspectAsync(only, cancellation);
+        var models = await verifier.RunAsync(
+            only, step => stream.Offer(new VerifyEvent { Progress = MapProgress(step) }), cancellation);
+        var unreadable = table.UnavailableFolders
+            .Where(folder => folder.UnreadablePath is not null && (only is null || folder.Key.Model == only)).ToList();
+        if (only is not null && models.Count + unreadable.Count == 0)
+            throw new CommandException(
+                CommandExitCode.NotFound, ErrorCode.NotHeld,
+                $"this node has no part of {request.Model} to verify; `weightswarm show " +
+                $"{ShellQuoting.Quote(request.Model)}` lists its holders");
+        var result = new VerifyResult { Milliseconds = (ulong)clock.Now.Since(started) };
+        foreach (var model in models) result.Models.Add(await MapResultAsync(model, cancellation));
+        foreach (var folder in unreadable)
+            if (store.Entries.Get(folder.Key.Model) is { } entry)
+                result.Models.Add(await MapUnreadableAsync(entry, folder, cancellation));
+        await stream.FinishAsync(new VerifyEvent { Result = result });
+    }
+
+    private async Task<VerifiedModel> MapResultAsync(ModelVerificationResult holding, CancellationToken cancellation)
+    {
+        var content = holding.Model.Content;
+        var result = new VerifiedModel
+        {
+            Model = await lookup.DescribeAsync(content.Entry, cancellation),
+            Folder = holding.Model.Root,
+            Slices = (uint)holding.Model.Held.Count,
+            SlicesDoubted = (uint)(holding.Model.Suspect.Count + holding.Model.Repairing.Count),
+            Bytes = (ulong)holding.Bytes,
+        };
+        result.Bad.AddRange(holding.Bad.Select(bad => new BadPieceInfo
+        {
+            Path = bad.Path,
+            Slice = (uint)content.Entry.GetSliceIndex(bad.Piece),
+            Piece = (uint)bad.Piece,
+            Bytes = (ulong)content.Metainfo.GetPieceBytes(bad.Piece),
+            Fault = FormatFault(bad.Fault),
+            Detail = bad.Detail,
+            Mending = !holding.Model.InPlace && table.FindFolder(holding.Model.Key) is { IsWritable: true }
+                && bad.Fault != PieceFault.Unreadable && !bad.IsInconclusive,
+        }));
+        return result;
+    }
+
+    private async Task<VerifiedModel> MapUnreadableAsync(
+        CatalogueEntry entry, UnavailableFolder folder, CancellationToken cancellation) => new()
+        {
+            Model = await lookup.DescribeAsync(entry, cancellation),
+            Folder = folder.Key.Folder,
+            Bad =
+            {
+                new BadPieceInfo
+                {
+                    Path = Path.GetRelativePath(folder.Key.Folder, folder.UnreadablePath!).Split('/', 2)[^1],
+                    Fault = FormatFault(PieceFault.AccessDenied),
+                    Detail = $"{folder.UnreadablePath} cannot be read: permission denied",
+                },
+            },
+        };
+
+    private static string FormatFault(PieceFault fault) => fault switch
+    {
+        PieceFault.HashMismatch => "wrong",
+        PieceFault.Hole => "hole",
+        PieceFault.Truncated => "cut",
+        PieceFault.Missing => "missing",
+        PieceFault.NotAFile => "not-a-file",
+        PieceFault.Unreadable => "unreadable",
+        _ => "refused",
+    };
+
+    private static VerifyProgress MapProgress(VerificationProgress step) => new()
+    {
+        Model = step.Model,
+        BytesDone = (ulong)step.Bytes,
+        BytesTotal = (ulong)step.TotalBytes,
+    };
+}

@@ -1,0 +1,270 @@
+using System.Text.Json;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+
+namespace WeightSwarm.Export.Endpoint;
+
+/// <summary>
+/// A read-only, Hugging Face-compatible endpoint, so that tools need only this node's address in <c>HF_ENDPOINT</c>.
+/// Thread-safe.
+/// </summary>
+public sealed class HuggingFaceApiEndpoint(
+    ServedModelLibrary library, ModelFileRequestHandler files, InferenceTaskMetadataReader tasks,
+    OllamaRegistryHandler ollama, HuggingFaceFallbackProxy fallback)
+{
+    /// <summary>Maximum bytes buffered for a client, so that disk reads overlap with sending.</summary>
+    public const int ReadAheadBytes = 4 << 20;
+
+    private const int MaxListed = 1000;
+
+    /// <summary>Answers one request. Expected failures become error responses.</summary>
+    public async Task HandleAsync(HttpContext context)
+    {
+        try
+        {
+            await RouteAsync(context);
+        }
+        catch (Exception e) when (e is ModelEndpointException or IOException or UnauthorizedAccessException)
+        {
+            var error = e as ModelEndpointException
+                ?? ModelEndpointException.Unavailable($"cannot read the data right now: {e.Message}");
+            if (context.Response.HasStarted) context.Abort();
+            else await HuggingFaceResponseWriter.WriteErrorAsync(context, error);
+        }
+        catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested)
+        {
+            // The client disconnected.
+        }
+    }
+
+    private async Task RouteAsync(HttpContext context)
+    {
+        var request = context.Request;
+        if (CrossSiteRequestDetector.IsCrossSite(request))
+            throw new ModelEndpointException(
+                StatusCodes.Status403Forbidden, "",
+                "web pages on other sites may not use this node; paste the URL into the address bar, or use curl");
+        context.Response.Headers["Cross-Origin-Resource-Policy"] = "same-origin";
+        var parts = HuggingFaceRequestPath.GetSegments(request);
+        var isRead = HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method)
+            || HttpMethods.IsPost(request.Method) && ProxiedHuggingFaceRoutes.IsPathsInfo(parts);
+        if (!isRead) throw CreateReadOnlyError(StatusCodes.Status405MethodNotAllowed);
+        await fallback.PrepareAsync(context);
+        try
+        {
+            if (OllamaRegistryHandler.IsRoute(parts)) await ollama.HandleAsync(context, parts);
+            else if (HuggingFaceRequestPath.Parse(parts) is { } target) await HandleModelAsync(context, target);
+            else await HandleOtherAsync(context, parts);
+        }
+        catch (ModelEndpointException error) when (error.IsUncatalogued)
+        {
+            if (!fallback.IsEnabled && ProxiedHuggingFaceRoutes.IsForwardable(parts))
+                throw error.WithRemedy(HuggingFaceFallbackProxy.Remedy);
+            if (!error.IsUnknownRevision || !await fallback.ForwardAsync(context)) throw;
+        }
+    }
+
+    private async Task HandleModelAsync(HttpContext context, HuggingFaceRequestPath target)
+    {
+        var cancellation = context.RequestAborted;
+        if (target.Operation is "refs" or "auth-check")
+        {
+            var revisions = await library.GetRevisionsAsync(target.Model, cancellation);
+            if (target.Path.Length > 0) throw CreateReadOnlyError(StatusCodes.Status403Forbidden);
+            // llama.cpp takes main's commit from this list.
+            if (revisions[0].IsOffMain && target.Operation == "refs"
+                && await fallback.TryForwardAsync(context, new(HuggingFaceRequestPath.GetSegments(context.Request))))
+                return;
+            await (target.Operation == "refs"
+                ? HuggingFaceResponseWriter.WriteJsonAsync(
+                    context, json => HuggingFaceApiJsonWriter.WriteRefs(json, revisions))
+                : HuggingFaceResponseWriter.WriteBytesAsync(context, "text/plain", "OK"u8.ToArray()));
+            return;
+        }
+        var named = await library.FindAsync(
+            target.Model, target.Revision.Length > 0 ? target.Revision : "main", cancellation);
+        try
+        {
+            var revision = await library.OpenAsync(named, cancellation);
+            var isForwarded = revision.MayLackQuantisations
+                ? await TryForwardQuantisationAsync(context, revision, target)
+                : await NeedsHubAsync(context, revision, target) && await TryForwardAsync(context, named, target);
+            if (isForwarded) return;
+            if (target.IsApi) await HandleApiAsync(context, revision, target);
+            else await files.HandleAsync(context, revision, target);
+        }
+        catch (ModelEndpointException error) when (error.IsUnavailable && !context.Response.HasStarted)
+        {
+            if (!await TryForwardAsync(context, named, target)) throw;
+        }
+    }
+
+    /// <summary>Whether the request may concern files that exist on Hugging Face but were not catalogued.</summary>
+    private static async Task<bool> NeedsHubAsync(
+        HttpContext context, ServedModelRevision revision, HuggingFaceRequestPath target) => target.Operation switch
+        {
+            "" or "revision" => revision.IsPartial,
+            "tree" when target.Path.Length == 0 => revision.IsPartial,
+            "paths-info" => (await ReadPathsAsync(context)).Paths.Any(revision.MayOmit),
+            "commits" => false,
+            // A client that got a listing or a redirect from Hugging Face needs its Xet token.
+            "xet-read-token" => true,
+            _ => revision.MayOmit(target.Path),
+        };
+
+    // Upstream branches may have moved on, and a client must not get files of two commits.
+    private async Task<bool> TryForwardAsync(
+        HttpContext context, CataloguedModelRevision revision, HuggingFaceRequestPath target) =>
+        ServedModelRevision.IsGitCommit(revision) && await fallback.TryForwardAsync(
+            context, new(ProxiedHuggingFaceRoutes.Pin(target, revision.Model, revision.Commit))
+            {
+                AccessCheck = GetAccessCheck(revision, target),
+                EditListing = target.Operation == "tree" ? listing => listing : null,
+                MayBeAbsent = target.Path.Length > 0,
+            });
+
+    // Without a commit, only GGUF files are taken from upstream: others could change how the catalogued weights load.
+    private async Task<bool> TryForwardQuantisationAsync(
+        HttpContext context, ServedModelRevision revision, HuggingFaceRequestPath target)
+    {
+        var isListing = target is { Operation: "tree", Path: "" };
+        var isNeeded = target.Operation == "paths-info" ? (await ReadPathsAsync(context)).Paths.All(revision.MayOmit)
+            : isListing || !target.IsApi && revision.MayOmit(target.Path);
+        return isNeeded && await fallback.TryForwardAsync(
+            context, new(ProxiedHuggingFaceRoutes.Pin(target, revision.Revision.Model, "main"))
+            {
+                AccessCheck = GetAccessCheck(revision.Revision, target),
+                EditListing = isListing
+                    ? hub =>
+                        UpstreamGgufListMerger.Merge(revision, json => WriteTree(json, context, revision, ""), hub)
+                    : null,
+                OwnCommit = revision.Revision.Commit,
+            });
+    }
+
+    // Hugging Face lists a gated model's files to everyone, but a client without access cannot download them.
+    private static string[]? GetAccessCheck(CataloguedModelRevision revision, HuggingFaceRequestPath target) =>
+        target.IsApi ? ProxiedHuggingFaceRoutes.GetApiPath(revision.Model, "auth-check") : null;
+
+    private void WriteTree(Utf8JsonWriter json, HttpContext context, ServedModelRevision revision, string folder)
+    {
+        var recursive = IsSet(context, "recursive");
+        var preventCaching = (revision.IsPartial || revision.MayLackQuantisations && fallback.IsEnabled)
+            && recursive && folder.Length == 0
+            && context.Request.Headers.UserAgent.ToString().Split("hf_hub/") is [_, var version, ..]
+            // These versions may take the invalid Xet hash that prevents caching for a real one.
+            && version.Split('.') is not ["1", "22" or "23" or "24" or "25" or "26", ..];
+        HuggingFaceApiJsonWriter.WriteTree(json, revision, folder, recursive, IsSet(context, "expand"), preventCaching);
+    }
+
+    private async Task HandleApiAsync(HttpContext context, ServedModelRevision revision, HuggingFaceRequestPath target)
+    {
+        Action<Utf8JsonWriter> write;
+        switch (target.Operation)
+        {
+            case "" or "revision":
+                // pipeline() names no revision. Downloads do, and must not wait for a card that they may not want.
+                var reading = tasks.ReadConfigAsync(revision, mayFetch: target.Operation == "", context);
+                var task = await tasks.ReadAsync(revision, mayFetch: target.Operation == "", context);
+                var config = await reading;
+                write = json => HuggingFaceApiJsonWriter.WriteInfo(
+                    json, revision, task, config, IsSet(context, "blobs"));
+                break;
+            case "tree":
+                write = json => WriteTree(json, context, revision, target.Path);
+                break;
+            case "commits":
+                write = json => HuggingFaceApiJsonWriter.WriteCommits(json, revision.Revision);
+                break;
+            case "paths-info":
+                var (paths, expand) = await ReadPathsAsync(context);
+                write = json => HuggingFaceApiJsonWriter.WritePaths(json, revision, paths, expand);
+                break;
+            default:
+                throw new ModelEndpointException(
+                    StatusCodes.Status404NotFound, "EntryNotFound",
+                    "a WeightSwarm node does not serve files through Xet; set HF_HUB_DISABLE_XET=1");
+        }
+        await HuggingFaceResponseWriter.WriteJsonAsync(context, write);
+    }
+
+    private async Task HandleOtherAsync(HttpContext context, string[] parts)
+    {
+        switch (parts)
+        {
+            case ["api", "models" or "datasets"]:
+                var models = await ListAsync(context, datasets: parts[1] == "datasets");
+                await HuggingFaceResponseWriter.WriteJsonAsync(
+                    context, json => HuggingFaceApiJsonWriter.WriteList(json, models));
+                break;
+            case ["api", "telemetry", ..]:
+                context.Response.StatusCode = StatusCodes.Status204NoContent;
+                break;
+            case ["api", "whoami-v2"]:
+                if (await fallback.ForwardAsync(context)) break;
+                throw new ModelEndpointException(
+                    StatusCodes.Status401Unauthorized, "",
+                    "a WeightSwarm node has no user accounts: no token is needed");
+            default: throw ModelEndpointException.RouteNotFound(string.Join('/', parts));
+        }
+    }
+
+    private async Task<List<CataloguedModelRevision>> ListAsync(HttpContext context, bool datasets)
+    {
+        var query = context.Request.Query;
+        var (search, author) = (query["search"].ToString(), query["author"].ToString());
+        var maxCount = int.TryParse(query["limit"], out var limit) && limit is > 0 and < MaxListed ? limit : MaxListed;
+        var tags = query["filter"].Concat(query["pipeline_tag"]).Concat(query["library"])
+            .SelectMany(list => (list ?? "").Split(',', StringSplitOptions.RemoveEmptyEntries))
+            .ToHashSet(StringComparer.OrdinalIgnoreCase);
+        var catalogue = await library.GetCatalogueAsync(context.RequestAborted);
+        return
+        [
+            .. catalogue.Where(model => model.Entry.IsDataset == datasets).GroupBy(model => model.Entry.Model)
+                .Where(model => model.Key.Contains(search, StringComparison.OrdinalIgnoreCase))
+                .Where(model => author.Length == 0
+                    || model.Key.StartsWith($"{author}/", StringComparison.OrdinalIgnoreCase))
+                .OrderBy(model => model.Key, StringComparer.Ordinal)
+                .Select(model => CataloguedModelRevision.FindAll(model.First().Entry.Repository, [.. model])[0])
+                .Where(revision => tags.IsSubsetOf(revision.Tags)).Take(maxCount),
+        ];
+    }
+
+    /// <summary>Reads the requested paths, which clients send as either a form or JSON.</summary>
+    private static async Task<(IReadOnlyList<string> Paths, bool Expand)> ReadPathsAsync(HttpContext context)
+    {
+        try
+        {
+            if (context.Request.HasFormContentType)
+            {
+                // The size of the body is already limited.
+                var form = await context.Request.ReadFormAsync(
+                    new FormOptions { ValueCountLimit = int.MaxValue }, context.RequestAborted);
+                return ([.. form["paths"].OfType<string>()], IsTrue(form["expand"]));
+            }
+
+            // The body is buffered, and is read again if the upstream server does not respond.
+            if (context.Request.Body.CanSeek) context.Request.Body.Position = 0;
+            using var body = await JsonDocument.ParseAsync(
+                context.Request.Body, cancellationToken: context.RequestAborted);
+            var root = body.RootElement;
+            var expand = root.TryGetProperty("expand", out var expandValue)
+                && expandValue.ValueKind == JsonValueKind.True;
+            return ([.. root.GetProperty("paths").EnumerateArray().Select(path => path.GetString() ?? "")], expand);
+        }
+        catch (Exception e) when (e is JsonException or KeyNotFoundException or InvalidOperationException
+            or InvalidDataException or IOException or NotSupportedException)
+        {
+            throw new ModelEndpointException(
+                StatusCodes.Status400BadRequest, "",
+                "the request body must be a form with paths=PATH, or {\"paths\": [\"PATH\", ...]}");
+        }
+    }
+
+    private static ModelEndpointException CreateReadOnlyError(int status) =>
+        new(status, "", "a WeightSwarm node serves models read-only, and accepts no uploads or changes");
+
+    private static bool IsSet(HttpContext context, string name) => IsTrue(context.Request.Query[name]);
+
+    private static bool IsTrue(string? text) => text is "1" || "true".Equals(text, StringComparison.OrdinalIgnoreCase);
+}

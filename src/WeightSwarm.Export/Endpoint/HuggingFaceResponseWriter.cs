@@ -1,0 +1,58 @@
+using System.Buffers;
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using Microsoft.AspNetCore.Http;
+
+namespace WeightSwarm.Export.Endpoint;
+
+/// <summary>Writes JSON, error and short text responses, always with the Content-Length that clients expect.</summary>
+public static class HuggingFaceResponseWriter
+{
+    private static readonly JsonWriterOptions _jsonOptions =
+        new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+
+    internal static Task WriteJsonAsync(HttpContext context, Action<Utf8JsonWriter> write)
+    {
+        var body = new ArrayBufferWriter<byte>();
+        using (var json = new Utf8JsonWriter(body, _jsonOptions)) write(json);
+        return WriteBytesAsync(context, "application/json; charset=utf-8", body.WrittenMemory);
+    }
+
+    internal static Task WriteBytesAsync(HttpContext context, string type, ReadOnlyMemory<byte> body)
+    {
+        context.Response.ContentType = type;
+        context.Response.ContentLength = body.Length;
+        return HttpMethods.IsHead(context.Request.Method)
+            ? Task.CompletedTask
+            : context.Response.Body.WriteAsync(body, context.RequestAborted).AsTask();
+    }
+
+    /// <summary>Replaces the response with an error in the format that Hugging Face clients expect.</summary>
+    public static Task WriteErrorAsync(HttpContext context, ModelEndpointException error)
+    {
+        var headers = context.Response.Headers;
+        // Discard the headers set for the file that is not being sent.
+        context.Response.Clear();
+        if (error.AbsentFromCommit.Length > 0) headers["X-Repo-Commit"] = error.AbsentFromCommit;
+        // Clients print only the first warning with each topic, which is the text before the first semicolon.
+        if (error.Warning.Length > 0)
+            headers["X-HF-Warning"] = ToHeaderValue($"{error.Warning.Split(';')[0]}; {error.Warning}");
+        // Ollama shows the message of every error except a 404.
+        var isHidden = error.Status == StatusCodes.Status404NotFound
+            && context.Request.Headers.UserAgent.ToString().StartsWith("ollama/", StringComparison.Ordinal);
+        context.Response.StatusCode = isHidden ? StatusCodes.Status400BadRequest : error.Status;
+        if (error.Code.Length > 0) headers["X-Error-Code"] = error.Code;
+        if (error.Status == StatusCodes.Status503ServiceUnavailable) headers.RetryAfter = "30";
+        headers["X-Error-Message"] = ToHeaderValue(error.Message);
+        return WriteJsonAsync(context, json =>
+        {
+            json.WriteStartObject();
+            json.WriteString("error", error.Message);
+            json.WriteEndObject();
+        });
+    }
+
+    /// <summary>Replaces the characters that an HTTP header cannot contain.</summary>
+    internal static string ToHeaderValue(string text) =>
+        string.Concat(text.Select(c => c is >= ' ' and <= '~' ? c : '?'));
+}

@@ -1,0 +1,182 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Provenance;
+using WeightSwarm.Formats.Metadata;
+using WeightSwarm.Node.Catalogue.Provenance;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Platform.Linux;
+
+namespace WeightSwarm.Export.Endpoint;
+
+/// <summary>
+/// The models that tools can load through this node: every catalogued model, whether held here or not. Caches the file
+/// lists of the most recently requested ones. Thread-safe.
+/// </summary>
+public sealed class ServedModelLibrary(
+    SwarmHandle swarm, IReadOnlyReplicaTable table, ModelContentProvider contents, CommitProofProvider proofs,
+    HuggingFaceFallbackProxy fallback)
+{
+    private const int MaxCached = 16;
+
+    // Clients can load a model without its commit proof, so the proof is not worth a long wait.
+    private static readonly TimeSpan _proofTimeout = TimeSpan.FromSeconds(2);
+
+    private readonly Lock _lock = new();
+    private readonly LinkedList<ServedModelRevision> _cache = new();
+
+    /// <summary>Returns the catalogued models; none before the network's rules have arrived.</summary>
+    public async Task<ImmutableArray<ModelView>> GetCatalogueAsync(CancellationToken cancellation) =>
+        (await swarm.GetViewAsync(cancellation))?.Models ?? [];
+
+    /// <summary>Returns a model's revisions, <c>main</c> first and then newest first; never empty.</summary>
+    /// <exception cref="ModelEndpointException">There is no such model.</exception>
+    internal async Task<IReadOnlyList<CataloguedModelRevision>> GetRevisionsAsync(
+        string model, CancellationToken cancellation)
+    {
+        var revisions = CataloguedModelRevision.FindAll(model, await GetCatalogueAsync(cancellation));
+        // On Hugging Face, a name without an organisation means one particular model, not any model with that name.
+        return revisions.Count > 0 && (!fallback.IsEnabled || IsHubName(DatasetName.ToCatalogueName(model), revisions))
+            ? revisions : throw ModelEndpointException.ModelNotFound(model);
+    }
+
+    private static bool IsHubName(string name, IReadOnlyList<CataloguedModelRevision> revisions) =>
+        name.Contains('/', StringComparison.Ordinal) || LegacyModelNames.Resolve(name) == revisions[0].Model
+        || revisions.Any(revision => revision.Entries.Any(entry => entry.Aliases.HasName(name)));
+
+    /// <summary>Finds a revision of a model; see <see cref="CataloguedModelRevision.Find"/>.</summary>
+    /// <exception cref="ModelEndpointException">There is no such model or revision.</exception>
+    internal async Task<CataloguedModelRevision> FindAsync(
+        string model, string revision, CancellationToken cancellation)
+    {
+        var revisions = await GetRevisionsAsync(model, cancellation);
+        return CataloguedModelRevision.Find(revisions, revision)
+            ?? throw ModelEndpointException.RevisionNotFound(revisions[0], revision);
+    }
+
+    /// <summary>
+    /// Removes each entry whose commit proof is invalid or withheld, if another entry of its revision has a valid one.
+    /// Any curator can write a proof's hash, so the hash alone must not outrank a real proof.
+    /// </summary>
+    public async Task<ImmutableArray<CatalogueEntry>> RemoveFalseClaimsAsync(
+        ImmutableArray<CatalogueEntry> entries, CancellationToken cancellation)
+    {
+        foreach (var rivals in entries.Where(entry => entry.ProofHash is not null)
+            .GroupBy(entry => (entry.Model, entry.Revision)).Where(same => same.Count() > 1))
+        {
+            var (unproved, hasValid) = (new List<CatalogueEntry>(), false);
+            foreach (var entry in rivals)
+            {
+                var (content, proof, _) = await LoadAsync(entry, cancellation);
+                hasValid |= proof is not null;
+                if (content is not null && proof is null) unproved.Add(entry);
+            }
+
+            if (hasValid) entries = entries.RemoveRange(unproved);
+        }
+
+        return entries;
+    }
+
+    private async Task<(ModelContent? Content, VerifiedCommitProof? Proof, string Problem)> LoadAsync(
+        CatalogueEntry entry, CancellationToken cancellation)
+    {
+        var holders = await swarm.GetHoldersAsync(entry.ModelId, cancellation);
+        var (content, problem) = table.FindShared(entry)?.Content is { } local
+            ? (local, "") : await contents.GetAsync(entry, holders, cancellation);
+        return (content, content is null ? null : await TryGetProofAsync(content, holders, cancellation), problem);
+    }
+
+    /// <summary>Lists a revision's files.</summary>
+    /// <exception cref="ModelEndpointException">No reachable node has its file list.</exception>
+    internal async Task<ServedModelRevision> OpenAsync(CataloguedModelRevision named, CancellationToken cancellation)
+    {
+        if (FindCached(named) is { } cached) return cached;
+        var files = new SortedDictionary<string, ServedModelFile>(StringComparer.Ordinal);
+        var trusted = await RemoveFalseClaimsAsync(named.Entries, cancellation);
+        // A proof that was only late may arrive.
+        var (isComplete, reason) = (named.Entries.Except(trusted).All(one => proofs.FindRejection(one) != null), "");
+        var found = new List<VerifiedCommitProof>();
+        var proved = new HashSet<string>(StringComparer.Ordinal);
+        foreach (var entry in CommitEntryRanking.OrderAsSources(trusted)
+            .ThenBy(entry => table.GetContent(entry.ModelId) is null))
+        {
+            var (content, proof, problem) = await LoadAsync(entry, cancellation);
+            if (content is null)
+            {
+                (isComplete, reason) = (false, problem);
+                continue;
+            }
+            // The proof of another commit with the same files does not show what else this one has.
+            if (proof?.Chain.Id == named.Commit) found.Add(proof);
+            foreach (var file in GetFiles(content, proof))
+                if (proof?.Chain.Id == named.Commit && proved.Add(file.File.Path)) files[file.File.Path] = file;
+                else files.TryAdd(file.File.Path, file);
+        }
+        if (files.Count == 0)
+            throw ModelEndpointException.Unavailable(
+                $"{named.Model}: {reason}; `weightswarm why {ShellQuoting.Quote(named.Model)}` shows which nodes " +
+                $"hold it");
+        var listing = found.Count == 0 ? null
+            : new CommitFileListing(found[0].Chain.Commit.Tree, found.SelectMany(proof => proof.Proof.Trees));
+        var served = new ServedModelRevision(named, files, listing);
+        if (isComplete) AddToCache(served);
+        return served;
+    }
+
+    /// <summary>
+    /// Returns a model's files in manifest order. Requests a missing commit proof from <paramref name="holders"/>.
+    /// </summary>
+    public async Task<IEnumerable<ServedModelFile>> GetFilesAsync(
+        ModelContent content, IReadOnlyList<NodeId> holders, CancellationToken cancellation) =>
+        GetFiles(content, await TryGetProofAsync(content, holders, cancellation));
+
+    private static IEnumerable<ServedModelFile> GetFiles(ModelContent content, VerifiedCommitProof? proof) =>
+        proof is null
+            ? Enumerable.Range(0, content.Manifest.Files.Length)
+                .Select(i => ServedModelFile.CreateWithoutProof(content, i))
+            : proof.Chain.Files.Select((file, i) => new ServedModelFile(content, i, file.Id, file.IsPointer));
+
+    private async Task<VerifiedCommitProof?> TryGetProofAsync(
+        ModelContent content, IReadOnlyList<NodeId> holders, CancellationToken cancellation)
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        timeout.CancelAfter(_proofTimeout);
+        try
+        {
+            return await proofs.GetAsync(content, holders, timeout.Token);
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            return null;
+        }
+    }
+
+    private ServedModelRevision? FindCached(CataloguedModelRevision named)
+    {
+        lock (_lock)
+        {
+            var found = _cache.FirstOrDefault(cached =>
+                (cached.Revision.Model, cached.Revision.Commit) == (named.Model, named.Commit)
+                && cached.Revision.Entries.Select(GetCacheKey).SequenceEqual(named.Entries.Select(GetCacheKey)));
+            if (found is null) return null;
+            _cache.Remove(found);
+            _cache.AddFirst(found);
+            return found;
+        }
+    }
+
+    private void AddToCache(ServedModelRevision served)
+    {
+        lock (_lock)
+        {
+            _cache.AddFirst(served);
+            if (_cache.Count > MaxCached) _cache.RemoveLast();
+        }
+    }
+
+    // A commit proof may be added later, and another network may slice the model differently.
+    private static (Hash256 Model, Hash256? Proof, int PiecesPerSlice) GetCacheKey(CatalogueEntry entry) =>
+        (entry.ModelId, entry.ProofHash, entry.PiecesPerSlice);
+}

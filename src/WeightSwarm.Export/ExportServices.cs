@@ -1,0 +1,26 @@
+using Microsoft.Extensions.DependencyInjection;
+using WeightSwarm.Export.Endpoint;
+using WeightSwarm.Export.Restore;
+using WeightSwarm.Platform.Runtime;
+
+namespace WeightSwarm.Export;
+
+/// <summary>The one place that registers the services of this project.</summary>
+public static class ExportServices
+{
+    /// <summary>Registers <c>restore</c> and the Hugging Face and Ollama endpoints.</summary>
+    public static IServiceCollection AddExport(this IServiceCollection services) => services
+        .AddSingleton<ServedModelLibrary>()
+        .AddSingleton<OnDemandFetcher>()
+        .AddSingleton<VerifiedFileStreamer>()
+        .AddSingleton<ModelFileRequestHandler>()
+        .AddSingleton<InferenceTaskMetadataReader>()
+        .AddSingleton<HuggingFaceFallbackProxy>()
+        .AddSingleton<OllamaRegistryHandler>()
+        .AddSingleton<HuggingFaceApiEndpoint>()
+        .AddSingleton<RestoreMetadataSource>()
+        .AddSingleton<LocalRestoreSource>()
+        .AddSingleton<RestorePieceFetcher>()
+        .AddSingleton<ModelRestorer>()
+        .AddHosted<TestRestoreService>(StartupOrder.Limits);
+}

@@ -1,0 +1,135 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Export.Restore;
+using WeightSwarm.Node.Lifecycle.Recovery;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
+
+namespace WeightSwarm.Export.Offline;
+
+/// <summary>Thrown when the disks lack some of a model's data. The rest has been staged.</summary>
+public sealed class MissingRangesException(string model, IReadOnlyList<MissingFileRange> ranges)
+    : Exception($"{model} is incomplete on these disks")
+{
+    /// <summary>The byte ranges that no disk has intact.</summary>
+    public IReadOnlyList<MissingFileRange> Ranges => ranges;
+}
+
+/// <summary>
+/// Restores a model from donated disks, which it only reads. Verified pieces are collected in the same staging folder
+/// that the daemon uses, so disks can be attached one after another.
+/// </summary>
+public sealed class OfflineDiskRestorer(
+    RecoverableModel model, ModelContent content, Action<RestoreProgress> report, Action<string> warn)
+{
+    /// <summary>Reads the commit proof; null if the entry has none, or no disk has it intact.</summary>
+    public byte[]? ReadProof() => model.ReadProof(content.Entry);
+
+    /// <summary>Finds a model on the disks by name or info-hash, loads its metadata and selects its files.</summary>
+    /// <exception cref="CommandException">The model is missing or ambiguous, or its metadata is unusable.</exception>
+    public static async Task<(OfflineDiskRestorer Restorer, RestoreFileSelection Selection)> OpenAsync(
+        string name, ImmutableArray<FileGlob> globs, IReadOnlyList<RecoverableModel> models,
+        IReadOnlyList<string> disks, Action<RestoreProgress> report, Action<string> warn)
+    {
+        var found = await new DiskResolver(models).ResolveAsync(name, globs, CancellationToken.None);
+        var model = models.FirstOrDefault(one => one.Id == found?.Entry.ModelId) ?? FindUnnamed(name, models, disks);
+        var (content, problem) = model.Load();
+        if (content is not null)
+            return (new(model, content, report, warn), RestoreFileSelection.Create(content, found?.Globs ?? globs));
+        throw new CommandException(
+            CommandExitCode.Incomplete, ErrorCode.NoMetainfo,
+            $"{name} is in {model.Folders[0]}, but cannot be verified: {problem}. If another disk has parts of " +
+            "this model, add that disk to --from; or run `weightswarm donate SIZE PATH --take-over` " +
+            "on a node whose network lists the model");
+    }
+
+    private static RecoverableModel FindUnnamed(
+        string name, IReadOnlyList<RecoverableModel> models, IReadOnlyList<string> disks)
+    {
+        if (Hash256.TryParseHex(name, out var id)) models = [.. models.Where(m => m.Id == id)];
+        var entries = models.SelectMany(m => m.Entries).ToList();
+        var unnamed = models.Where(m => m.Entries.Count == 0).ToList();
+        return unnamed.Find(m => name.Length >= ModelReferenceResolver.MinPrefixLength
+            && m.Id.ToString().StartsWith(name, StringComparison.OrdinalIgnoreCase)) ?? throw new CommandException(
+            CommandExitCode.NotFound, ErrorCode.NoSuchModel,
+            $"no model named '{name}' was found" +
+            (unnamed.Count == 0 ? "" : $", but it may be among the {unnamed.Count} whose names are not on the disks") +
+            $"; {NameSuggestions.FormatQuestion(ModelReferenceResolver.Suggest(name, entries))}" +
+            $"`weightswarm ls --from {string.Join(' ', disks.Select(ShellQuoting.Quote))}` lists what the disks hold");
+    }
+
+    /// <exception cref="CommandException">The target is inside one of the model's folders.</exception>
+    public void CheckOutsideSources(string target)
+    {
+        var resolved = SymlinkPathResolver.Resolve(target);
+        if (model.Folders.FirstOrDefault(folder => Paths.IsWithin(resolved, folder)) is { } source)
+            throw CommandException.Usage(
+                ErrorCode.BadPath,
+                $"{target} is inside {source}, which is a source for this restore; restore into another folder");
+    }
+
+    /// <summary>Copies each needed piece that the staging folder lacks.</summary>
+    /// <exception cref="MissingRangesException">Some pieces are on no disk.</exception>
+    public void Assemble(RestoreFileSelection needed, RestoreStagingFolder staging, CancellationToken cancellation)
+    {
+        // A download's record of verified pieces would not cover those added here. Without it, the files are hashed.
+        staging.Pieces.Delete();
+        var writer = new StagedPieceWriter(needed, staging, report);
+        var (metainfo, done, total) = (content.Metainfo, 0L, needed.Bytes);
+        using var reader = OpenDisks();
+        using var staged = new FolderPieceReader(metainfo, staging.Files, metainfo.Pieces);
+        List<int> missing = [];
+        foreach (var file in needed.Indexes.Select(index => metainfo.Files[index]))
+        {
+            var path = Path.Combine(staging.Files, metainfo.Name, file.Path);
+            Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+            using var output = File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.Write, FileShare.ReadWrite);
+            if (RandomAccess.GetLength(output) > file.Bytes) RandomAccess.SetLength(output, file.Bytes);
+            foreach (var piece in Enumerable.Range(file.FirstPiece, file.Pieces))
+            {
+                cancellation.ThrowIfCancellationRequested();
+                done += metainfo.GetPieceBytes(piece);
+                report(new RestoreProgress(RestorePhase.Reading, done, total, 0, 0, file.Path));
+                if (reader.IsIntactIn(staged, piece)) continue;
+                var bytes = ReadFromDisks(reader, piece);
+                if (bytes.IsEmpty) missing.Add(piece);
+                else writer.Write(file, piece, 0, bytes);
+            }
+        }
+        foreach (var warning in reader.Warnings) warn(warning);
+        if (missing.Count > 0)
+            throw new MissingRangesException(content.Entry.Model, MissingFileRange.FromPieces(content, missing));
+    }
+
+    // Under sudo, the target is written with the caller's rights, but the disks belong to the service.
+    private MultiDiskPieceReader OpenDisks()
+    {
+        using (UnixUserImpersonation.ReadAsRoot()) return new MultiDiskPieceReader(content.Metainfo, model);
+    }
+
+    private static ReadOnlySpan<byte> ReadFromDisks(MultiDiskPieceReader reader, int piece)
+    {
+        using (UnixUserImpersonation.ReadAsRoot()) return reader.Read(piece);
+    }
+
+    private sealed class DiskResolver(IReadOnlyList<RecoverableModel> models) : ModelFileResolver
+    {
+        protected override ImmutableArray<CatalogueEntry> Find(string name) =>
+            FindUntrusted(name, [.. models.SelectMany(model => model.Entries)]);
+
+        protected override Task<(IEnumerable<string>? Paths, string Problem)> ListFilesAsync(
+            CatalogueEntry entry, CancellationToken cancellation)
+        {
+            var (content, problem) = GetModel(entry).Load();
+            return Task.FromResult((
+                content?.Manifest.Files.Select(file => file.Path),
+                $"{entry.Model} is in {GetModel(entry).Folders[0]}, but {problem}. If another disk has parts of this " +
+                "model, add that disk to --from"));
+        }
+
+        protected override string SuggestFileList(CatalogueEntry entry) =>
+            $"its files are in {GetModel(entry).Folders[0]}";
+
+        private RecoverableModel GetModel(CatalogueEntry entry) => models.First(model => model.Id == entry.ModelId);
+    }
+}

@@ -1,0 +1,106 @@
+using System.Collections;
+using Google.Protobuf;
+using Grpc.Core;
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Platform.Runtime;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Export.Restore;
+
+/// <summary>
+/// The CLI side of a model restore. Asks the daemon for the torrent pieces that are still missing, and writes them to
+/// the staging folder.
+/// </summary>
+public sealed class PieceReceiver(
+    AsyncDuplexStreamingCall<TransferRequest, TransferEvent> call, RestoreFileSelection selection,
+    RestoreStagingFolder staging, TimeProvider time, Action<RestoreProgress> report)
+{
+    // Limits how much is transferred again after the command is killed.
+    private static readonly TimeSpan _saveInterval = TimeSpan.FromSeconds(5);
+
+    private readonly Metainfo _metainfo = selection.Content.Metainfo;
+    private readonly long _totalBytes = selection.Bytes;
+    private readonly StagedPieceWriter _writer = new(selection, staging, report);
+    private TransferDownload? _download;
+    private long _doneBytes;
+
+    /// <summary>
+    /// Receives pieces from the daemon until the restore's staging folder has all that are needed. Returns the number
+    /// of bytes that the daemon downloaded.
+    /// </summary>
+    /// <exception cref="CommandException">The target volume is full or faulty.</exception>
+    /// <exception cref="RpcException">The daemon cannot get a piece. Those that arrived are kept.</exception>
+    public async Task<long> ReceiveAsync(CancellationToken cancellation)
+    {
+        var staged = await _writer.FindStagedAsync(cancellation);
+        var wanted = new BitArray(_metainfo.Pieces);
+        foreach (var (piece, priority) in selection.GetPriorities().Index())
+            if (priority > 0 && staged[piece]) _doneBytes += _metainfo.GetPieceBytes(piece);
+            else wanted[piece] = priority > 0;
+        var bits = new byte[(wanted.Length + 7) / 8];
+        wanted.CopyTo(bits, 0);
+        await call.RequestStream.WriteAsync(
+            new TransferRequest { Pieces = ByteString.CopyFrom(bits), StagingFolder = staging.Folder }, cancellation);
+        try
+        {
+            return await ReceiveAsync(staged, wanted, cancellation);
+        }
+        finally
+        {
+            Save(staged);
+        }
+    }
+
+    private async Task<long> ReceiveAsync(bool[] staged, BitArray wanted, CancellationToken cancellation)
+    {
+        var savedAt = time.GetTimestamp();
+        while (await call.ResponseStream.MoveNext(cancellation))
+        {
+            var step = call.ResponseStream.Current;
+            if (step.Done is { } done) return (long)done.BytesFetched;
+            if (step.Download is { } download)
+            {
+                _download = download;
+                Report("");
+            }
+            if (step.Chunk is not { } chunk || !Write(chunk, wanted)) continue;
+            staged[chunk.Piece] = true;
+            if (time.GetElapsedTime(savedAt) < _saveInterval) continue;
+            Save(staged);
+            savedAt = time.GetTimestamp();
+        }
+        throw new IOException("the daemon ended the transfer early; run the same command again to resume");
+    }
+
+    /// <summary>Writes a chunk, and returns whether it completes its piece.</summary>
+    private bool Write(TransferChunk chunk, BitArray wanted)
+    {
+        var (piece, end) = ((int)chunk.Piece, (long)chunk.Offset + chunk.Data.Length);
+        if (chunk.Piece >= wanted.Length || !wanted[piece] || end > _metainfo.GetPieceBytes(piece))
+            throw new IOException($"the daemon sent data for piece {chunk.Piece} that was not requested");
+        var file = _metainfo.Files[_metainfo.GetFileIndex(piece)];
+        _writer.Write(file, piece, chunk.Offset, chunk.Data.Span);
+        if (end < _metainfo.GetPieceBytes(piece)) return false;
+        _doneBytes += end;
+        Report(file.Path);
+        return true;
+    }
+
+    private void Report(string file) => report(_download is null
+        ? new RestoreProgress(RestorePhase.Copying, _doneBytes, _totalBytes, 0, 0, file)
+        : new RestoreProgress(
+            RestorePhase.Fetching, _doneBytes, _totalBytes, (int)_download.Sources, (long)_download.BytesPerSecond,
+            ""));
+
+    private void Save(bool[] staged)
+    {
+        try
+        {
+            if (_doneBytes > 0) staging.Pieces.Save(staged);
+        }
+        catch (IOException)
+        {
+            // The disk is full or faulty. The last saved progress is still valid, and the next write reports the cause.
+        }
+    }
+}

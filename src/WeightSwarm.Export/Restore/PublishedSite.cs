@@ -1,0 +1,102 @@
+using System.Net.Sockets;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Import.Sites;
+using WeightSwarm.Node.Networking.Origins;
+using WeightSwarm.Platform.Runtime;
+
+namespace WeightSwarm.Export.Restore;
+
+/// <summary>
+/// A site that the user named, with its verified catalogue. Its redirects, seeders and origins may be on the LAN or on
+/// loopback only if the site itself is.
+/// </summary>
+public sealed record PublishedSite(
+    SiteAddress Address, SiteCatalogue Catalogue, SiteReader Reader, RestrictedHttpClient Client,
+    OutboundAddressPolicy Policy)
+{
+    private static readonly OutboundAddressPolicy _internet = new(true, false, false), _lan = new(false, true, false),
+        _loopback = new(false, false, true);
+
+    /// <summary>The site's link, pinned to the key that signed its catalogue.</summary>
+    public string PinnedLink => (Address with { Key = Catalogue.Key }).ToString();
+
+    /// <summary>The entries of the site's models.</summary>
+    public ImmutableArray<CatalogueEntry> Entries { get; } = [.. Catalogue.Models.Select(model => model.Entry)];
+
+    /// <summary>Reads a site's catalogue. The caller must dispose <see cref="Client"/>.</summary>
+    /// <exception cref="CommandException">The site is unreachable, or fails verification.</exception>
+    public static async Task<PublishedSite> OpenAsync(
+        SiteAddress address, ProxyEnvironmentVariables variables, TimeProvider time, CancellationToken cancellation)
+    {
+        var (url, connector) = (address.Root, new InterfaceBoundConnector(new DaemonOptions { StateFolder = "" }));
+        IPAddress[] addresses = [];
+        try
+        {
+            // A proxy resolves names itself, so nothing is known about where such a site is.
+            if (url.HostNameType != UriHostNameType.Dns || url.IsLoopback || variables.Bypasses(url)
+                || variables.GetProxyText(url).Length == 0)
+                addresses = await connector.ResolveAsync(url.IdnHost, cancellation);
+        }
+        catch (Exception e) when (e is SocketException or ArgumentException)
+        {
+            throw new CommandException(
+                CommandExitCode.Incomplete, ErrorCode.SiteUnreachable,
+                $"cannot reach {url}: {e.Message}; check the URL");
+        }
+        var policy = ChoosePolicy(addresses);
+        if (policy == _internet) addresses = [.. addresses.Where(one => !_lan.Allows(one) && !_loopback.Allows(one))];
+        var client = new RestrictedHttpClient(
+            new OutboundHttpConnector(() => policy, connector, new ProxySettings { Caller = variables })
+            {
+                Pinned = addresses.Length == 0 ? null : (url.IdnHost, addresses),
+            });
+        try
+        {
+            var reader = new SiteReader(client, address, time);
+            return new PublishedSite(address, await reader.ReadCatalogueAsync(cancellation), reader, client, policy);
+        }
+        catch
+        {
+            client.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Returns the addresses to which a site at <paramref name="addresses"/> may direct the client.</summary>
+    internal static OutboundAddressPolicy ChoosePolicy(IPAddress[] addresses) => addresses.Length == 0 ? _internet
+        : addresses.All(_loopback.Allows) ? _loopback
+        : _internet with { Private = addresses.All(_lan.Allows) };
+
+    /// <summary>Whether the site may direct the client to a seeder at this address.</summary>
+    public bool AllowsSeeder(IPAddress address) =>
+        _internet.Allows(address) || Policy.Allows(address)
+        || Client.Router.Pinned?.Addresses.Contains(address) == true;
+
+    /// <summary>Replaces the link or info-hash of a listed v1-only torrent with its model's id.</summary>
+    public string ResolveVersion1(string text)
+    {
+        var hash = MagnetLink.Parse(text)?.InfoHashes.Last() ?? text;
+        return hash.Length == 2 * Sha1.Size && Catalogue.Models.FirstOrDefault(
+            model => model.Version1Magnet.Contains($"btih:{hash}", StringComparison.OrdinalIgnoreCase)) is { } found
+            ? found.Entry.ModelId.ToString() : text;
+    }
+
+    /// <summary>Resolves names against this site alone.</summary>
+    public ModelFileResolver CreateResolver() => new SiteResolver(this);
+
+    private sealed class SiteResolver(PublishedSite site) : ModelFileResolver
+    {
+        protected override ImmutableArray<CatalogueEntry> Find(string name) =>
+            FindUntrusted(site.ResolveVersion1(name), site.Entries);
+
+        protected override async Task<(IEnumerable<string>? Paths, string Problem)> ListFilesAsync(
+            CatalogueEntry entry, CancellationToken cancellation) =>
+            ((await site.Reader.ReadManifestAsync(entry, cancellation)).Files.Select(file => file.Path), "");
+
+        protected override string SuggestFileList(CatalogueEntry entry) => "its page on the site lists its files";
+
+        protected override long? GetAddedMs(CatalogueEntry entry) =>
+            site.Catalogue.Models.First(model => model.Entry.ModelId == entry.ModelId).AddedMs;
+    }
+}

@@ -1,0 +1,93 @@
+using WeightSwarm.Node.Networking.Downloads;
+using WeightSwarm.Platform.Runtime;
+using WeightSwarm.Torrent;
+
+namespace WeightSwarm.Export.Restore;
+
+/// <summary>
+/// Connects the torrent identified by <paramref name="key"/> to the nodes that store the model. Returns true if a
+/// wanted slice has too few online holders, so that the download origin is needed as well.
+/// </summary>
+internal delegate Task<bool> RestoreSourceConnector(string key, CancellationToken cancellation);
+
+/// <summary>A .torrent to download, with a priority for each piece: 1 if it is wanted, otherwise 0.</summary>
+public sealed record RestoreTorrent(string Name, byte[] Metainfo, byte[] Priorities)
+{
+    /// <summary>The wanted files of a catalogued model; null for a magnet link, which has no manifest.</summary>
+    internal RestoreFileSelection? Selection { get; init; }
+
+    /// <summary>Tracker URLs to announce to.</summary>
+    public IReadOnlyList<string> Trackers { get; init; } = [];
+}
+
+/// <summary>Downloads the files selected for a restore into a staging folder, or streams them to the CLI.</summary>
+internal sealed class RestoreDownloader(
+    ITorrentEngine engine, RestoreTorrent torrent, RestoreStagingFolder staging, Clock clock,
+    Action<RestoreProgress> report) : TorrentDownloadLoop(engine, clock)
+{
+    private RestoreSourceConnector? _sources;
+
+    /// <summary>After how many idle milliseconds the phase is reported as waiting.</summary>
+    public long WarnAfterMs { get; init; } = long.MaxValue;
+
+    public bool IsPrivate { get; set; }
+
+    /// <summary>
+    /// The sliding window through which pieces are streamed to the CLI; null to keep them in the staging folder.
+    /// </summary>
+    public DownloadedPieceBuffer? Buffer { get; init; }
+
+    /// <summary>Hashes the files as they arrive, for which they are downloaded in order; may be null.</summary>
+    public ArrivingFileHasher? Hasher { get; init; }
+
+    protected override TimeSpan PollInterval => TimeSpan.FromMilliseconds(Buffer is null && Hasher is null ? 200 : 50);
+
+    protected override VerifiedPieceFile? SavedPieces => Buffer is null ? staging.Pieces : null;
+
+    protected override long? ForwardedBytes => Buffer?.SentBytes;
+
+    /// <summary>Returns true once every wanted piece is written, or false if no data arrives in time.</summary>
+    /// <exception cref="CommandException">The disk is full or faulty.</exception>
+    public Task<bool> RunAsync(RestoreSourceConnector sources, TimeSpan timeout, CancellationToken cancellation)
+    {
+        _sources = sources;
+        return RunAsync(timeout, cancellation);
+    }
+
+    protected override async Task<TorrentSpec> CreateSpecAsync(CancellationToken cancellation) => new()
+    {
+        Metainfo = torrent.Metainfo,
+        SaveFolder = staging.Files,
+        PiecePriorities = Buffer is null ? torrent.Priorities : await Buffer.FillWindowAsync(cancellation),
+        VerifiedPieces = LoadVerified() ?? [],
+        Private = IsPrivate,
+        Sequential = Hasher is not null,
+        Trackers = torrent.Trackers,
+    };
+
+    protected override async Task<bool> OnStatusAsync(string key, TorrentStatus status, CancellationToken cancellation)
+    {
+        var isChecked = status.State != TorrentState.Checking;
+        var phase = isChecked ? RestorePhase.Fetching : RestorePhase.Checking;
+        if (IdleMs >= WarnAfterMs) phase = RestorePhase.Waiting;
+        report(new RestoreProgress(
+            phase, status.TotalWantedDoneBytes, status.TotalWantedBytes, status.Peers, status.DownloadBytesPerSecond,
+            ""));
+        if (Buffer is not null && isChecked) await Buffer.ForwardAsync(Engine, status, cancellation);
+        if (Buffer?.IsComplete ?? IsComplete(status)) return true;
+        if (isChecked) Hasher?.Advance(await Engine.GetPiecesAsync(key, cancellation));
+        return false;
+    }
+
+    protected override Task<bool> ConnectOthersAsync(string key, CancellationToken cancellation) =>
+        _sources!(key, cancellation);
+
+    protected override Exception CreateError(TorrentFileError error) =>
+        staging.CreateWriteError(error.File.Length > 0 ? error.File : "a file", error.Message, error.NoSpace);
+
+    private bool[]? LoadVerified()
+    {
+        if (Buffer is not null) return new bool[torrent.Priorities.Length];
+        return torrent.Selection is { } selection ? staging.LoadVerified(selection.Content.Metainfo) : null;
+    }
+}

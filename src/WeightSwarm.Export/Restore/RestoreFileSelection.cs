@@ -1,0 +1,54 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
+
+namespace WeightSwarm.Export.Restore;
+
+/// <summary>
+/// The files of a model to restore, as ascending indexes into the manifest and the .torrent. Files start on piece
+/// boundaries, so each piece belongs to one file.
+/// </summary>
+public sealed record RestoreFileSelection(ModelContent Content, ImmutableArray<int> Indexes)
+{
+    internal ImmutableArray<ManifestFile> Files => [.. Indexes.Select(i => Content.Manifest.Files[i])];
+
+    internal long Bytes => Files.Sum(f => f.Bytes);
+
+    /// <summary>Selects the files that match any pattern, or all files if there are no patterns.</summary>
+    /// <exception cref="CommandException">No file matches.</exception>
+    public static RestoreFileSelection Create(ModelContent content, ImmutableArray<FileGlob> globs)
+    {
+        var files = content.Manifest.Files;
+        var chosen = Enumerable.Range(0, files.Length)
+            .Where(i => globs.IsEmpty || globs.Any(glob => glob.Matches(files[i].Path)));
+        var selection = new RestoreFileSelection(content, [.. chosen]);
+        if (selection.Indexes.Length > 0) return selection;
+        throw new CommandException(
+            CommandExitCode.NotFound, ErrorCode.NoSuchFile,
+            $"no file of {content.Entry.Model} matches {string.Join(" or ", globs.Select(g => $"'{g.Pattern}'"))}; " +
+            $"`weightswarm show {ShellQuoting.Quote(content.Entry.Model)}` lists its files");
+    }
+
+    internal RestoreFileSelection Narrow(IEnumerable<ManifestFile> files)
+    {
+        var wanted = files.Select(file => file.Path).ToHashSet();
+        return new(Content, Indexes.RemoveAll(index => !wanted.Contains(Content.Manifest.Files[index].Path)));
+    }
+
+    /// <summary>Describes the download of just these files.</summary>
+    public RestoreTorrent ToTorrent() =>
+        new(Content.Entry.Model, Content.Metainfo.ToEngineBytes(), GetPriorities()) { Selection = this };
+
+    /// <summary>Returns each piece's download priority: 1 if it belongs to a selected file, otherwise 0.</summary>
+    internal byte[] GetPriorities()
+    {
+        var priorities = new byte[Content.Metainfo.Pieces];
+        foreach (var index in Indexes)
+        {
+            var file = Content.Metainfo.Files[index];
+            priorities.AsSpan(file.FirstPiece, file.Pieces).Fill(1);
+        }
+        return priorities;
+    }
+}

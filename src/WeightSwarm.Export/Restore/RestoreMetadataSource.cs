@@ -1,0 +1,47 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Catalogue.Provenance;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
+
+namespace WeightSwarm.Export.Restore;
+
+/// <summary>Gets the manifest, .torrent and commit proof for a restore, from this node or its peers.</summary>
+public sealed class RestoreMetadataSource(
+    SwarmHandle swarm, ModelContentProvider contents, CommitProofProvider proofs, Clock clock)
+{
+    private static readonly TimeSpan _retryInterval = TimeSpan.FromSeconds(1);
+
+    /// <summary>Gets the model's metadata, with retries because a freshly started daemon has no peers yet.</summary>
+    internal async Task<ModelContent> LocateAsync(
+        CatalogueEntry entry, Action<RestoreProgress> report, CancellationToken cancellation)
+    {
+        report(new RestoreProgress(RestorePhase.Locating, 0, entry.Bytes, 0, 0, ""));
+        var until = clock.Now.MonotonicMs + swarm.Timings.RestoreTimeoutMs;
+        using var timer = new PeriodicTimer(_retryInterval, clock.Time);
+        while (true)
+        {
+            var (content, problem) = await contents.GetAsync(entry, cancellation);
+            if (content is not null) return content;
+            if (clock.Now.MonotonicMs >= until)
+                throw new CommandException(
+                    CommandExitCode.Incomplete, ErrorCode.NoMetainfo,
+                    $"{entry.Model}: {problem}; `weightswarm why {ShellQuoting.Quote(entry.Model)}` shows which " +
+                    "nodes hold it");
+            await timer.WaitForNextTickAsync(cancellation);
+        }
+    }
+
+    /// <summary>Checks verified files against the model's commit proof; null if it has none.</summary>
+    public async Task<CommitProofResult?> CheckCommitProofAsync(
+        ModelContent content, IEnumerable<ManifestFile> files, string folder, CancellationToken cancellation)
+    {
+        if (content.Entry.ProofHash is null) return null;
+        var holders = await swarm.GetHoldersAsync(content.Entry.ModelId, cancellation);
+        var paths = files.Select(file => file.Path).ToHashSet();
+        return await proofs.VerifyAsync(
+            content, holders, file => paths.Contains(file.Path) ? Path.Combine(folder, file.Path) : null,
+            isHashed: true, cancellation);
+    }
+}

@@ -1,0 +1,207 @@
+using System.Net.Sockets;
+using Microsoft.Extensions.Logging.Abstractions;
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Node.Networking.Origins;
+using WeightSwarm.Node.Networking.Torrents;
+using WeightSwarm.Node.State.Diagnostics;
+using WeightSwarm.Platform.Runtime;
+using WeightSwarm.Torrent;
+
+namespace WeightSwarm.Export.Restore;
+
+/// <summary>The user's settings for a download without a daemon.</summary>
+/// <param name="Peers">Seeders to dial, as HOST:PORT.</param>
+/// <param name="DhtNodes">DHT bootstrap nodes as HOST:PORT; empty for the standard ones.</param>
+/// <param name="Timeout">How long to wait without receiving data; null for the default.</param>
+/// <param name="Time">The source of time.</param>
+public sealed record StandaloneOptions(
+    IReadOnlyList<string> Peers, IReadOnlyList<string> DhtNodes, TimeSpan? Timeout, TimeProvider Time)
+{
+    /// <summary>The address or interface to which traffic is confined, as in <c>daemon --listen</c>.</summary>
+    public string Listen { get; init; } = "0.0.0.0";
+
+    /// <summary>Whether to contact only the named seeders, without the DHT, trackers or local discovery.</summary>
+    public bool IsPrivate { get; init; }
+}
+
+/// <summary>Downloads a restore's pieces from seeders, with a temporary engine and no membership or state.</summary>
+public sealed class StandaloneDownloader
+{
+    private const int MaxSeeders = 64;
+    private const long OriginAfterMs = 3_000, WarnAfterMs = 8_000, AnnounceIntervalMs = 5_000;
+
+    private static readonly TimeSpan _lookupTimeout = TimeSpan.FromSeconds(5),
+        _internetTimeout = TimeSpan.FromSeconds(60), _loopbackTimeout = TimeSpan.FromSeconds(15);
+
+    private readonly StandaloneOptions _options;
+    private readonly Action<RestoreProgress> _report;
+    private readonly Clock _clock;
+    private readonly HashSet<IPEndPoint> _seeders = [];
+    private readonly DaemonOptions _network;
+
+    /// <param name="options">The user's settings.</param>
+    /// <param name="isLocal">Whether the site or link is on loopback. Unless the settings name another machine, nothing
+    /// else is then contacted.</param>
+    /// <param name="report">Receives the progress. The phase is "waiting" while no seeder sends data.</param>
+    /// <exception cref="CommandException">An address in the settings is invalid.</exception>
+    public StandaloneDownloader(StandaloneOptions options, bool isLocal, Action<RestoreProgress> report)
+    {
+        var named = options.Peers.Concat(options.DhtNodes).ToList();
+        if (named.Find(text => HostAndPort.Parse(text) is null) is { } invalid)
+            throw CommandException.Usage(
+                ErrorCode.BadAddress, $"'{invalid}' is not an address: write HOST:PORT, such as seed.example.org:6891");
+        (_options, _report, _clock) = (options, report, new Clock(options.Time));
+        var listen = isLocal && named.TrueForAll(IsLoopback) ? $"{IPAddress.Loopback}" : options.Listen;
+        _network = new DaemonOptions
+        {
+            StateFolder = "",
+            Listen = IPAddress.TryParse(listen, out var address) ? address : IPAddress.Any,
+            ListenInterface = address is null ? listen : "",
+            DhtNodes = options.DhtNodes,
+        };
+    }
+
+    /// <summary>The addresses that the model's origin may have; null to use seeders only.</summary>
+    public OutboundAddressPolicy? OriginPolicy { get; init; }
+
+    /// <summary>Whether only this machine is contacted.</summary>
+    public bool IsLoopbackOnly => _network.IsLoopbackOnly;
+
+    private TimeSpan Timeout =>
+        _options.Timeout ?? (IsLoopbackOnly && !_network.UsesLongDrillTimeouts ? _loopbackTimeout : _internetTimeout);
+
+    /// <summary>Whether a HOST:PORT is on this machine. Host names are not resolved.</summary>
+    public static bool IsLoopback(string peer) => HostAndPort.Parse(peer) is { } parsed
+        && (parsed.EndPoint is { } at ? IPAddress.IsLoopback(at.Address) : parsed.Host == "localhost");
+
+    /// <summary>Resolves seeders given as HOST:PORT, and keeps the addresses that are allowed.</summary>
+    public async Task AddSeedersAsync(
+        IEnumerable<string> seeders, Func<IPAddress, bool> isAllowed, CancellationToken cancellation)
+    {
+        var found = await Task.WhenAll(seeders.Where(seeder => !IsLoopbackOnly || IsLoopback(seeder)).Take(MaxSeeders)
+            .Select(HostAndPort.Parse).OfType<HostAndPort>().Select(seeder => ResolveAsync(seeder, cancellation)));
+        _seeders.UnionWith(found.SelectMany(addresses => addresses).Where(seeder => isAllowed(seeder.Address)));
+    }
+
+    /// <summary>Gets a magnet link's .torrent from seeders.</summary>
+    /// <exception cref="CommandException">No seeder sent it in time.</exception>
+    public async Task<byte[]> FetchMetadataAsync(MagnetLink link, CancellationToken cancellation)
+    {
+        _report(new RestoreProgress(RestorePhase.Locating, 0, 0, 0, 0, ""));
+        await using var warning = _clock.Time.CreateTimer(
+            _ => _report(new RestoreProgress(RestorePhase.Waiting, 0, 0, 0, 0, "")), null,
+            TimeSpan.FromMilliseconds(WarnAfterMs), System.Threading.Timeout.InfiniteTimeSpan);
+        return await MagnetMetadataFetcher
+            .FindAsync(CreateEngineOptions(), link.ToString(), [.. _seeders], Timeout, cancellation)
+            ?? throw CreateStallError(link.Hashes[0], "no seeder could be reached");
+    }
+
+    /// <summary>Downloads the wanted pieces into the staging folder, and returns the bytes received.</summary>
+    /// <exception cref="CommandException">No data arrives, or the disk is full or faulty.</exception>
+    public async Task<long> FetchAsync(
+        RestoreTorrent torrent, RestoreStagingFolder staging, CancellationToken cancellation)
+    {
+        if (torrent.Selection is null) return await DownloadAsync(torrent, staging, null, cancellation);
+        var hasher = new ArrivingFileHasher(torrent.Selection, staging);
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        var hashing = Task.Run(() => hasher.RunAsync(stop.Token), CancellationToken.None);
+        try
+        {
+            var fetched = await DownloadAsync(torrent, staging, hasher, cancellation);
+            await hashing;
+            return fetched;
+        }
+        finally
+        {
+            await stop.CancelAsync();
+            await hashing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private async Task<long> DownloadAsync(
+        RestoreTorrent torrent, RestoreStagingFolder staging, ArrivingFileHasher? hasher,
+        CancellationToken cancellation)
+    {
+        var entry = torrent.Selection?.Content.Entry;
+        using var origins = new OriginRegistry(_network, _clock, NullLogger<OriginRegistry>.Instance)
+        {
+            Policy = OriginPolicy,
+        };
+        await using var proxy = new WebSeedProxyServer(origins);
+        // A magnet link's torrent lacks piece layers, and libtorrent 2.0 may reject them if it has more disk threads.
+        await using var engine = await LibtorrentEngine.CreateAsync(
+            CreateEngineOptions() with { DiskThreads = entry is null ? 1 : 0 });
+        using var origin = new WebSeedAttacher(origins, proxy, engine);
+        var download = new RestoreDownloader(engine, torrent, staging, _clock, _report)
+        {
+            Hasher = hasher,
+            Origin = torrent.Selection is { } selection ? (origin, selection.Content) : null,
+            Seeders = _seeders,
+            MaxSearchIntervalMs = AnnounceIntervalMs,
+            WarnAfterMs = WarnAfterMs,
+            IsPrivate = _options.IsPrivate,
+        };
+        if (await download.RunAsync(StartOriginIfIdleAsync, Timeout, cancellation))
+        {
+            hasher?.Complete();
+            return download.FetchedBytes;
+        }
+
+        var reason = download.ReceivedCorruptPiece ? "a seeder sent damaged data"
+            : download.Peers == 0 ? "no seeder could be reached" : "no seeder with the missing parts could be reached";
+        if (proxy.Port != 0) reason += $", and the origin {entry!.Origin} sent nothing";
+        if (staging.GetAllocatedBytes() == 0) staging.Delete();
+        else reason += $"; the partial download is kept in {staging.Folder}";
+        throw CreateStallError(torrent.Name, reason);
+
+        async Task<bool> StartOriginIfIdleAsync(string key, CancellationToken token)
+        {
+            if (proxy.Port == 0 && download.IdleMs >= OriginAfterMs && entry is not null && origins.IsUsable(entry))
+                await proxy.StartAsync(token);
+            return proxy.Port != 0;
+        }
+    }
+
+    private TorrentEngineOptions CreateEngineOptions()
+    {
+        // A single download opens no port on the router, and redials a seeder sooner than a daemon does.
+        string[] settings = IsLoopbackOnly
+            ? [$"outgoing_interfaces={_network.Listen}", $"dht_bootstrap_nodes={string.Join(',', _network.DhtNodes)}"]
+            : ["enable_upnp=0", "enable_natpmp=0", "tick_interval=100", "min_reconnect_time=2", "max_failcount=30"];
+        if (_options.IsPrivate) settings = [.. settings, "enable_dht=0", "enable_lsd=0", "dht_bootstrap_nodes="];
+        return TorrentEngineHost.CreateTemporaryOptions(_network) with
+        {
+            PrivateDht = IsLoopbackOnly && _network.DhtNodes.Count > 0 && _network.DhtNodes.All(IsLoopback),
+            Settings = [.. settings, "dht_announce_interval=30", "stop_tracker_timeout=0"],
+        };
+    }
+
+    private async Task<IEnumerable<IPEndPoint>> ResolveAsync(HostAndPort seeder, CancellationToken cancellation)
+    {
+        try
+        {
+            var addresses = await new InterfaceBoundConnector(_network).ResolveAsync(seeder.Host, cancellation)
+                .WaitAsync(_lookupTimeout, _clock.Time, cancellation);
+            return addresses.Select(address => new IPEndPoint(address, seeder.Port));
+        }
+        catch (Exception e) when (e is SocketException or TimeoutException)
+        {
+            return [];
+        }
+    }
+
+    private CommandException CreateStallError(string name, string reason)
+    {
+        var tried = _seeders.Count == 0 ? "No seeder's address is known"
+            : $"Tried {SentenceFormatter.JoinFirst([.. _seeders.Select(seeder => $"{seeder}")], 3)}";
+        return new CommandException(
+            CommandExitCode.Incomplete, ErrorCode.NoSeeder,
+            $"{name}: no data arrived for {Timeout.TotalSeconds:0} s: {reason}. {tried}; " +
+            (_options.IsPrivate
+                ? "the DHT was not searched, because the link may belong to this node's private network"
+                : IsLoopbackOnly ? "only this machine was searched, because the site, link or daemon is on loopback"
+                : "the DHT was searched too, which needs outgoing UDP") +
+            ". Run the same command again later, wait longer with --timeout 1h, or name a seeder with --peer " +
+            "HOST:PORT");
+    }
+}

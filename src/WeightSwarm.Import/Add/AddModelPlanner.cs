@@ -1,0 +1,159 @@
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Provenance;
+using WeightSwarm.Core.Content.Weights;
+using WeightSwarm.Formats.Files;
+using WeightSwarm.Node.Catalogue.Curation;
+using WeightSwarm.Node.Networking.Origins;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Runtime;
+
+namespace WeightSwarm.Import.Add;
+
+/// <summary>
+/// Decides what adding a folder means, by scanning it and comparing it with the catalogue. Both <c>add</c> and its
+/// preview start from this decision. Hashes, changes and announces nothing.
+/// </summary>
+public sealed class AddModelPlanner(
+    SwarmHandle swarm, CatalogueMatcher matcher, FilePublishPermissionCheck permissions, SigningKeySelector keys,
+    OriginRegistry origins, Clock clock)
+{
+    /// <summary>Plans the <c>add</c> of one model.</summary>
+    /// <exception cref="CommandException">The request or the folder is invalid, or the node has no network.</exception>
+    internal async Task<PendingModelAdd> StartAsync(
+        AddModelRequest request, AddModelProgress progress, CancellationToken cancellation)
+    {
+        var network = swarm.Network;
+        var policy = Validate(request).Policy;
+        // The replica manager also sets this, but only in its next round.
+        origins.Timings = swarm.Timings;
+        request = request with { Origin = ParseOrigin(request) };
+        progress.Start(AddPhase.Scanning);
+        return new PendingModelAdd(request, await PlanAsync(request, cancellation), policy, network);
+    }
+
+    /// <summary>Previews an <c>add</c> for each model at the path, and runs <c>check</c> on it.</summary>
+    /// <exception cref="CommandException">The request is invalid, or the node has no network.</exception>
+    public async Task<IReadOnlyList<AddModelPreview>> PreviewAsync(
+        AddModelRequest request, Func<PendingModelAdd, CancellationToken, Task> check, CancellationToken cancellation)
+    {
+        var policy = Validate(request).Policy;
+        var requests = await Task.Run(() => AddModelPlan.SplitByModel(request), cancellation);
+        var previews = new List<AddModelPreview>(requests.Count);
+        foreach (var one in requests)
+        {
+            try
+            {
+                var plan = await PlanAsync(one, cancellation);
+                plan.CheckFinished(request.Options.Force);
+                previews.Add(new AddModelPreview(one.Path, plan, null)
+                {
+                    Inspection = plan.Served is not null
+                        ? null : await Task.Run(() => plan.Inspect(request.Options.Force, cancellation), cancellation),
+                    Related = plan.ReadRelated(),
+                    Obstacle = await FindObstacleAsync(new PendingModelAdd(one, plan, policy, swarm.Network)),
+                });
+            }
+            catch (CommandException e) when (requests.Count > 1)
+            {
+                previews.Add(new AddModelPreview(one.Path, null, e));
+            }
+        }
+        return previews;
+
+        async Task<CommandException?> FindObstacleAsync(PendingModelAdd add)
+        {
+            try
+            {
+                _ = ParseOrigin(add.Request);
+                await check(add, cancellation);
+                return null;
+            }
+            catch (CommandException e)
+            {
+                return e;
+            }
+        }
+    }
+
+    private Charter Validate(AddModelRequest request)
+    {
+        request.Options.Validate();
+        _ = AddModelPlan.CreateFilter(request.Include, request.Options.Exclude);
+        return swarm.RequireCharter();
+    }
+
+    private async Task<AddModelPlan> PlanAsync(AddModelRequest request, CancellationToken cancellation)
+    {
+        var plan = await Task.Run(() => AddModelPlan.Create(request, cancellation), cancellation);
+        permissions.Check(plan.Scan, request.Caller);
+        if (request.HubModel is null)
+            plan = await CompareWithOlderEntryAsync(plan, cancellation) with
+            {
+                // The date of a file in a cache may be in the future.
+                Aliases = plan.Aliases.WithTimes(one => Math.Min(one.SeenMs, clock.Now.UnixMs)),
+            };
+        plan = plan with
+        {
+            Served = await matcher.FindServedAsync(plan.Scan, cancellation),
+            Candidates = await matcher.FindCandidatesAsync(plan.Name, plan.Revision, plan.Scan, cancellation),
+        };
+        return plan is { Name: null, Match: null } ? throw plan.CreateNoNameError() : plan;
+    }
+
+    /// <summary>
+    /// Adapts a plan to an entry that lacks the folder's hidden files. A node that may catalogue the model completes
+    /// it. Any other node becomes a holder of the entry as it is.
+    /// </summary>
+    private async Task<AddModelPlan> CompareWithOlderEntryAsync(AddModelPlan plan, CancellationToken cancellation)
+    {
+        if (await matcher.FindPredecessorAsync(plan, cancellation) is not var (entry, manifest)) return plan;
+        var paths = manifest.Files.Select(file => file.Path).ToHashSet();
+        var lacks = $"{ModelReferenceResolver.FormatShortName(entry)} was catalogued without " +
+            ModelFolderComparer.Format([.. plan.Paths.Except(paths).Select(path => $"'{path}'")]);
+        using var key = plan.Name is null ? null : keys.FindForModel(entry.Model);
+        return key is null
+            ? plan with
+            {
+                Scan = plan.Scan.WithFiles(paths),
+                Notes = [.. plan.Notes, $"{lacks}; a curator completes it by adding it with its name"],
+            }
+            : plan with
+            {
+                Completes = manifest,
+                // Under the same revision, the complete model takes over the older entry's name.
+                Revision = plan.Revision.Length == 0 && GitCommitProofVerifier.GetCommitId(entry.Revision) is null
+                    ? entry.Revision : plan.Revision,
+                Licence = plan.Licence.Length > 0 ? plan.Licence : entry.Licence,
+                Notes = [.. plan.Notes, $"{lacks}; the complete model is added as a separate entry"],
+            };
+    }
+
+    private string ParseOrigin(AddModelRequest request)
+    {
+        if (request.Origin.Length == 0) return "";
+        var origin = OriginUrl.Parse(request.Origin, out var fault);
+        if (origin is not null) fault = origins.GetRejectionReason(origin);
+        if (origin is not null && string.IsNullOrEmpty(fault)) return origin.ToString();
+        throw CommandException.Usage(
+            ErrorCode.BadOrigin,
+            $"the origin '{request.Origin}' {fault}; give the base URL of the files, such as " +
+            "https://huggingface.co/ORG/MODEL/resolve/COMMIT/");
+    }
+}
+
+/// <summary>The predicted result of adding one model.</summary>
+/// <param name="Path">The model's own path, which may be inside the requested one.</param>
+/// <param name="Plan">Name, licence and files; null if the model cannot be added.</param>
+/// <param name="Problem">Why the model cannot be added; null if it can.</param>
+public sealed record AddModelPreview(string Path, AddModelPlan? Plan, CommandException? Problem)
+{
+    /// <summary>The models that the model card and configuration refer to; null if <c>Problem</c> is set.</summary>
+    public RelatedModels? Related { get; init; }
+
+    /// <summary>The error that adding would fail with, although the files could be read; usually null.</summary>
+    public CommandException? Obstacle { get; init; }
+
+    /// <summary>The result of inspecting the files; null if the model is held or cannot be added.</summary>
+    public ModelInspectionResult? Inspection { get; init; }
+}

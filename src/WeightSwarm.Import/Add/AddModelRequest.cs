@@ -1,0 +1,55 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Formats.Metadata;
+using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Node.Catalogue.Provenance;
+using WeightSwarm.Platform.Linux;
+
+namespace WeightSwarm.Import.Add;
+
+/// <summary>A request to add the folder or single file at an absolute path.</summary>
+public sealed record AddModelRequest(string Path, AddOptions Options)
+{
+    /// <summary>Base URL from which the files can be downloaded by path; may be empty.</summary>
+    public string Origin { get; init; } = "";
+
+    /// <summary>Patterns of files to include that would otherwise be left out.</summary>
+    public IReadOnlyCollection<string> Include { get; init; } = [];
+
+    /// <summary>Whether a name that is guessed from the path must be ignored, because nobody confirmed it.</summary>
+    public bool IsNameUnconfirmed { get; init; }
+
+    /// <summary>The requesting user, who must be able to read the files; null for a download.</summary>
+    public UnixUser? Caller { get; init; }
+
+    /// <summary>
+    /// How much of the Git commit was downloaded: all files or a selection. If unknown, it is detected from the folder.
+    /// </summary>
+    internal ModelFileSetCompleteness Extent { get; init; }
+
+    /// <summary>The model's metadata from Hugging Face or a mirror; null if it was not downloaded from one.</summary>
+    internal HuggingFaceModel? HubModel { get; init; }
+
+    /// <summary>The hex info-hashes of the third-party torrent that the files were downloaded from, if any.</summary>
+    internal ImmutableArray<string> SourceTorrents { get; init; } = [];
+
+    /// <inheritdoc cref="CatalogueEntry.OllamaLayers"/>
+    internal ImmutableArray<V1.OllamaLayer> OllamaLayers { get; init; } = [];
+
+    /// <summary>The publisher's files, if they cannot be read from <see cref="Path"/> itself; otherwise null.</summary>
+    internal ReleasedFiles? Released { get; init; }
+
+    /// <inheritdoc cref="ModelFileFilter.FollowsAllLinks"/>
+    internal bool FollowsAllLinks { get; init; }
+
+    /// <summary>The model's name in another registry, such as Ollama's; empty for a Hugging Face model.</summary>
+    internal string Source { get; init; } = "";
+
+    /// <summary>
+    /// The id of the donated folder that <see cref="Path"/> was downloaded into; the files are moved to their final
+    /// place there. Null for the user's own files, which are seeded in place.
+    /// </summary>
+    internal Guid? Donation { get; init; }
+
+    /// <summary>Fetches the Git commit of a download. If null, it is read from the folder where possible.</summary>
+    internal CommitProofSource? FetchProof { get; init; }
+}

@@ -1,0 +1,160 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Formats.Metadata;
+using WeightSwarm.Import.Add.Hashing;
+using WeightSwarm.Import.Add.Scanning;
+using WeightSwarm.Node.Catalogue.Curation;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Runtime;
+
+namespace WeightSwarm.Import.Add;
+
+/// <summary>Catalogue entries that may match a folder, found without reading its files.</summary>
+/// <param name="Named">Active entries with the given name (and revision).</param>
+/// <param name="SameSize">Entries of any name with the same number of files and bytes.</param>
+internal sealed record CandidateCatalogueEntries(
+    ImmutableArray<CatalogueEntry> Named, ImmutableArray<CatalogueEntry> SameSize);
+
+/// <summary>Matches a user's model folder against the catalogue and describes any differences.</summary>
+public sealed class CatalogueMatcher(SwarmHandle swarm, NodeStore store, ModelContentProvider contents)
+{
+    // Each comparison may have to fetch a manifest from other nodes.
+    private const int MaxCompared = 8;
+
+    internal async Task<CandidateCatalogueEntries> FindCandidatesAsync(
+        ModelName? name, string revision, FolderScanResult scan, CancellationToken cancellation)
+    {
+        var entries = await swarm.ListEntriesAsync(cancellation);
+        return new CandidateCatalogueEntries(
+            [.. entries.Where(e => e.Active && e.Model == name?.ToString()
+                && (revision.Length == 0 || e.Revision == revision))],
+            [.. entries.Where(e => e.Bytes == scan.Bytes && e.Files == scan.Files.Length)]);
+    }
+
+    /// <summary>
+    /// Returns the entries of the same name of which the folder may be a damaged copy. Omits those that hold a
+    /// different selection of the same Git commit's files. That is the case if the folder has a file that the entry
+    /// lacks, and the files they share have equal sizes.
+    /// </summary>
+    internal async Task<ImmutableArray<CatalogueEntry>> FindPossibleOriginalsAsync(
+        PendingModelAdd add, CancellationToken cancellation)
+    {
+        // A download was verified against its server.
+        if (add.Request.Extent != ModelFileSetCompleteness.Unknown) return [];
+        var (named, scan) = (add.Plan.Candidates.Named, add.Scan);
+        if (add.Plan.Extent == ModelFileSetCompleteness.Unknown) return named;
+        foreach (var entry in named.Where(e => e.Completeness != ModelFileSetCompleteness.Commit).Take(MaxCompared))
+        {
+            if (await GetManifestAsync(entry, cancellation) is not { } manifest) continue;
+            var sizes = manifest.Files.ToDictionary(file => file.Path, file => file.Bytes);
+            if (scan.Files.Any(file => !sizes.ContainsKey(file.Path))
+                && scan.Files.All(file => sizes.GetValueOrDefault(file.Path, file.Bytes) == file.Bytes))
+                named = named.Remove(entry);
+        }
+        return named;
+    }
+
+    /// <summary>
+    /// Finds the catalogue entry under which this node already seeds the whole folder; null if there is none, or if a
+    /// file has changed since it was hashed. The returned scan lists that entry's files, including any that
+    /// <paramref name="scan"/> skipped.
+    /// </summary>
+    internal async Task<(CatalogueEntry Entry, FolderScanResult Scan)?> FindServedAsync(
+        FolderScanResult scan, CancellationToken cancellation)
+    {
+        ImmutableArray<UserFileFingerprint> files = [.. scan.Files.Select(file => file.Fingerprint)];
+        ImmutableArray<UserFileFingerprint> all = [.. files, .. scan.Spare.Select(file => file.Fingerprint)];
+        var local = store.Models.List().FirstOrDefault(m => m.InPlace &&
+            m.Files.Length <= all.Length && m.Files.ToHashSet() is var served &&
+            served.IsSupersetOf(files) && served.IsSubsetOf(all) && ModelLocation.Resolve(m.Key.Folder) == scan.Root);
+        if (local is null) return null;
+        var snapshot = await swarm.GetSnapshotAsync(cancellation);
+        if (snapshot?.View?.Find(local.Key.Model)?.Entry is not { } entry || local.Verified.Count != entry.Slices
+            || snapshot.Held.GetValueOrDefault(entry.ModelId)?.Count != entry.Slices) return null;
+        return (entry, scan.WithFiles(local.Files.Select(file => file.Path).ToHashSet()));
+    }
+
+    /// <summary>
+    /// Adds back files that the folder scan skipped, if the folder then matches a catalogued model by paths and sizes.
+    /// Returns null if there is no such model.
+    /// </summary>
+    internal async Task<FolderScanResult?> IncludeSpareFilesAsync(
+        ModelName name, FolderScanResult scan, CancellationToken cancellation)
+    {
+        if (scan.Spare.IsEmpty) return null;
+        var sizes = scan.Files.Concat(scan.Spare).ToDictionary(f => f.Path, f => f.Bytes, StringComparer.Ordinal);
+        var maxBytes = sizes.Values.Sum();
+        var entries = (await swarm.ListEntriesAsync(cancellation)).Where(
+            e => e.Files > scan.Files.Length && e.Files <= sizes.Count && e.Bytes >= scan.Bytes && e.Bytes <= maxBytes);
+        foreach (var entry in entries.OrderByDescending(e => e.Model == name.ToString()).Take(MaxCompared))
+        {
+            if (await GetManifestAsync(entry, cancellation) is not { } manifest
+                || !manifest.Files.All(f => sizes.GetValueOrDefault(f.Path, -1) == f.Bytes)) continue;
+            var paths = manifest.Files.Select(f => f.Path).ToHashSet();
+            if (scan.Files.All(file => paths.Contains(file.Path))) return scan.WithFiles(paths);
+        }
+        return null;
+    }
+
+    /// <summary>
+    /// Finds an entry that a version before 0.3 made of this folder, judging by paths and sizes: it lacks only files
+    /// that were then skipped by name. Returns null if there is none, or if the whole folder seems to be catalogued.
+    /// </summary>
+    internal async Task<(CatalogueEntry Entry, Manifest Manifest)?> FindPredecessorAsync(
+        AddModelPlan plan, CancellationToken cancellation)
+    {
+        var kept = plan.Scan.Files.RemoveAll(file => !file.IsIncluded && ModelFileFilter.WasSkippedByName(file.Path));
+        if (kept.Length == plan.Scan.Files.Length) return null;
+        var whole = await FindCandidatesAsync(plan.Name, plan.Revision, plan.Scan, cancellation);
+        if (whole.SameSize.Any(entry => plan.Name is null || whole.Named.Contains(entry))) return null;
+        var scan = plan.Scan with { Files = kept };
+        var found = await FindCandidatesAsync(plan.Name, plan.Revision, scan, cancellation);
+        foreach (var entry in found.SameSize.Where(entry => entry is { Active: true, KeepsHiddenFiles: false }
+            && (plan.Name is null || found.Named.Contains(entry))).Take(MaxCompared))
+            if (await GetManifestAsync(entry, cancellation) is { } manifest
+                && ModelFolderComparer.Compare(manifest, scan).Count == 0) return (entry, manifest);
+        return null;
+    }
+
+    /// <summary>Finds the catalogue entry with the same info hash or manifest hash as a local model.</summary>
+    internal async Task<CatalogueEntry?> FindExactAsync(HashedModel model, CancellationToken cancellation) =>
+        (await swarm.ListEntriesAsync(cancellation)).FirstOrDefault(
+            e => e.ModelId == model.Metainfo.InfoHashV2 || e.ManifestHash == model.Manifest.Hash);
+
+    /// <summary>
+    /// Describes how the local files differ from the most similar of several catalogue entries with the same name, as
+    /// in "org/model@r1: 'a.bin' is missing". Returns null if no manifest is available.
+    /// </summary>
+    internal async Task<string?> DescribeClosestAsync(
+        ImmutableArray<CatalogueEntry> entries, FolderScanResult scan, HashedModel? hashed,
+        CancellationToken cancellation)
+    {
+        (CatalogueEntry Entry, IReadOnlyList<string> Differences)? nearest = null;
+        foreach (var entry in entries)
+        {
+            if (await GetManifestAsync(entry, cancellation) is not { } manifest) continue;
+            var found = hashed is null
+                ? ModelFolderComparer.Compare(manifest, scan) : ModelFolderComparer.Compare(manifest, hashed.Manifest);
+            if (nearest is null || found.Count < nearest.Value.Differences.Count) nearest = (entry, found);
+        }
+        return nearest is { } one
+            ? $"{one.Entry.Model}@{one.Entry.Revision}: {ModelFolderComparer.Format(one.Differences)}"
+            : null;
+    }
+
+    internal async Task<CommandException> CreateMismatchErrorAsync(
+        PendingModelAdd add, ImmutableArray<CatalogueEntry> named, HashedModel? hashed, CancellationToken cancellation)
+    {
+        if (named.IsEmpty) return CatalogueService.CreateNoLicenceError(add.Name.ToString(), add.Plan.CardProblem);
+        var difference = await DescribeClosestAsync(named, add.Scan, hashed, cancellation)
+            ?? $"{add.Name} (no reachable node has its file list)";
+        return new CommandException(
+            CommandExitCode.VerificationFailed, ErrorCode.Differs,
+            $"'{add.Request.Path}' does not match the catalogued model {difference}; fix the files so that they " +
+            "match, or add them as a new revision with --revision and --licence");
+    }
+
+    private async Task<Manifest?> GetManifestAsync(CatalogueEntry entry, CancellationToken cancellation) =>
+        (await contents.GetAsync(entry, cancellation)).Content?.Manifest;
+}

@@ -1,0 +1,84 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Formats.Metadata;
+using WeightSwarm.Import.Add.Scanning;
+using WeightSwarm.Platform.Linux;
+
+namespace WeightSwarm.Import.Add;
+
+/// <summary>Formats notes for the owner about the files that a model includes and leaves out.</summary>
+public static class ExcludedFileMessages
+{
+    private const int MaxListed = 6, MaxSecretsListed = 30;
+
+    /// <summary>
+    /// Returns one line for each reason for leaving files out: they look like keys or tokens, they match
+    /// <c>--exclude</c>, or they are skipped by default.
+    /// </summary>
+    public static IEnumerable<string> Format(IReadOnlyCollection<SkippedPath> leftOut)
+    {
+        var secrets = leftOut.Where(item => item.Kind == FileSkipReason.Secret).ToList();
+        var excluded = leftOut.Where(item => item.Kind == FileSkipReason.Excluded).ToList();
+        var junk = leftOut.Where(item => item.Kind == FileSkipReason.Junk).ToList();
+        if (secrets.Count > 0)
+            yield return "warning: left out because they look like keys or access tokens: " +
+                $"{FormatNames(secrets, MaxSecretsListed)}; use --include GLOB to add them";
+        if (excluded.Count > 0) yield return $"left out by --exclude: {FormatNames(excluded, MaxListed)}";
+        if (junk.Count > 0)
+            yield return $"left out: {FormatNames(junk, MaxListed)}; use --include GLOB to add them";
+    }
+
+    /// <summary>Warns if a catalogued model has files that look like secrets, which <c>add</c> excludes.</summary>
+    internal static IEnumerable<string> WarnOfPublishedSecrets(CatalogueEntry entry, FolderScanResult scan)
+    {
+        var secrets = Select(scan, file => !file.IsReleased && ModelFileFilter.IsSecret(file.Path, file.Bytes));
+        if (secrets.Count > 0)
+            yield return $"warning: {entry.Model}@{entry.Revision} was catalogued with files that look like keys or " +
+                $"access tokens: {FormatNames(secrets, MaxSecretsListed)}; revoke them, because others have copies";
+    }
+
+    /// <summary>Warns of downloaded files that were kept although they appear to contain a secret.</summary>
+    internal static IEnumerable<string> WarnOfKeptSecrets(FolderScanResult scan)
+    {
+        var secrets = scan.Files.Where(file => file.PublishedSecret is not null)
+            .Select(file => new SkippedPath(file.Path, FileSkipReason.Secret, file.PublishedSecret!)).ToList();
+        if (secrets.Count > 0)
+            yield return "warning: kept files that appear to contain secrets, because the model needs them and " +
+                "Hugging Face has already published them: " +
+                $"{FormatNames(secrets, MaxSecretsListed)}; ask the model's author to revoke these secrets";
+    }
+
+    /// <summary>Names the published files that the owner may not expect, because they are easy to overlook.</summary>
+    internal static IEnumerable<string> ListUnexpected(FolderScanResult scan)
+    {
+        foreach (var (path, target) in scan.NamedLinks)
+            yield return $"includes {ShellQuoting.Quote(target)}, which '{path}' links to";
+        if (Select(scan, file => file.IsReleased && ModelFileFilter.IsSecret(file.Path, file.Bytes)) is [_, ..] named)
+            yield return "warning: kept files that are named like secrets, because they are in the publisher's " +
+                $"commit: {FormatNames(named, MaxSecretsListed)}; use --exclude GLOB to leave them out";
+        if (Select(scan, file => !file.IsReleased && !file.IsIncluded && ModelFileFilter.IsHidden(file.Path))
+            is [_, ..] hidden)
+            yield return $"includes hidden files: {FormatNames(hidden, MaxSecretsListed)}; use --exclude GLOB to " +
+                "leave them out";
+    }
+
+    /// <summary>Reports how much of a model repeats its weights in other formats, and how to leave that out.</summary>
+    public static IEnumerable<string> DescribeDuplicates(IReadOnlyCollection<(string Path, long Bytes)> files)
+    {
+        if (DuplicateFormatFinder.Find(files).ToList() is not [_, ..] found) yield break;
+        var (bytes, total) = (found.Sum(format => format.Bytes), Math.Max(1, files.Sum(file => file.Bytes)));
+        yield return $"{ByteSize.Format(bytes)} of {ByteSize.Format(total)} ({100.0 * bytes / total:0} %) appear to " +
+            "be duplicate formats of the same weights; to leave them out, use " +
+            $"`{string.Join(' ', found.Select(format => $"--exclude '{format.Pattern}'"))}`";
+    }
+
+    private static List<SkippedPath> Select(FolderScanResult scan, Func<ScannedFile, bool> predicate) =>
+        [.. scan.Files.Where(predicate).Select(file => new SkippedPath(file.Path, FileSkipReason.Secret))];
+
+    private static string FormatNames(List<SkippedPath> items, int max)
+    {
+        var names = items.Take(max)
+            .Select(item => item.Content.Length == 0 ? $"'{item.Path}'" : $"'{item.Path}' ({item.Content})");
+        var more = items.Count > max ? $", and {items.Count - max} more" : "";
+        return string.Join(", ", names) + more;
+    }
+}

@@ -1,0 +1,34 @@
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Import.Add.Hashing;
+using WeightSwarm.Import.Add.Scanning;
+
+namespace WeightSwarm.Import.Add;
+
+/// <summary>A running <c>add</c> whose folder has been scanned, and the network in which it started.</summary>
+public sealed record PendingModelAdd(
+    AddModelRequest Request, AddModelPlan Plan, ReplicationPolicy Policy, NetworkId? StartedIn)
+{
+    internal AddOptions Options => Request.Options;
+
+    internal FolderScanResult Scan => Plan.Scan;
+
+    /// <summary>The name of an unnamed folder is guessed by size; hashing confirms or refutes the guess.</summary>
+    internal ModelName Name => Plan.Name ?? ModelName.Parse(Plan.Match!.Model, out _) ?? throw Plan.CreateNoNameError();
+
+    internal string TorrentName => Name.GetTorrentName(Plan.Revision);
+
+    internal IReadOnlyList<string> DescribeIgnoredOptions(CatalogueEntry existing) =>
+        IgnoredOptionMessages.Format(existing, Policy.Copies, Options.Copies, Request.Origin, Options.ParseLicence());
+}
+
+/// <summary>Reports the phase of an <c>add</c>, with the bytes hashed so far, or null when a phase starts.</summary>
+public sealed class AddModelProgress(Action<AddPhase, FileHashProgress?> report) : IProgress<FileHashProgress>
+{
+    private AddPhase _phase;
+
+    internal void Start(AddPhase phase) => report(_phase = phase, null);
+
+    /// <inheritdoc/>
+    public void Report(FileHashProgress value) => report(_phase, value);
+}

@@ -1,0 +1,214 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Replicas.InPlace;
+using WeightSwarm.Platform.Runtime;
+
+namespace WeightSwarm.Import.Adopt;
+
+/// <summary>Matches the models on this machine against the catalogue without reading their weights.</summary>
+public sealed class LocalModelCatalogueMatcher(
+    SwarmHandle swarm, NodeStore store, StateFolder state, ModelContentProvider contents,
+    ManifestFileSearcher finder, Clock clock)
+{
+    // Each comparison may have to fetch a manifest from other nodes, which may not respond.
+    private const int MaxCompared = 8;
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(15);
+
+    /// <param name="Entry">A catalogued model.</param>
+    /// <param name="Health">Null if only other nodes track the model's health.</param>
+    /// <param name="Held">Number of its slices that this node holds.</param>
+    private sealed record EntryWithHealth(CatalogueEntry Entry, ModelHealth? Health, int Held);
+
+    private sealed record Match(CatalogueEntry? Entry, LocallyAvailableModelFiles? Partial = null);
+
+    /// <summary>Returns the sharing status of each model found on this machine.</summary>
+    /// <exception cref="CommandException">This node has no network.</exception>
+    public async Task<ImmutableArray<DiscoveredModelStatus>> RunAsync(
+        IReadOnlyCollection<DiscoveredModel> models, CancellationToken cancellation)
+    {
+        var catalogue = await ListAsync(cancellation);
+        var byHash = await IndexByHashAsync(models, catalogue, cancellation);
+        using var timeout = new CancellationTokenSource(_timeout, clock.Time);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
+        var statuses = ImmutableArray.CreateBuilder<DiscoveredModelStatus>(models.Count);
+        foreach (var model in models)
+        {
+            var match = await FindAsync(model, catalogue, byHash, linked.Token, cancellation);
+            statuses.Add(GetStatus(model, catalogue.Find(listed => listed.Entry == match.Entry), match.Partial));
+        }
+        return statuses.MoveToImmutable();
+    }
+
+    /// <summary>Whether this node holds every slice of a catalogued model.</summary>
+    internal async Task<bool> IsHeldAsync(CatalogueEntry entry, CancellationToken cancellation) =>
+        CountHeldSlices(await swarm.RequireSnapshotAsync(cancellation), entry.ModelId) == entry.Slices;
+
+    /// <summary>
+    /// Whether a catalogue entry with this model's name and revision is known to lack one of its files.
+    /// </summary>
+    internal async Task<bool> HasDifferentFilesAsync(DiscoveredModel model, CancellationToken cancellation)
+    {
+        foreach (var listed in await ListAsync(cancellation))
+            if (IsSameRevision(listed.Entry, model)
+                && (await CompareAsync(listed.Entry, model, cancellation))?.Covers(model) == false)
+                return true;
+        return false;
+    }
+
+    /// <summary>Finds the catalogued model that the local files match most completely; null if none.</summary>
+    internal async Task<LocallyAvailableModelFiles?> FindBestCoverageAsync(
+        DiscoveredModel model, CancellationToken cancellation)
+    {
+        var catalogue = await ListAsync(cancellation);
+        return await FindBestCoverageAsync(
+            model, catalogue, await IndexByHashAsync([model], catalogue, cancellation), cancellation);
+    }
+
+    private async Task<List<EntryWithHealth>> ListAsync(CancellationToken cancellation)
+    {
+        var snapshot = await swarm.RequireSnapshotAsync(cancellation);
+        if (snapshot.View is not { } view) return [];
+        var healths = ModelHealthReport.FromView(view, clock.Now).Models.ToDictionary(health => health.Entry.ModelId);
+        return view.Models.Select(m => m.Entry).Where(entry => entry.Active).Select(entry => new EntryWithHealth(
+            entry, healths.GetValueOrDefault(entry.ModelId), CountHeldSlices(snapshot, entry.ModelId))).ToList();
+    }
+
+    private static int CountHeldSlices(SwarmStatus status, Hash256 model) =>
+        status.Held.GetValueOrDefault(model)?.Count ?? 0;
+
+    private async Task<Match> FindAsync(
+        DiscoveredModel model, List<EntryWithHealth> catalogue, ILookup<string, CatalogueEntry> byHash,
+        CancellationToken timeoutToken, CancellationToken cancellation)
+    {
+        var same = FindSameCommit(model, catalogue)?.Entry;
+        if (same is { Completeness: ModelFileSetCompleteness.Commit } && model.IsCompleteCommit) return new Match(same);
+        try
+        {
+            // Without a manifest no holder is reachable, and this may be the last copy.
+            if (same is not null && (await CompareAsync(same, model, timeoutToken))?.Covers(model) != false)
+                return new Match(same);
+            var coverage = await FindBestCoverageAsync(model, catalogue, byHash, timeoutToken);
+            return new Match(coverage?.Entry, coverage is { IsComplete: false } ? coverage : null);
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            return new Match(same);
+        }
+    }
+
+    private async Task<LocallyAvailableModelFiles?> FindBestCoverageAsync(
+        DiscoveredModel model, List<EntryWithHealth> catalogue, ILookup<string, CatalogueEntry> byHash,
+        CancellationToken cancellation)
+    {
+        // Many revisions can have the same weights, so the likeliest come first.
+        var candidates = GetLargestFileIfHashed(model).SelectMany(file => byHash[file.Sha256])
+            .Concat(catalogue.Select(listed => listed.Entry)
+                .Where(entry => HasSameName(entry, model) || HasSameSize(entry, model))
+                .OrderByDescending(entry => HasSameSize(entry, model)).ThenBy(entry => entry.ModelId))
+            .Distinct().OrderByDescending(entry => (IsSameRevision(entry, model), HasSameSize(entry, model)))
+            .Take(MaxCompared).ToList();
+        LocallyAvailableModelFiles? best = null;
+        foreach (var entry in candidates)
+        {
+            if (await CompareAsync(entry, model, cancellation) is not { } coverage || !coverage.Covers(model)) continue;
+            if (best is null || (coverage.IsComplete, coverage.Bytes).CompareTo((best.IsComplete, best.Bytes)) > 0)
+                best = coverage;
+        }
+        return best;
+    }
+
+    /// <summary>Compares the local files with a catalogue entry; null if its manifest cannot be fetched.</summary>
+    private async Task<LocallyAvailableModelFiles?> CompareAsync(
+        CatalogueEntry entry, DiscoveredModel model, CancellationToken cancellation)
+    {
+        var (content, _) = await contents.GetAsync(entry, cancellation);
+        return content is null ? null : LocallyAvailableModelFiles.Compute(content, model);
+    }
+
+    /// <summary>
+    /// Looks up each model's largest file in the catalogue, and returns the matching entries keyed by the file's
+    /// SHA-256.
+    /// </summary>
+    private async Task<ILookup<string, CatalogueEntry>> IndexByHashAsync(
+        IEnumerable<DiscoveredModel> models, List<EntryWithHealth> catalogue, CancellationToken cancellation)
+    {
+        var files = models.Where(model => FindSameCommit(model, catalogue) is null).SelectMany(GetLargestFileIfHashed)
+            .ToList();
+        var hashes = files.Select(file => file.Sha256).ToHashSet(StringComparer.Ordinal);
+        // There may not be time to fetch every manifest, so start with entries barely larger than the file.
+        var entries = catalogue.Select(listed => listed.Entry)
+            .Where(entry => files.Exists(file => file.Bytes <= entry.Bytes))
+            .OrderBy(entry => entry.Bytes - files.Where(file => file.Bytes <= entry.Bytes).Max(file => file.Bytes));
+        var found = await finder.FindAllAsync(
+            [.. entries], file => hashes.Contains(file.Sha256.ToString()), cancellation);
+        return found.Models.OrderBy(model => model.Entry.ModelId)
+            .SelectMany(model => model.Files.Select(file => (file.Sha256, model.Entry)))
+            .ToLookup(file => file.Sha256.ToString(), file => file.Entry);
+    }
+
+    private static IEnumerable<DiscoveredModelFile> GetLargestFileIfHashed(DiscoveredModel model) =>
+        model.Files.OrderByDescending(file => file.Bytes).Take(1).Where(file => file.Sha256.Length > 0);
+
+    private static EntryWithHealth? FindSameCommit(DiscoveredModel model, List<EntryWithHealth> catalogue) =>
+        catalogue.Find(listed => IsSameRevision(listed.Entry, model) && HasSameSize(listed.Entry, model));
+
+    private static bool IsSameRevision(CatalogueEntry entry, DiscoveredModel model) =>
+        entry.Revision == model.Revision && HasSameName(entry, model);
+
+    private DiscoveredModelStatus GetStatus(
+        DiscoveredModel model, EntryWithHealth? listed, LocallyAvailableModelFiles? part)
+    {
+        if (listed is null)
+            return new DiscoveredModelStatus(
+                AreServed(model.Files) ? SharingStatus.Proposed : SharingStatus.Missing, null, 0, 0, false, false);
+        var (copies, target) = (listed.Health?.Counted ?? 0, listed.Health?.Target ?? 0);
+        var isShared = listed.Held == listed.Entry.Slices
+            || part is not null && AreServed([model.Files.MaxBy(file => file.Bytes)!]);
+        var status = isShared ? SharingStatus.Shared : listed.Health is null ? SharingStatus.Unknown
+            : copies == 0 ? SharingStatus.Missing : copies < target ? SharingStatus.Few : SharingStatus.Safe;
+        return new DiscoveredModelStatus(
+            status, listed.Entry, copies, target, part is not null, part is not null && part.GetSlices().IsEmpty);
+    }
+
+    private bool AreServed(ImmutableArray<DiscoveredModelFile> files) =>
+        !files.IsEmpty && store.Models.List().Any(local =>
+        local.InPlace && local.Files.Length >= files.Length
+        && ModelSymlinkFolders.ListSourcePaths(state, local).IsSupersetOf(files.Select(file => file.FullPath)));
+
+    private static bool HasSameName(CatalogueEntry entry, DiscoveredModel model) =>
+        entry.Model.Equals(model.Name, StringComparison.OrdinalIgnoreCase);
+
+    private static bool HasSameSize(CatalogueEntry entry, DiscoveredModel model) =>
+        entry.Bytes == model.Bytes && entry.Files == model.Files.Length;
+}
+
+/// <summary>How well the network has replicated a model found on this machine.</summary>
+public enum SharingStatus
+{
+    /// <summary>The network has no complete replica.</summary>
+    Missing,
+    /// <summary>The network has fewer copies than its target.</summary>
+    Few,
+    /// <summary>The network has enough copies.</summary>
+    Safe,
+    /// <summary>This node already shares the model.</summary>
+    Shared,
+    /// <summary>This node has proposed the model for the catalogue, but no curator has accepted it.</summary>
+    Proposed,
+    /// <summary>The model is in the catalogue, but this node does not track its replicas. Other nodes do.</summary>
+    Unknown,
+}
+
+/// <summary>The replication status in the network of one model found on this machine.</summary>
+/// <param name="Sharing">The overall status.</param>
+/// <param name="Entry">The catalogued model that it matches in full or in part; null if there is none.</param>
+/// <param name="Copies">Replicas of the least replicated slice that count towards the target.</param>
+/// <param name="Target">Target number of replicas.</param>
+/// <param name="IsPartial">Whether the catalogued model has files that are not present locally.</param>
+/// <param name="IsTooSmall">Whether the local files cover no complete slice.</param>
+public sealed record DiscoveredModelStatus(
+    SharingStatus Sharing, CatalogueEntry? Entry, int Copies, int Target, bool IsPartial, bool IsTooSmall);

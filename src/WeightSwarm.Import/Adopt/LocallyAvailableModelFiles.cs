@@ -1,0 +1,71 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Provenance;
+using WeightSwarm.Node.Networking.Manifests;
+
+namespace WeightSwarm.Import.Adopt;
+
+/// <summary>
+/// The files of a catalogued model that are present locally, judging by names, sizes and known hashes. They are keyed
+/// by their path in the catalogued model; empty files are excluded.
+/// </summary>
+internal sealed record LocallyAvailableModelFiles(
+    ModelContent Content, ImmutableSortedDictionary<string, DiscoveredModelFile> Files)
+{
+    public CatalogueEntry Entry => Content.Entry;
+
+    public long Bytes { get; } = Files.Values.Sum(file => file.Bytes);
+
+    public bool IsComplete => Bytes == Entry.Bytes;
+
+    /// <summary>Whether the catalogued model includes every file of the given local model.</summary>
+    public bool Covers(DiscoveredModel model)
+    {
+        var (commit, entryCommit) =
+            (GitCommitProofVerifier.GetCommitId(model.Revision), GitCommitProofVerifier.GetCommitId(Entry.Revision));
+        var isOtherCommit = commit is not null && entryCommit is not null && commit != entryCommit;
+        if (isOtherCommit && model.IsCompleteCommit && !IsComplete) return false;
+        // A fine-tune has the same paths and sizes as its base model, as do many later revisions.
+        var needsHashes = isOtherCommit
+            || model.Name.Length > 0 && !model.Name.Equals(Entry.Model, StringComparison.OrdinalIgnoreCase);
+        // Ollama adds its own template and parameters to the GGUF files of a Hugging Face model.
+        var skipsOllamasFiles = model.OllamaName.Length > 0 && Entry.Source.Length == 0;
+        var hashes = Files.Values.Select(file => file.Sha256).ToHashSet(StringComparer.Ordinal);
+        return Files.Count > 0 && model.Files.Where(file => file.Bytes > 0)
+            .Where(file => !skipsOllamasFiles || !OllamaCacheReader.IsMetadata(file))
+            .All(file => file.Sha256.Length == 0 ? !needsHashes && Files.ContainsKey(file.Path)
+                : isOtherCommit ? Files.GetValueOrDefault(file.Path)?.Sha256 == file.Sha256
+                : hashes.Contains(file.Sha256));
+    }
+
+    /// <summary>
+    /// Returns the model slices whose files are all present locally. If <paramref name="among"/> is given, only those
+    /// paths count as present.
+    /// </summary>
+    public SliceSet GetSlices(IEnumerable<string>? among = null)
+    {
+        var paths = (among ?? Files.Keys).ToHashSet(StringComparer.Ordinal);
+        var files = ModelDiskLayout.CreateWhole(Content.Metainfo);
+        return SliceSet.Create(Enumerable.Range(0, Entry.Slices).Where(slice =>
+        {
+            var (first, count) = Entry.GetPieceRange(slice);
+            return files.GetFiles(first, count).All(file => paths.Contains(file.Path));
+        }));
+    }
+
+    /// <summary>Matches files by SHA-256 if the tool that saved them recorded it, else by path and size.</summary>
+    public static LocallyAvailableModelFiles Compute(ModelContent content, DiscoveredModel model)
+    {
+        var byHash = model.Files.Where(file => file.Sha256.Length > 0).ToLookup(file => file.Sha256);
+        var byPath = model.Files.Where(file => file.Sha256.Length == 0)
+            .ToDictionary(file => file.Path, StringComparer.Ordinal);
+        var files = ImmutableSortedDictionary.CreateBuilder<string, DiscoveredModelFile>(StringComparer.Ordinal);
+        foreach (var file in content.Manifest.Files.Where(file => file.Bytes > 0))
+        {
+            var local = byHash[file.Sha256.ToString()].OrderByDescending(same => same.Path == file.Path)
+                .FirstOrDefault()
+                ?? byPath.GetValueOrDefault(file.Path);
+            if (local?.Bytes == file.Bytes) files[file.Path] = local;
+        }
+        return new LocallyAvailableModelFiles(content, files.ToImmutable());
+    }
+}

@@ -1,0 +1,87 @@
+using System.Net.Sockets;
+using WeightSwarm.Core.Content.Provenance;
+using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Node.Catalogue.Provenance;
+using WeightSwarm.Node.Networking.Origins;
+using WeightSwarm.Platform.Runtime;
+
+namespace WeightSwarm.Import.Downloads;
+
+/// <summary>
+/// Fetches a model's Git commit from the server that served its files. Uses the download's allowed addresses and proxy,
+/// and sends the access token to no other server.
+/// </summary>
+public sealed class CommitFetcher(DaemonOptions options, OriginRegistry origins, Clock clock)
+{
+    // The model is already downloaded, so giving up loses only the commit proof.
+    private const int MaxAttempts = 4;
+
+    // With the delay doubling up to a minute, these attempts outlast a rate limit window of five minutes.
+    private const int MaxRateLimitedAttempts = 11, MaxDoublings = 6;
+
+    // The server has to build the pack before it responds.
+    private const long MinStallTimeoutMs = 10_000;
+
+    private readonly GitCommitFetcher _source = new(clock);
+
+    /// <summary>Whether to wait and retry when the server reports a rate limit. This can take minutes.</summary>
+    internal bool WaitsForRateLimit { get; init; }
+
+    /// <summary>
+    /// Fetches the commit (40 hexadecimal digits) and the trees that lead to the files. The model is ORG/MODEL as named
+    /// on the server. <paramref name="folder"/> is scratch space for git, on a disk with free space, and is deleted
+    /// afterwards.
+    /// </summary>
+    /// <exception cref="GitException">The commit cannot be fetched.</exception>
+    /// <exception cref="IOException">A disk error occurred, or the server's address is not allowed.</exception>
+    internal async Task<GitCommitProof> FetchAsync(
+        HuggingFaceConnection access, string model, string commit, IReadOnlyList<string> paths, string folder,
+        Action<string> onRetry, CancellationToken cancellation)
+    {
+        for (var attempt = 1; ; attempt++)
+        {
+            try
+            {
+                var remote = await CreateRemoteAsync(access, model, cancellation);
+                return await _source.FetchAsync(
+                    remote, commit, paths, folder,
+                    TimeSpan.FromMilliseconds(Math.Max(MinStallTimeoutMs, origins.Timings.OriginStallMs)),
+                    cancellation);
+            }
+            catch (Exception e) when (
+                e is GitException { IsFinal: false } or SocketException && attempt < GetMaxAttempts(e))
+            {
+                onRetry(e.Message);
+                // Git asks for a user name after a 401. A public model needs no token.
+                if (e.Message.Contains("could not read Username", StringComparison.Ordinal))
+                    access = access with { Token = "" };
+                var delayMs = Backoff.Compute(origins.Timings.OriginRetryMs, Math.Min(attempt, MaxDoublings));
+                await Task.Delay(TimeSpan.FromMilliseconds(delayMs), clock.Time, cancellation);
+            }
+            catch (SocketException e)
+            {
+                throw new GitException($"cannot reach {access.Hub}: {e.Message}", e);
+            }
+        }
+    }
+
+    private int GetMaxAttempts(Exception error) =>
+        WaitsForRateLimit && error.Message.Contains("error: 429", StringComparison.Ordinal)
+            ? MaxRateLimitedAttempts : MaxAttempts;
+
+    private async Task<GitRemote> CreateRemoteAsync(
+        HuggingFaceConnection access, string model, CancellationToken cancellation)
+    {
+        var url = access.Server.GetGitUrl(model);
+        var router = HuggingFaceClient.CreateRouter(access.Server, options.WithCallerProxy(access.Proxy));
+        var proxy = router.SelectProxy(url);
+        var addresses = await (proxy is null
+            ? router.ResolveAllowedAsync(url.DnsSafeHost, cancellation)
+            : router.ResolveProxyAsync(proxy, cancellation));
+        return new GitRemote(url, access.Token, addresses)
+        {
+            Connector = options.IsBound || proxy is not null ? new InterfaceBoundConnector(options) : null,
+            Proxy = proxy,
+        };
+    }
+}

@@ -1,0 +1,48 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Import.Add;
+using WeightSwarm.Platform.Runtime;
+
+namespace WeightSwarm.Import.Downloads;
+
+/// <summary>The JSON format of a <see cref="StoredDownloadJob"/>, which released versions read and write too.</summary>
+internal sealed record DownloadJobFile(
+    int Number, string Model, string Revision, string Hub, string Licence, int Copies, bool Force, Guid Donation,
+    long Bytes, long StartedMs, long EndedMs, string? Problem, string? Code, int Exit, ProxyEnvironmentVariables? Proxy,
+    StoredHuggingFaceLookup? Lookup,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] AddTrigger Trigger,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? ModelId)
+{
+    public static DownloadJobFile From(StoredDownloadJob job) => new(
+        job.Number, job.Model, job.Revision, job.Source, job.Licence, job.Copies, job.Force, job.Donation, job.Bytes,
+        job.StartedMs, job.EndedMs, job.Problem, job.CodeName, job.Exit, (job as HubJob)?.Proxy,
+        (job as HubLookupJob)?.Lookup, job.Trigger, (job as CataloguedTorrentJob)?.ModelId);
+
+    /// <exception cref="JsonException">A required field is missing.</exception>
+    public StoredDownloadJob ToJob() => CreateKind() with
+    {
+        Number = Number,
+        Model = Model,
+        Revision = Revision,
+        Licence = Licence,
+        Copies = Copies,
+        Force = Force,
+        Trigger = Trigger,
+        Donation = Donation,
+        Bytes = Bytes,
+        StartedMs = StartedMs,
+        EndedMs = EndedMs,
+        Problem = Problem ?? "",
+        CodeName = Code ?? "",
+        Exit = Exit,
+    };
+
+    private StoredDownloadJob CreateKind()
+    {
+        if (Hub is null || Model is null) throw new JsonException("it names no source or no model");
+        if (Lookup is not null) return new HubLookupJob(Hub, Proxy, Lookup);
+        if (ModelId is not null) return new CataloguedTorrentJob(Hub, ModelId);
+        return MagnetLink.IsMagnetLink(Hub) ? new ThirdPartyTorrentJob(Hub) : new HubDownloadJob(Hub, Proxy);
+    }
+}

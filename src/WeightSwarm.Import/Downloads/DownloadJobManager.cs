@@ -1,0 +1,301 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Lifecycle.Networks;
+using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.State.Diagnostics;
+using WeightSwarm.Platform.Disks;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
+
+namespace WeightSwarm.Import.Downloads;
+
+/// <summary>
+/// Runs the jobs that download models from Hugging Face or by BitTorrent and add them to the network. A job belongs to
+/// the daemon: it outlives the command that started it and resumes after a restart.
+/// </summary>
+public sealed partial class DownloadJobManager(
+    DownloadJobStore store, DownloadJobRunner runner, DownloadSpace space, HuggingFaceAddPlanner planner, Clock clock,
+    ILogger<DownloadJobManager> log) : BackgroundLoop, IDiagnosticSource, INetworkChangeListener
+{
+    // How long finished jobs stay listed, so that a user who closed the terminal can see the result. A failed
+    // followed job stays until it is cancelled, because its files may be all that is left of the model.
+    private static readonly TimeSpan _retention = TimeSpan.FromDays(7);
+
+    private readonly Lock _lock = new();
+    private readonly BackgroundTaskGroup _running = new();
+    private readonly TaskCompletionSource<CancellationToken> _started =
+        new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    private ImmutableSortedDictionary<int, DownloadJob> _jobs = ImmutableSortedDictionary<int, DownloadJob>.Empty;
+
+    /// <summary>Names (ORG/MODEL) of the models being downloaded.</summary>
+    public IEnumerable<string> Fetching =>
+        _jobs.Values.Where(job => !job.IsFinished && !job.IsPreview).Select(job => job.Stored.Model);
+
+    /// <summary>Completes when the stored jobs are loaded.</summary>
+    internal Task Started => _started.Task;
+
+    /// <summary>Lists all jobs, oldest first.</summary>
+    public IReadOnlyCollection<DownloadJob> List() => [.. _jobs.Values];
+
+    /// <inheritdoc/>
+    public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot) =>
+        _jobs.Values.Select(job => job.Diagnose()).OfType<Diagnostic>();
+
+    /// <summary>Cancels a job, given its number or model, and deletes its download. Forgets a finished job.</summary>
+    /// <exception cref="CommandException">There is no such job.</exception>
+    public async Task CancelAsync(string name)
+    {
+        var job = _jobs.Values.LastOrDefault(
+            job => FormattableString.Invariant($"{job.Number}") == name
+                || DatasetName.ToCatalogueName(ModelReference.Parse(name).Name)
+                    .Equals(DatasetName.ToCatalogueName(job.Stored.Model), StringComparison.OrdinalIgnoreCase))
+            ?? throw new CommandException(
+                CommandExitCode.NotFound, ErrorCode.NoSuchJob,
+                $"there is no job '{name}'; `weightswarm jobs` lists them");
+        await job.StopAsync(reason: null);
+        // A lookup may have started its download just before it was cancelled.
+        if (job.Download is { } download) await (job = download).StopAsync(reason: null);
+        await space.DiscardAsync(job.Stored);
+        Forget(job);
+    }
+
+    /// <summary>
+    /// Fails every running job when the node changes networks, because the owner agreed to publish the model in the
+    /// current network only. Keeps the downloaded files.
+    /// </summary>
+    public async Task StopForNetworkChangeAsync()
+    {
+        await _started.Task;
+        foreach (var job in _jobs.Values.Where(job => !job.IsFinished))
+        {
+            var reason = NetworkMembershipService.NetworkChanged(job.Stored.Model);
+            await job.StopAsync(reason);
+            if (job.Download is { } download) await download.StopAsync(reason);
+        }
+    }
+
+    /// <inheritdoc/>
+    protected override async Task ExecuteAsync(CancellationToken stopping)
+    {
+        var oldest = (clock.Time.GetUtcNow() - _retention).ToUnixTimeMilliseconds();
+        lock (_lock)
+            foreach (var stored in store.List())
+                if (stored.EndedMs == 0) Resume(DownloadJob.Restore(stored), stopping);
+                else if (stored.EndedMs < oldest && stored is not { IsFollowed: true, Exit: not 0 })
+                    store.Remove(stored.Number);
+                else _jobs = _jobs.Add(stored.Number, DownloadJob.Restore(stored));
+        _started.SetResult(stopping);
+        try
+        {
+            await _running.Failed.WaitAsync(stopping);
+        }
+        finally
+        {
+            // Wait for the jobs, because the services they write to must outlive them.
+            Task ends;
+            lock (_lock) ends = Task.WhenAll(_jobs.Values.Where(job => !job.IsFinished).Select(job => job.Done));
+            await ends.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <summary>
+    /// Starts a job that looks a model up once the server's rate limit allows, or returns an identical job that is
+    /// running. Unless it is a preview, the job then becomes the download, which keeps its number.
+    /// </summary>
+    internal async Task<DownloadJob> StartLookupAsync(
+        HuggingFaceAddRequest request, TimeSpan wait, bool isPreview, CancellationToken cancellation)
+    {
+        var (wanted, access) = planner.PlanLookup(request);
+        var stopping = await _started.Task.WaitAsync(cancellation);
+        lock (_lock)
+        {
+            var same = _jobs.Values.FirstOrDefault(job => job is { IsFinished: false, IsPreview: false }
+                && wanted.IsSame(job.Stored) && job.Access == access
+                && (job.Stored.Licence, job.Stored.Copies, job.Stored.Force)
+                == (wanted.Licence, wanted.Copies, wanted.Force));
+            if (same is not null && !isPreview) return same;
+            var started = new DownloadJob(wanted with { Number = GetNextNumber() }, access) { IsPreview = isPreview };
+            if (!isPreview) store.Save(started.Stored);
+            return StartJob(started, ended => LookUpAsync(started, request, wait, ended), stopping);
+        }
+    }
+
+    /// <summary>
+    /// Starts a download job, or returns an identical job that is running. Removes <paramref name="lookup"/>, the job
+    /// that fetched the model's metadata, if there is one.
+    /// </summary>
+    /// <exception cref="CommandException">The donated folders have too little space.</exception>
+    public async Task<DownloadJob> StartAsync(DownloadPlan plan, DownloadJob? lookup, CancellationToken cancellation)
+    {
+        var stopping = await _started.Task.WaitAsync(cancellation);
+        lock (_lock)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            var job = _jobs.Values.FirstOrDefault(job => job.Stored.IsSame(plan.Job));
+            if (job is { IsFinished: false })
+            {
+                // A rule must not redirect a user's download, and a user's command takes over a rule's.
+                if (plan.Job.Trigger < job.Stored.Trigger)
+                    store.Save(job.Stored = job.Stored with { Trigger = plan.Job.Trigger });
+                if (job.Stored is CataloguedTorrentJob && plan.Job is CataloguedTorrentJob { IsFollowed: false })
+                {
+                    // The command may name other seeders, so the attempt restarts with them.
+                    plan.Prepare(job.Stored.GetDownloadFolder(space.Choose(plan, job.Stored.Donation).Path));
+                    job.Restart();
+                }
+                if (plan.Access is { } access && (job.Stored.IsFollowed || !plan.Job.IsFollowed))
+                    SwitchAccess(job, access);
+            }
+            else
+            {
+                var donation = space.Choose(plan, job?.Stored.Donation);
+                var stored = plan.Job with
+                {
+                    Number = job?.Number ?? lookup?.Number ?? GetNextNumber(),
+                    Donation = donation.Id,
+                    StartedMs = clock.Now.UnixMs,
+                };
+                plan.Prepare(stored.GetDownloadFolder(donation.Path));
+                store.Save(stored);
+                job = Resume(new DownloadJob(stored, plan.Access), stopping);
+            }
+            if (lookup is not null) Forget(lookup);
+            return job;
+        }
+    }
+
+    /// <summary>
+    /// Switches a running download to the server, token and proxy of a later <c>add</c> of the same model.
+    /// </summary>
+    private void SwitchAccess(DownloadJob job, HuggingFaceConnection access)
+    {
+        var current = job.Access;
+        // A token is kept only for the server that it was given for.
+        if (access.Hub == current.Hub && access.Token.Length == 0) access = access with { Token = current.Token };
+        if (access == current) return;
+        var stored = (HubJob)job.Stored with { Source = access.Hub, Proxy = access.StorableProxy };
+        if (stored != job.Stored) store.Save(stored);
+        job.Stored = stored;
+        job.Restart(access);
+    }
+
+    private int GetNextNumber() => _jobs.Keys.DefaultIfEmpty(0).Max() + 1;
+
+    private DownloadJob Resume(DownloadJob job, CancellationToken stopping)
+    {
+        if (job.Stored is not HubLookupJob { Lookup: var lookup })
+            return StartJob(job, ended => DownloadAsync(job, ended), stopping);
+        var request = new HuggingFaceAddRequest(lookup.Model, job.Stored.GetOptions())
+        {
+            Hub = job.Access.Hub,
+            Files = lookup.Files,
+            Proxy = job.Access.Proxy,
+        };
+        return StartJob(job, ended => LookUpAsync(job, request, TimeSpan.Zero, ended), stopping);
+    }
+
+    private DownloadJob StartJob(DownloadJob job, Func<CancellationToken, Task> work, CancellationToken stopping)
+    {
+        _jobs = _jobs.SetItem(job.Number, job);
+        _running.Start(() => RunAsync(job, work, stopping));
+        return job;
+    }
+
+    private async Task LookUpAsync(
+        DownloadJob job, HuggingFaceAddRequest request, TimeSpan wait, CancellationToken cancellation)
+    {
+        var found = job.Found = await planner.LookUpAsync(job, request, wait, cancellation);
+        if (!job.IsPreview && found.Download is { } plan) job.Download = await StartAsync(plan, job, cancellation);
+        else SaveResult(job, stored => stored with { Model = $"{found.Plan.Name}", Revision = found.Plan.Revision });
+    }
+
+    private async Task DownloadAsync(DownloadJob job, CancellationToken cancellation)
+    {
+        var added = job.Added = await runner.RunAsync(job, cancellation);
+        SaveResult(job, stored => stored is TorrentJob ? stored with { Revision = added.Entry.Revision } : stored);
+        LogAdded(job.Stored.Model, job.Stored.Source);
+    }
+
+    private async Task RunAsync(DownloadJob job, Func<CancellationToken, Task> work, CancellationToken stopping)
+    {
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(stopping, job.Cancelled);
+        try
+        {
+            await work(ended.Token);
+            job.Succeed();
+        }
+        catch (OperationCanceledException) when (job.CancelReason is { } reason)
+        {
+            Fail(job, reason);
+        }
+        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
+        {
+            // The job resumes at the next start.
+            job.Fail(new CommandException(
+                CommandExitCode.Incomplete, ErrorCode.Stopped,
+                $"the daemon is stopping; the download of {job.Stored.Model} resumes when it starts again"));
+        }
+        catch (OperationCanceledException)
+        {
+            job.Fail(new CommandException(
+                CommandExitCode.Failure, ErrorCode.Cancelled, $"{job.Stored.Model} was cancelled"));
+        }
+        catch (Exception e) when (e is CommandException or IOException or UnauthorizedAccessException)
+        {
+            Fail(job, e as CommandException ?? new CommandException(
+                Disk.Classify(e) == DiskError.Full ? CommandExitCode.NoSpace : CommandExitCode.Failure, ErrorCode.Disk,
+                e.Message));
+        }
+        catch (Exception e)
+        {
+            // A job processes untrusted input. If it crashed the daemon, it would do so again after every restart.
+            LogUnexpected(job.Stored.Model, e);
+            Fail(job, new CommandException(
+                CommandExitCode.Failure, ErrorCode.Failure,
+                $"the download of {job.Stored.Model} failed unexpectedly: {e.Message}; the daemon's log has details"));
+        }
+    }
+
+    private void Fail(DownloadJob job, CommandException problem)
+    {
+        if (!job.IsPreview) LogFailed(job.Stored.Model, problem.Message);
+        try
+        {
+            SaveResult(job, stored => stored.WithError(problem));
+        }
+        finally
+        {
+            job.Fail(problem);
+        }
+    }
+
+    /// <summary>Marks a job as finished, with the given changes.</summary>
+    private void SaveResult(DownloadJob job, Func<StoredDownloadJob, StoredDownloadJob> change)
+    {
+        lock (_lock)
+        {
+            job.Stored = change(job.Stored) with { EndedMs = clock.Now.UnixMs };
+            if (!job.IsPreview) store.Save(job.Stored);
+        }
+    }
+
+    internal void Forget(DownloadJob job)
+    {
+        lock (_lock)
+        {
+            // Another job may have taken over the number.
+            if (_jobs.GetValueOrDefault(job.Number) != job) return;
+            _jobs = _jobs.Remove(job.Number);
+            if (!job.IsPreview) store.Remove(job.Number);
+        }
+    }
+
+    [LoggerMessage(2301, LogLevel.Information, "Downloaded {Model} from {Hub} and added it")]
+    private partial void LogAdded(string model, string hub);
+
+    [LoggerMessage(2302, LogLevel.Warning, "{Model} was not added: {Problem}")]
+    private partial void LogFailed(string model, string problem);
+
+    [LoggerMessage(2309, LogLevel.Error, "The download of {Model} failed unexpectedly")]
+    private partial void LogUnexpected(string model, Exception problem);
+}

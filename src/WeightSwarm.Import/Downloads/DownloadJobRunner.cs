@@ -1,0 +1,140 @@
+using WeightSwarm.Import.Add;
+using WeightSwarm.Node.Networking.Pausing;
+using WeightSwarm.Platform.Disks;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
+
+namespace WeightSwarm.Import.Downloads;
+
+/// <summary>
+/// Runs or resumes a download job: waits for its donated folder, reserves space there, has an
+/// <see cref="IDownloadSource"/> fetch the files, and adds the model to the network.
+/// </summary>
+public sealed class DownloadJobRunner(
+    IEnumerable<IDownloadSource> sources, DownloadSpace space, DownloadScheduler scheduler, ModelAdder adder,
+    WorkPauseGate gate, Clock clock)
+{
+    private const int MaxChangedRetries = 3;
+
+    /// <summary>
+    /// Runs a job while the node is not paused. A pause interrupts the job until the node resumes. A change of server,
+    /// token or proxy also interrupts the job, which then continues with the new values.
+    /// </summary>
+    /// <exception cref="CommandException">The model is unavailable or may not be added.</exception>
+    internal async Task<AddModelResult> RunAsync(DownloadJob job, CancellationToken cancellation)
+    {
+        while (true)
+        {
+            if (gate.Reasons is [var reason, ..])
+                job.Progress.SetWaiting($"paused {reason.Description}: {reason.Remedy}");
+            await gate.WaitUntilOpenAsync(cancellation);
+            using var unpaused = CancellationTokenSource.CreateLinkedTokenSource(
+                cancellation, gate.PauseToken, job.Restarted);
+            try
+            {
+                return await RunUnpausedAsync(job, unpaused.Token);
+            }
+            catch (OperationCanceledException)
+                when (unpaused.IsCancellationRequested && !cancellation.IsCancellationRequested)
+            {
+                // The next iteration waits for the pause to end, and uses the current server.
+            }
+            finally
+            {
+                space.Incoming.TryRemove(job, out _);
+            }
+        }
+    }
+
+    private async Task<AddModelResult> RunUnpausedAsync(DownloadJob job, CancellationToken cancellation)
+    {
+        var source = sources.First(source => source.CanDownload(job.Stored));
+        // A missing disk or token can take days, so the job waits for them before it takes a slot.
+        job.NeedsToken = await NeedsTokenAsync(source, job, cancellation);
+        if (job.NeedsToken)
+        {
+            job.Progress.SetWaiting("Hugging Face requires your token: set HF_TOKEN and add the model again");
+            await Task.Delay(Timeout.InfiniteTimeSpan, clock.Time, cancellation);
+        }
+        while (true)
+        {
+            var donation = await scheduler.WaitForDonationAsync(job, cancellation);
+            using (var attempt = new DownloadAttempt(job, donation, space, scheduler))
+                if (await TryRunAsync(source, attempt, cancellation) is { } result)
+                    return result;
+            await Task.Delay(space.RetryInterval, clock.Time, cancellation);
+        }
+    }
+
+    private async Task<bool> NeedsTokenAsync(IDownloadSource source, DownloadJob job, CancellationToken cancellation)
+    {
+        while (true)
+        {
+            var donation = await scheduler.WaitForDonationAsync(job, cancellation);
+            var folder = job.Stored.GetDownloadFolder(donation.Path);
+            if (donation.Disk.RunOr<bool?>(null, () => source.NeedsToken(job, folder)) is { } needs) return needs;
+        }
+    }
+
+    /// <summary>Downloads and adds the model; returns null if a disk is offline or full, or the job yielded.</summary>
+    private async Task<AddModelResult?> TryRunAsync(
+        IDownloadSource source, DownloadAttempt attempt, CancellationToken cancellation)
+    {
+        var job = attempt.Job;
+        try
+        {
+            if (await scheduler.RunAsync(source, attempt, cancellation) is not { } request) return null;
+            var result = await AddAsync(source, attempt, request, cancellation);
+            foreach (var reservation in attempt.Reservations) reservation.Complete();
+            await space.CleanUpAsync(job.Stored, result.Entry.ModelId);
+            return result;
+        }
+        catch (CommandException e) when (e.Code is ErrorCode.DonationReturned
+            or ErrorCode.NoSeeder or ErrorCode.Rejected)
+        {
+            await space.DiscardAsync(job.Stored);
+            throw;
+        }
+        catch (CommandException e)
+            when (job.Stored is HubDownloadJob { IsFollowed: true } && attempt.Folder.ReadModel() is { } model)
+        {
+            throw new CommandException(
+                e.Exit, e.Code,
+                $"{e.Message}; {job.VerifiedFiles} of {Plural.Format(model.Files.Length, "file")} arrived in full, " +
+                $"and the download is kept in '{attempt.Folder.Files}'");
+        }
+        catch (IOException e) when (Disk.Classify(e) is DiskError.Full or DiskError.NotResponding
+            || space.IsUnwritable(job.Stored.Donation)
+            || attempt.Reservations.Any(reservation => space.IsUnwritable(reservation.Donation)))
+        {
+            job.Progress.SetWaiting(e.Message);
+            return null;
+        }
+    }
+
+    private async Task<AddModelResult> AddAsync(
+        IDownloadSource source, DownloadAttempt attempt, AddModelRequest request, CancellationToken cancellation)
+    {
+        var job = attempt.Job;
+        var progress = new AddModelProgress(
+            (phase, hashed) => job.Progress.Set(phase, hashed?.Bytes ?? 0, hashed?.TotalBytes ?? 0));
+        for (var changes = 0; ;)
+        {
+            try
+            {
+                return await (source.TryAddAsync(attempt, request, progress, cancellation)
+                    ?? adder.AddAsync(request, progress, cancellation));
+            }
+            catch (CommandException e) when (e.Code == ErrorCode.Changed && ++changes <= MaxChangedRetries)
+            {
+                // A file shared with another model looks changed when it gains or loses a hard link.
+            }
+            catch (CommandException e) when (e.Code == ErrorCode.NoCharter)
+            {
+                // After a start, it takes a while to receive the network rules from another node.
+                job.Progress.SetWaiting(e.Message);
+            }
+            await Task.Delay(space.RetryInterval, clock.Time, cancellation);
+        }
+    }
+}

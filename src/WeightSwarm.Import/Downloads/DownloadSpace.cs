@@ -1,0 +1,227 @@
+using System.Collections.Concurrent;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Platform.Disks;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
+
+namespace WeightSwarm.Import.Downloads;
+
+/// <summary>Finds and frees the donated space that models are downloaded to.</summary>
+public sealed class DownloadSpace(
+    DonationLedger ledger, NodeStore store, SwarmHandle swarm, IReadOnlyReplicaTable table,
+    IReplicaOperations operations)
+{
+    /// <summary>Left free for folders and recovery metadata by downloads that would fill a donated folder.</summary>
+    internal const long SlackBytes = 256 << 10;
+
+    /// <summary>The followed jobs that have been given space, which a handover can free once they end.</summary>
+    internal ConcurrentDictionary<DownloadJob, DownloadLayout> Incoming { get; } = new();
+
+    /// <inheritdoc cref="IntakeSpace.IsFollowing"/>
+    internal bool IsFollowing { get => ledger.Intake.IsFollowing; set => ledger.Intake.IsFollowing = value; }
+
+    /// <summary>How long a job waits before it tries a blocked step again.</summary>
+    internal TimeSpan RetryInterval => TimeSpan.FromMilliseconds(swarm.Timings.OriginRetryMs);
+
+    /// <summary>
+    /// Chooses a job's donated folder, preferring the one it used before (<paramref name="earlier"/>).
+    /// </summary>
+    /// <exception cref="CommandException">The donated folders have too little space, even after a handover.</exception>
+    internal Donation Choose(DownloadPlan plan, Guid? earlier = null)
+    {
+        var (wanted, files) = (plan.Job, plan.Files);
+        var present = ledger.GetStatus().Where(d => d is { State: DonationState.Present, IsWritable: true })
+            .ToList();
+        // A download that has already started stays in its donated folder.
+        if (present.Find(d => d.Donation.Id == earlier
+            || DiskFiles.FolderExists(wanted.GetDownloadFolder(d.Donation.Path).Files)) is { } started)
+            return started.Donation;
+        var layouts = present.OrderByDescending(d => d.AvailableBytes)
+            .Select(d => (d.Donation, Layout: CreateLayout(wanted, files, d.Donation)))
+            .OrderBy(d => d.Layout.Files.Sum(file => file.MissingBytes)).ToList();
+        foreach (var room in ListRoom(wanted))
+            foreach (var (donation, layout) in layouts.OrderBy(d => !d.Layout.Fits(room)))
+                if (Fit(wanted with { Donation = donation.Id }, layout, room) is not null)
+                    return donation;
+        throw CreateNoRoomError(wanted, hasDonation: present.Count > 0);
+    }
+
+    private CommandException CreateNoRoomError(StoredDownloadJob job, bool hasDonation)
+    {
+        var free = ListRoom(job).Last().Values.DefaultIfEmpty(0).ToList();
+        var reason = hasDonation ? $"no donated folder on this node has more than {ByteSize.Format(free.Max())} free"
+            : "this node has no donated folder to store it in";
+        if (free.Count > 1 && job is HubDownloadJob)
+            reason += $", and its files cannot be divided among the {ByteSize.Format(free.Sum())} in all of them";
+        var remedy = "donate more with `weightswarm donate SIZE PATH`";
+        if (job is HubDownloadJob { IsFollowed: false }) remedy += ", or download only some files with --files";
+        return new CommandException(
+            CommandExitCode.NoSpace, ErrorCode.NoRoom,
+            $"{job.Model} needs {ByteSize.Format(job.Bytes)}, but {reason}: {remedy}");
+    }
+
+    /// <summary>
+    /// Returns an upper limit for the size of a followed model that this node can download, after a handover if
+    /// necessary. It changes as disks come and go, and is too low until the stored models are loaded.
+    /// </summary>
+    internal long GetLargestDownloadBytes() => ledger.GetStatus().Where(d => d.AcceptsSlices)
+        .Sum(d => Math.Max(0, GetBytesAfterHandover(d, except: 0) - SlackBytes));
+
+    /// <summary>
+    /// Lists the bytes that a job can have in each donated folder: now, after deleting the cache and the trash, and
+    /// after a handover if it may cause one.
+    /// </summary>
+    internal IEnumerable<Dictionary<Guid, long>> ListRoom(StoredDownloadJob job)
+    {
+        var present = ledger.GetStatus().RemoveAll(d => d.State != DonationState.Present);
+        yield return Measure(d => d.AvailableBytes);
+        yield return Measure(GetUsableBytes);
+        if (job.IsFollowed || IsFollowing) yield return Measure(d => GetBytesAfterHandover(d, job.Number));
+
+        Dictionary<Guid, long> Measure(Func<DonationStatus, long> getBytes) => present.ToDictionary(
+            d => d.Donation.Id, d => d.IsSuspended ? 0 : Math.Max(0, getBytes(d) - (job.IsFollowed ? SlackBytes : 0)));
+    }
+
+    /// <summary>Returns the layout if it fits, or else one that spans donated folders; null if there is none.</summary>
+    internal DownloadLayout? Fit(StoredDownloadJob job, DownloadLayout layout, Dictionary<Guid, long> room)
+    {
+        if (layout.Fits(room)) return layout;
+        // Spanning needs symbolic links and holes.
+        if (job is TorrentJob || ledger.UsesSliceFiles(job.Donation)) return null;
+        return layout.Spread(room.Where(d => !ledger.UsesSliceFiles(d.Key))
+            .ToDictionary(d => d.Key, d => Math.Max(0, d.Value - (job.IsFollowed ? 0 : SlackBytes))));
+    }
+
+    /// <summary>Reads where a job's files are. A file on an unavailable disk counts as not started.</summary>
+    internal DownloadLayout ReadLayout(
+        StoredDownloadJob job, IReadOnlyList<HuggingFaceFile> files, ModelDownloadFolder folder)
+    {
+        if (job is TorrentJob)
+            return new([new("", job.Bytes, Math.Max(0, job.Bytes - folder.GetAllocatedBytes()), job.Donation)], 0);
+        var (present, isUnited) = (ledger.GetStatus().RemoveAll(d => d.State != DonationState.Present), false);
+        var layout = CreateLayout(job, files.Select(file =>
+        {
+            var path = folder.Locate(file.Path);
+            if (present.FirstOrDefault(d => Paths.IsWithin(path, d.Donation.Path))?.Donation.Id is not { } id
+                || DiskFiles.ReadMetadata(path) is not { } stat) return new(
+                    file.Path, file.Bytes, file.Bytes, job.Donation);
+            // Only the import links such a file, so an interrupted run has already used the space for uniting slices.
+            isUnited |= id != job.Donation && stat.Links > 1;
+            return new DownloadFile(
+                file.Path, file.Bytes, stat.Links > 1 ? 0 : Math.Max(0, file.Bytes - stat.AllocatedBytes), id);
+        }));
+        return isUnited ? layout with { SliceBytes = 0 } : layout;
+    }
+
+    /// <summary>Deletes the symbolic links in a download, except those to its own files on other disks.</summary>
+    internal void DeleteStrayLinks(StoredDownloadJob job, ModelDownloadFolder folder)
+    {
+        var overflows = ledger.GetStatus().Select(d => job.GetDownloadFolder(d.Donation.Path).Overflow).ToList();
+        Visit(new DirectoryInfo(folder.Files));
+
+        void Visit(FileSystemInfo entry)
+        {
+            var path = Path.GetRelativePath(folder.Files, entry.FullName);
+            if (entry.LinkTarget is { } target && !overflows.Exists(other => target == Path.Combine(other, path)))
+                ScratchFiles.Delete(entry.FullName);
+            else if (entry is DirectoryInfo { LinkTarget: null } parent)
+                Array.ForEach(parent.GetFileSystemInfos(), Visit);
+        }
+    }
+
+    /// <summary>Throws if the owner has ended or is ending the donation of one of the job's folders.</summary>
+    internal void CheckDonation(DownloadJob job, Guid donation)
+    {
+        if (ledger.GetStatus(donation) is null or { State: DonationState.Returning })
+            throw CreateNotDonatedError(job, CommandExitCode.Refused, ErrorCode.DonationReturned);
+    }
+
+    /// <summary>Deletes a job's downloaded files, unless the model was added to the network.</summary>
+    internal async Task DiscardAsync(StoredDownloadJob stored)
+    {
+        foreach (var donation in await Task.Run(() => DeleteFolders(stored)))
+            await ledger.RecountAsync(donation, CancellationToken.None);
+    }
+
+    /// <summary>Deletes what is left of a download after its model was added.</summary>
+    internal async Task CleanUpAsync(StoredDownloadJob stored, Hash256 model)
+    {
+        if (DeleteFolders(stored) is not { Count: > 1 } donations) return;
+        await operations.FreeStrayDataAsync(model);
+        foreach (var donation in donations) await ledger.RecountAsync(donation, CancellationToken.None);
+    }
+
+    /// <summary>
+    /// Returns the model's final folder if an interrupted run had already moved the downloaded files there; otherwise
+    /// null.
+    /// </summary>
+    internal string? FindMovedFolder(Guid donation, string torrent) =>
+        ModelName.IsCommit(torrent) && !ledger.UsesSliceFiles(donation)
+            ? store.Models.List()
+                .Where(local => local.Donation == donation && store.Models.ListFolders(local.Key.Model).Count == 1)
+                .Select(local => Path.Combine(local.Key.Folder, torrent)).FirstOrDefault(DiskFiles.FolderExists)
+            : null;
+
+    internal bool IsUnwritable(Guid donation) => ledger.GetStatus(donation) is { IsWritable: false };
+
+    /// <summary>Returns the paths of other models' files in a donated folder, by SHA-256.</summary>
+    internal ILookup<string, string> GetHeldFiles(Guid donation) => operations.GetHeldFiles(donation);
+
+    internal static CommandException CreateNotDonatedError(DownloadJob job, CommandExitCode exit, ErrorCode code) =>
+        new(
+        exit, code,
+        $"{job.Stored.Model} was being downloaded to a folder that is no longer donated: add the model again " +
+        "to download it elsewhere");
+
+    /// <summary>Deletes a job's download folders, and returns the donated folders that had one.</summary>
+    private List<Guid> DeleteFolders(StoredDownloadJob stored)
+    {
+        if (stored is HubLookupJob) return [];
+        var used = ledger.GetStatus().Where(d => d.IsWritable).Select(d => d.Donation)
+            .Where(d => DiskFiles.FolderExists(stored.GetDownloadFolder(d.Path).Path)).ToList();
+        foreach (var donation in used) stored.GetDownloadFolder(donation.Path).Delete();
+        return used.ConvertAll(donation => donation.Id);
+    }
+
+    /// <summary>Returns a donated folder's free bytes, plus those of its cache and trash.</summary>
+    private long GetUsableBytes(DonationStatus status) => status.AvailableBytes
+        + ledger.Cache.GetBytes(status.Donation.Id) + table.GetReclaimableBytes(status.Donation.Id);
+
+    private long GetBytesAfterHandover(DonationStatus status, int except)
+    {
+        var (id, pinned) = (status.Donation.Id, store.Pins.List());
+        var incoming = Incoming.Where(job => job.Key.Number != except).SelectMany(job => job.Value.Files)
+            .Where(file => file.Donation == id).Sum(file => file.Bytes);
+        var held = table.All
+            .Where(each => ledger.Intake.IsFollowed(each.Entry.ModelId) && !pinned.Contains(each.Entry.ModelId))
+            .Sum(each => each.Held.Slices.Where(slice => each.GetFolder(slice).Donation == id)
+                .Sum(each.Entry.GetSliceBytes));
+        return Math.Min(status.Donation.QuotaBytes, GetUsableBytes(status) + incoming + held);
+    }
+
+    /// <summary>Lays a new download out in one folder. Files that other models have there need no space.</summary>
+    private DownloadLayout CreateLayout(StoredDownloadJob job, IReadOnlyList<HuggingFaceFile> files, Donation donation)
+    {
+        if (job is TorrentJob) return new([new("", job.Bytes, job.Bytes, donation.Id)], 0);
+        var held = operations.GetHeldFiles(donation.Id);
+        return CreateLayout(job, files.Select(
+            file => new DownloadFile(file.Path, file.Bytes, held.Contains(file.Sha256) ? 0 : file.Bytes, donation.Id)));
+    }
+
+    private DownloadLayout CreateLayout(StoredDownloadJob job, IEnumerable<DownloadFile> files)
+    {
+        var sorted = files.Where(file => file.Bytes > 0)
+            .OrderBy(file => file.Path, Comparer<string>.Create(ModelPath.Compare)).ToList();
+        long pieceBytes = PieceLength.Choose(job.Bytes), maxPieces = job.Bytes / pieceBytes + sorted.Count;
+        var policy = swarm.Charter?.Policy ?? ReplicationPolicy.Default;
+        return new(sorted, Math.Max(policy.SliceBytes, (maxPieces / SliceLayout.MaxSlices + 1) * pieceBytes));
+    }
+}

@@ -1,0 +1,140 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Provenance;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Formats.Metadata;
+using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Node.Catalogue.Curation;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Runtime;
+
+namespace WeightSwarm.Import.Downloads;
+
+/// <summary>
+/// Compares the catalogue entries for a Git commit with the commit's file list on Hugging Face. An entry can name the
+/// commit as its revision and still have only some of its files.
+/// </summary>
+public sealed class GitCommitCatalogueMatcher(
+    SwarmHandle swarm, ModelContentProvider contents, ModelAliasRecorder aliases, CatalogueService catalogue)
+{
+    /// <summary>Adds to a download plan the catalogue entries that already have all or some of its files.</summary>
+    /// <exception cref="CommandException">This node has no network, or the name is taken.</exception>
+    internal async Task<HuggingFaceAddPlan> CompareAsync(HuggingFaceAddPlan plan, CancellationToken cancellation)
+    {
+        var snapshot = await swarm.RequireSnapshotAsync(cancellation);
+        CheckNameIsFree(snapshot, plan);
+        var seenMs = GetSeenMs(snapshot, plan);
+        plan = plan with { Model = plan.Model with { Aliases = plan.Model.Aliases?.WithTimes(_ => seenMs) } };
+        var entries = (snapshot.View?.Models ?? []).Select(model => model.Entry)
+            .Where(entry => entry.Active && entry.Model == plan.Name.ToString()
+                && GitCommitProofVerifier.GetCommitId(entry.Revision) == plan.Model.Commit
+                && (entry.Revision == plan.Revision || HasSameSize(entry, plan.Model)));
+        bool IsAvailable(CatalogueEntry entry) =>
+            ModelSourceFinder.GetSlicesWithoutSource(snapshot, entry.ModelId).IsEmpty;
+        foreach (var entry in entries.OrderByDescending(IsAvailable))
+        {
+            var (content, _) = await contents.GetAsync(entry, cancellation);
+            var isSame = content is null
+                ? HasSameSize(entry, plan.Model) : HasAll(entry, content.Manifest, plan.Model.Files);
+            if (isSame && !plan.IsPreserved)
+                plan = plan with { Known = entry, IsPreserved = IsAvailable(entry) && content is not null };
+            else if (!isSame && content is not null && entry.Revision == plan.Model.Commit && plan.IsCompleteCommit)
+                plan = plan with { Partial = plan.Partial.Add(entry) };
+        }
+        return plan.Known is not null || plan.Partial.IsEmpty ? plan : plan with
+        {
+            Notes = plan.Notes.Add(
+                $"the catalogue has only {plan.Partial.Max(entry => entry.Files)} of this commit's " +
+                $"{plan.Model.Files.Length} files; the complete commit is added as a separate entry"),
+        };
+    }
+
+    /// <summary>
+    /// Updates this node's own catalogue entries for a Git commit to say whether they have all of its files or only
+    /// some. Also records the model's branches, tags and former names. Returns the plan with the updated entry.
+    /// </summary>
+    internal async Task<HuggingFaceAddPlan> RecordAsync(HuggingFaceAddPlan plan, CancellationToken cancellation)
+    {
+        foreach (var entry in plan.Partial) await RecordAsync(entry, ModelFileSetCompleteness.Selection, cancellation);
+        if (plan is { IsPreserved: true, Known: { } known }
+            && (known.Completeness is ModelFileSetCompleteness.Unknown or ModelFileSetCompleteness.Unconfirmed
+                || known.Completeness == ModelFileSetCompleteness.Commit && plan.IsCompleteCommit))
+        {
+            var extent = plan.IsCompleteCommit ? ModelFileSetCompleteness.Commit : ModelFileSetCompleteness.Selection;
+            plan = plan with { Known = await RecordAsync(known, extent, cancellation) };
+        }
+
+        await RecordMainAsync(plan, cancellation);
+        if (plan is not { Known: { } existing, Model.Aliases: { } seen }) return plan;
+        var (updated, note) = await aliases.RecordAsync(existing, seen, isRequested: true, cancellation);
+        return plan with { Known = updated, Notes = note.Length > 0 ? plan.Notes.Add(note) : plan.Notes };
+    }
+
+    /// <summary>Records a downloaded model's branches, tags and former names in its catalogue entry.</summary>
+    internal async Task RecordAliasesAsync(
+        HuggingFaceAddPlan plan, CatalogueEntry added, CancellationToken cancellation)
+    {
+        // The download can turn out to equal an older entry, if the files that it lacked contain secrets.
+        if (plan.Partial.Any(older => older.ModelId == added.ModelId))
+            added = await RecordAsync(added, ModelFileSetCompleteness.Commit, cancellation);
+        if (plan.Model.Aliases is { } seen && added.Repository == plan.Model.Name)
+            await aliases.RecordSameFilesAsync(added, plan.Model.Commit, seen, cancellation);
+    }
+
+    // A dataset NAME and a model NAME.dataset would be taken for revisions of each other.
+    private static void CheckNameIsFree(SwarmSnapshot snapshot, HuggingFaceAddPlan plan)
+    {
+        var name = plan.Name.ToString();
+        if (snapshot.View?.Models.FirstOrDefault(model => model.Entry.IsDataset != plan.Choice.IsDataset
+            && model.Entry.Model.Equals(name, StringComparison.OrdinalIgnoreCase)) is { Entry: var other })
+            throw new CommandException(
+                CommandExitCode.Refused, ErrorCode.NameTaken,
+                $"the catalogue uses the name {name} for the {(other.IsDataset ? "dataset" : "model")} " +
+                $"{other.Repository}; download the {plan.Choice.Kind}, and add its folder with another --name");
+    }
+
+    // An entry from an older version has no recorded branch, and would lose `main` to the commit being added.
+    private async Task RecordMainAsync(HuggingFaceAddPlan plan, CancellationToken cancellation)
+    {
+        if (plan.Model.MainCommit is not { } commit || commit == plan.Model.Commit || !ModelName.IsCommit(commit))
+            return;
+        var snapshot = await swarm.RequireSnapshotAsync(cancellation);
+        if (ListEntries(snapshot, plan).FirstOrDefault(one => one.Revision.StartsWith(commit, StringComparison.Ordinal))
+            is not { } entry) return;
+        var seenMs = GetSeenMs(snapshot, plan);
+        await aliases.RecordAsync(
+            entry, ModelAliases.Create([new GitRef(GitRef.Main, false, seenMs)], []), isRequested: false, cancellation);
+    }
+
+    // The server's current refs must win over earlier records, even if their authors' clocks were ahead.
+    private static long GetSeenMs(SwarmSnapshot snapshot, HuggingFaceAddPlan plan) => ListEntries(snapshot, plan)
+        .SelectMany(entry => entry.Aliases.Refs).Select(one => one.SeenMs + 1).Append(snapshot.Now.UnixMs).Max();
+
+    private static IEnumerable<CatalogueEntry> ListEntries(SwarmSnapshot snapshot, HuggingFaceAddPlan plan) =>
+        (snapshot.View?.Models ?? []).Select(model => model.Entry).Where(entry => entry.Repository == plan.Model.Name);
+
+    private async Task<CatalogueEntry> RecordAsync(
+        CatalogueEntry entry, ModelFileSetCompleteness extent, CancellationToken cancellation)
+    {
+        var updated = entry with { Completeness = extent };
+        if (extent == ModelFileSetCompleteness.Commit) updated = updated with { KeepsHiddenFiles = true };
+        return updated != entry && await catalogue.TryAmendAsync(updated, cancellation) ? updated : entry;
+    }
+
+    private static bool HasSameSize(CatalogueEntry entry, HuggingFaceModel model) =>
+        entry.Files == model.Files.Length && entry.Bytes == model.Bytes;
+
+    private static bool HasAll(CatalogueEntry entry, Manifest manifest, ImmutableArray<HuggingFaceFile> wanted)
+    {
+        var listed = manifest.Files.ToDictionary(file => file.Path, StringComparer.Ordinal);
+        // An entry already compared with the commit's file list can lack only small files that contained a secret.
+        var wasCompared = entry.Completeness == ModelFileSetCompleteness.Commit
+            || entry.Completeness == ModelFileSetCompleteness.Selection
+            && entry.Revision != GitCommitProofVerifier.GetCommitId(entry.Revision);
+        return wanted.All(file => listed.TryGetValue(file.Path, out var listedFile)
+            ? listedFile.Bytes == file.Bytes && (file.Sha256.Length == 0 || file.Sha256 == listedFile.Sha256.ToString())
+            : wasCompared && entry.Files < wanted.Length && file.Bytes <= SecretScanner.MaxSearchedBytes
+                && !SecretScanner.IsEssential(file.Path)
+                && (entry.KeepsHiddenFiles || !ModelFileFilter.WasSkippedByName(file.Path)));
+    }
+}

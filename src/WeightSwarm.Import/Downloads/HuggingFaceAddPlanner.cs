@@ -1,0 +1,134 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Weights;
+using WeightSwarm.Import.Add;
+using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Node.Catalogue.Curation;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Runtime;
+
+namespace WeightSwarm.Import.Downloads;
+
+/// <summary>The result of fetching a model's metadata from Hugging Face or a mirror.</summary>
+/// <param name="Plan">The files to add.</param>
+/// <param name="Access">The server, token and proxy that were used; the token is omitted if it was rejected.</param>
+/// <param name="Options">The user's options.</param>
+internal sealed record HuggingFaceLookupResult(
+    HuggingFaceAddPlan Plan, HuggingFaceConnection Access, AddOptions Options)
+{
+    /// <summary>The download to start; null if the network already has the model.</summary>
+    public DownloadPlan? Download => Plan.IsPreserved ? null : new(
+        new HubDownloadJob(Access.Hub, Access.StorableProxy) { Bytes = Plan.Model.Bytes }.WithOptions(
+            Options with { Name = Plan.Name.ToString(), Revision = Plan.Revision, Licence = Plan.Licence }),
+        Access, Plan.Model.Files, folder => folder.Prepare(Plan.Model));
+}
+
+/// <summary>Queries Hugging Face or a mirror and plans which model files to add. Downloads no weights.</summary>
+public sealed class HuggingFaceAddPlanner(
+    HuggingFaceClientFactory clients, GitCommitCatalogueMatcher matcher, CatalogueService catalogue,
+    DownloadSpace space, SwarmHandle swarm, Clock clock)
+{
+    /// <summary>Describes the job that looks a model up in the background.</summary>
+    internal (StoredDownloadJob Job, HuggingFaceConnection Access) PlanLookup(HuggingFaceAddRequest request)
+    {
+        var (choice, access) = clients.Parse(request);
+        var job = new HubLookupJob(access.Hub, access.StorableProxy, StoredHuggingFaceLookup.Create(request))
+            .WithOptions(request.Options with { Name = choice.Model, Revision = choice.Revision });
+        return (job with { StartedMs = clock.Now.UnixMs }, access);
+    }
+
+    /// <summary>Looks a model up for a background job, and shows each wait in the job's progress.</summary>
+    internal async Task<HuggingFaceLookupResult> LookUpAsync(
+        DownloadJob job, HuggingFaceAddRequest request, TimeSpan firstWait, CancellationToken cancellation)
+    {
+        job.Progress.Set(AddPhase.Resolving, 0, 0);
+        if (firstWait > TimeSpan.Zero) await WaitAsync(firstWait, cancellation);
+        // After a start, it takes a while to receive the network rules from another node.
+        while (job.Access.IsRestored && swarm.Charter is null)
+        {
+            job.Progress.SetWaiting("this node has not received its network's rules yet");
+            await Task.Delay(TimeSpan.FromSeconds(1), clock.Time, cancellation);
+        }
+        return await LookUpAsync(request, job.IsPreview, WaitAsync, cancellation);
+
+        async Task WaitAsync(TimeSpan wait, CancellationToken ended)
+        {
+            job.Progress.SetWaiting($"reached the rate limit of {job.Stored.Source}", clock.Time.GetLocalNow() + wait);
+            await Task.Delay(wait, clock.Time, ended);
+            job.Progress.SetWaiting("");
+        }
+    }
+
+    /// <summary>
+    /// Fetches a model's metadata from Hugging Face or a mirror, and plans which files to add. Unless it is a
+    /// preview, also records what was learnt in existing catalogue entries. For
+    /// <paramref name="waitForRateLimit"/>, see <see cref="HuggingFaceClient.WaitForRateLimit"/>.
+    /// </summary>
+    /// <exception cref="CommandException">The model is unavailable or may not be added.</exception>
+    internal async Task<HuggingFaceLookupResult> LookUpAsync(
+        HuggingFaceAddRequest request, bool isPreview, Func<TimeSpan, CancellationToken, Task> waitForRateLimit,
+        CancellationToken cancellation)
+    {
+        var (choice, access) = clients.Parse(request);
+        using var client = clients.Create(choice, access, waitForRateLimit, request.Options.Trigger);
+        // A user is waiting, but without the branches an old commit could become main.
+        using var refsClient = clients.CreateQuick(choice, access, waitForRateLimit);
+        var reader = new HuggingFaceModelReader(client, choice, access.Token.Length > 0) { RefsClient = refsClient };
+        var model = await reader.ReadAsync(cancellation);
+        if (model.IsGated && client.IsTokenRejected) throw HuggingFaceErrors.GatedWithRejectedToken(choice);
+        var inspector = new HuggingFaceModelInspector(client, choice, model);
+        var plan = HuggingFaceAddPlan.Create(request, choice, model, await inspector.ListRequiredAsync(cancellation));
+        if (!request.Options.Force && request.Files.Count + choice.Path.Length == 0)
+            await inspector.CheckHasWeightsAsync(reader, cancellation);
+        if (model.IsGated) await CheckTermsAcceptedAsync(client, plan, cancellation);
+        plan = await matcher.CompareAsync(plan, cancellation);
+        if (plan.Known is null)
+            await catalogue.CheckNewAsync(plan.Name, plan.Model.Bytes, plan.Licence, plan.LicenceProblem, cancellation);
+        if (client.IsTokenRejected)
+        {
+            plan = plan with { Notes = plan.Notes.Add(HuggingFaceErrors.FormatRejectedTokenNote(access.Hub)) };
+            access = access with { Token = "" };
+        }
+        var found = new HuggingFaceLookupResult(plan, access, request.Options);
+        if (found.Download is { } download) space.Choose(download);
+        return isPreview ? found : found with { Plan = await matcher.RecordAsync(plan, cancellation) };
+    }
+
+    /// <summary>Adds notes about missing files to a plan, and finds the other models that it depends on.</summary>
+    internal async Task<(HuggingFaceAddPlan Plan, RelatedModels Related)> PreviewAsync(
+        HuggingFaceLookupResult found, CancellationToken cancellation)
+    {
+        var plan = found.Plan;
+        using var client = clients.Create(plan.Choice, found.Access, waitForRateLimit: null);
+        var inspector = new HuggingFaceModelInspector(client, plan.Choice, plan.Model);
+        var related = await inspector.ReadRelatedAsync(clock, cancellation);
+        try
+        {
+            var missing = await inspector.DescribeMissingAsync(cancellation);
+            return (plan with { Notes = plan.Notes.AddRange(missing) }, related);
+        }
+        catch (CommandException e)
+        {
+            return (plan with { Notes = plan.Notes.Add($"not checked for missing files: {e.Message}") }, related);
+        }
+    }
+
+    /// <summary>
+    /// Checks that the user has accepted a gated model's terms, by requesting its largest file. The metadata, model
+    /// card and licence are public, so access to them proves nothing.
+    /// </summary>
+    private static async Task CheckTermsAcceptedAsync(
+        HuggingFaceClient client, HuggingFaceAddPlan plan, CancellationToken cancellation)
+    {
+        if (OriginUrl.Parse(plan.Choice.Hub.GetFilesUrl(plan.Model.Name, plan.Model.Commit), out _) is not { } origin)
+            return;
+        try
+        {
+            await client.CheckAccessAsync(
+                origin.GetFileUrl(plan.Model.Files.MaxBy(file => file.Bytes)!.Path), cancellation);
+        }
+        catch (CommandException e) when (e.Code != ErrorCode.Gated)
+        {
+            // The download retries other failures, and reports them.
+        }
+    }
+}

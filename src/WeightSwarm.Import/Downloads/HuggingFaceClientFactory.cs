@@ -1,0 +1,58 @@
+using System.Collections.Concurrent;
+using WeightSwarm.Import.Add;
+using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Runtime;
+
+namespace WeightSwarm.Import.Downloads;
+
+/// <summary>Creates clients for Hugging Face or a mirror that obey the daemon's network settings.</summary>
+public sealed class HuggingFaceClientFactory(
+    DaemonOptions options, HttpServerPorts ports, SwarmHandle swarm, Clock clock)
+{
+    private const long QuickTimeoutMs = 5_000;
+
+    private readonly ConcurrentDictionary<(string Hub, bool HasToken), HuggingFaceQuota> _quotas = new();
+
+    /// <summary>Returns the model and the server that a request names, without network access.</summary>
+    /// <exception cref="CommandException">The name is not a model, or the server is not allowed.</exception>
+    public (HuggingFaceModelReference Choice, HuggingFaceConnection Access) Parse(HuggingFaceAddRequest request)
+    {
+        var choice = HuggingFaceModelReference
+            .Parse(request.Model, request.Hub, request.Endpoint, options, ports.Loopback)
+            .WithRevision(request.Options.Revision);
+        return (choice, new(choice.Hub.ToString(), choice.FilterToken(request.Token), request.Proxy));
+    }
+
+    /// <summary>Returns a server's request quota. Requests with a token have their own.</summary>
+    internal HuggingFaceQuota GetQuota(HuggingFaceConnection access) =>
+        _quotas.GetOrAdd((access.Hub, access.Token.Length > 0), _ => new(clock));
+
+    /// <summary>Creates a client. Unless a command triggered it, it waits before the rate limit is reached.</summary>
+    public HuggingFaceClient Create(
+        HuggingFaceModelReference choice, HuggingFaceConnection access,
+        Func<TimeSpan, CancellationToken, Task>? waitForRateLimit, AddTrigger trigger = AddTrigger.Command) =>
+        new(choice, access.Token, options.WithCallerProxy(access.Proxy), () => swarm.Timings, clock)
+        {
+            WaitForRateLimit = waitForRateLimit,
+            Quota = GetQuota(access),
+            Pace = trigger == AddTrigger.Command || waitForRateLimit is null ? null : async cancellation =>
+            {
+                while (GetQuota(access).Take(trigger == AddTrigger.Backfill) is { Ticks: > 0 } wait)
+                    await waitForRateLimit(wait, cancellation);
+            },
+        };
+
+    /// <summary>Creates a client that gives each request one short attempt, but waits out a rate limit.</summary>
+    internal HuggingFaceClient CreateQuick(
+        HuggingFaceModelReference choice, HuggingFaceConnection access,
+        Func<TimeSpan, CancellationToken, Task> waitForRateLimit) =>
+        new(
+            choice, access.Token, options.WithCallerProxy(access.Proxy),
+            () => swarm.Timings with { OriginStallMs = QuickTimeoutMs }, clock)
+        {
+            MaxAttempts = 1,
+            Quota = GetQuota(access),
+            WaitForRateLimit = waitForRateLimit,
+        };
+}

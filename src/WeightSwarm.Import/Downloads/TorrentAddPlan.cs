@@ -1,0 +1,110 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Import.Add;
+using WeightSwarm.Import.Add.Hashing;
+using WeightSwarm.Node.Catalogue.Curation;
+using WeightSwarm.Platform.Runtime;
+using WeightSwarm.Torrent;
+
+namespace WeightSwarm.Import.Downloads;
+
+/// <summary>A request to add a third-party torrent from a magnet link or, if that is empty, a .torrent.</summary>
+public sealed record TorrentAddRequest(string Magnet, byte[] Metainfo, AddOptions Options);
+
+/// <summary>
+/// A torrent's .torrent file, tracker URLs and known peers (ADDRESS:PORT), saved so that its download can resume.
+/// Trackers and the DHT supply more peers.
+/// </summary>
+public sealed record SavedTorrentDownload(
+    byte[] Metainfo, ImmutableArray<string> Trackers, ImmutableArray<string> Peers)
+{
+    /// <summary>Null for a third-party torrent.</summary>
+    public CataloguedDownload? Catalogued { get; init; }
+}
+
+/// <summary>
+/// The plan for adding a model from a torrent. <c>Licence</c> is an SPDX identifier, or empty to read it
+/// from the torrent's model card. <c>Magnet</c> is a magnet link with only the info-hash.
+/// </summary>
+public sealed record TorrentAddPlan(
+    ModelName Name, string Licence, string Magnet, SavedTorrentDownload Source,
+    ImmutableArray<ThirdPartyTorrentFile> Files)
+{
+    internal long Bytes => Files.Sum(file => file.Bytes);
+
+    /// <summary>
+    /// The torrent's catalogue entry, if every slice of it is still available from some node. Null means that the
+    /// torrent has to be downloaded.
+    /// </summary>
+    public CatalogueEntry? Preserved { get; init; }
+
+    /// <summary>Creates the job that downloads the torrent.</summary>
+    public DownloadPlan ToDownload(AddOptions options)
+    {
+        var entry = Source.Catalogued?.ReadEntry();
+        StoredDownloadJob job = entry is null
+            ? new ThirdPartyTorrentJob(Magnet) : new CataloguedTorrentJob(Magnet, $"{entry.ModelId}");
+        job = job.WithOptions(options) with { Model = Name.ToString(), Licence = Licence, Bytes = Bytes };
+        if (entry is not null) job = job with { Revision = entry.Revision };
+        return new DownloadPlan(job, Access: null, Files: [], folder => folder.PrepareTorrent(Source));
+    }
+
+    /// <summary>Validates the request before any peer is contacted.</summary>
+    internal static void Validate(TorrentAddRequest request, string torrentName)
+    {
+        if (request.Options.Name.Length == 0)
+            throw CommandException.Usage(
+                ErrorCode.NoName,
+                "a torrent does not give the model's full " +
+                $"name{(torrentName.Length > 0 ? $", only '{torrentName}'" : "")}: " +
+                "add it with --name ORG/MODEL");
+        request.Options.Validate();
+    }
+
+    /// <summary>
+    /// Builds the plan from a .torrent, adding the given trackers to its own. A loopback-only daemon ignores remote
+    /// trackers and peers.
+    /// </summary>
+    /// <exception cref="CommandException">The torrent is invalid or may not be downloaded.</exception>
+    internal static TorrentAddPlan Create(
+        TorrentAddRequest request, byte[] metainfo, IEnumerable<string> trackers, IEnumerable<IPEndPoint> peers,
+        DaemonOptions options)
+    {
+        var torrent = ThirdPartyTorrent.Parse(metainfo, out var reason)
+            ?? throw CommandException.Usage(ErrorCode.BadTorrent, $"this torrent cannot be downloaded: {reason}");
+        Validate(request, torrent.Name);
+        ModelSizeLimits.Check(
+            "this torrent", [.. torrent.Files.Select(file => (file.Path, file.Bytes))],
+            "download it, and add its folders separately");
+        var licence = request.Options.ParseLicence();
+        if (licence.Length == 0 && !torrent.Files.Any(file => ModelCardReader.IsCard(file.Path)))
+            throw CatalogueService.CreateNoLicenceError(request.Options.Name, "");
+        var allowedTrackers = torrent.Trackers.Concat(trackers).Distinct(StringComparer.Ordinal)
+            .Where(url => !options.IsLoopbackOnly || IsLoopback(url));
+        var list = new SavedTorrentDownload(
+            metainfo, [.. allowedTrackers], [.. FilterAllowed(peers, options).Select(peer => peer.ToString())]);
+        return new TorrentAddPlan(
+            request.Options.ParseName()!, licence, CreateMagnetLink(metainfo), list, torrent.Files);
+    }
+
+    /// <summary>Returns the peers that this daemon may connect to.</summary>
+    internal static IEnumerable<IPEndPoint> FilterAllowed(IEnumerable<IPEndPoint> peers, DaemonOptions options) =>
+        peers.Where(peer => !options.IsLoopbackOnly || IPAddress.IsLoopback(peer.Address));
+
+    /// <summary>Whether a tracker URL has a loopback IP address; host names are not resolved.</summary>
+    public static bool IsLoopback(string url) => Uri.TryCreate(url, UriKind.Absolute, out var at)
+        && IPAddress.TryParse(at.DnsSafeHost, out var address) && IPAddress.IsLoopback(address);
+
+    private static string CreateMagnetLink(byte[] metainfo)
+    {
+        try
+        {
+            var hash = LibtorrentMetainfo.Describe(metainfo).Key;
+            return hash.Length == 40 ? $"magnet:?xt=urn:btih:{hash}" : $"magnet:?xt=urn:btmh:1220{hash}";
+        }
+        catch (TorrentEngineException e)
+        {
+            throw CommandException.Usage(ErrorCode.BadTorrent, $"this torrent cannot be downloaded: {e.Message}");
+        }
+    }
+}

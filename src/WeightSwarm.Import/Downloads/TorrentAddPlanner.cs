@@ -1,0 +1,103 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Import.Sites;
+using WeightSwarm.Node.Catalogue.Curation;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Runtime;
+using WeightSwarm.Torrent;
+
+namespace WeightSwarm.Import.Downloads;
+
+/// <summary>Determines what adding a magnet link or .torrent would download. Fetches only metadata.</summary>
+public sealed class TorrentAddPlanner(
+    DaemonOptions options, DownloadJobManager jobs, CatalogueService catalogue, DownloadSpace space, SwarmHandle swarm,
+    ModelContentProvider contents)
+{
+    private static readonly TimeSpan _timeout = TimeSpan.FromMinutes(2);
+
+    /// <exception cref="CommandException">The torrent is invalid or unavailable, or may not be added.</exception>
+    public async Task<TorrentAddPlan> PlanAsync(TorrentAddRequest request, CancellationToken cancellation)
+    {
+        var plan = await ReadAsync(request, cancellation);
+        var download = plan.ToDownload(request.Options);
+        if (await FindPreservedAsync(download.Job, cancellation) is { } entry) return plan with { Preserved = entry };
+        // Otherwise the licence comes from the model card, once it has been downloaded.
+        if (plan.Licence.Length > 0)
+            await catalogue.CheckNewAsync(plan.Name, plan.Bytes, plan.Licence, "", cancellation);
+        else await catalogue.CheckBudgetAsync(plan.Name.ToString(), plan.Bytes, cancellation);
+        space.Choose(download);
+        return plan;
+    }
+
+    /// <summary>
+    /// Plans the download of the catalogued model that a magnet link identifies; null if there is none, or the request
+    /// has a name. <paramref name="askSites"/> returns more seeders, and the metadata if a followed site has it.
+    /// </summary>
+    /// <exception cref="CommandException">The model's metadata is unavailable, or there is no space.</exception>
+    public async Task<TorrentAddPlan?> PlanRepairAsync(
+        TorrentAddRequest request,
+        Func<CatalogueEntry, CancellationToken, Task<(IPEndPoint[], SiteModelMetadata?)>> askSites,
+        CancellationToken cancellation)
+    {
+        if (request.Options.Name.Length > 0 || MagnetLink.Parse(request.Magnet) is not { } link) return null;
+        var snapshot = await swarm.GetSnapshotAsync(cancellation);
+        if (snapshot?.View?.Models.FirstOrDefault(model => link.InfoHashes.Contains($"{model.Entry.ModelId}"))
+            is not { Entry: var entry }) return null;
+        var (seeders, listed) = await askSites(entry, cancellation);
+        var content = listed?.Content ?? (await contents.GetAsync(entry, cancellation)).Content;
+        link = FilterAllowed(new(
+            [$"urn:btih:{Convert.ToHexStringLower(entry.InfoHashV1.AsSpan())}", $"urn:btmh:1220{entry.ModelId}"],
+            swarm.IsPrivate ? [] : link.Trackers, [.. link.Peers.Union(seeders)]));
+        var metainfo =
+            content?.Metainfo.ToEngineBytes() ?? await FetchMetainfoAsync(link, swarm.IsPrivate, cancellation);
+        var plan = CataloguedDownload.Create(entry, content?.Manifest, listed?.Proof)
+            .CreatePlan(metainfo, link.Peers, link.Trackers);
+        if (plan.Bytes != entry.Bytes)
+            throw CommandException.Usage(
+                ErrorCode.BadTorrent, $"the torrent of {entry.Model} does not match the catalogue");
+        if (ModelSourceFinder.GetSlicesWithoutSource(snapshot, entry.ModelId).IsEmpty)
+            return plan with { Preserved = entry };
+        space.Choose(plan.ToDownload(request.Options));
+        return plan;
+    }
+
+    private async Task<CatalogueEntry?> FindPreservedAsync(StoredDownloadJob wanted, CancellationToken cancellation)
+    {
+        if (jobs.List().FirstOrDefault(job => job.IsFinished && job.Stored.Exit == 0 && job.Stored.IsSame(wanted))
+            is not { Stored: var done }) return null;
+        var snapshot = await swarm.RequireSnapshotAsync(cancellation);
+        var known = snapshot.View?.Models.Select(model => model.Entry).FirstOrDefault(
+            entry => entry.Active && entry.Model == done.Model && entry.Revision == done.Revision);
+        return known is not null && ModelSourceFinder.GetSlicesWithoutSource(snapshot, known.ModelId).IsEmpty
+            ? known : null;
+    }
+
+    private async Task<TorrentAddPlan> ReadAsync(TorrentAddRequest request, CancellationToken cancellation)
+    {
+        if (request.Magnet.Length == 0) return TorrentAddPlan.Create(request, request.Metainfo, [], [], options);
+        var link = MagnetLink.Parse(request.Magnet) ?? throw CommandException.Usage(
+            ErrorCode.BadMagnet,
+            $"'{request.Magnet}' does not identify a torrent: a magnet link needs xt=urn:btih:… or xt=urn:btmh:…");
+        TorrentAddPlan.Validate(request, torrentName: "");
+        link = FilterAllowed(link);
+        var found = await FetchMetainfoAsync(link, isPrivate: false, cancellation);
+        return TorrentAddPlan.Create(request, found, link.Trackers, link.Peers, options);
+    }
+
+    private MagnetLink FilterAllowed(MagnetLink link) => link with
+    {
+        Trackers = [.. link.Trackers.Where(url => !options.IsLoopbackOnly || TorrentAddPlan.IsLoopback(url))],
+        Peers = [.. TorrentAddPlan.FilterAllowed(link.Peers, options)],
+    };
+
+    private async Task<byte[]> FetchMetainfoAsync(MagnetLink link, bool isPrivate, CancellationToken cancellation) =>
+        await MagnetMetadataFetcher.FindAsync(
+            // Speed does not matter for metadata, and uTP reaches more seeders.
+            TorrentDownloader.CreateEngineOptions(options, isPrivate) with { DialsTcp = false }, $"{link}", link.Peers,
+            _timeout, cancellation)
+            ?? throw new CommandException(
+                CommandExitCode.Incomplete, ErrorCode.NoPeer,
+                $"no peer sent the metadata of {link.Hashes[0]} within {_timeout.TotalMinutes:0} minutes: try again " +
+                "later, name a seeder by appending &x.pe=ADDRESS:PORT to the link, or give the .torrent file");
+}

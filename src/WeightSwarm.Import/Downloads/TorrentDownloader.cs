@@ -1,0 +1,144 @@
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Import.Add;
+using WeightSwarm.Node.Networking.Downloads;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Networking.Origins;
+using WeightSwarm.Node.Networking.Torrents;
+using WeightSwarm.Platform.Disks;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
+using WeightSwarm.Torrent;
+
+namespace WeightSwarm.Import.Downloads;
+
+/// <summary>How the download of a catalogued model differs from that of another torrent.</summary>
+/// <param name="IsPrivate">Whether the download is not announced, and uses only its saved peers.</param>
+/// <param name="Content">The model, which is needed to use its origin; null if its manifest is unavailable.</param>
+/// <param name="OriginAfterMs">The idle time after which the origin is asked.</param>
+/// <param name="CheckIdle">Receives the idle time in milliseconds, and throws to give up.</param>
+internal sealed record CataloguedTorrentRules(
+    bool IsPrivate, ModelContent? Content, long OriginAfterMs, Action<long> CheckIdle);
+
+/// <summary>Downloads torrents, each with its own engine so that seeding is not affected.</summary>
+internal sealed class TorrentDownloader(
+    ITorrentEngineFactory engines, BandwidthLimiter bandwidth, OriginRegistry origins, WebSeedProxyServer proxy,
+    DaemonOptions options, Clock clock) : IDownloadSource
+{
+    private const long MaxSearchIntervalMs = 300_000;
+
+    public bool CanDownload(StoredDownloadJob job) => job is ThirdPartyTorrentJob;
+
+    public Task<AddModelRequest> DownloadAsync(DownloadAttempt attempt, CancellationToken cancellation) =>
+        DownloadAsync(attempt, rules: null, cancellation);
+
+    /// <summary>Downloads the job's files. Reuses existing data, and keeps it if cancelled.</summary>
+    public async Task<AddModelRequest> DownloadAsync(
+        DownloadAttempt attempt, CataloguedTorrentRules? rules, CancellationToken cancellation)
+    {
+        var folder = attempt.Folder;
+        var torrent = folder.ReadTorrent() ?? throw attempt.CreateFolderGoneError();
+        await attempt.ReserveAsync([], cancellation);
+        try
+        {
+            var settings = CreateEngineOptions(options, rules is { IsPrivate: true });
+            await using var engine = await Task.Run(() => engines.Create(settings), cancellation);
+            using var membership = await bandwidth.JoinAsync(engine, cancellation);
+            using var origin = new WebSeedAttacher(origins, proxy, engine);
+            var download = new JobDownload(engine, clock, attempt, torrent, rules)
+            {
+                Seeders = [.. torrent.Peers.Select(peer => IPEndPoint.Parse(peer))],
+                MaxSearchIntervalMs = MaxSearchIntervalMs,
+                Origin = rules?.Content is { } content ? (origin, content) : null,
+            };
+            await download.RunAsync(cancellation);
+        }
+        catch (TorrentEngineException e)
+        {
+            throw new IOException($"the torrent cannot be downloaded to '{folder.Files}': {e.Message}", e);
+        }
+        foreach (var file in DiskFiles.ListFiles(folder.Files, "*", SearchOption.AllDirectories))
+            await attempt.Disk.RunAsync(() => DiskFiles.FlushFile(file), Disk.NoLimit);
+        // A torrent is one file, or one folder.
+        var root = DiskFiles.ListFolders(folder.Files).FirstOrDefault() ?? folder.Files;
+        var hashes = ThirdPartyTorrent.Parse(torrent.Metainfo, out _)?.InfoHashes ?? [];
+        return attempt.CreateAddRequest(root) with { SourceTorrents = hashes };
+    }
+
+    /// <summary>
+    /// Creates the engine options. In loopback mode no traffic leaves the machine, whatever addresses a tracker
+    /// returns.
+    /// </summary>
+    public static TorrentEngineOptions CreateEngineOptions(DaemonOptions options, bool isPrivate = false) =>
+        TorrentEngineHost.CreateTemporaryOptions(options) with
+        {
+            // With more threads, libtorrent 2.0 may hash a piece before it is written. If the file's hashes arrive from
+            // another peer at that moment, as they can after a magnet link, it reports a valid hybrid torrent as
+            // inconsistent and stops.
+            DiskThreads = 1,
+            UsesInternet = !options.IsLoopbackOnly && !isPrivate,
+            Settings = options.IsLoopbackOnly ? [$"outgoing_interfaces={options.BindAddress}"] : [],
+        };
+
+    private sealed class JobDownload(
+        ITorrentEngine engine, Clock clock, DownloadAttempt attempt, SavedTorrentDownload torrent,
+        CataloguedTorrentRules? rules) : TorrentDownloadLoop(engine, clock)
+    {
+        private bool _hasSkippedHashing, _needsOrigin;
+
+        protected override TimeSpan PollInterval => TimeSpan.FromMilliseconds(500);
+
+        protected override VerifiedPieceFile SavedPieces =>
+            field ??= new(attempt.Folder.Pieces, Hash256.Compute(torrent.Metainfo));
+
+        public async Task RunAsync(CancellationToken cancellation)
+        {
+            // Data may have been lost since the progress was saved, and a third party's torrent has no manifest that
+            // would reveal it. So a resumed download is hashed once more, at its end.
+            do
+            {
+                _hasSkippedHashing = false;
+                await RunAsync(TimeSpan.MaxValue, cancellation);
+                SavedPieces.Delete();
+            }
+            while (_hasSkippedHashing);
+        }
+
+        protected override Task<TorrentSpec> CreateSpecAsync(CancellationToken cancellation)
+        {
+            var verified = SavedPieces.Load(ThirdPartyTorrent.Parse(torrent.Metainfo, out _)?.Pieces ?? 0) ?? [];
+            _hasSkippedHashing |= verified.Contains(true);
+            return Task.FromResult(new TorrentSpec
+            {
+                Metainfo = torrent.Metainfo,
+                SaveFolder = attempt.Folder.Files,
+                Trackers = torrent.Trackers,
+                Private = rules is { IsPrivate: true },
+                VerifiedPieces = verified,
+            });
+        }
+
+        protected override async Task<bool> OnStatusAsync(
+            string key, TorrentStatus status, CancellationToken cancellation)
+        {
+            var (job, reservation) = (attempt.Job, attempt.Reservations.Single());
+            attempt.CheckCanContinue();
+            rules?.CheckIdle(IdleMs);
+            reservation.ReportWritten(reservation.Bytes - (job.Stored.Bytes - status.TotalWantedDoneBytes));
+            var phase = status.State == TorrentState.Checking ? AddPhase.Checking : AddPhase.Downloading;
+            job.Progress.Set(phase, status.TotalWantedDoneBytes, status.TotalWantedBytes);
+            if (status is { State: TorrentState.Downloading, Peers: 0 })
+                job.Progress.SetWaiting("no peer has responded");
+            if (!IsComplete(status)) return false;
+            await Engine.FlushAsync(key, cancellation);
+            return true;
+        }
+
+        protected override Task<bool> ConnectOthersAsync(string key, CancellationToken cancellation) =>
+            Task.FromResult(_needsOrigin |= IdleMs > rules?.OriginAfterMs);
+
+        protected override Exception CreateError(TorrentFileError error) => new IOException(
+            error.File.Length > 0 ? $"'{error.File}' cannot be written: {error.Message}"
+                : $"the torrent has stopped: {error.Message}. Add it again, or find another torrent",
+            error.NoSpace ? Errno.NoSpace : 0);
+    }
+}

@@ -1,0 +1,127 @@
+using WeightSwarm.Import.Add;
+using WeightSwarm.Import.Downloads;
+using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.Networking.Pausing;
+using WeightSwarm.Platform.Runtime;
+using WeightSwarm.Platform.Threading;
+
+namespace WeightSwarm.Import.Follow;
+
+/// <summary>Starts the download jobs that the follow rules want, and stops those that they no longer want.</summary>
+public sealed class FollowDownloads(
+    FollowStore store, FollowPlanner planner, DownloadJobManager jobs, NetworkMembershipService network,
+    DownloadSpace space, WorkPauseGate gate)
+{
+    // The queue stays in the plans, where it can still be reordered. Two backfills transfer while two get ready.
+    private const int MaxBackfills = 4, MaxNewReleases = 8, MaxListedSuccesses = 20;
+
+    /// <summary>Set when a rule, a worker or a job has changed.</summary>
+    internal WakeSignal Changed { get; } = new();
+
+    /// <summary>Whether the node is paused, so that no download starts.</summary>
+    public bool IsPaused => gate.IsPaused;
+
+    /// <summary>Whether a rule's job is running, as it may be after a crash during <c>unfollow</c>.</summary>
+    internal async Task<bool> HasJobsAsync(CancellationToken cancellation)
+    {
+        await jobs.Started.WaitAsync(cancellation);
+        return jobs.List().Any(job => job is { IsFinished: false, Stored.IsFollowed: true });
+    }
+
+    internal bool HasCapacity(FollowRule rule, AddTrigger trigger)
+    {
+        var running = jobs.List().Where(job => !job.IsFinished && job.Stored.Trigger == trigger
+            && (rule.Site is null ? job.Stored.Source == rule.Hub : job.Stored is TorrentJob)).ToList();
+        // Each download from a site has its own torrent engine.
+        var max = rule.Site is not null ? FileDescriptorBudget.DownloadEngines
+            : trigger == AddTrigger.Backfill ? MaxBackfills : MaxNewReleases;
+        // A smaller model may still fit beside those that wait for the owner, but each of those is a reported problem.
+        return running.Count(job => job is { NeedsToken: false, Stall: null }) < max && running.Count < 2 * max;
+    }
+
+    /// <summary>Keeps space free for downloads for as long as a rule is in force.</summary>
+    internal void UpdateHeadroom() =>
+        space.IsFollowing = store.All.Any(follower => follower.Plan is null or { Suspension.Length: 0 });
+
+    internal void SignalAfter(Task task) => _ = task.ContinueWith(_ => Changed.Set(), TaskScheduler.Default);
+
+    /// <summary>Starts a download, unless the rule, its budget or the network changed during the lookup.</summary>
+    internal async Task StartAsync(
+        Follower follower, FollowedRepository repository, DownloadPlan plan, CancellationToken cancellation)
+    {
+        using var membership = await network.LockAsync(cancellation);
+        using var planning = await planner.Lock.EnterAsync(cancellation);
+        var context = await planner.PlanAsync([follower], cancellation);
+        if (!store.All.Contains(follower) || follower.Plan!.Suspension.Length > 0
+            || !follower.Plan[FollowCodes.Ready].Any(one => one.Repository.Listed == repository.Listed)) return;
+        // The budget is charged first, so that a crash cannot lose the charge.
+        if (!context.Lost.Contains(repository.Key)
+            && follower.State.Repositories.GetValueOrDefault(repository.Key)?.ChargedBytes != plan.Job.Bytes)
+            store.Put(follower, state => state.Change(
+                one => one.Key == repository.Key ? one with { ChargedBytes = plan.Job.Bytes } : one));
+        var job = await jobs.StartAsync(plan, lookup: null, cancellation);
+        follower.Update(state => state.Change(
+            one => one.Key == repository.Key ? one with { JobRevision = plan.Job.Revision } : one));
+        SignalAfter(job.Done);
+    }
+
+    /// <summary>
+    /// Saves the progress, and removes the completed rounds of <c>add</c> and the older successful jobs. A round keeps
+    /// retrying its failures, unless they have been reported to its command.
+    /// </summary>
+    public async Task TidyAsync(Follower? reported, CancellationToken cancellation)
+    {
+        using var planning = await planner.Lock.EnterAsync(cancellation);
+        var old = jobs.List().Where(job => job is { IsFinished: true, Stored: { IsFollowed: true, Exit: 0 } })
+            .SkipLast(MaxListedSuccesses)
+            .Concat(jobs.List().Where(job => job.Stored.Code == ErrorCode.NoSeeder)).ToList();
+        await planner.PlanAsync(store.All, cancellation);
+        store.Flush();
+        old.ForEach(jobs.Forget);
+        foreach (var round in store.All.Where(one => one.Rule.IsOnce && !one.Plan![FollowStatus.Queued].Any()))
+            if (round == reported || !round.Plan![FollowCodes.Failed].Any())
+                store.Remove(round);
+        UpdateHeadroom();
+    }
+
+    /// <summary>Lists the running or stalled jobs that no rule wants any more, going by the latest plans.</summary>
+    internal List<DownloadJob> ListUnwanted(FollowContext context) =>
+    [
+        .. jobs.List().Where(job => job.Stored is { IsFollowed: true, Code: ErrorCode.SeederLeft }
+                or { IsFollowed: true, EndedMs: 0 }
+            && !context.IsPreserved(job.Stored)
+            && !store.All.Any(follower => follower.Plan?.Wants(job.Stored.FollowKey) ?? true)),
+    ];
+
+    /// <summary>Lists the broken, incomplete or stalled downloads that a catalogued model has replaced.</summary>
+    internal List<DownloadJob> ListSuperseded(FollowContext context) =>
+    [
+        .. jobs.List().Where(job => job.Stored is { IsFollowed: true } stored
+            && FollowPlanner.IsFaultOfCommit((CommandExitCode)stored.Exit, stored.Code)
+            && context.Models[stored.Model].Any(model => model.AddedMs > stored.EndedMs)
+            || job.Stored.Code == ErrorCode.SeederLeft && context.IsPreserved(job.Stored)),
+    ];
+
+    /// <summary>Keeps a job from publishing its model.</summary>
+    internal Task StopAsync(DownloadJob job, bool deleteFiles) => deleteFiles
+        ? jobs.CancelAsync(FormattableString.Invariant($"{job.Number}"))
+        : job.StopAsync(new CommandException(
+            CommandExitCode.Refused, ErrorCode.Unwanted, "no rule accepts it any more; see `weightswarm follow`"));
+
+    /// <summary>
+    /// Applies the owner's change to the rules, and cancels the downloads that no rule wants any more, because they
+    /// would be published. Returns their models' names.
+    /// </summary>
+    internal async Task<IReadOnlyList<string>> ChangeRulesAsync(Action change, CancellationToken cancellation)
+    {
+        // The part of a vanished model that has arrived may exist nowhere else.
+        var gone = store.All.SelectMany(one => one.State.Repositories.Values).Where(one => one.IsGone)
+            .Select(one => one.Key).ToHashSet();
+        using var planning = await planner.Lock.EnterAsync(cancellation);
+        change();
+        Changed.Set();
+        var unwanted = ListUnwanted(await planner.PlanAsync(store.All, CancellationToken.None));
+        await Task.WhenAll(unwanted.Select(job => StopAsync(job, deleteFiles: !gone.Contains(job.Stored.FollowKey))));
+        return [.. unwanted.Select(job => job.Stored.Model)];
+    }
+}

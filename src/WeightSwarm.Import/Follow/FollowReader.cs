@@ -1,0 +1,68 @@
+using WeightSwarm.Import.Downloads;
+using WeightSwarm.Platform.Runtime;
+
+namespace WeightSwarm.Import.Follow;
+
+/// <summary>Passes a rule's requests to its hub or site, and records their failures.</summary>
+public sealed partial class FollowReader(
+    FollowHubReader hub, FollowSiteReader site, FollowPlanner planner, ILogger<FollowReader> log)
+{
+    /// <summary>Lists the rule's repositories, always anonymously. Returns the error, or null on success.</summary>
+    internal async Task<CommandException?> CheckAsync(Follower follower, CancellationToken cancellation)
+    {
+        using var checking = await follower.Checking.EnterAsync(cancellation);
+        var rule = follower.Rule;
+        var error = await TryAsync(
+            rule.Source,
+            () => rule.Site is null ? hub.ListAsync(follower, cancellation) : site.ListAsync(follower, cancellation));
+        if (error?.Exit == CommandExitCode.NotFound && rule.Site is null)
+            error = new CommandException(
+                error.Exit, ErrorCode.NoSuchSource,
+                $"{rule.Hub} does not list {rule.Source}: check the name and --hub");
+        (follower.Failures, follower.Error) = error is null ? (0, "")
+            : (follower.Failures + 1,
+                error.Code == ErrorCode.SiteChanged ? error.Message : PlainText.Sanitise(error.Message));
+        return error;
+    }
+
+    /// <summary>Records the size and verdict of a repository's commit, or the failure to get them.</summary>
+    internal Task InspectAsync(
+        Follower follower, FollowedRepository repository, FollowContext context, CancellationToken cancellation) =>
+        AttemptAsync(follower, repository, () => hub.InspectAsync(follower, repository, context, cancellation));
+
+    /// <summary>Passes a repository's download to <paramref name="start"/>. Records any failure.</summary>
+    internal Task LookUpAsync(
+        Follower follower, FollowedRepository repository, Func<DownloadPlan, Task> start,
+        CancellationToken cancellation) =>
+        AttemptAsync(follower, repository, async () =>
+        {
+            var download = follower.Rule.Site is not null ? await site.PlanAsync(follower, repository, cancellation)
+                : await hub.PlanAsync(follower, repository, () => CheckAsync(follower, cancellation), cancellation);
+            if (download is not null) await start(download);
+            else follower.Update(repository, now => now with { Verdict = new(FollowCodes.Unchanged) });
+        });
+
+    private async Task AttemptAsync(Follower follower, FollowedRepository repository, Func<Task> work)
+    {
+        if (await TryAsync(repository.Name, work) is { } error)
+            follower.Update(repository, now => planner.Fail(now, error));
+    }
+
+    private async Task<CommandException?> TryAsync(string subject, Func<Task> work)
+    {
+        try
+        {
+            await work();
+            return null;
+        }
+        catch (Exception e) when (e is not OperationCanceledException)
+        {
+            // The input is untrusted. If it crashed the daemon, it would do so again after every restart.
+            if (e is not (CommandException or IOException)) LogUnexpected(subject, e);
+            return e as CommandException ?? new CommandException(CommandExitCode.Failure, ErrorCode.Failure, e.Message);
+        }
+    }
+
+    [LoggerMessage(2320, LogLevel.Error, "Following {Subject} failed unexpectedly")]
+    private partial void LogUnexpected(string subject, Exception problem);
+}

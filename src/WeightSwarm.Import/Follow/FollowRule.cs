@@ -1,0 +1,132 @@
+using System.Security.Cryptography;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Import.Add;
+using WeightSwarm.Import.Sites;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
+
+namespace WeightSwarm.Import.Follow;
+
+/// <summary>Selects the models to add from a server. The JSON names are a stored format.</summary>
+/// <param name="Source">ORG, ORG/GLOB, collections/OWNER/SLUG, or a site's URL with a trailing slash.</param>
+/// <param name="Hub">The server's URL without a trailing slash.</param>
+/// <param name="IsOnce">Whether <c>add</c> created the rule, which ends with the models listed then.</param>
+public sealed record FollowRule(string Source, string Hub, bool IsOnce)
+{
+    internal const string DefaultLicences = "default";
+
+    // These allow anyone to redistribute unchanged files, for any purpose.
+    private static readonly string[] _permissive =
+    [
+        "apache-2.0", "mit", "mit-0", "bsd-2-clause", "bsd-3-clause", "bsd-3-clause-clear", "0bsd", "isc", "unlicense",
+        "cc0-1.0", "cc-by-?.?", "cc-by-sa-?.?", "openmdw-1.0",
+    ];
+
+    /// <summary>The total size of the models that the rule may add; 0 is unlimited.</summary>
+    public long BudgetBytes { get; init; }
+
+    /// <summary>0 is unlimited.</summary>
+    public long MaxModelBytes { get; init; }
+
+    /// <summary>The fewest likes that a repository must have; 0 for no limit.</summary>
+    public uint MinLikes { get; init; }
+
+    /// <summary>Target number of replicas; 0 uses the network's default.</summary>
+    public uint Copies { get; init; }
+
+    /// <summary>The licences to accept.</summary>
+    public required IReadOnlyList<string> Licences { get; init; }
+
+    /// <summary>Patterns of what to leave out.</summary>
+    public required IReadOnlyList<string> Exclude { get; init; }
+
+    /// <summary>The command's proxy variables, without credentials.</summary>
+    public ProxyEnvironmentVariables? Proxy { get; init; }
+
+    /// <summary>Null unless the source is another network's site.</summary>
+    public SitePin? Site { get; init; }
+
+    /// <summary>Identifies the rule, and is safe as a file name.</summary>
+    internal string Key => Convert.ToHexStringLower(
+        SHA256.HashData(Encoding.UTF8.GetBytes($"{Source.ToLowerInvariant()} {IsOnce}")), 0, 8);
+
+    /// <summary>Null for a collection.</summary>
+    internal string? Organisation =>
+        Source.StartsWith(FollowSource.CollectionPrefix, StringComparison.Ordinal) ? null : Source.Split('/')[0];
+
+    /// <summary>The command that changes or resumes this rule.</summary>
+    internal string Command => $"weightswarm follow {ShellQuoting.Quote(Source)}";
+
+    internal static FollowRule Create(string source, string hub, bool isOnce) =>
+        new(source, hub, isOnce) { Licences = [DefaultLicences], Exclude = [] };
+
+    /// <summary>Creates a mirror, which accepts every licence that the other network has accepted.</summary>
+    internal static FollowRule Create(SiteAddress site) =>
+        new(site.Root.AbsoluteUri, site.Root.AbsoluteUri.TrimEnd('/'), IsOnce: false)
+        {
+            Licences = ["*"],
+            Exclude = [],
+            Site = new(site.Key, 0),
+        };
+
+    /// <summary>Applies the options that are set. Exclusions accumulate, so that none is lifted by accident.</summary>
+    /// <exception cref="CommandException">An option is invalid.</exception>
+    internal FollowRule With(V1.FollowOptions options) => this with
+    {
+        BudgetBytes = options.HasBudgetBytes ? long.CreateSaturating(options.BudgetBytes) : BudgetBytes,
+        MaxModelBytes = options.HasMaxModelBytes ? long.CreateSaturating(options.MaxModelBytes) : MaxModelBytes,
+        MinLikes = !options.HasMinLikes ? MinLikes : Site is null || options.MinLikes == 0 ? options.MinLikes
+            : throw CommandException.Usage(ErrorCode.BadNumber, $"{Source} lists no likes: leave out --min-likes"),
+        Copies = options.Copies == 0 ? Copies : options.Copies <= 64 ? options.Copies
+            : throw CommandException.Usage(
+                ErrorCode.BadCopies, $"--copies takes a number from 1 to 64, not {options.Copies}"),
+        Licences = SplitList(options.Licences) is [_, ..] licences ? [.. licences.Select(ParseLicence)] : Licences,
+        Exclude = [.. Exclude.Union(SplitList(options.Exclude).Select(ParseExclusion))],
+    };
+
+    internal bool Covers(string name) =>
+        Organisation is null || Matches(Source == Organisation ? Source + "/*" : Source, name);
+
+    internal bool Accepts(string licence) => LicenceExpression.Parse(licence).IsCoveredBy(Licences
+        .Select(pattern => pattern.ToLowerInvariant())
+        .SelectMany(pattern => pattern == DefaultLicences ? _permissive : [pattern, $"licenseref-{pattern}"]));
+
+    /// <summary>Matches ORG/MODEL, ignoring case. A pattern without a slash applies to MODEL.</summary>
+    public static bool Matches(string pattern, string name) =>
+        new FileGlob($"**/{pattern.ToLowerInvariant()}").Matches(name.ToLowerInvariant());
+
+    private static string[] SplitList(IEnumerable<string> values) =>
+        string.Join(',', values).Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+
+    private static string ParseLicence(string text) => text == DefaultLicences || text.AsSpan().ContainsAny('*', '?')
+        ? text : new AddOptions { Licence = text }.ParseLicence();
+
+    private static string ParseExclusion(string pattern) => pattern.Split('/') is { Length: <= 2 } parts
+        && parts.All(part => part.Length is > 0 and <= ModelName.MaxPartLength
+            && part.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-' or '*' or '?'))
+        ? pattern : throw CommandException.Usage(
+            ErrorCode.BadPattern,
+            $"--exclude '{pattern}' cannot match a repository's name: use a pattern such as '*-GGUF', with * and ?");
+}
+
+/// <summary>A site's key fingerprint, or null before first use, and its last catalogue's Unix milliseconds.</summary>
+public sealed record SitePin(string? Key, long UpdatedMs)
+{
+    /// <summary>Returns the pin for a catalogue that was read from <paramref name="url"/>.</summary>
+    /// <exception cref="CommandException">The catalogue has another key, or is older than the last one.</exception>
+    internal SitePin Accept(string url, SiteCatalogue catalogue, long nowMs)
+    {
+        if (Key is not null && Key != catalogue.Key)
+            throw new CommandException(
+                CommandExitCode.VerificationFailed, ErrorCode.SiteChanged,
+                $"{url} is signed with the key {catalogue.Key} instead of {Key}. Only if its publisher confirms that " +
+                $"key, accept it with `weightswarm follow {ShellQuoting.Quote($"{url}#key={catalogue.Key}")}`");
+        if (catalogue.UpdatedMs < UpdatedMs)
+            throw new CommandException(
+                CommandExitCode.VerificationFailed, ErrorCode.SiteChanged,
+                $"{url} serves an older catalogue than before: ask its publisher to update the site, or accept it " +
+                $"with `weightswarm follow {ShellQuoting.Quote($"{url}#key={Key}")}`");
+        // A wrong clock at the site must not make every later catalogue look old.
+        return new(catalogue.Key, Math.Min(catalogue.UpdatedMs, nowMs));
+    }
+}

@@ -1,0 +1,156 @@
+namespace WeightSwarm.Import.Follow;
+
+/// <summary>A rule, and what it has learnt about each repository. The JSON names are a stored format.</summary>
+/// <param name="Rule">The owner's choices.</param>
+/// <param name="Network">The id of the network in which the owner agreed to publish.</param>
+/// <param name="Repositories">Every repository that was ever listed, by key.</param>
+public sealed record FollowState(
+    FollowRule Rule, string Network, ImmutableDictionary<string, FollowedRepository> Repositories)
+{
+    /// <summary>The network's <see cref="FollowContext.Lineage"/>, by which its successor is recognised.</summary>
+    public string? Lineage { get; init; }
+
+    /// <summary>The last successful check in Unix milliseconds; 0 before the first.</summary>
+    public long CheckedMs { get; init; }
+
+    internal FollowState Change(Func<FollowedRepository, FollowedRepository> change) => this with
+    {
+        Repositories =
+            Repositories.SetItems(Repositories.Select(one => KeyValuePair.Create(one.Key, change(one.Value)))),
+    };
+
+    /// <summary>Takes over the results of a preview for the commits that have not been inspected here.</summary>
+    internal FollowState WithInspections(FollowState preview) => Change(own => own.Verdict is null
+        && preview.Repositories.GetValueOrDefault(own.Key) is { Verdict.Code: FollowCodes.Ready } other
+        && (other.Listed.Commit, other.Revisions) == (own.Listed.Commit, own.Revisions)
+            ? own with { Bytes = other.Bytes, Verdict = other.Verdict } : own);
+
+    /// <summary>
+    /// Merges a complete listing. Dates cannot identify a release, because a repository may have been private for
+    /// weeks, so anything that was unavailable at the last check is one.
+    /// </summary>
+    internal FollowState WithListing(IReadOnlyList<ListedRepository> listing, long nowMs)
+    {
+        var names = listing.Select(listed => listed.Key).ToHashSet();
+        var withdrawn = Repositories.Values.Where(known => known.WasWithdrawn)
+            .SelectMany(known => new[] { known.Listed.Commit, known.Listed.Id }).Where(id => id is [_, ..]).ToHashSet();
+        return this with
+        {
+            CheckedMs = nowMs,
+            Repositories = Change(known => known with { IsGone = !names.Contains(known.Key) }).Repositories
+                // A site can list any number of ids over time.
+                .RemoveRange(Repositories.Values
+                    .Where(one => one is { Listed.Site: not null, IsGone: true, ChargedBytes: 0, WasWithdrawn: false })
+                    .Select(one => one.Key))
+                .SetItems(listing.Select(listed => KeyValuePair.Create(listed.Key, Merge(listed)))),
+        };
+
+        FollowedRepository Merge(ListedRepository listed)
+        {
+            if (!Repositories.TryGetValue(listed.Key, out var known))
+                return new(listed, nowMs, IsNew: CheckedMs > 0)
+                {
+                    Bytes = listed.Site?.Bytes ?? 0,
+                    // It may be a renamed one.
+                    WasWithdrawn = withdrawn.Contains(listed.Commit) || withdrawn.Contains(listed.Id),
+                };
+            var isUngated = known.Listed.IsGated && !listed.IsGated;
+            var merged = known with { Listed = listed, IsNew = known.IsNew || isUngated, IsGone = false };
+            if (listed.Site is { } site) return merged with { Bytes = site.Bytes };
+            return known.Listed.Commit == listed.Commit ? merged : merged with
+            {
+                SeenMs = nowMs,
+                IsNew = merged.IsNew || known.WasCatalogued || known.Verdict?.Code == FollowCodes.Incomplete,
+                Bytes = 0,
+                Failures = 0,
+                Verdict = known.Verdict?.Code == FollowCodes.Cancelled ? known.Verdict : null,
+            };
+        }
+    }
+}
+
+/// <summary>
+/// A public repository as its server lists it. The licence is an SPDX expression, or empty. Times are Unix
+/// milliseconds, or 0 if unknown. The commit is empty if the server does not serve the repository.
+/// </summary>
+public sealed record ListedRepository(
+    string Name, string Commit, string Licence, bool IsGated, uint Likes, long CreatedMs, long ModifiedMs)
+{
+    /// <summary>The server's own id, which survives a rename; may be null or empty.</summary>
+    public string? Id { get; init; }
+
+    /// <summary>Null on a hub. A site lists each revision separately, with its model id as the commit.</summary>
+    public ListedModel? Site { get; init; }
+
+    internal string Key => Site is null ? Name : Commit;
+}
+
+/// <summary>A model on a site: its unambiguous name, its size, and its place in the download order from 0.</summary>
+public sealed record ListedModel(string Label, long Bytes, int Rank)
+{
+    /// <summary>The last rank, for a model that the other network has lost and so probably cannot supply.</summary>
+    internal const int LostRank = 6;
+}
+
+/// <summary>A repository's latest commit, and the progress with it.</summary>
+/// <param name="Listed">The latest listing.</param>
+/// <param name="SeenMs">When this commit was first listed, in Unix milliseconds.</param>
+/// <param name="IsNew">Whether it was released after the rule's first check, or has been lost.</param>
+public sealed record FollowedRepository(ListedRepository Listed, long SeenMs, bool IsNew)
+{
+    private const long RecentMs = 3 * 86_400_000;
+
+    /// <summary>The name to show to users.</summary>
+    public string Name => Listed.Site?.Label ?? Listed.Name;
+
+    internal string Key => Listed.Key;
+
+    /// <summary>Whether the source no longer lists the repository.</summary>
+    public bool IsGone { get; init; }
+
+    /// <summary>The number of catalogued revisions at the last plan.</summary>
+    public int Revisions { get; init; }
+
+    /// <summary>Prevents a second download while the catalogue is incomplete after the loss of the database.</summary>
+    public bool WasCatalogued { get; init; }
+
+    /// <summary>Keeps a withdrawal in force after a rename or the loss of the database.</summary>
+    public bool WasWithdrawn { get; init; }
+
+    /// <summary>The revision that some rule is downloading, until its job's result is recorded; else null.</summary>
+    public string? JobRevision { get; init; }
+
+    /// <summary>The size of the last download that this rule started; 0 if it started none.</summary>
+    public long ChargedBytes { get; init; }
+
+    /// <summary>The size of the commit; 0 until it has been inspected.</summary>
+    public long Bytes { get; init; }
+
+    /// <summary>Null until the commit has been inspected.</summary>
+    public FollowVerdict? Verdict { get; init; }
+
+    /// <summary>The number of failed attempts with this commit.</summary>
+    public int Failures { get; init; }
+
+    /// <summary>
+    /// Returns the download order, lowest first. A model from the last few days has no likes yet, but is the most
+    /// likely to be taken down.
+    /// </summary>
+    internal (int Age, long BytesPerLike) GetRank(long nowMs) => Listed.Site is { } site ? (site.Rank, Bytes)
+        : (IsNew ? 0 : Listed.CreatedMs > nowMs - RecentMs ? 1 : 2, Bytes / (Listed.Likes + 1L));
+}
+
+/// <summary>
+/// One of the <see cref="FollowCodes"/>, and its reason. At the Unix time, the commit is inspected again.
+/// </summary>
+public sealed record FollowVerdict(string Code, string Reason = "", long UntilMs = long.MaxValue);
+
+/// <summary>The codes that affect scheduling. They are stored, and appear in JSON output.</summary>
+public static class FollowCodes
+{
+    /// <summary>The names, as rules store them and scripts see them.</summary>
+    public const string Unchecked = "unchecked", Ready = "ready", Downloading = "downloading", Unchanged = "unchanged",
+        Incomplete = "incomplete", Failed = "failed", Cancelled = "cancelled", Budget = "budget",
+        CuratorBudget = "curator-budget", NoRoom = "no-room", Missing = "missing",
+        NoSeeder = "no-seeder", Rejected = "rejected";
+}

@@ -1,0 +1,30 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Platform.Runtime;
+
+namespace WeightSwarm.Import.Follow;
+
+/// <summary>Finds the lost models that a followed site should bring back. Not thread-safe.</summary>
+public sealed class LostModelTracker(NodeStore store, FollowStore rules, Clock clock)
+{
+    private Dictionary<Hash256, long> _sinceMs = [];
+
+    /// <summary>Returns their ids in hex. A model whose holders only sleep is not lost.</summary>
+    internal HashSet<string> Update(SwarmSnapshot snapshot, SwarmView view)
+    {
+        var (now, hasSite) = (clock.Now, rules.All.Any(follower => follower.Rule.Site is not null));
+        var sourceless = view.Models.RemoveAll(model => !hasSite
+            || snapshot.Held.GetValueOrDefault(model.Entry.ModelId)?.Count == model.Entry.Slices
+            || ModelSourceFinder.GetSlicesWithoutSource(snapshot, model.Entry.ModelId).IsEmpty);
+        _sinceMs = sourceless.IsEmpty ? [] : ModelHealthReport.FromView(view with { Models = sourceless }, now).Models
+            .Where(health => health.Risk == ModelLossRisk.Lost).Select(health => health.Entry.ModelId)
+            .Except(store.Unshared.List())
+            .ToDictionary(id => id, id => _sinceMs.GetValueOrDefault(id, now.MonotonicMs));
+        // After a start, every model looks lost until the holders' records have arrived.
+        return [.. _sinceMs.Where(one => now.MonotonicMs - one.Value >= view.Policy.Timings.StartupQuietMs)
+            .Select(one => $"{one.Key}")];
+    }
+}

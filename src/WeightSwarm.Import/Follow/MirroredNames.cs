@@ -1,0 +1,32 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Platform.Runtime;
+
+namespace WeightSwarm.Import.Follow;
+
+/// <summary>Keeps a site from changing the files that this network's own names, branches and tags refer to.</summary>
+internal static class MirroredNames
+{
+    /// <summary>Removes the aliases of a site's entry that already refer to entries from other sources.</summary>
+    /// <exception cref="CommandException">Its name or its unproved revision refers to such an entry.</exception>
+    public static CatalogueEntry Restrict(CatalogueEntry entry, IReadOnlyCollection<CatalogueEntry> own)
+    {
+        bool IsTaken(string name) => !ModelReferenceResolver.Find(name, own).IsEmpty;
+
+        var (named, aliases) = (ModelReferenceResolver.Find(entry.Model, own), entry.Aliases);
+        var isSameRevision = IsTaken($"{entry.Model}@{entry.Revision.Split('+')[0]}");
+        // A proof shows that files belong to a commit, but not that none is missing.
+        var isSubset = named.Any(other => other.Revision == entry.Revision && other.Bytes > entry.Bytes);
+        if (named.Any(other => other.Repository != entry.Repository) || isSubset
+            || isSameRevision && entry.ProofHash is null)
+            throw new CommandException(
+                CommandExitCode.Refused, ErrorCode.Rejected,
+                $"this network uses the name {ModelReferenceResolver.FormatShortName(entry)} for another entry");
+        return entry with
+        {
+            Aliases = ModelAliases.Create(
+                aliases.Refs.Where(one => !IsTaken($"{entry.Model}@{one.Name}")),
+                aliases.Names.Where(name => !IsTaken(name)), named.IsEmpty ? aliases.IsOffMain : !isSameRevision,
+                aliases.Commits.Where(one => !IsTaken(one.Model)), aliases.Torrents),
+        };
+    }
+}

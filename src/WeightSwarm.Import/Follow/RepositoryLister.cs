@@ -1,0 +1,101 @@
+using System.Text.Json;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Platform.Runtime;
+using static WeightSwarm.Import.HuggingFace.HuggingFaceJsonParser;
+
+namespace WeightSwarm.Import.Follow;
+
+/// <summary>
+/// Lists the public models of a rule's organisation or collection. Its methods throw <see cref="CommandException"/> if
+/// the server fails.
+/// </summary>
+internal sealed class RepositoryLister(HuggingFaceClient client, HuggingFaceModelReference target, FollowState state)
+{
+    private const int MaxRepositories = 20_000, MaxPages = 1_000;
+
+    // With any other order, a row that moves between two pages is missed.
+    private const string Query = "sort=createdAt&limit=1000&expand=sha&expand=private&expand=gated&expand=disabled" +
+        "&expand=likes&expand=createdAt&expand=lastModified&expand=tags&expand=cardData";
+
+    public async Task<IReadOnlyList<ListedRepository>> ListAsync(CancellationToken cancellation)
+    {
+        var rule = state.Rule;
+        var page = new Uri(
+            target.Hub.Root,
+            rule.Organisation is { } author ? $"api/models?author={author}&{Query}" : $"api/{rule.Source}");
+        List<ListedRepository> listing = [];
+        for (var pages = 1; page is not null; pages++)
+        {
+            (var json, page) = await client.GetJsonAsync(page, cancellation);
+            using (json)
+                foreach (var row in ReadRows(json.RootElement))
+                    if (Read(row) is { } listed && rule.Covers(listed.Name)
+                        && await CompleteAsync(listed, cancellation) is { } complete)
+                        listing.Add(complete);
+            if (listing.Count > MaxRepositories || pages > MaxPages)
+                throw CommandException.Usage(
+                    ErrorCode.TooManyModels,
+                    $"{rule.Source} has more than {MaxRepositories} repositories or {MaxPages} pages of them: " +
+                    "follow a part, as in 'ORG/NAME*'");
+        }
+        return listing;
+    }
+
+    /// <summary>Returns the server's spelling of an organisation, since listings are case-sensitive; or null.</summary>
+    public async Task<string?> FindSpellingAsync(string organisation, CancellationToken cancellation)
+    {
+        var url = new Uri(target.Hub.Root, $"api/models?search={organisation}/&limit=100");
+        using var json = (await client.GetJsonAsync(url, cancellation)).Json;
+        return ReadRows(json.RootElement).Select(row => Read(row)?.Name.Split('/')[0])
+            .FirstOrDefault(found => organisation.Equals(found, StringComparison.OrdinalIgnoreCase));
+    }
+
+    /// <summary>Reads a row of a listing, or a model's description; null if it is private or malformed.</summary>
+    public static ListedRepository? Read(JsonElement row)
+    {
+        bool IsSet(string name) =>
+            GetValue(row, name).ValueKind is not (JsonValueKind.False or JsonValueKind.Undefined or JsonValueKind.Null);
+        long ReadTime(string name) => GetValue(row, name) is { ValueKind: JsonValueKind.String } text
+            && text.TryGetDateTimeOffset(out var time) ? time.ToUnixTimeMilliseconds() : 0;
+
+        if (ModelName.Parse(ReadString(row, "id"), out _) is not { } name || IsSet("private")) return null;
+        var (commit, card) = (ReadString(row, "sha"), GetValue(row, "cardData"));
+        var licence = ReadLicences(card, row) is { IsEmpty: false } licences
+            ? LicenceNameParser.ParseCard(licences, ReadString(card, "license_name")).Licence : null;
+        var likes = GetValue(row, "likes") is { ValueKind: JsonValueKind.Number } number
+            && number.TryGetUInt32(out var count) ? count : 0;
+        return new ListedRepository(
+            name.ToString(), ModelName.IsCommit(commit) && !IsSet("disabled") ? commit : "", licence ?? "",
+            IsSet("gated"), likes, ReadTime("createdAt"), ReadTime("lastModified"))
+        {
+            Id = ReadString(row, "_id") is { Length: <= 64 } id ? id : null,
+        };
+    }
+
+    private IEnumerable<JsonElement> ReadRows(JsonElement root)
+    {
+        var isCollection = state.Rule.Organisation is null;
+        return (isCollection ? GetValue(root, "items") : root) is { ValueKind: JsonValueKind.Array } rows
+            ? rows.EnumerateArray().Where(row => !isCollection || ReadString(row, "type") == "model")
+            : throw NotAHubError(target, "the list of models is invalid");
+    }
+
+    /// <summary>Adds the commit and licence, which a collection omits. Only a changed model costs a request.</summary>
+    private async Task<ListedRepository?> CompleteAsync(ListedRepository listed, CancellationToken cancellation)
+    {
+        if (listed.Commit.Length > 0) return listed;
+        if (state.Repositories.GetValueOrDefault(listed.Name)?.Listed is { ModifiedMs: > 0, Commit.Length: > 0 } known
+            && known.ModifiedMs == listed.ModifiedMs)
+            return known with { Likes = listed.Likes, IsGated = listed.IsGated };
+        try
+        {
+            using var json = (await client.GetJsonAsync(target.Hub.GetInfoUrl(listed.Name, ""), cancellation)).Json;
+            return Read(json.RootElement) is { } described && state.Rule.Covers(described.Name) ? described : null;
+        }
+        catch (CommandException e) when (e.Exit is CommandExitCode.NotFound or CommandExitCode.Refused)
+        {
+            return listed;
+        }
+    }
+}

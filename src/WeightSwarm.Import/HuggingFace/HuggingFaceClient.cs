@@ -1,0 +1,223 @@
+using System.Net.Sockets;
+using System.Security.Cryptography;
+using System.Text.Json;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Node.Networking.Origins;
+using WeightSwarm.Platform.Runtime;
+
+namespace WeightSwarm.Import.HuggingFace;
+
+/// <summary>
+/// HTTP client for the model API of Hugging Face or a compatible server. Retries when the server is busy or failing,
+/// honouring Retry-After, and throws with the reason when it rejects a request. The access token is sent only to that
+/// server, never to a redirect target on another one. If the server rejects the token, the client continues without it.
+/// </summary>
+public sealed class HuggingFaceClient(
+    HuggingFaceModelReference target, string accessToken, RestrictedHttpClient http, Func<TimingProfile> timings,
+    Clock clock) : IDisposable
+{
+    private const int MaxBytes = 64 << 20;
+    private const long MaxWaitMs = 60_000, RateLimitWindowMs = 5 * 60_000;
+
+    /// <summary>Creates a client for one repository. The token may be empty.</summary>
+    public HuggingFaceClient(
+        HuggingFaceModelReference target, string token, DaemonOptions options, Func<TimingProfile> timings, Clock clock)
+        : this(target, token, CreateHttpClient(target.Hub, options), timings, clock) { }
+
+    /// <summary>Number of attempts before the server is considered unreachable.</summary>
+    internal int MaxAttempts { get; init; } = 5;
+
+    /// <summary>
+    /// A callback that waits for the given time when the server rate-limits a request. The request is then repeated
+    /// without counting as an attempt. If null, a rate limit is treated like any other failure.
+    /// </summary>
+    internal Func<TimeSpan, CancellationToken, Task>? WaitForRateLimit { get; init; }
+
+    /// <summary>Receives the rate limit that each response reports.</summary>
+    internal HuggingFaceQuota? Quota { get; init; }
+
+    /// <summary>Awaited before each attempt, outside its timeout.</summary>
+    internal Func<CancellationToken, Task>? Pace { get; init; }
+
+    /// <summary>Whether the server has rejected the access token, so that requests are now anonymous.</summary>
+    internal bool IsTokenRejected { get; private set; }
+
+    /// <summary>Creates an HTTP client that connects through <see cref="CreateRouter"/>.</summary>
+    public static RestrictedHttpClient CreateHttpClient(HuggingFaceServerUrl hub, DaemonOptions options) =>
+        new(CreateRouter(hub, options));
+
+    /// <summary>
+    /// Creates the HTTP connector for a model server that the owner chose. It uses the owner's proxy. Hugging Face is
+    /// restricted to public addresses; another server may be at any address that the daemon can use.
+    /// </summary>
+    internal static OutboundHttpConnector CreateRouter(HuggingFaceServerUrl hub, DaemonOptions options)
+    {
+        var (allowsRemote, isCustomHub) = (!options.IsLoopbackOnly, hub != HuggingFaceServerUrl.Public);
+        var rule = new OutboundAddressPolicy(allowsRemote, isCustomHub && allowsRemote, isCustomHub)
+        {
+            VpnPlaceholders = allowsRemote,
+        };
+        return new OutboundHttpConnector(() => rule, new InterfaceBoundConnector(options), options.Proxies);
+    }
+
+    /// <summary>Gets a JSON document and the URL of the next page, if any.</summary>
+    /// <exception cref="CommandException">The hub rejected the request or is currently unreachable.</exception>
+    internal Task<(JsonDocument Json, Uri? Next)> GetJsonAsync(Uri url, CancellationToken cancellation) => RequestAsync(
+        url,
+        async (response, ended) =>
+            (HuggingFaceJsonParser.Parse(await ReadAsync(response, ended)), GetNextPageUrl(response, url)),
+        cancellation);
+
+    internal Task<ReadOnlyMemory<byte>> GetBytesAsync(Uri url, CancellationToken cancellation) =>
+        RequestAsync(url, ReadAsync, cancellation);
+
+    /// <summary>Checks that the hub serves a file, without reading it.</summary>
+    /// <exception cref="CommandException">The hub rejected the request or is currently unreachable.</exception>
+    internal Task CheckAccessAsync(Uri url, CancellationToken cancellation) =>
+        RequestAsync(url, (_, _) => Task.FromResult(true), cancellation);
+
+    private async Task<T> RequestAsync<T>(
+        Uri url, Func<HttpResponseMessage, CancellationToken, Task<T>> read, CancellationToken cancellation)
+    {
+        for (var (failures, rateLimits) = (0, 0); ;)
+        {
+            if (Pace is not null) await Pace(cancellation);
+            var (answer, error) = await TryRequestAsync(url, read, cancellation);
+            if (error is null) return answer!;
+            if (WaitForRateLimit is not null
+                && (error.Kind == OriginErrorKind.Busy || error.RetryAfterMs > MaxWaitMs))
+            {
+                var waitMs = OriginCircuitBreaker.ComputeBackoffMs(
+                    error, rateLimits++, timings() with { MaxOriginRetryMs = RateLimitWindowMs });
+                await WaitForRateLimit(TimeSpan.FromMilliseconds(waitMs), cancellation);
+                continue;
+            }
+            var backoffMs = OriginCircuitBreaker.ComputeBackoffMs(error, failures++, timings()) +
+                RandomNumberGenerator.GetInt32(100);
+            if (failures >= MaxAttempts || backoffMs > MaxWaitMs) throw Unreachable(Describe(error, url));
+            await Task.Delay(TimeSpan.FromMilliseconds(backoffMs), clock.Time, cancellation);
+        }
+    }
+
+    /// <summary>Sends a request once. A temporary failure is returned as an error; a permanent one is thrown.</summary>
+    private async Task<(T? Answer, OriginError? Error)> TryRequestAsync<T>(
+        Uri url, Func<HttpResponseMessage, CancellationToken, Task<T>> read, CancellationToken cancellation)
+    {
+        try
+        {
+            using var timeout = new CancellationTokenSource(
+                TimeSpan.FromMilliseconds(timings().OriginStallMs), clock.Time);
+            using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
+            var (received, isAnonymous) = await GetWithRedirectsAsync(url, linked.Token);
+            using var response = received;
+            Quota?.Observe(response.Headers);
+            if (HuggingFaceErrors.FromResponse(response, target, accessToken.Length > 0, isAnonymous) is { } error)
+                throw error;
+            return response.IsSuccessStatusCode ? (await read(response, linked.Token), null)
+                : (default, HttpRangeResponseValidator.ClassifyStatus(response, clock.Time.GetUtcNow()));
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            return (default, new OriginError(OriginErrorKind.Stalled, "the server is not responding"));
+        }
+        catch (ForbiddenAddressException e)
+        {
+            throw new CommandException(CommandExitCode.Refused, ErrorCode.AddressRefused, e.Message);
+        }
+        catch (ConnectionSetupException e)
+        {
+            throw Unreachable(e.Message);
+        }
+        catch (Exception e) when (e is HttpRequestException or IOException or JsonException)
+        {
+            return (default, new OriginError(OriginErrorKind.Failing, e.Message)
+            {
+                IsConnectFailure = e.GetBaseException() is SocketException,
+            });
+        }
+    }
+
+    /// <inheritdoc/>
+    public void Dispose() => http.Dispose();
+
+    /// <summary>Returns the final response, and whether it is anonymous because the token was rejected.</summary>
+    private async Task<(HttpResponseMessage Response, bool IsAnonymous)> GetWithRedirectsAsync(
+        Uri url, CancellationToken cancellation)
+    {
+        var isAnonymous = IsTokenRejected;
+        for (var hops = 0; ; hops++)
+        {
+            var token = !isAnonymous && url.GetLeftPart(UriPartial.Authority) == target.Hub.Server ? accessToken : "";
+            var response = await http.GetAsync(url, range: null, token, cancellation);
+            if (token.Length > 0 && response.StatusCode == HttpStatusCode.Unauthorized)
+            {
+                response.Dispose();
+                (response, isAnonymous) = (await http.GetAsync(url, range: null, token: "", cancellation), true);
+            }
+            if (HttpRedirectPolicy.GetLocation(response) is not { } location)
+            {
+                // Some hubs return 401 for anything that does not exist, so only a success proves the token wrong.
+                if (isAnonymous && response.IsSuccessStatusCode) IsTokenRejected = true;
+                return (response, isAnonymous);
+            }
+            response.Dispose();
+            var next = HttpRedirectPolicy.GetTarget(url, location, out var fault);
+            if (next is null || hops == HttpRedirectPolicy.MaxHops)
+                throw new HttpRequestException(next is null ? fault : "too many redirects");
+            url = next;
+        }
+    }
+
+    private static async Task<ReadOnlyMemory<byte>> ReadAsync(
+        HttpResponseMessage response, CancellationToken cancellation)
+    {
+        await using var body = await response.Content.ReadAsStreamAsync(cancellation);
+        using var content = new MemoryStream();
+        var buffer = new byte[64 << 10];
+        while (await body.ReadAsync(buffer, cancellation) is var read and > 0)
+        {
+            if (content.Length + read > MaxBytes)
+                throw new JsonException($"the response is larger than {MaxBytes} bytes");
+            content.Write(buffer, 0, read);
+        }
+        return content.ToArray();
+    }
+
+    /// <summary>Reads the next page's URL from the Link header (RFC 8288). It is always on the same server.</summary>
+    internal static Uri? GetNextPageUrl(HttpResponseMessage response, Uri url)
+    {
+        if (!response.Headers.TryGetValues("Link", out var links)) return null;
+        foreach (var link in links.SelectMany(value => value.Split(',')))
+        {
+            var open = link.IndexOf('<', StringComparison.Ordinal);
+            var close = link.IndexOf('>', StringComparison.Ordinal);
+            if (open < 0 || close < open || !link[close..].Contains("rel=\"next\"", StringComparison.Ordinal)) continue;
+            var next = HttpRedirectPolicy.Resolve(url, link[(open + 1)..close])
+                ?? throw new JsonException("the link to the next page of the list is invalid");
+            var isSameServer = next.GetLeftPart(UriPartial.Authority) == url.GetLeftPart(UriPartial.Authority);
+            if (isSameServer && !url.AbsolutePath.EndsWith(next.AbsolutePath, StringComparison.Ordinal)) return next;
+            // A mirror may pass on its upstream's link, with another host or without the mirror's path prefix. The
+            // query alone selects the page.
+            return next.Query.Length > 0 && HttpRedirectPolicy.Resolve(url, next.Query) is { } own ? own
+                : throw new JsonException("the link to the next page of the list has no usable query string");
+        }
+        return null;
+    }
+
+    private string Describe(OriginError error, Uri url)
+    {
+        if (error.RetryAfterMs > 0)
+            return $"{error.Detail}, and the server asks clients to wait {(error.RetryAfterMs + 999) / 1000} s; try " +
+                "again later";
+        if (url.IsLoopback || !error.IsConnectFailure && error.Kind != OriginErrorKind.Stalled)
+            return $"{error.Detail}; try again later";
+        return http.Router.SelectProxy(url) is { } proxy
+            ? $"{error.Detail}; check the proxy {proxy}, or add {url.Host} to NO_PROXY to connect without it"
+            : $"{error.Detail}; try again later, or set {url.Scheme.ToUpperInvariant()}_PROXY if this network " +
+                "requires a proxy";
+    }
+
+    private CommandException Unreachable(string reason) => new(
+        CommandExitCode.Incomplete, ErrorCode.HubUnreachable,
+        $"could not get {target.Model} from {target.Hub}: {reason}");
+}

@@ -1,0 +1,68 @@
+using Microsoft.Extensions.DependencyInjection;
+using WeightSwarm.Import.Add;
+using WeightSwarm.Import.Adopt;
+using WeightSwarm.Import.Downloads;
+using WeightSwarm.Import.Follow;
+using WeightSwarm.Import.OriginChecks;
+using WeightSwarm.Import.Upgrades;
+using WeightSwarm.Node.Lifecycle.Networks;
+using WeightSwarm.Node.State.Diagnostics;
+using WeightSwarm.Platform.Runtime;
+
+namespace WeightSwarm.Import;
+
+/// <summary>The one place that registers the services of this project.</summary>
+public static class ImportServices
+{
+    /// <summary>Registers <c>add</c>, <c>adopt</c>, <c>follow</c>, their downloads and the origin checks.</summary>
+    public static IServiceCollection AddImport(this IServiceCollection services, DaemonOptions options)
+    {
+        // A loopback-only daemon contacts no server on its own, unless the owner has enabled local origins.
+        if (!options.IsLoopbackOnly || options.LocalOrigins) services.AddHosted<OriginMonitor>(StartupOrder.Upkeep);
+        return services
+            .AddSingleton<FilePublishPermissionCheck>()
+            .AddSingleton<CatalogueMatcher>()
+            .AddSingleton<AddModelPlanner>()
+            .AddSingleton<ModelSeeder>()
+            .AddSingleton<ModelAdder>()
+            .AddSingleton<LinkFolderSharer>()
+            .AddSingleton<ModelVisibilityChecker>()
+            .AddSingleton<LocalModelCatalogueMatcher>()
+            .AddSingleton<LocalSliceSeeder>()
+            .AddSingleton<DiscoveredModelSharer>()
+            .AddSingleton<GitCommitCatalogueMatcher>()
+            .AddSingleton<CommitFetcher>()
+            .AddSingleton<HuggingFaceClientFactory>()
+            .AddSingleton<HuggingFaceAddPlanner>()
+            .AddSingleton<HuggingFaceAdder>()
+            .AddSingleton<TorrentAddPlanner>()
+            .AddSingleton<FollowStore>()
+            .AddSingleton<FollowPlanner>()
+            .AddSingleton<CommitInspector>()
+            .AddSingleton<FollowHubReader>()
+            .AddSingleton<FollowSiteReader>()
+            .AddSingleton<FollowReader>()
+            .AddSingleton<LostModelTracker>()
+            .AddSingleton<FollowDownloads>()
+            .AddSingleton<FollowService>()
+            .AddSingleton<IDownloadSource, HuggingFaceDownloader>()
+            .AddSingleton<IDownloadSource, TorrentDownloader>()
+            .AddSingleton<IDownloadSource, CataloguedModelDownloader>()
+            .AddSingleton<TorrentDownloader>()
+            .AddSingleton<CataloguedModelAdder>()
+            .AddSingleton<DownloadSpace>()
+            .AddSingleton<DownloadScheduler>()
+            .AddSingleton<DownloadJobStore>()
+            .AddSingleton<DownloadJobRunner>()
+            .AddSingleton<INetworkChangeListener>(s => s.GetRequiredService<DownloadJobManager>())
+            .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<DownloadJobManager>())
+            .AddSingleton<IDiagnosticSource, OmittedFileDiagnostics>()
+            .AddSingleton<IDiagnosticSource, FollowDiagnostics>()
+            .AddSingleton<OriginProbe>()
+            .AddSingleton<HuggingFaceOriginProbe>()
+            .AddSingleton<DownloadUrlChecker>()
+            .AddHosted<CatalogueEntryRebuilder>(StartupOrder.Replicas)
+            .AddHosted<DownloadJobManager>(StartupOrder.Jobs)
+            .AddHosted<FollowLoop>(StartupOrder.Commands);
+    }
+}

@@ -1,0 +1,149 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Provenance;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Networking.Origins;
+using WeightSwarm.Platform.Runtime;
+
+namespace WeightSwarm.Import.Sites;
+
+/// <summary>
+/// A model's verified metadata from a site. <c>Proof</c> is null if the entry names none. It matches the manifest;
+/// files that Git stores directly can be compared with it only once they are downloaded.
+/// </summary>
+public sealed record SiteModelMetadata(ModelContent Content, byte[] Torrent, byte[]? Proof);
+
+/// <summary>
+/// Reads an untrusted site. The catalogue must match its signature and the link's key, and every other file its hash in
+/// the catalogue. Every failure is a <see cref="CommandException"/>. Thread-safe.
+/// </summary>
+public sealed class SiteReader(RestrictedHttpClient http, SiteAddress site, TimeProvider time)
+{
+    private const int MaxAttempts = 3, ChunkBytes = 64 << 10;
+    private static readonly TimeSpan _chunkTimeout = TimeSpan.FromSeconds(30), _retryDelay = TimeSpan.FromSeconds(1);
+
+    internal SiteAddress Site => site;
+
+    /// <summary>Fetches the catalogue and checks its signature, or throws <see cref="CommandException"/>.</summary>
+    public async Task<SiteCatalogue> ReadCatalogueAsync(CancellationToken cancellation)
+    {
+        var bytes = await GetAsync(SiteLayout.Catalogue, SiteCatalogueCodec.MaxBytes, cancellation);
+        var catalogue = SiteCatalogueCodec.Read(bytes, out var problem) ?? throw Refuse(SiteLayout.Catalogue, problem);
+        return site.Key is null || site.Key == catalogue.Key ? catalogue : throw new CommandException(
+            CommandExitCode.VerificationFailed, ErrorCode.WrongSiteKey,
+            $"{site.Root.AbsoluteUri} is signed with the key {catalogue.Key}, but {site.Key} was expected. Someone " +
+            "else may have replaced the site; ask its publisher for the current link");
+    }
+
+    /// <summary>Fetches a manifest and checks it against its entry, or throws <see cref="CommandException"/>.</summary>
+    public async Task<Manifest> ReadManifestAsync(CatalogueEntry entry, CancellationToken cancellation) =>
+        Manifest.Parse(await GetManifestAsync(entry, cancellation)).Manifest
+        ?? throw Refuse(SiteLayout.GetPath(entry.ModelId, SiteLayout.Manifest), "is not a valid manifest");
+
+    /// <summary>
+    /// Fetches and checks a model's manifest, .torrent and proof, or throws <see cref="CommandException"/>.
+    /// </summary>
+    public async Task<SiteModelMetadata> ReadModelAsync(CatalogueEntry entry, CancellationToken cancellation)
+    {
+        var manifest = await GetManifestAsync(entry, cancellation);
+        var torrent = await GetAsync(entry, SiteLayout.Torrent, entry.MetainfoHash, entry.MetainfoBytes, cancellation);
+        var (content, problem) = ModelContentProvider.Check(entry, manifest, torrent);
+        if (content is null) throw Refuse(SiteLayout.GetPath(entry.ModelId, ""), $"cannot be used: {problem}");
+        if (entry.ProofHash is not { } hash) return new SiteModelMetadata(content, torrent, null);
+
+        var proof = await GetAsync(entry, SiteLayout.Proof, hash, GitCommitProof.MaxBytes, cancellation);
+        (var commit, problem) = GitCommitProof.Parse(proof) is { } parsed
+            ? GitCommitProofVerifier.Verify(parsed, entry.Revision, content.Manifest) : (null, "it is malformed");
+        return commit is not null ? new SiteModelMetadata(content, torrent, proof) : throw Refuse(
+            SiteLayout.GetPath(entry.ModelId, SiteLayout.Proof),
+            $"does not prove the commit of {entry.Model}: {PlainText.Sanitise(problem)}");
+    }
+
+    private Task<byte[]> GetManifestAsync(CatalogueEntry entry, CancellationToken cancellation) =>
+        GetAsync(entry, SiteLayout.Manifest, entry.ManifestHash, Manifest.MaxBytes, cancellation);
+
+    private async Task<byte[]> GetAsync(
+        CatalogueEntry entry, string name, Hash256 hash, long maxBytes, CancellationToken cancellation)
+    {
+        var path = SiteLayout.GetPath(entry.ModelId, name);
+        var bytes = await GetAsync(path, maxBytes, cancellation);
+        return Hash256.Compute(bytes) == hash ? bytes
+            : throw Refuse(path, $"does not match its hash in the signed entry of {entry.Model}");
+    }
+
+    private async Task<byte[]> GetAsync(string path, long maxBytes, CancellationToken cancellation)
+    {
+        for (var attempt = 1; ; attempt++)
+        {
+            try
+            {
+                return await DownloadAsync(path, maxBytes, cancellation);
+            }
+            catch (ForbiddenAddressException e)
+            {
+                throw new CommandException(CommandExitCode.Refused, ErrorCode.AddressRefused, e.Message);
+            }
+            catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+            {
+                throw Fail("the server is not responding");
+            }
+            catch (Exception e) when (e is HttpRequestException or IOException)
+            {
+                if (attempt == MaxAttempts || !IsTransient(e)) throw Fail(PlainText.Sanitise(e.Message));
+            }
+
+            await Task.Delay(_retryDelay * attempt, time, cancellation);
+        }
+
+        CommandException Fail(string reason) => new(
+            CommandExitCode.Incomplete, ErrorCode.SiteUnreachable,
+            $"could not get {site.Root.AbsoluteUri}{path}: {reason}; check the URL, or try again later");
+    }
+
+    private static bool IsTransient(Exception e) => e is (IOException and not ConnectionSetupException)
+        or HttpRequestException { StatusCode: HttpStatusCode.TooManyRequests or >= HttpStatusCode.InternalServerError };
+
+    private async Task<byte[]> DownloadAsync(string path, long maxBytes, CancellationToken cancellation)
+    {
+        using var timeout = new CancellationTokenSource(_chunkTimeout, time);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
+        using var response = await FollowRedirectsAsync(new Uri(site.Root, path), linked.Token);
+        if (response.StatusCode is HttpStatusCode.NotFound or HttpStatusCode.Gone)
+            throw new CommandException(
+                CommandExitCode.NotFound, ErrorCode.NotOnSite,
+                $"{site.Root.AbsoluteUri}{path} does not exist; " + (path == SiteLayout.Catalogue
+                    ? "use the URL of a site that `weightswarm publish` wrote"
+                    : "try again after the site's next update, or tell its publisher"));
+        if (response.StatusCode != HttpStatusCode.OK)
+            throw new HttpRequestException($"HTTP status {(int)response.StatusCode}", null, response.StatusCode);
+
+        await using var body = await response.Content.ReadAsStreamAsync(linked.Token);
+        using var content = new MemoryStream();
+        var chunk = new byte[ChunkBytes];
+        // Only a full chunk extends the timeout, so that a server cannot hold a reader by sending single bytes.
+        while (await body.ReadAtLeastAsync(chunk, ChunkBytes, false, linked.Token) is > 0 and var read)
+        {
+            if (content.Length + read > maxBytes) throw Refuse(path, $"is larger than the {maxBytes} bytes allowed");
+            content.Write(chunk, 0, read);
+            timeout.CancelAfter(_chunkTimeout);
+        }
+
+        return content.ToArray();
+    }
+
+    private async Task<HttpResponseMessage> FollowRedirectsAsync(Uri url, CancellationToken cancellation)
+    {
+        for (var hops = 0; hops <= HttpRedirectPolicy.MaxHops; hops++)
+        {
+            var response = await http.GetAsync(url, range: null, token: "", cancellation);
+            if (HttpRedirectPolicy.GetLocation(response) is not { } location) return response;
+            response.Dispose();
+            url = HttpRedirectPolicy.GetTarget(url, location, out var fault) ?? throw new HttpRequestException(fault);
+        }
+
+        throw new HttpRequestException("too many redirects");
+    }
+
+    private CommandException Refuse(string path, string problem) => new(
+        CommandExitCode.VerificationFailed, ErrorCode.SiteInvalid,
+        $"{site.Root.AbsoluteUri}{path} {problem}; use another copy of the site, or tell its publisher");
+}

@@ -1,0 +1,156 @@
+using Microsoft.Extensions.DependencyInjection;
+using WeightSwarm.Node.Catalogue.Curation;
+using WeightSwarm.Node.Catalogue.Provenance;
+using WeightSwarm.Node.Hosting;
+using WeightSwarm.Node.Hosting.Driver;
+using WeightSwarm.Node.Lifecycle.Networks;
+using WeightSwarm.Node.Lifecycle.Recovery;
+using WeightSwarm.Node.Lifecycle.Upgrades;
+using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.Node.Monitoring.History;
+using WeightSwarm.Node.Monitoring.Notifications;
+using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.Networking.Origins;
+using WeightSwarm.Node.Networking.Pausing;
+using WeightSwarm.Node.Networking.Torrents;
+using WeightSwarm.Node.Networking.Tunnels;
+using WeightSwarm.Node.State.Diagnostics;
+using WeightSwarm.Node.State.Settings;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Audits;
+using WeightSwarm.Node.Storage.Replicas;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Node.Storage.Replicas.InPlace;
+using WeightSwarm.Node.Storage.Replicas.Repair;
+using WeightSwarm.Node.Storage.Replicas.Seeding;
+using WeightSwarm.Node.Storage.Scrub;
+using WeightSwarm.Platform.Runtime;
+
+namespace WeightSwarm.Node;
+
+/// <summary>The one place that registers the services of this project.</summary>
+public static class NodeServices
+{
+    /// <summary>Registers everything that keeps copies alive. It needs only the platform's services.</summary>
+    public static IServiceCollection AddNode(
+        this IServiceCollection services, DaemonOptions options, NodeSettings settings) => services
+        .AddState(settings)
+        .AddNetworking(options)
+        .AddStorage()
+        .AddCatalogue()
+        .AddMonitoring()
+        .AddLifecycle()
+        .AddHosting()
+        .AddBackgroundServices(options);
+
+    private static IServiceCollection AddState(this IServiceCollection services, NodeSettings settings) => services
+        .AddSingleton(settings)
+        .AddSingleton<LiveSettings>()
+        .AddSingleton<SwarmHandle>()
+        .AddSingleton(s => StateFolder.Acquire(s.GetRequiredService<DaemonOptions>().StateFolder))
+        .AddSingleton(s => NodeKey.LoadOrCreate(s.GetRequiredService<StateFolder>().NodeKeyPath))
+        .AddSingleton(s => DeletedRecordRecovery.OpenStore(
+            s.GetRequiredService<StateFolder>().FolderPath, s.GetRequiredService<TimeProvider>()))
+        .AddSingleton(s => s.GetRequiredService<NodeStore>().TestRestores)
+        .AddSingleton(s => s.GetRequiredService<NodeStore>().Scrubs)
+        .AddSingleton(s => s.GetRequiredService<NodeStore>().Content);
+
+    private static IServiceCollection AddCatalogue(this IServiceCollection services) => services
+        .AddSingleton<SigningKeySelector>()
+        .AddSingleton<CatalogueService>()
+        .AddSingleton<ModelAliasRecorder>()
+        .AddSingleton<GitCommitProofBuilder>()
+        .AddSingleton<CuratorPermissionService>()
+        .AddSingleton<ProposalReviews>()
+        .AddSingleton<ModelProposalService>()
+        .AddSingleton<CommitProofProvider>();
+
+    private static IServiceCollection AddMonitoring(this IServiceCollection services) => services
+        .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<RecoveryMetadataUpdateLoop>())
+        .AddSingleton<IDiagnosticSource, DonationDiagnostics>()
+        .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<ReplicaWarnings>())
+        .AddSingleton<IDiagnosticSource, StateFolderDiagnostics>()
+        .AddSingleton<IDiagnosticSource, ContainerVolumeDiagnostics>()
+        .AddSingleton<IDiagnosticSource, DiskSpeedDiagnostics>()
+        .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<OriginRegistry>())
+        .AddSingleton<IDiagnosticSource, NodeSelfCheckDiagnostics>()
+        .AddSingleton<IDiagnosticSource, NetworkDiagnostics>()
+        .AddSingleton<IDiagnosticSource, PortDiagnostics>()
+        .AddSingleton<IDiagnosticSource, UnreachableHolderDiagnostics>()
+        .AddSingleton<IDiagnosticSource, VersionDiagnostics>()
+        .AddSingleton<IDiagnosticSource, AuditDiagnostics>()
+        .AddSingleton<IDiagnosticSource, ModelDiagnostics>()
+        .AddSingleton<IDiagnosticSource, SettingDiagnostics>()
+        .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<StartupNetworkJoiner>())
+        .AddSingleton<IDiagnosticSource, PauseDiagnostics>()
+        .AddSingleton<IDiagnosticSource, ProposedModelDiagnostics>()
+        .AddSingleton<IDiagnosticSource, ScrubDiagnostics>()
+        .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<NotificationFailureTracker>())
+        .AddSingleton<DiagnosticCollector>()
+        .AddSingleton<PortForwardingAdvice>()
+        .AddSingleton<CopyCountAcknowledgement>()
+        .AddSingleton<DiagnosticResultCache>()
+        .AddSingleton<NotificationFailureTracker>()
+        .AddSingleton<NotificationReceivers>()
+        .AddSingleton<RecipientNotifier>()
+        .AddSingleton<NotificationSender>();
+
+    private static IServiceCollection AddLifecycle(this IServiceCollection services) => services
+        .AddSingleton<IModelFolderObserver>(s => s.GetRequiredService<RecoveryMetadataUpdateLoop>())
+        .AddSingleton<NetworkMembershipManager>()
+        .AddSingleton<NetworkRuleEditor>()
+        .AddSingleton<RecoveryMetadataWriter>()
+        .AddSingleton<RecoveryMetadataImporter>()
+        .AddSingleton<OrphanedDonationImporter>();
+
+    private static IServiceCollection AddHosting(this IServiceCollection services) => services
+        .AddSingleton(SystemdNotifier.FromEnvironment())
+        .AddSingleton<CoreOutputExecutor>()
+        .AddSingleton<GossipFrameRouter>();
+
+    private static IServiceCollection AddBackgroundServices(this IServiceCollection services, DaemonOptions options)
+    {
+        services
+            .AddHosted<PauseConditionMonitor>(StartupOrder.Limits)
+            .AddHosted<BandwidthLimitLoop>(StartupOrder.Limits)
+            .AddHosted<TrafficTotalsSaver>(StartupOrder.Limits)
+            .AddHosted<WebSeedProxyServer>(StartupOrder.Limits)
+            .AddHosted<AuditResponder>(StartupOrder.Swarm)
+            .AddHosted<GossipServer>(StartupOrder.Swarm)
+            .AddHosted<GossipStreamTable>(StartupOrder.Swarm)
+            .AddHosted<AuditSender>(StartupOrder.Swarm)
+            .AddHosted<LegacyProposalImporter>(StartupOrder.Swarm)
+            .AddHosted<SwarmEventLoop>(StartupOrder.Swarm)
+            .AddHosted<SwarmCoreLauncher>(StartupOrder.Swarm)
+            .AddHosted<ModelDeclineRuleService>(StartupOrder.Swarm)
+            .AddHosted<HostNameResolver>(StartupOrder.Swarm)
+            .AddHosted<DhtPeerDiscovery>(StartupOrder.Swarm)
+            .AddHosted<PortMapper>(StartupOrder.Swarm)
+            .AddHosted<RelayLoop>(StartupOrder.Swarm)
+            .AddHosted<LocalAddressMonitor>(StartupOrder.Swarm)
+            .AddHosted<LocalReplicaEventLoop>(StartupOrder.Replicas)
+            .AddHosted<StartupReplicaLoader>(StartupOrder.Replicas)
+            .AddHosted<DhtAnnounceLoop>(StartupOrder.Replicas)
+            .AddHosted<UserFileMonitor>(StartupOrder.Replicas)
+            .AddHosted<UnrecordedReplicaFinder>(StartupOrder.Replicas)
+            .AddHosted<StartupDiskSearch>(StartupOrder.Replicas)
+            .AddHosted<GitCommitProofPrefetcher>(StartupOrder.Upkeep)
+            .AddHosted<RecoveryMetadataImportLoop>(StartupOrder.Upkeep)
+            .AddHosted<RecoveryMetadataUpdateLoop>(StartupOrder.Upkeep)
+            .AddHosted<CatalogueRecordRenewer>(StartupOrder.Upkeep);
+        if (!options.IsLoopbackOnly) services.AddHosted<UploadPacingLoop>(StartupOrder.Upkeep);
+        return services
+            .AddHosted<ScrubLoop>(StartupOrder.Monitoring)
+            .AddHosted<DiagnosticMonitor>(StartupOrder.Monitoring)
+            .AddHosted<NotificationLoop>(StartupOrder.Monitoring)
+            .AddHosted<HistoryRecorder>(StartupOrder.Monitoring)
+            .AddHosted<OfferQueue>(StartupOrder.Jobs)
+            .AddHosted<WithdrawnModelDeleter>(StartupOrder.Jobs)
+            .AddHosted<StartupNetworkJoiner>(StartupOrder.Commands)
+            .AddHosted<SettingsReloadLoop>(StartupOrder.Settings)
+            .AddHosted<DatabaseBackupLoop>(StartupOrder.Ready)
+            .AddHosted<ClockAgreementMonitor>(StartupOrder.Ready)
+            .AddHosted<ReadinessNotifier>(StartupOrder.Ready);
+    }
+}

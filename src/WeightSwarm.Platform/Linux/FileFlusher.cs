@@ -1,0 +1,25 @@
+namespace WeightSwarm.Platform.Linux;
+
+/// <summary>Flushes files and folders with fsync(2) so that they survive a power cut.</summary>
+public static class FileFlusher
+{
+    /// <summary>Blocks until the file's contents are on disk, if the file system supports fsync.</summary>
+    public static void FlushFile(string path)
+    {
+        // Opened for reading, because an exported file is read-only.
+        using var file = File.OpenHandle(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
+        var error = LinuxFileSyscalls.GetError(Libc.Fsync(file));
+        if (error is not (0 or LinuxFileSyscalls.Invalid or LinuxFileSyscalls.NotSupported))
+            throw new IOException($"'{path}' cannot be flushed: {LinuxFileSyscalls.Describe(error)}", error);
+    }
+
+    /// <summary>Blocks until the folder's entries are on disk, if the file system supports fsync.</summary>
+    public static void FlushFolder(string path)
+    {
+        using var folder = LinuxFileSyscalls.Open(path, LinuxOpenFlags.Current.Folder, out var error);
+        if (folder is not null) error = LinuxFileSyscalls.GetError(Libc.Fsync(folder));
+        if (folder is not null && error == LinuxFileSyscalls.Invalid) return;
+        if (error != 0)
+            throw new IOException($"the folder '{path}' cannot be flushed: {LinuxFileSyscalls.Describe(error)}", error);
+    }
+}

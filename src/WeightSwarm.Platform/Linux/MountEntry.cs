@@ -1,0 +1,35 @@
+using System.Text.RegularExpressions;
+
+namespace WeightSwarm.Platform.Linux;
+
+/// <summary>A mounted file system, parsed from a line of /proc/self/mountinfo; see proc_pid_mountinfo(5).</summary>
+/// <param name="Root">The folder of the file system that is mounted; "/" for all of it.</param>
+/// <param name="Point">The mount point.</param>
+/// <param name="Type">The file system's type, such as ext4 or fuse.mergerfs.</param>
+public sealed partial record MountEntry(string Root, string Point, string Type)
+{
+    /// <summary>
+    /// Returns the mount that contains a path, without accessing its disk. The path must be absolute and free of
+    /// symbolic links, but need not exist. Returns null if no mount is listed for it, as can happen in a chroot.
+    /// </summary>
+    public static MountEntry? Find(string path) => Find(path, File.ReadLines("/proc/self/mountinfo"));
+
+    /// <summary>Finds the mount that contains a resolved path, given the lines of /proc/self/mountinfo.</summary>
+    public static MountEntry? Find(string path, IEnumerable<string> lines) => lines.Select(Parse)
+        .Where(mount => mount.Point == "/" || $"{path}/".StartsWith($"{mount.Point}/", StringComparison.Ordinal))
+        // The last mount at a point hides the earlier ones.
+        .OrderBy(mount => mount.Point.Length).LastOrDefault();
+
+    /// <summary>Parses one line of /proc/self/mountinfo.</summary>
+    public static MountEntry Parse(string line)
+    {
+        var fields = line.Split(' ');
+        return new MountEntry(Unescape(fields[3]), Unescape(fields[4]), fields[Array.IndexOf(fields, "-") + 1]);
+    }
+
+    private static string Unescape(string field) =>
+        OctalEscapeRegex().Replace(field, escape => ((char)Convert.ToInt32(escape.Groups[1].Value, 8)).ToString());
+
+    [GeneratedRegex(@"\\([0-7]{3})")]
+    private static partial Regex OctalEscapeRegex();
+}

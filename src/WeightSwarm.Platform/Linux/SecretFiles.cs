@@ -1,0 +1,39 @@
+using Microsoft.Win32.SafeHandles;
+
+namespace WeightSwarm.Platform.Linux;
+
+/// <summary>Keeps files from users other than their owner and group, which administers the node.</summary>
+public static class SecretFiles
+{
+    private const UnixFileMode OtherReadWrite = UnixFileMode.OtherRead | UnixFileMode.OtherWrite;
+
+    /// <summary>Creates an empty file with mode 0640, unless it exists. Errors are left to whoever opens it.</summary>
+    public static void Create(string path)
+    {
+        const int CreateNew = 0xC0, Mode0640 = 0b110_100_000; // O_CREAT | O_EXCL
+        if (Libc.Open(path, CreateNew, Mode0640) is var file and >= 0) new SafeFileHandle(file, true).Dispose();
+    }
+
+    /// <summary>Removes other users' access to a path that this user owns, if possible. Skips links.</summary>
+    public static void Close(string path)
+    {
+        if (Posix.Statx(path) is not { Kind: not FileKind.Link } stat || stat.User != FileOwner.CurrentUserId) return;
+        var mode = (UnixFileMode)(stat.Mode & 0xFFF);
+        // A sticky folder, such as /tmp, is shared on purpose.
+        if (mode.HasFlag(UnixFileMode.StickyBit)) return;
+        // In another group's folder, this process's group reaches the control socket with the rights of other users.
+        var removed = OtherReadWrite | (stat.Group == Libc.EffectiveGroup() ? UnixFileMode.OtherExecute : 0);
+        try
+        {
+            if ((mode & removed) != 0) File.SetUnixFileMode(path, mode & ~removed);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // The volume is read-only or has no modes; `doctor` reports what stays readable.
+        }
+    }
+
+    /// <summary>Whether a path exists and its mode gives every user a right. Follows links.</summary>
+    public static bool IsOpen(string path, UnixFileMode right = UnixFileMode.OtherRead) =>
+        Libc.Statx(Libc.CurrentFolder, path, 0, Libc.BasicStats, out var stat) == 0 && (stat.Mode & (int)right) != 0;
+}

@@ -1,0 +1,89 @@
+using System.Runtime.InteropServices;
+using Microsoft.Win32.SafeHandles;
+
+namespace WeightSwarm.Platform.Linux;
+
+/// <summary>
+/// Detects sparse file support and finds holes (unwritten ranges that use no space). exFAT and FAT, used on most USB
+/// disks, have no holes: a file occupies its full length as soon as its last byte is written.
+/// </summary>
+public static class SparseFiles
+{
+    // Larger than any file system's allocation unit, but quick to write even on a USB stick.
+    private const long ProbeBytes = 4 << 20;
+
+    // SEEK_DATA, SEEK_HOLE and ENXIO of lseek(2).
+    private const int SeekData = 3, SeekHole = 4, NoMoreData = 6;
+
+    /// <summary>Appends a hole, if necessary, so that a file has at least this many bytes.</summary>
+    public static void Extend(SafeFileHandle file, long bytes)
+    {
+        if (RandomAccess.GetLength(file) < bytes) RandomAccess.SetLength(file, bytes);
+    }
+
+    /// <summary>
+    /// Returns the first offset with data at or after the given one, or <see cref="long.MaxValue"/> if there is none.
+    /// If the file system cannot report holes, everything counts as data.
+    /// </summary>
+    public static long FindData(SafeFileHandle file, long offset) =>
+        Libc.Seek(file, offset, SeekData) is >= 0 and var found ? found
+            : Marshal.GetLastPInvokeError() == NoMoreData ? long.MaxValue : offset;
+
+    /// <summary>Returns the first offset of a hole at or after the given one; the end of the file is a hole.</summary>
+    public static long FindHole(SafeFileHandle file, long offset) =>
+        Libc.Seek(file, offset, SeekHole) is >= 0 and var found ? found
+        : Marshal.GetLastPInvokeError() == NoMoreData ? offset : RandomAccess.GetLength(file);
+
+    /// <summary>
+    /// Returns the offset of a file's first hole; null if it has none. A compressed file also occupies less than its
+    /// size, but is not mistaken for a sparse one.
+    /// </summary>
+    public static long? FindHole(string path)
+    {
+        if (FileMetadata.Read(path) is not { Kind: FileKind.File } stat || stat.AllocatedBytes >= stat.Bytes)
+            return null;
+        using var file = File.OpenHandle(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
+        return Libc.Seek(file, 0, SeekHole) is >= 0 and var hole && hole < stat.Bytes ? hole : null;
+    }
+
+    /// <summary>
+    /// Whether most of the data near the start of a byte range also belongs to a snapshot or a reflinked file. False if
+    /// the file system does not say, as with ZFS and network shares.
+    /// </summary>
+    public static bool IsShared(SafeFileHandle file, long start, long end)
+    {
+        // FS_IOC_FIEMAP and FIEMAP_EXTENT_SHARED. Sizes and indexes are in 64-bit little-endian words.
+        const uint MapExtents = 0xC020660B, Shared = 0x2000;
+        const int Header = 4, Extent = 7, MaxExtents = 32;
+        var map = new long[Header + MaxExtents * Extent];
+        (map[0], map[1], map[3]) = (start, end - start, MaxExtents);
+        if (Ioctl(file, MapExtents, map) != 0) return false;
+        return map[Header..].Chunk(Extent).Take((int)(map[2] >> 32)).Sum(extent =>
+            (Math.Min(end, extent[0] + extent[2]) - Math.Max(start, extent[0]))
+            * ((extent[5] & Shared) != 0 ? 1 : -1)) > 0;
+    }
+
+    /// <summary>Tests for sparse file support using a temporary file.</summary>
+    /// <param name="folder">Absolute; must exist.</param>
+    /// <exception cref="IOException">The folder is not writable, or there is no space for the file.</exception>
+    /// <exception cref="UnauthorizedAccessException">This process may not write there.</exception>
+    internal static bool AreSupportedIn(string folder)
+    {
+        var path = Path.Combine(folder, $".{Guid.NewGuid():N}{AtomicFile.TemporarySuffix}");
+        try
+        {
+            using var file = File.OpenHandle(path, FileMode.CreateNew, FileAccess.Write);
+            RandomAccess.Write(file, [1], ProbeBytes - 1);
+            // Some file systems count a file's blocks only once it is flushed.
+            RandomAccess.FlushToDisk(file);
+            return FileMetadata.Read(path) is { } stat && stat.AllocatedBytes < ProbeBytes / 2;
+        }
+        finally
+        {
+            File.Delete(path);
+        }
+    }
+
+    [DllImport("libc", EntryPoint = "ioctl")]
+    private static extern int Ioctl(SafeHandle file, nuint request, [In, Out] long[] argument);
+}

@@ -1,0 +1,52 @@
+namespace WeightSwarm.Platform.Runtime;
+
+/// <summary>A background loop that repeats one job. Runs never overlap, and idle loops wake together.</summary>
+public abstract class PeriodicLoop(Clock clock) : BackgroundLoop
+{
+    /// <summary>The clock that times the interval.</summary>
+    protected Clock Clock => clock;
+
+    /// <summary>The wait between runs, read before each wait. It may end up to a second early.</summary>
+    protected abstract long IntervalMs { get; }
+
+    /// <summary>False if the daemon's options rule the job out. Read once, at startup.</summary>
+    protected virtual bool IsEnabled => true;
+
+    /// <summary>Whether the first run comes after an interval, instead of at startup.</summary>
+    protected virtual bool WaitsFirst => false;
+
+    /// <summary>Runs when an enabled loop starts.</summary>
+    protected virtual void OnStarting()
+    {
+    }
+
+    /// <summary>Does one round of the work. An exception stops the daemon.</summary>
+    protected abstract Task RunOnceAsync(CancellationToken stopping);
+
+    /// <summary>Waits until the next run. Override it to let an event end the wait early.</summary>
+    protected virtual Task WaitAsync(CancellationToken stopping) =>
+        clock.WaitForPollAsync(TimeSpan.FromMilliseconds(IntervalMs), stopping);
+
+    /// <summary>Runs when an enabled loop ends, for example to save its state.</summary>
+    protected virtual Task FinishAsync() => Task.CompletedTask;
+
+    /// <inheritdoc/>
+    protected sealed override async Task ExecuteAsync(CancellationToken stopping)
+    {
+        if (!IsEnabled) await Task.Delay(Timeout.InfiniteTimeSpan, clock.Time, stopping);
+        OnStarting();
+        try
+        {
+            if (WaitsFirst) await WaitAsync(stopping);
+            while (!stopping.IsCancellationRequested)
+            {
+                await RunOnceAsync(stopping);
+                await WaitAsync(stopping);
+            }
+        }
+        finally
+        {
+            await FinishAsync();
+        }
+    }
+}

@@ -1,0 +1,115 @@
+using Grpc.Core;
+using Microsoft.AspNetCore.Builder;
+using WeightSwarm.Control.Adding;
+using WeightSwarm.Control.Replies;
+using WeightSwarm.Control.Traffic;
+using WeightSwarm.Platform.Runtime;
+using WeightSwarm.V1;
+using WeightSwarm.Web.Dashboard.Listing;
+using WeightSwarm.Web.Dashboard.Markup;
+using WeightSwarm.Web.Http;
+
+namespace WeightSwarm.Web.Dashboard.Adding;
+
+/// <summary>Serves /add, whose forms look up a model, add it and cancel its download.</summary>
+internal sealed class AddModelPage(
+    AddHandler adder, JobsHandler downloads, DownloadTimeEstimator estimator, RepositoryLookup lookup)
+    : IHttpRouteProvider
+{
+    public const string Path = "/add";
+
+    public void Map(WebApplication app)
+    {
+        app.MapPage(Path, (_, controls) => ReadAsync(controls, FormValues.None));
+        app.MapAction("look-up", LookUpAsync, (form, _) => ReadAsync(DashboardActionControls.Owner, form));
+        app.MapAction("add", AddAsync, (form, _) => ReadAsync(DashboardActionControls.Owner, form));
+        app.MapAction("cancel", (form, _) => CancelAsync(form));
+    }
+
+    public IReadOnlyList<JobWithTransferRate> ListJobs() => estimator.Estimate(downloads.List().Jobs);
+
+    private Task<DashboardPage> ReadAsync(DashboardActionControls controls, FormValues form)
+    {
+        var jobs = ListJobs();
+        return Task.FromResult(new DashboardPage("Add a model", Html.Of($"""
+            <h1 class="title">Add a model</h1>
+            <div class="stack">
+            <section class="card" aria-labelledby="add">
+            <h2 id="add">From Hugging Face</h2>
+            <p>You see its size and licence before anything is downloaded.</p>
+            {AddModelForm.Render(controls, form)}
+            </section>
+            {DownloadJobsSection.RenderAll(jobs, controls)}
+            </div>
+            """))
+        { RefreshSeconds = 2 });
+    }
+
+    private async Task<DashboardActionResult> LookUpAsync(FormValues form, CancellationToken cancellation) =>
+        DashboardActionResult.Show(AddModelPreviewPage.Render(await lookup.LookUpAsync(form, cancellation), form));
+
+    /// <summary>Starts the download, unless the model differs from the one that the owner was shown.</summary>
+    private async Task<DashboardActionResult> AddAsync(FormValues form, CancellationToken cancellation)
+    {
+        var selection = await lookup.LookUpAsync(form, cancellation);
+        var page = AddModelPreviewPage.Render(selection, form);
+        if (selection.Preview is not { } preview) return DashboardActionResult.Show(page);
+        // The page showed a problem instead of the terms.
+        if (form.Has("commit") && form["terms"].Length == 0) return DashboardActionResult.Show(page);
+        var isAsShown = form["terms"] == AddModelPreviewPage.GetTerms(preview);
+        var areOnlyFilesNew = form["commit"] == selection.Repository.Commit
+            && form["terms"].EndsWith(AddModelPreviewPage.GetConditions(preview), StringComparison.Ordinal);
+        // Publishing is permanent, so the owner first sees any notes on the new selection, such as a missing shard.
+        if (!isAsShown && areOnlyFilesNew && preview.Models[0].Notes.Count > 0)
+            return DashboardActionResult.Show(AddModelPreviewPage.Render(
+                selection, form, "Nothing was added yet. Check the notes on your selection, then confirm it."));
+        if (!isAsShown && !areOnlyFilesNew)
+            return DashboardActionResult.Show(page with
+            {
+                Problem = new CommandException(
+                    CommandExitCode.Failure, ErrorCode.Changed,
+                    "nothing was added, because the model has changed since you looked it up, or the network has "
+                        + "changed between public and private: check again"),
+            });
+        using var call = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        var events = new FirstEventCapturingWriter();
+        var adding = adder.DownloadAsync(selection.Request, events, call.Token);
+        await await Task.WhenAny(adding, events.First);
+        // The job belongs to the daemon, and continues without the call.
+        await call.CancelAsync();
+        await adding.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return DashboardActionResult.Redirect((await events.First).Result is { } existing
+            ? new CatalogueQuery(existing.Model.Name).ToUrl() : Path);
+    }
+
+    private async Task<DashboardActionResult> CancelAsync(FormValues form)
+    {
+        // Job numbers are reused, and the page may be old.
+        if (downloads.List().Jobs.Any(
+            job => job.GetState() != JobState.Done && $"{job.Number}" == form["job"] && job.Model == form["model"]))
+        {
+            await downloads.CancelAsync(new CancelJobRequest { Job = form["job"] });
+            return DashboardActionResult.Redirect(Path);
+        }
+        throw new CommandException(
+            CommandExitCode.NotFound, ErrorCode.NoSuchJob, $"the download of {form["model"]} has already ended");
+    }
+
+    private sealed class FirstEventCapturingWriter : IServerStreamWriter<AddEvent>
+    {
+        private readonly TaskCompletionSource<AddEvent> _first =
+            new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public Task<AddEvent> First => _first.Task;
+
+        public WriteOptions? WriteOptions { get; set; }
+
+        public Task WriteAsync(AddEvent message) => WriteAsync(message, CancellationToken.None);
+
+        public Task WriteAsync(AddEvent message, CancellationToken cancellationToken)
+        {
+            _first.TrySetResult(message);
+            return Task.CompletedTask;
+        }
+    }
+}

@@ -1,0 +1,78 @@
+using WeightSwarm.Control.Adding;
+using WeightSwarm.Control.Replies;
+using WeightSwarm.V1;
+using WeightSwarm.Web.Dashboard.Markup;
+
+namespace WeightSwarm.Web.Dashboard.Adding;
+
+/// <summary>Renders what adding a model would download and publish, and asks for confirmation.</summary>
+internal static class AddModelPreviewPage
+{
+    private const int MaxFiles = 10_000;
+
+    /// <summary>
+    /// Returns a string that changes if the model's revision or licence does, or whether the network is private.
+    /// </summary>
+    public static string GetTerms(PreviewReply preview) =>
+        $"{preview.Models[0].Name}@{preview.Models[0].Revision}{GetConditions(preview)}";
+
+    /// <summary>Returns the end of the terms, which does not depend on the selected files.</summary>
+    public static string GetConditions(PreviewReply preview) =>
+        $" {preview.Models[0].Licence} {preview.PrivateNetwork}";
+
+    public static DashboardPage Render(RepositorySelection selection, FormValues form, string notice = "")
+    {
+        var (name, preview) = (selection.Repository.Name, selection.Preview);
+        return new DashboardPage($"Add {name}", Html.Of($"""
+            <h1 class="title">Add <bdi>{name}</bdi>?</h1>
+            <div class="stack">
+            {(notice.Length == 0 ? Html.None : Html.Of($"""<p class="warnings" role="alert">{notice}</p>"""))}
+            {(preview is null ? Html.None : RenderFacts(preview))}
+            <section class="card" aria-labelledby="files"><h2 id="files">Files</h2>
+            {DashboardActionControls.Owner.Form("add", preview is null ? "Check these files" : "Add this model", "",
+                Html.Of($"""
+                {AddModelForm.RenderHidden(form)}{RenderFiles(selection)}
+                {DashboardActionControls.Hidden("terms", preview is null ? "" : GetTerms(preview))}
+                """))}
+            <p><a href="/add">Do not add it</a></p></section>
+            {(preview is not null ? Html.None : Html.Card(
+                "again", "Look up again", "", $"{AddModelForm.Render(DashboardActionControls.Owner, form)}"))}
+            </div>
+            """))
+        { Problem = selection.Problem };
+    }
+
+    private static Html RenderFiles(RepositorySelection selection) => selection.Repository.Files.Length > MaxFiles
+        ? Html.Of($"<p>There are too many files to list. To select some, look it up with patterns under Options.</p>")
+        : Html.Of($"""
+            {DashboardActionControls.Hidden("commit", selection.Repository.Commit)}{DashboardActionControls.SelectAll}
+            <input type="search" class="pick-filter scripted" aria-label="Filter files" placeholder="Filter files">
+            <div class="file-list">{Html.Each(selection.Repository.Files.Index(), file => Html.Of($"""
+                <label class="choice"><input type="checkbox" class="pick" name="file" value="{file.Index}"
+                data-bytes="{file.Item.Bytes}" {(selection.Ticked.Contains(file.Item.Path) ? "checked" : "")}><bdi>{(
+                    file.Item.Path)}</bdi> <span class="small">{ByteSize.Format(file.Item.Bytes)}</span></label>
+                """))}</div>
+            """);
+
+    private static Html RenderFacts(PreviewReply preview)
+    {
+        var model = preview.Models[0];
+        return Html.Of($"""
+            <section class="card" aria-label="The model">
+            <dl class="facts">
+            <div><dt>Size</dt><dd>{ByteSize.Format(model.Bytes)} in {Plural.Format(model.Files, "file")}</dd></div>
+            <div><dt>Licence</dt><dd>{(model.Licence.Length > 0 ? model.Licence : "not stated")}</dd></div>
+            <div><dt>Source</dt><dd><bdi>{model.Path}</bdi></dd></div>
+            {Html.Each(model.Needed, needed => Html.Of($"""
+                <div><dt>Needs</dt><dd><bdi>{needed.Model}</bdi>{(
+                    needed.IsMissing() ? ", which the network lacks: add it as well" : "")}</dd></div>
+                """))}
+            </dl>
+            {ShellCommandMarkup.Notes(model.Notes)}
+            <p>{(model.Alike.Length > 0
+                ? "The catalogue has this model already. It is downloaded only if the network has no complete copy."
+                : PrePublishNotices.DescribeAudience(preview.PrivateNetwork))}</p>
+            </section>
+            """);
+    }
+}

@@ -1,0 +1,60 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Routing;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Runtime;
+using WeightSwarm.Web.Http;
+
+namespace WeightSwarm.Web.Dashboard;
+
+/// <summary>
+/// Authorises all dashboard requests other than GET and HEAD. They must come from a signed-in user and, to prevent
+/// cross-site request forgery, from a form on this dashboard.
+/// </summary>
+internal sealed class DashboardWriteAuthorizer(DashboardAuthenticator authenticator, SwarmHandle swarm)
+    : IHttpRouteProvider
+{
+    private const int MaxFormBytes = 16 * 1024, MaxFileSelectionBytes = 256 * 1024;
+
+    private static readonly object _ownerKey = new(), _nameKey = new();
+
+    public void Map(WebApplication app) => app.Use((context, next) =>
+    {
+        if (context.GetEndpoint() is not RouteEndpoint) return next(context);
+        context.Items[_ownerKey] = authenticator.IsOwner(context.Request);
+        context.Items[_nameKey] = swarm.Current is { } status ? status.GetName(status.Self) : null;
+        if (IsFileSelection(context.Request))
+            context.Features.Get<IHttpMaxRequestBodySizeFeature>()?.MaxRequestBodySize = MaxFileSelectionBytes;
+        return FindError(context.Request) is { } error
+            ? DashboardPageSender.SendAsync(context, DashboardPage.FromError(error)) : next(context);
+    });
+
+    /// <summary>Whether the request comes from a signed-in user; false unless this middleware has seen it.</summary>
+    public static bool IsOwner(HttpContext context) => context.Items[_ownerKey] is true;
+
+    /// <summary>Returns this node's display name; empty unless this middleware has seen the request.</summary>
+    public static string GetNodeName(HttpContext context) => context.Items[_nameKey] as string ?? "";
+
+    /// <summary>Whether a request is a same-origin form post of at most 16 KiB, or 256 KiB to add files.</summary>
+    public static bool IsOwnForm(HttpRequest request) => request.Headers.Origin == GetOrigin(request)
+        && request.HasFormContentType
+        && request.ContentLength <= (IsFileSelection(request) ? MaxFileSelectionBytes : MaxFormBytes);
+
+    private static bool IsFileSelection(HttpRequest request) =>
+        IsOwner(request.HttpContext) && request.Path == "/do/add";
+
+    /// <summary>
+    /// Returns the request's origin as browsers write it: without the default port that a proxy may add.
+    /// </summary>
+    public static string GetOrigin(HttpRequest request) => request.Host.Port == (request.IsHttps ? 443 : 80)
+        ? $"{request.Scheme}://{new HostString(request.Host.Host)}" : $"{request.Scheme}://{request.Host}";
+
+    private static CommandException? FindError(HttpRequest request) =>
+        HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method) ? null
+        : !IsOwnForm(request) ? new CommandException(CommandExitCode.Refused, ErrorCode.NotThisPage,
+            "the request did not come from this dashboard: make changes with its own buttons")
+        : !IsOwner(request.HttpContext) ? new CommandException(CommandExitCode.Refused, ErrorCode.NotLetIn,
+            "you are not signed in, or your 12-hour session has expired: run `weightswarm open` to sign in")
+        : null;
+}

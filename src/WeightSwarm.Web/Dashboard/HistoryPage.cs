@@ -1,0 +1,105 @@
+using Microsoft.AspNetCore.Builder;
+using WeightSwarm.Control.Models;
+using WeightSwarm.Node.Monitoring.History;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Platform.Runtime;
+using WeightSwarm.V1;
+using WeightSwarm.Web.Dashboard.Markup;
+using WeightSwarm.Web.Dashboard.Models;
+using WeightSwarm.Web.Http;
+
+namespace WeightSwarm.Web.Dashboard;
+
+/// <summary>Serves /history: charts of traffic and copies, and the list of events.</summary>
+internal sealed class HistoryPage(HistoryHandler history, HistoryRecorder recorder, NodeStore store, Clock clock)
+    : IHttpRouteProvider
+{
+    private const long HourMs = ReplicaCountHistoryStore.HourMs;
+    private const uint MaxPerKind = 10, MaxFiltered = 200;
+
+    public void Map(WebApplication app) => app.MapPage("/history", async (context, _) =>
+    {
+        var (model, kind) = ($"{context.Request.Query["model"]}".Trim(), $"{context.Request.Query["kind"]}");
+        var request = new HistoryRequest { Model = model, Kind = kind };
+        request.MaxPerKind = kind.Length > 0 ? MaxFiltered : MaxPerKind;
+        var reply = await history.ListAsync(request, context.RequestAborted);
+        var now = clock.Time.GetLocalNow();
+        var main = Html.Of($"""
+            <link rel="stylesheet" href="{DashboardAssets.GetUrl("model.css")}">
+            <h1 class="title">History</h1>
+            <div class="charts">{RenderPeriod(store, recorder.Total, "hour", 24, now)}
+            {RenderPeriod(store, recorder.Total, "day", 30, now)}</div>
+            {RenderEvents(request, reply, now)}
+            """);
+        return new DashboardPage("History", main) { RefreshSeconds = 60 };
+    });
+
+    /// <summary>Charts the last <c>count</c> hours or days. Those in which the daemon never ran are gaps.</summary>
+    internal static Html RenderPeriod(
+        NodeStore store, (int Copies, int Target) total, string unit, int count, DateTimeOffset now)
+    {
+        var (hours, last) = (unit == "day" ? 24 : 1, now.ToUnixTimeMilliseconds() / HourMs);
+        var (first, start) = (last + 1 - count * hours, $"{count} {unit}s ago");
+        var counts = store.CopyHistory.GetHistory(ReplicaCountHistoryStore.AllModels);
+        var rows = Enumerable.Range(0, count * hours).Select(hour => store.TrafficHistory.Find(first + hour))
+            .OfType<HourlyTraffic>().GroupBy(hour => (hour.Hour - first) / hours)
+            .Select(step => new Row(
+                step.Key, step.Sum(hour => hour.Up), step.Sum(hour => hour.Down),
+                step.Min(hour => hour.Hour == last ? total.Copies
+                    : counts.LastOrDefault(row => row.SinceMs / HourMs <= hour.Hour)?.Copies)))
+            .ToList();
+        var traffic = new StepChart(0, count, rows.Max(row => (long?)Math.Max(row.Up, row.Down)) ?? 0);
+        var copies = new StepChart(0, count, Math.Max(Math.Max(1, total.Target), rows.Max(row => row.Copies) ?? 0));
+        return Html.Card(unit, $"Last {count} {unit}s", "", $"""
+            {StepChart.Render(
+                $"Traffic per {unit}: {ByteSize.FormatCompact(rows.Sum(row => row.Up))} sent and "
+                    + $"{ByteSize.FormatCompact(rows.Sum(row => row.Down))} received in total.",
+                ByteSize.FormatCompact(traffic.Max), start, "solid: sent; dashed: received",
+                traffic.RenderLine("line", ToSteps(row => row.Up)),
+                traffic.RenderLine("received", ToSteps(row => row.Down)))}
+            {StepChart.Render(
+                $"Fewest copies per {unit}, all models: {total.Copies} of {total.Target} now; the lowest count was "
+                    + $"{rows.Min(row => row.Copies) ?? total.Copies}.",
+                $"{copies.Max}", start, "dotted: current target",
+                copies.RenderLine("wanted", [new(0, count, total.Target)]),
+                copies.RenderLine("line", ToSteps(row => row.Copies)))}
+            <p class="small">A gap means that this node was off, asleep or not yet recording.</p>
+            <details id="{unit}-values"><summary>Values by {unit}</summary>
+            <table><thead><tr><th scope="col">From</th><th scope="col">Sent</th><th scope="col">Received</th>
+            <th scope="col">Copies</th></tr></thead><tbody>{Html.Each(rows, row => Html.Of($"""
+                <tr><td>{ReplicaCountHistorySection.FormatTime((first + row.Step * hours) * HourMs, now)}</td>
+                <td>{ByteSize.FormatCompact(row.Up)}</td><td>{ByteSize.FormatCompact(row.Down)}</td>
+                <td>{$"{row.Copies}"}</td></tr>
+                """))}</tbody></table></details>
+            """);
+
+        List<ChartStep> ToSteps(Func<Row, long?> value) => [.. rows.Where(row => value(row) is not null)
+            .Select(row => new ChartStep(row.Step, row.Step + 1, value(row)!.Value))];
+    }
+
+    private static Html RenderEvents(HistoryRequest request, HistoryReply reply, DateTimeOffset now) =>
+        Html.Card("events", "Events", "events", $"""
+        <form class="search" method="get" action="/history#events" role="search">
+        <input type="search" name="model" value="{request.Model}" aria-label="Model" placeholder="Model">
+        {DashboardActionControls.Hidden("kind", request.Kind)}<button>Filter</button></form>
+        <nav class="chips" aria-label="Kind">{Html.Each(HistoryFormatter.Kinds.Prepend(""), kind => Html.Of($"""
+            <a href="{$"/history?kind={kind}&model={Uri.EscapeDataString(request.Model)}#events"}"
+                {(kind == request.Kind ? Html.Of($"aria-current=\"true\"") : Html.None)}
+                >{(kind.Length > 0 ? kind : "all")}</a>
+            """))}</nav>
+        {(reply.Events.Count == 0 ? Html.Of($"<p>No events.</p>") : Html.Of($"""
+            <table><thead><tr><th scope="col">When</th><th scope="col">Event</th><th scope="col">Details</th></tr>
+            </thead><tbody>{Html.Each(reply.Events.Reverse(), item => Html.Of($"""
+                <tr><td>{ReplicaCountHistorySection.FormatTime((long)item.AtMs, now)}</td><td>{item.Kind}</td>
+                <td><b><bdi>{HistoryFormatter.FormatSubject(item)}</bdi></b> {HistoryFormatter.FormatDetails(item)}</td>
+                </tr>
+                """))}</tbody></table>
+            """))}
+        {(reply.Omitted == 0 ? Html.None : Html.Of($"""
+            <p class="small">These are the latest of each kind.
+            {ShellCommandMarkup.Inline("`weightswarm history --wide`")} lists {(long)reply.Omitted} more.</p>
+            """))}
+        """);
+
+    private sealed record Row(long Step, long Up, long Down, int? Copies);
+}

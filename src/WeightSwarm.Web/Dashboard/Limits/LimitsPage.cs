@@ -1,0 +1,143 @@
+using Microsoft.AspNetCore.Builder;
+using WeightSwarm.Control.Replies;
+using WeightSwarm.Control.Traffic;
+using WeightSwarm.Node.State.Settings;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
+using WeightSwarm.V1;
+using WeightSwarm.Web.Dashboard.Markup;
+using WeightSwarm.Web.Dashboard.Sections;
+using WeightSwarm.Web.Http;
+
+namespace WeightSwarm.Web.Dashboard.Limits;
+
+/// <summary>Serves /limits: the rate limits, their schedule and the monthly cap.</summary>
+internal sealed class LimitsPage(BandwidthLimitHandler limits, Clock clock) : IHttpRouteProvider
+{
+    private static readonly DashboardActionResult _done = DashboardActionResult.Redirect(Path);
+
+    private const string Path = "/limits", Unlimited = "unlimited";
+
+    public void Map(WebApplication app)
+    {
+        app.MapPage(Path, (context, controls) => ReadAsync(controls, FormValues.None, context.RequestAborted));
+        app.MapAction("limits", SetAsync, (form, stop) => ReadAsync(DashboardActionControls.Owner, form, stop));
+        app.MapAction("schedule", ScheduleAsync, (form, stop) => ReadAsync(DashboardActionControls.Owner, form, stop));
+        app.MapAction("unschedule", UnscheduleAsync);
+    }
+
+    /// <summary>
+    /// Formats the initial values of the limits form: the upload and download rates that apply when no scheduled rule
+    /// does, and the monthly traffic cap.
+    /// </summary>
+    private static (string Up, string Down, string Monthly) FormatDefaults(LimitsReply current)
+    {
+        var rules = current.Rules.Where(rule => rule.When.Count == 0).ToList();
+        var cap = current.InForce.Monthly.CapBytes;
+        return (
+            FormatRate(rules.Find(rule => rule.HasUp)?.Up ?? 0),
+            FormatRate(rules.Find(rule => rule.HasDown)?.Down ?? 0), cap == 0 ? Unlimited : ByteSize.Format(cap));
+    }
+
+    private async Task<DashboardPage> ReadAsync(
+        DashboardActionControls controls, FormValues form, CancellationToken cancellation)
+    {
+        var current = await limits.ShowLimitsAsync(cancellation);
+        var (up, down, monthly) = FormatDefaults(current);
+        var (always, scheduled) = form.Has("when") ? (FormValues.None, form) : (form, FormValues.None);
+        Html RenderField(string name, string label, string value) =>
+            DashboardActionControls.OptionalField(name, label, always.Has(name) ? always[name] : value, Unlimited);
+        return new DashboardPage("Limits", Html.Of($"""
+            <h1 class="title">Limits</h1>
+            <div class="stack">
+            <section class="card" aria-labelledby="always">
+            <h2 id="always">Bandwidth</h2>
+            <p class="in-force">{TransferActivitySection.DescribeLimits(current.InForce, clock.Time.GetLocalNow())}
+            This month: {TrafficFormatter.FormatMonth(current.InForce.Monthly)}.</p>
+            {controls.Form("limits", "Save", "weightswarm limits set --up 5MB --monthly 1TB", Html.Of($"""
+                <div class="fields">{RenderField("up", "Upload, such as 5 MB/s", up)}
+                {RenderField("down", "Download, such as 20 MB/s", down)}
+                {RenderField("monthly", "Traffic per month, such as 1 TB", monthly)}</div>
+                """))}
+            </section>
+            {RenderSchedule(current, controls, scheduled)}
+            </div>
+            """));
+    }
+
+    private static Html RenderSchedule(LimitsReply current, DashboardActionControls controls, FormValues form) =>
+        Html.Card("schedule", "Schedule", "", $"""
+        <p>Use different limits at certain times, given in the node's time zone ({current.InForce.TimeZone}).</p>
+        <ul class="rules">{Html.Each(
+            current.Rules.Where(rule => rule.When.Count > 0), rule => RenderRule(rule, controls))}</ul>
+        {controls.Form(
+            "schedule", "Add to the schedule", "weightswarm limits set --up 500kB --when 'mon-fri 08:00-18:00'",
+            Html.Of($"""
+            <div class="fields">{DashboardActionControls.Field("when", "Times", form["when"], "mon-fri 08:00-18:00")}
+            {DashboardActionControls.OptionalField("up", "Upload at these times", form["up"], "unchanged")}
+            {DashboardActionControls.OptionalField("down", "Download at these times", form["down"], "unchanged")}</div>
+            """))}
+        """);
+
+    private static Html RenderRule(LimitRuleInfo rule, DashboardActionControls controls)
+    {
+        var when = string.Join("; ", rule.When);
+        string[] rates =
+        [
+            rule.HasUp ? $"upload {FormatRate(rule.Up)}" : "", rule.HasDown ? $"download {FormatRate(rule.Down)}" : "",
+        ];
+        var options = string.Concat(rule.When.Select(times => $" --when {ShellQuoting.Quote(times)}"));
+        return Html.Of($"""
+            <li data-key="{when}"><p><b>{when}</b>: {string.Join(", ", rates.Where(rate => rate.Length > 0))}</p>
+            {(rule.IsConfigured ? Html.Of($"<p class=\"small\">Set in the configuration file</p>") : controls.Form(
+                "unschedule", "Remove", $"weightswarm limits clear{options}",
+                DashboardActionControls.Hidden("times", when)))}</li>
+            """);
+    }
+
+    private static string FormatRate(ulong rate) => rate == 0 ? Unlimited : $"{ByteSize.Format(rate)}/s";
+
+    /// <summary>
+    /// Saves only the limits whose form fields were edited, because saving the others would store rounded values and
+    /// override the configuration file. An empty field means unlimited.
+    /// </summary>
+    private async Task<DashboardActionResult> SetAsync(FormValues form, CancellationToken cancellation)
+    {
+        var shown = FormatDefaults(await limits.ShowLimitsAsync(cancellation));
+        var request = new SetLimitsRequest();
+        if (IsEdited("up", shown.Up)) request.Up = Parse(SettingValueType.Rate, form["up"]);
+        if (IsEdited("down", shown.Down)) request.Down = Parse(SettingValueType.Rate, form["down"]);
+        if (IsEdited("monthly", shown.Monthly)) request.Monthly = Parse(SettingValueType.Size, form["monthly"]);
+        if (request.HasUp || request.HasDown || request.HasMonthly) await limits.SetLimitsAsync(request, cancellation);
+        return _done;
+
+        bool IsEdited(string name, string value) => form.Has(name) && form[name] != value;
+    }
+
+    private async Task<DashboardActionResult> ScheduleAsync(FormValues form, CancellationToken cancellation)
+    {
+        var request = new SetLimitsRequest { When = { SplitTimes(form["when"]) } };
+        if (form["up"].Length > 0) request.Up = Parse(SettingValueType.Rate, form["up"]);
+        if (form["down"].Length > 0) request.Down = Parse(SettingValueType.Rate, form["down"]);
+        if (!request.HasUp && !request.HasDown)
+            throw CommandException.Usage(
+                ErrorCode.NoRate, "a schedule rule needs an upload rate, a download rate or both");
+        await limits.SetLimitsAsync(request, cancellation);
+        return _done;
+    }
+
+    private async Task<DashboardActionResult> UnscheduleAsync(FormValues form, CancellationToken cancellation)
+    {
+        await limits.ClearLimitsAsync(new ClearLimitsRequest { When = { SplitTimes(form["times"]) } }, cancellation);
+        return _done;
+    }
+
+    // Never empty, which would mean "always" or "every rule".
+    private static string[] SplitTimes(string text) => text.Split(';', StringSplitOptions.TrimEntries);
+
+    private static ulong Parse(SettingValueType type, string text) =>
+        text.Length == 0 || text.Equals(Unlimited, StringComparison.OrdinalIgnoreCase) ? 0
+        : Convert.ToUInt64(
+            type.Read(text) ?? throw CommandException.Usage(ErrorCode.BadLimit, type.FormatError(text)),
+            CultureInfo.InvariantCulture);
+}

@@ -1,0 +1,27 @@
+using WeightSwarm.Node.State.Diagnostics;
+
+namespace WeightSwarm.Web.Dashboard.Markup;
+
+/// <summary>Renders shell commands as HTML that the user can copy.</summary>
+internal static class ShellCommandMarkup
+{
+    /// <summary>Renders a sentence, turning text in backticks into copyable code.</summary>
+    public static Html Inline(string sentence)
+    {
+        var isCode = true;
+        return Html.Each(sentence.Split('`'), part => (isCode = !isCode)
+            ? RenderCode(part) : Html.Of($"{part}"));
+    }
+
+    /// <summary>Renders a command's notes and warnings, one paragraph each.</summary>
+    public static Html Notes(IEnumerable<string> notes) =>
+        Html.Each(notes, note => Html.Of($"""<p class="why">{Inline(SentenceFormatter.Capitalise(note))}</p>"""));
+
+    public static Html Line(string command) => Html.Of($"""<p class="command">{RenderCode(command)}</p>""");
+
+    /// <summary>Renders a command with a copy button, which is visible only if the page's JavaScript runs.</summary>
+    private static Html RenderCode(string command) => Html.Of($"""
+        <span class="code"><code>{command}</code><button type="button" class="copy" aria-label="Copy"><svg width="14"
+            height="14" aria-hidden="true"><path d="M5 5h7.5v7.5H5zM3 9H1.5V1.5H9V3"/></svg></button></span>
+        """);
+}

@@ -1,0 +1,61 @@
+using Microsoft.AspNetCore.Builder;
+using WeightSwarm.Control.Networks;
+using WeightSwarm.Control.Overview;
+using WeightSwarm.Control.Replies;
+using WeightSwarm.Core.Cluster.Membership;
+using WeightSwarm.V1;
+using WeightSwarm.Web.Dashboard.Markup;
+using WeightSwarm.Web.Http;
+
+namespace WeightSwarm.Web.Dashboard.Members;
+
+/// <summary>Serves /members, which combines <c>peers</c> and <c>network members</c>.</summary>
+internal sealed class MembersPage(MemberHandler members, SwarmStatusHandler peers) : IHttpRouteProvider
+{
+    private const int MaxShown = 200;
+
+    public void Map(WebApplication app) => app.MapPage("/members", async (context, controls) => Render(
+        await members.ListAsync(context.RequestAborted), await peers.PeersAsync(context.RequestAborted), controls));
+
+    internal static DashboardPage Render(MembersReply all, PeersReply others, DashboardActionControls controls)
+    {
+        var byId = others.Peers.ToDictionary(peer => peer.NodeId);
+        // Identities are free, so those that do not count must not crowd out the others.
+        var shown = all.Members.OrderBy(
+            one => (!one.Self, !one.Approved, one.GetStanding() != ReportedStanding.Counted))
+            .ThenBy(one => NodeName.Format(one.NodeName, one.NodeId), StringComparer.OrdinalIgnoreCase).Take(MaxShown);
+        return new DashboardPage("Members", Html.Of($"""
+            <h1 class="title">Members</h1>
+            <section class="models" aria-label="Members">
+            <ul>{Html.Each(shown, member => Render(member, byId.GetValueOrDefault(member.NodeId), controls))}</ul>
+            {(all.Members.Count <= MaxShown ? Html.None : ShellCommandMarkup.Notes(
+                [$"{all.Members.Count - MaxShown} more are listed by `weightswarm network members`."]))}
+            {controls.Button("invite", "Invite someone", "weightswarm invite")}
+            </section>
+            """));
+    }
+
+    private static Html Render(MemberInfo member, PeerInfo? peer, DashboardActionControls controls)
+    {
+        var state = member.Self ? "this node" : peer?.Liveness ?? "not in the network";
+        string[] facts = peer is null ? [] :
+        [
+            $"{ByteSize.Format(peer.DonatedBytes)} donated, {ByteSize.Format(peer.FreeBytes)} free",
+            $"holds {Plural.Format(peer.SlicesHeld, "part")}", peer.Site, peer.Country,
+            controls.IsOwner ? peer.Address : "", peer.Relayed ? "through a relay" : "", peer.Version,
+        ];
+        return Html.Of($"""
+            <li class="entry" data-key="{member.NodeId}">
+            <div><b><bdi>{NodeName.Format(member.NodeName, member.NodeId)}</bdi></b>
+            <p class="small">{string.Join(" · ", facts.Where(fact => fact.Length > 0))}</p>
+            {(member.GetStanding() is ReportedStanding.Counted or ReportedStanding.Absent ? Html.None
+                : ShellCommandMarkup.Notes([$"Its copies do not count: {DescribeStanding(member.Standing)}."]))}</div>
+            <p class="presence {(member.Self ? "online" : peer?.Liveness)}">{state}{(peer is { AbsentS: > 0 }
+                ? $", last seen {DurationFormatter.Format(TimeSpan.FromSeconds(peer.AbsentS))} ago" : "")}</p></li>
+            """);
+    }
+
+    private static string DescribeStanding(string standing) =>
+        Enum.TryParse<MemberStanding>(standing.Replace("-", ""), ignoreCase: true, out var known)
+            ? $"it is {MemberRoster.Describe(known)}" : standing;
+}

@@ -1,0 +1,107 @@
+using System.IO.Compression;
+using System.IO.Pipelines;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using WeightSwarm.Control.Lookup;
+using WeightSwarm.Control.Server;
+using WeightSwarm.Export.Endpoint;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Networking.Origins;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Runtime;
+using WeightSwarm.Web.Http;
+
+namespace WeightSwarm.Web.Dashboard.Models;
+
+/// <summary>
+/// Sends a signed-in browser one file of a model, or all as a ZIP archive. As on the Hugging Face endpoint, each piece
+/// is verified before it is sent, and those that this node lacks are fetched on demand.
+/// </summary>
+internal sealed class ModelDownloadEndpoint(
+    SwarmHandle swarm, ModelContentProvider metadata, ModelFileRequestHandler files,
+    VerifiedFileStreamer streamer) : IHttpRouteProvider
+{
+    public static string GetArchiveUrl(string model) => $"/models/{model}/zip";
+
+    public static string GetFileUrl(string model, string path) =>
+        $"/models/{model}/file?path={Uri.EscapeDataString(path)}";
+
+    public void Map(WebApplication app)
+    {
+        app.MapGet("/models/{model}/zip", context => SendAsync(context, SendArchiveAsync));
+        app.MapGet("/models/{model}/file", context => SendAsync(context, SendFileAsync));
+    }
+
+    private async Task SendAsync(HttpContext context, Func<HttpContext, List<ServedModelFile>, Task> send)
+    {
+        var isOwner = DashboardWriteAuthorizer.IsOwner(context);
+        try
+        {
+            if (!isOwner)
+                throw new CommandException(
+                    CommandExitCode.Refused, ErrorCode.NotLetIn,
+                    "you must sign in to download: run `weightswarm open`");
+            DashboardPageSender.SetSecurityHeaders(context.Response);
+            context.Response.Headers.CacheControl = "no-store";
+            var model = $"{context.Request.RouteValues["model"]}";
+            await send(context, await ListFilesAsync(model, context.RequestAborted));
+        }
+        catch (Exception e) when (ToExpectedError(e) is { } error)
+        {
+            // Ending the response normally would make a truncated download look complete.
+            if (context.Response.HasStarted) context.Abort();
+            else
+            {
+                context.Response.Clear();
+                // The message may quote a file name, which whoever added the model chose.
+                if (isOwner) error = new CommandException(error.Exit, error.Code, PlainText.Sanitise(error.Message));
+                await DashboardPageSender.SendAsync(context, DashboardPage.FromError(error, isOwner));
+            }
+        }
+    }
+
+    private static CommandException? ToExpectedError(Exception e) => e is ModelEndpointException
+        ? new CommandException(CommandExitCode.Incomplete, ErrorCode.Unavailable, e.Message)
+        : ControlService.ToExpectedError(e);
+
+    private async Task<List<ServedModelFile>> ListFilesAsync(string model, CancellationToken cancellation)
+    {
+        var entry = ModelLookup.Find(await swarm.GetSnapshotAsync(cancellation), model).Entry;
+        var (content, problem) = await metadata.GetAsync(entry, cancellation);
+        return content is null ? throw new CommandException(CommandExitCode.Incomplete, ErrorCode.NoMetainfo, problem)
+            : [.. content.Manifest.Files.Select((_, index) => ServedModelFile.CreateWithoutProof(content, index))];
+    }
+
+    private Task SendFileAsync(HttpContext context, List<ServedModelFile> all)
+    {
+        var path = context.Request.Query["path"].ToString();
+        var file = all.Find(file => file.File.Path == path) ?? throw new CommandException(
+            CommandExitCode.NotFound, ErrorCode.NoSuchFile,
+            $"this model has no file '{path}': its page lists the files");
+        SetFileName(context.Response, path.Split('/')[^1]);
+        return files.SendAsync(context, file);
+    }
+
+    private async Task SendArchiveAsync(HttpContext context, List<ServedModelFile> all)
+    {
+        var folder = all[0].Content.Entry.Model.Split('/')[^1];
+        SetFileName(context.Response, $"{folder}.zip");
+        context.Response.ContentType = "application/zip";
+        // The archive is not disposed after a failure, which would write an index for its incomplete contents.
+        var archive = await ZipArchive.CreateAsync(
+            context.Response.BodyWriter.AsStream(leaveOpen: true), ZipArchiveMode.Create, leaveOpen: true,
+            entryNameEncoding: null, context.RequestAborted);
+        foreach (var file in all)
+        {
+            var entry = archive.CreateEntry($"{folder}/{file.File.Path}", CompressionLevel.NoCompression);
+            var output = await entry.OpenAsync(context.RequestAborted);
+            if (ByteRange.Parse(null, file.File.Bytes) is { } whole)
+                await streamer.SendAsync(file, whole, context, PipeWriter.Create(output));
+            await output.DisposeAsync();
+        }
+        await archive.DisposeAsync();
+    }
+
+    private static void SetFileName(HttpResponse response, string name) =>
+        response.Headers.ContentDisposition = $"attachment; filename*=UTF-8''{Uri.EscapeDataString(name)}";
+}

@@ -1,0 +1,117 @@
+using Microsoft.AspNetCore.Builder;
+using WeightSwarm.Control.Health;
+using WeightSwarm.Control.Lookup;
+using WeightSwarm.Control.Models;
+using WeightSwarm.Control.Storage;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
+using WeightSwarm.V1;
+using WeightSwarm.Web.Dashboard.Markup;
+using WeightSwarm.Web.Dashboard.Sections;
+using WeightSwarm.Web.Http;
+
+namespace WeightSwarm.Web.Dashboard.Models;
+
+/// <summary>Serves a model's page, at /models/ followed by its info-hash.</summary>
+internal sealed class ModelPage(
+    ModelCommandHandler models, ReplicationPlanHandler plans, ModelHealthHandler health,
+    CommitFileVerificationCache proofs, StopSharingHandler stopSharing, NodeStore store, SwarmHandle swarm, Clock clock)
+    : IHttpRouteProvider
+{
+    private const int MaxFiles = 300;
+
+    public void Map(WebApplication app) => app.MapPage("/models/{model}", (context, controls) =>
+        ReadAsync($"{context.Request.RouteValues["model"]}", controls, context.RequestAborted));
+
+    private async Task<DashboardPage> ReadAsync(
+        string model, DashboardActionControls controls, CancellationToken cancellation)
+    {
+        var snapshot = await swarm.GetSnapshotAsync(cancellation);
+        var found = ModelLookup.Find(snapshot, model);
+        var (view, id, name) = (snapshot!.View!, found.Entry.ModelId.ToString(), found.Entry.Model);
+        // Commands refer to the model by its name if that is unique.
+        var handle = view.Models.Count(other => other.Entry.Model == name) == 1 ? name : id[..12];
+        var places = FailureDomainNodeGroup.GroupNodes(
+            view, found.Holders.Select(h => h.Node).Concat(found.Claims.Select(c => c.Node)));
+        var show = await models.ShowAsync(new ShowRequest { Model = id }, cancellation);
+        var why = await plans.WhyAsync(new WhyRequest { Model = id }, cancellation);
+        var copies = (await health.ReadAsync(new HealthRequest { Model = id }, cancellation)).Models.FirstOrDefault();
+        var now = clock.Time.GetLocalNow();
+        return new DashboardPage(name, Html.Of($"""
+            <link rel="stylesheet" href="{DashboardAssets.GetUrl("model.css")}">
+            {ModelStatusHeadline.Render(show, copies)}
+            {ModelHoldersSection.Render(why, show, places, view.Self.ToString(), copies)}
+            <div class="cards">
+            {RenderLocalCopy(show.Model, handle, stopSharing.FindRule(found.Entry), controls)}
+            {RenderDownload(show, handle, controls)}
+            {RenderFiles(show, controls)}
+            {(copies is null ? Html.None : ReplicaCountHistorySection.Render(
+                [.. store.CopyHistory.GetHistory(found.Entry.ModelId)
+                    .Where(row => row.SinceMs <= now.ToUnixTimeMilliseconds())],
+                (int)copies.Counted, (int)copies.TargetCopies, now))}
+            {ModelRequirementsSection.Render(show)}
+            {ModelProvenanceSection.Render(
+                show, show.ProofKept ? proofs.GetOrStartCheck(id) : null, copies?.Origin, now)}
+            </div>
+            """));
+    }
+
+    /// <summary>
+    /// <paramref name="name"/> identifies the model in suggested commands. If the user has removed the model,
+    /// <paramref name="removalRule"/> is the number of the rule that stops this node from fetching it again.
+    /// </summary>
+    private static Html RenderLocalCopy(
+        ModelInfo model, string name, int? removalRule, DashboardActionControls controls)
+    {
+        var id = DashboardActionControls.Hidden("model", model.InfoHashV2);
+        return Html.Card("local", "On this node", "local", $"""
+            {(removalRule is { } rule ? Html.Of($"""
+                <p>You removed this model, so this node does not fetch it.{(model.SlicesHeld == 0 ? ""
+                    : " Its parts stay here until other nodes have enough audited copies.")}</p>
+                {controls.Form("allow", "Allow it again", $"weightswarm accept {rule}", id)}
+                """) : model.Pinned ? Html.Of($"""
+                <p>Pinned: this node keeps a whole copy. Unpinning deletes nothing.</p>
+                {controls.Form("unpin", "Unpin", $"weightswarm unpin {ShellQuoting.Quote(name)}", id)}
+                """) : Html.Of($"""
+                <p>Pin it to keep a whole copy here, however many other nodes have one.</p>
+                {controls.Form("pin", "Pin", $"weightswarm pin {ShellQuoting.Quote(name)}", id)}
+                """))}
+            {(model.SlicesHeld > 0 || model.Pinned ? ModelList.RenderRemoveButton(model, controls) : Html.None)}
+            """);
+    }
+
+    /// <summary>Renders the ways to get a model, given by name or id, as plain files.</summary>
+    private static Html RenderDownload(ShowReply show, string name, DashboardActionControls controls) =>
+        Html.Card("restore", "Download", "restore", $"""
+        {(!controls.IsOwner ? Html.None : Html.Of($"""
+            <p class="go"><a class="button" href="{ModelDownloadEndpoint.GetArchiveUrl(show.Model.InfoHashV2)}"
+                >Download as ZIP, {ByteSize.Format(show.Model.Bytes)}</a></p>
+            <p class="small">Single files are under Files; their downloads can be resumed.</p>
+            """))}
+        <p>Restore the model as plain, verified files on the node:</p>
+        {ShellCommandMarkup.Line($"weightswarm restore {ShellQuoting.Quote(name)} FOLDER")}
+        {(show.Magnet.Length == 0 ? Html.None : Html.Of($"""
+            <p class="small">Without WeightSwarm: <a href="{show.Magnet}">open it in another BitTorrent client</a></p>
+            """))}
+        """);
+
+    private static Html RenderFiles(ShowReply show, DashboardActionControls controls) =>
+        Html.Card("files", "Files", "", $"""
+        <p class="small">{Plural.Format(show.Model.Files, "file")}, {ByteSize.Format(show.Model.Bytes)}</p>
+        {(show.Files.Count == 0 ? Html.Of($"<p>No reachable node currently has the file list.</p>") : Html.Of($"""
+            <details id="list"><summary>Show files</summary>
+            <table><thead><tr><th scope="col">File</th><th scope="col">Size</th></tr></thead><tbody>{Html.Each(
+                show.Files.OrderByDescending(file => file.Bytes).Take(MaxFiles),
+                file => Html.Of($"""
+                    <tr><td><bdi>{(!controls.IsOwner ? Html.Of($"{file.Path}") : Html.Of($"""
+                        <a href="{ModelDownloadEndpoint.GetFileUrl(show.Model.InfoHashV2, file.Path)}">{file.Path}</a>
+                        """))}</bdi></td><td>{ByteSize.Format(file.Bytes)}</td></tr>
+                    """))}</tbody></table>
+            {(show.Files.Count <= MaxFiles ? Html.None
+                : Html.Of($"<p>And {Plural.Format(show.Files.Count - MaxFiles, "smaller file")}.</p>"))}
+            </details>
+            """))}
+        """);
+}

@@ -1,0 +1,71 @@
+using WeightSwarm.Control.Replies;
+using WeightSwarm.Node.State.Diagnostics;
+using WeightSwarm.V1;
+using WeightSwarm.Web.Dashboard.Markup;
+using WeightSwarm.Web.Dashboard.Sections;
+
+namespace WeightSwarm.Web.Dashboard.Models;
+
+/// <summary>Renders the one-sentence status at the top of a model's page.</summary>
+internal static class ModelStatusHeadline
+{
+    /// <param name="show">The result of <c>show</c>.</param>
+    /// <param name="health">The result of <c>health</c>; null if only other nodes monitor the model.</param>
+    public static Html Render(ShowReply show, ModelHealth? health)
+    {
+        var slash = show.Model.Name.IndexOf('/', StringComparison.Ordinal) + 1;
+        return Html.Of($"""
+            <section class="answer model-answer {GetCssClass(health?.GetRisk())}" aria-labelledby="answer">
+            <p class="small"><a href="/models">All models</a></p>
+            <h1 id="answer"><bdi><span>{show.Model.Name[..slash]}</span><wbr>{show.Model.Name[slash..]}</bdi></h1>
+            {(health is null ? Html.Of($"<p class=\"lead\">Other nodes track this model's copies.</p>") : Html.Of($"""
+                <p class="lead">{DescribeHealth(health)}</p>
+                {ModelReplicaCountDiagram.Render(health, show.Read)}
+                """))}
+            {(health?.GetRisk() != ModelLossRisk.Lost ? Html.None
+                : Html.Of($"<p>{ShellCommandMarkup.Inline(LostModelRemedy.Format(health.InfoHashV2))}.</p>"))}
+            <p class="small">{ByteSize.Format(show.Model.Bytes)}; {DescribeLocalShare(show.Model)}{(
+                health is { Counted: > 0 } ? $"; {WholeCopyFormatter.Describe(health)}" : "")}.</p>
+            </section>
+            """);
+    }
+
+    private static string GetCssClass(ModelLossRisk? risk) => risk switch
+    {
+        ModelLossRisk.Lost or ModelLossRisk.Critical => "danger",
+        ModelLossRisk.Endangered or ModelLossRisk.Thin or ModelLossRisk.Unreachable => "care",
+        _ => "well",
+    };
+
+    private static string DescribeHealth(ModelHealth health)
+    {
+        var (counted, wanted) = (health.Counted, health.TargetCopies);
+        var state = health.GetRisk() switch
+        {
+            ModelLossRisk.Lost => "Some parts of this model have no usable copy left.",
+            ModelLossRisk.Critical when counted == 0 => "A copy exists, but does not count.",
+            ModelLossRisk.Critical when counted == 1 => "Only one copy is left.",
+            ModelLossRisk.Safe =>
+                wanted == 1 ? "One copy is required, and it exists." : $"All {wanted} required copies exist.",
+            _ => $"{counted} of {wanted} required copies exist.",
+        };
+        if (counted > 0)
+            state += health.Online == counted ? counted == 1 ? " It is online." : " All are online."
+                : health.Online == 0 ? " None is online."
+                : $" Only {health.Online} {(health.Online == 1 ? "is" : "are")} online.";
+        if (health.Leaving > 0)
+            state += $" {health.Leaving} {(health.Leaving == 1 ? "is" : "are")} about to be deleted.";
+        var fetching = health.StalledBy == UnreachableNodeFormatter.NoPath ? 0 : health.Fetching;
+        var next = fetching == 1 ? " Another copy is being made." : fetching > 1 ? " More copies are being made."
+            : health.MakingRoom ? " Nodes are making room for it by deleting copies of models that are still hosted."
+            : counted >= wanted + health.Leaving || health.WantedByNobody.Length == 0 ? ""
+            : $" No node is making another copy: {health.WantedByNobody}.";
+        return (health.Origin is { ExtraCopies: > 0 } origin ? $"It {origin.Words}. " : "") + state + next
+            + (UnreachableNodeFormatter.ExplainUnrestorable(health) is { } why ? $" It {why}." : "");
+    }
+
+    private static string DescribeLocalShare(ModelInfo model) =>
+        model.SlicesHeld == 0 ? "none of it is on this machine"
+        : model.SlicesHeld == model.Slices ? "all of it is on this machine"
+        : $"{model.SlicesHeld} of {model.Slices} parts are on this machine";
+}

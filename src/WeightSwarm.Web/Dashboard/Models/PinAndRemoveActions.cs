@@ -1,0 +1,128 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.WebUtilities;
+using WeightSwarm.Control.Lookup;
+using WeightSwarm.Control.Replies;
+using WeightSwarm.Control.Server;
+using WeightSwarm.Control.Storage;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Runtime;
+using WeightSwarm.V1;
+using WeightSwarm.Web.Dashboard.Listing;
+using WeightSwarm.Web.Dashboard.Markup;
+using WeightSwarm.Web.Http;
+
+namespace WeightSwarm.Web.Dashboard.Models;
+
+/// <summary>Handles the buttons that pin, unpin or remove models on this node, or undo a removal.</summary>
+internal sealed class PinAndRemoveActions(
+    PinHandler pins, StopSharingHandler stopSharing, ModelDeclineRuleHandler rules, SwarmHandle swarm,
+    NodeStore store) : IHttpRouteProvider
+{
+    public void Map(WebApplication app)
+    {
+        app.MapAction("pin", (form, stop) => ChangePinsAsync(form, id => pins.PinAsync(new() { Model = id }, stop)));
+        app.MapAction("unpin", (form, stop) =>
+            ChangePinsAsync(form, id => pins.UnpinAsync(new() { Model = id }, stop)));
+        app.MapAction("review-removal", ReviewRemovalAsync);
+        app.MapAction("remove", RemoveAsync);
+        app.MapAction("allow", AllowAsync);
+    }
+
+    private static async Task<DashboardActionResult> ChangePinsAsync(
+        FormValues form, Func<string, Task<PinsReply>> change)
+    {
+        var (done, error) = await ForEachAsync(GetIds(form), change);
+        if (error is not null) throw error;
+        // Rebuilt from its parts, so that the field cannot redirect anywhere else.
+        return DashboardActionResult.Redirect(form["back"].Split('?', 2) switch
+        {
+            ["/"] => "/",
+            ["/models", var query] => CatalogueQuery.Parse(new QueryCollection(QueryHelpers.ParseQuery(query))).ToUrl(),
+            [""] when done is [{ Model: { } model }] && model.GetState() == ModelState.Active =>
+                $"/models/{model.InfoHashV2}",
+            _ => "/models",
+        });
+    }
+
+    private async Task<DashboardActionResult> ReviewRemovalAsync(FormValues form, CancellationToken cancellation) =>
+        DashboardActionResult.Show(await RenderChoiceAsync(GetIds(form), cancellation));
+
+    /// <summary>
+    /// Removes models from this node. If that could delete a last copy, first asks the user to accept that loss.
+    /// </summary>
+    private async Task<DashboardActionResult> RemoveAsync(FormValues form, CancellationToken cancellation)
+    {
+        var (ids, now, accepted) = (GetIds(form), form["now"] == "yes", form.GetAll("accept-loss"));
+        // Other copies may have gone, or a model been withdrawn, since the choice was shown.
+        foreach (var id in ids)
+            if (await FindUnacceptedLossAsync(id) is { } loss)
+                return DashboardActionResult.Show(await RenderChoiceAsync(ids, cancellation) with { Problem = loss });
+        // Deleting takes time, so each model is checked again when its turn comes.
+        var (done, error) = await ForEachAsync(ids, async id => await FindUnacceptedLossAsync(id) is { } loss
+            ? throw loss : await stopSharing.UnshareAsync(new UnshareRequest { Model = id, Now = now }, cancellation));
+        return DashboardActionResult.Show(RemoveModelPage.RenderOutcome(done) with { Problem = error });
+
+        async Task<CommandException?> FindUnacceptedLossAsync(string id)
+        {
+            if (accepted.Contains(id) || ids.Count == 1 && accepted is ["yes"]) return null;
+            var preview = await PreviewAsync(id, now, cancellation);
+            return !RemoveModelPage.MayLoseModel(preview) ? null : new CommandException(
+                CommandExitCode.Failure, ErrorCode.NotConfirmed,
+                $"nothing was deleted of {preview.Name}, because this may be the last copy");
+        }
+    }
+
+    /// <summary>Tries every model, and combines the failures into one error. Throws that if all fail.</summary>
+    private static async Task<(List<T> Done, CommandException? Error)> ForEachAsync<T>(
+        List<string> ids, Func<string, Task<T>> work)
+    {
+        var (done, errors) = (new List<T>(), new List<CommandException>());
+        foreach (var id in ids)
+            try
+            {
+                done.Add(await work(id));
+            }
+            catch (Exception e) when (ids.Count > 1 && ControlService.ToExpectedError(e) is { } failure)
+            {
+                errors.Add(failure);
+            }
+        var error = errors is not [var first, ..] ? null : new CommandException(
+            first.Exit, first.Code,
+            $"done for {done.Count} of {ids.Count} models; {string.Join("; ", errors.Select(one => one.Message))}");
+        return done.Count > 0 ? (done, error) : throw error!;
+    }
+
+    /// <summary>Deletes the decline rule that removing a model added, so that this node may fetch it again.</summary>
+    private async Task<DashboardActionResult> AllowAsync(FormValues form, CancellationToken cancellation)
+    {
+        var snapshot = await swarm.GetSnapshotAsync(cancellation);
+        var entry = ModelLookup.FindEntry(snapshot, store, GetIds(form)[0]);
+        if (stopSharing.FindRule(entry) is { } rule)
+            await rules.AcceptAsync(new AcceptRequest { Number = (uint)rule }, cancellation);
+        return DashboardActionResult.Redirect(
+            snapshot?.View?.Find(entry.ModelId) is null ? "/models" : $"/models/{entry.ModelId}");
+    }
+
+    private async Task<DashboardPage> RenderChoiceAsync(List<string> ids, CancellationToken cancellation)
+    {
+        var previews = new List<RemovalPreview>();
+        foreach (var id in ids)
+            previews.Add(new RemovalPreview(
+                await PreviewAsync(id, now: false, cancellation), await PreviewAsync(id, now: true, cancellation)));
+        return RemoveModelPage.RenderChoice(previews);
+    }
+
+    private Task<UnshareReply> PreviewAsync(string id, bool now, CancellationToken cancellation) =>
+        stopSharing.UnshareAsync(new UnshareRequest { Model = id, Now = now, Preview = true }, cancellation);
+
+    // A name could come to mean another revision between the page and the click.
+    private static List<string> GetIds(FormValues form)
+    {
+        var ids = form.GetAll("model");
+        if (ids.Count == 0) throw CommandException.Usage(ErrorCode.BadModel, "no model is selected: tick at least one");
+        return ids.Find(id => !Hash256.TryParseHex(id, out _)) is not { } bad ? ids
+            : throw CommandException.Usage(ErrorCode.BadModel, $"'{bad}' is not a model's info-hash: reload the page");
+    }
+}

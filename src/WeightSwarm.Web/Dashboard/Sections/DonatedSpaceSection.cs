@@ -1,0 +1,65 @@
+using WeightSwarm.Control.Replies;
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.V1;
+using WeightSwarm.Web.Dashboard.Markup;
+
+namespace WeightSwarm.Web.Dashboard.Sections;
+
+/// <summary>Renders the donated folders, their usage and the controls for changing them.</summary>
+internal static class DonatedSpaceSection
+{
+    public static Html Render(IReadOnlyCollection<DonationInfo> donations, DashboardActionControls controls) =>
+        Html.Card("disk", "Your disk", "disks", $"""
+        {(donations.Count > 0 ? Html.Each(donations, donation => Render(donation, controls)) : Html.Of($"""
+            <p>You have not donated any space yet. The network fills donated space with copies, and you can take
+            it back at any time.</p>
+            """))}
+        {controls.Link("/donate", donations.Count > 0 ? "Donate more" : "Donate space",
+            "weightswarm donate SIZE FOLDER")}
+        """);
+
+    public static Html RenderBar(ulong usedBytes, ulong quotaBytes) => Html.Of($"""
+        <svg class="bar" width="100%" height="10" aria-hidden="true"><rect width="100%" height="10" rx="5"/><rect
+            class="full" width="{(quotaBytes == 0 ? 100 : Math.Min(100, 100.0 * usedBytes / quotaBytes))}%" height="10"
+            rx="5"/></svg>
+        """);
+
+    private static Html Render(DonationInfo donation, DashboardActionControls controls)
+    {
+        var (quota, used) = (donation.QuotaBytes, donation.UsedBytes);
+        return Html.Of($"""
+            <div class="disk" data-key="{donation.Path}">
+            <p class="figure">{ByteSize.Format(quota)} <span>donated, {ByteSize.Format(used)} used</span></p>
+            {RenderBar(used, quota)}
+            <p class="path"><bdi>{donation.Path}</bdi></p>
+            <p class="small">{DescribeState(donation)}</p>
+            {(donation.GetState() == DonationState.Returning ? Html.None : RenderActions(donation, controls))}
+            </div>
+            """);
+    }
+
+    private static Html RenderActions(DonationInfo donation, DashboardActionControls controls) => Html.Of($"""
+        <details><summary>Change</summary>
+        {controls.Form("donate", "Change", $"weightswarm donate SIZE {ShellQuoting.Quote(donation.Path)}", Html.Of($"""
+            {DashboardActionControls.Hidden("path", donation.Path)}
+            {DashboardActionControls.Field("size", "Total size", ByteSize.Format(donation.QuotaBytes), "500 GB")}
+            """))}
+        </details>
+        <details><summary>Take back</summary>
+        <p>The copies in this folder move to other nodes first, and are deleted here once the new ones have been
+        audited. How long that takes depends on those nodes.</p>
+        {controls.Form("take-back", "Take it all back", $"weightswarm donate 0 {ShellQuoting.Quote(donation.Path)}",
+            DashboardActionControls.Hidden("path", donation.Path))}
+        </details>
+        """);
+
+    private static string DescribeState(DonationInfo donation) => donation.GetState() switch
+    {
+        DonationState.Present => $"This disk has {ByteSize.Format(donation.VolumeFreeBytes)} free; " +
+            $"{ByteSize.Format(donation.ReserveBytes)} is always kept free for you.",
+        DonationState.Returning => "You get this space back once the copies in it have moved to other nodes.",
+        DonationState.Draining => $"This disk is failing; its copies are moving to other nodes. {donation.Reason}",
+        _ => $"This folder is currently unavailable: {donation.Reason}",
+    };
+}

@@ -1,0 +1,51 @@
+using WeightSwarm.Control.Replies;
+using WeightSwarm.Core.Cluster.Membership;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.State.Diagnostics;
+using WeightSwarm.V1;
+using WeightSwarm.Web.Dashboard.Markup;
+
+namespace WeightSwarm.Web.Dashboard.Sections;
+
+/// <summary>A member in the overview's short list. <c>Label</c> is its name and short id.</summary>
+internal sealed record MemberSummary(string Label, bool IsOnline, ulong DonatedBytes);
+
+/// <summary>Renders a member's view of its network: the nodes, its own reachability and the invite button.</summary>
+internal static class NetworkStatusSection
+{
+    private const int MaxShown = 6;
+
+    /// <summary>Returns this node and the first few others, starting with those whose copies count.</summary>
+    public static List<MemberSummary> ListMembers(SwarmSnapshot? snapshot) => snapshot?.View is not { } view ? [] :
+    [
+        .. view.Nodes.Values.OrderBy(node => (node.Id != view.Self, node.Standing != MemberStanding.Counted))
+            .Take(MaxShown).Select(node => new MemberSummary(
+                snapshot.Describe(node.Id), node.AbsentSinceMs is null,
+                snapshot.Nodes.GetValueOrDefault(node.Id)?.DonatedBytes ?? 0)),
+    ];
+
+    public static Html Render(StatusReply node, IEnumerable<MemberSummary> members, DashboardActionControls controls) =>
+        Html.Card("network", "Your network", "network", $"""
+        <p class="small"><bdi>{node.Network.Name}</bdi></p>
+        <p class="figure">{node.NodesOnline + 1}
+            <span>of {Plural.Format(node.NodesKnown + 1, "node")} online</span></p>
+        <ul class="nodes">{Html.Each(members, member => Html.Of($"""
+            <li class="presence {(member.IsOnline ? "online" : "away")}"><bdi>{member.Label}</bdi><p class="small">{(
+                member.IsOnline ? "online" : "offline")} · {ByteSize.Format(member.DonatedBytes)} donated</p></li>
+            """))}<li><a href="/members">All members</a></li></ul>
+        <p class="small">{DescribeReachability(node)}{(node.Reach is not { UnreachableHolders.Count: > 0 } ? ""
+            : $" You cannot reach {UnreachableNodeFormatter.FormatHolders(node)}.")}</p>
+        {controls.Button("invite", "Invite someone", "weightswarm invite")}
+        """);
+
+    private static string DescribeReachability(StatusReply node) =>
+        node.Reach is null ? "This node is set up for testing, and reaches only nodes on this machine."
+        : node.NodesOnline == 0 && node.Troubles.Any(diagnostic => diagnostic.Name == DiagnosticKinds.NobodyOnline.Name)
+            ? "No other node can be reached."
+        : node.Troubles.Any(diagnostic => diagnostic.Name == DiagnosticKinds.PortsClosed.Name)
+            ? node.Reach.RelayAvailable ? "Your ports are closed, so some nodes connect to you through a relay."
+                : "Other nodes cannot connect to you."
+                    + (node.Reach.UnreachableHolders.Count == 0 ? " Your outgoing connections are enough." : "")
+        : node.NodesOnline == 0 ? "It is not yet known whether other nodes can connect to you."
+        : "Other nodes can connect to you.";
+}

@@ -1,0 +1,101 @@
+using WeightSwarm.Control.Replies;
+using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.Node.State.Diagnostics;
+using WeightSwarm.V1;
+using WeightSwarm.Web.Dashboard.Markup;
+
+namespace WeightSwarm.Web.Dashboard.Sections;
+
+/// <summary>
+/// Renders the overview's strip of problems: one line each, which opens to show the remedy. Dangers always have a line.
+/// </summary>
+internal static class OverviewHeadlineSection
+{
+    private const int MaxLines = 3;
+    private const string Note = "note", Danger = "danger", Acknowledge = "weightswarm acknowledge single-copy";
+    private const string FewCopies = CopyCountAcknowledgement.FewCopiesCommand;
+
+    /// <summary>Returns the headline, which gives the number of problems that need attention.</summary>
+    public static string GetTitle(StatusReply node) => (node.Network, GetActionItems(node).Count) switch
+    {
+        (null, _) => "Welcome",
+        (_, 0) => "No problems",
+        (_, 1) when node.Troubles.Any(diagnostic => diagnostic.NextStep) => "Next step",
+        (_, 1) => "1 problem needs attention",
+        var (_, count) => $"{count} problems need attention",
+    };
+
+    public static Html Render(StatusReply node, DashboardActionControls controls, DateTimeOffset now)
+    {
+        var needs = GetActionItems(node).OrderByDescending(IsDanger).ToList();
+        var lines = Math.Max(MaxLines, needs.Count(IsDanger));
+        var notes = node.Troubles.Where(diagnostic => diagnostic.Gravity == Note).Select(note => new[] { note });
+        var cssClass = needs.Count == 0 ? "well" : IsDanger(needs[0]) ? "danger" : "care";
+        return Html.Of($"""
+            <section class="{(node.Network is null ? "answer" : "strip")} {cssClass}" aria-labelledby="answer">
+            <h1 id="answer"><span role="status">{GetTitle(node)}</span></h1>
+            <p class="lead">{DescribeContribution(node)}</p>
+            {RenderList(needs.Take(lines))}
+            {RenderFolded("more-problems", "More problems", [.. needs.Skip(lines)])}
+            {RenderFolded("notes", "Notes", [.. notes])}
+            </section>
+            """);
+
+        Html RenderList(IEnumerable<IReadOnlyList<TroubleInfo>> items) =>
+            Html.Of($"""<ul class="troubles">{Html.Each(items, need => Render(need, controls, now))}</ul>""");
+
+        Html RenderFolded(string id, string label, List<IReadOnlyList<TroubleInfo>> items) =>
+            items.Count == 0 ? Html.None : Html.Of($"""
+                <details id="{id}"><summary>{label} ({items.Count})</summary>{RenderList(items)}</details>
+                """);
+    }
+
+    private static bool IsDanger(IReadOnlyList<TroubleInfo> need) => need.Any(problem => problem.Gravity == Danger);
+
+    /// <summary>Returns problems that need attention, except "no network", which has a section of its own.</summary>
+    private static IReadOnlyList<IReadOnlyList<TroubleInfo>> GetActionItems(StatusReply node) =>
+        DiagnosticGrouper.Group(node.Troubles.Where(diagnostic => diagnostic.Name != DiagnosticKinds.NoNetwork.Name));
+
+    /// <summary>Names a group's first problem and each danger in it, as the first line of <c>status</c> does.</summary>
+    private static string Summarise(IReadOnlyList<TroubleInfo> need) => SentenceFormatter.Capitalise(string.Join(
+        "; ", need.Where((problem, index) => index == 0 || problem.Gravity == Danger)
+            .Select(problem => problem.Brief.Length > 0 ? problem.Brief : problem.Text)));
+
+    private static string DescribeContribution(StatusReply node)
+    {
+        if (node.Network is null) return "Help preserve open models in three steps.";
+        if (node is { ModelsHeld: 0, Unlisted.Count: > 0 }) return "This node holds no catalogued model.";
+        if (node.ModelsHeld == 0)
+            return "This node holds no models yet. It will fetch one as soon as a model needs a copy.";
+        return $"You keep {Plural.Format(node.ModelsHeld, "model")} alive. {LastReplicaWarningFormatter.Format(node)}"
+            .TrimEnd();
+    }
+
+    private static Html Render(IReadOnlyList<TroubleInfo> need, DashboardActionControls controls, DateTimeOffset now)
+    {
+        var first = need[0];
+        var since = first.SinceMs == 0 ? "" : $"First seen {DashboardTimeFormatter.FormatAge(first.SinceMs, now)}";
+        return Html.Of($"""
+            <li class="{(IsDanger(need) ? Danger : first.Gravity)}" data-key="{first.Name} {first.About}"><details>
+            <summary>{(IsDanger(need) ? Html.Of($"<b>Danger:</b> ") : Html.None)}{Summarise(need)}</summary>
+            <p class="what">{string.Join(' ', need.Select(diagnostic => $"{diagnostic.Text}."))}</p>
+            <p class="remedy">{ShellCommandMarkup.Inline(first.Remedy.Length == 0 ? "" : $"{first.Remedy}.")}</p>
+            {(controls.IsOwner ? RenderButton(first, controls) : Html.None)}
+            {(controls.IsOwner && first.Remedy.Contains($"`{Acknowledge}`", StringComparison.Ordinal)
+                ? controls.Button("single-copy", "Use this machine on its own", Acknowledge) : Html.None)}
+            {(controls.IsOwner && first.Remedy.Contains($"`{FewCopies}`", StringComparison.Ordinal)
+                ? controls.Button("few-copies", "Accept these copies", FewCopies) : Html.None)}
+            <p class="since">{since}</p>
+            </details></li>
+            """);
+    }
+
+    /// <summary>Renders a button for problems that one click can fix.</summary>
+    private static Html RenderButton(TroubleInfo diagnostic, DashboardActionControls controls) =>
+        diagnostic.Command == "weightswarm invite" ? controls.Button("invite", "Create an invite", diagnostic.Command)
+        : diagnostic.Name == DiagnosticKinds.ProposalsWait.Name
+            ? controls.Link("/proposals", "Review proposals", diagnostic.Command)
+        : diagnostic.Name == DiagnosticKinds.Paused.Name && diagnostic.About == "owner"
+            ? controls.Button("resume", "Resume now", diagnostic.Command)
+        : Html.None;
+}

@@ -1,0 +1,60 @@
+using Microsoft.AspNetCore.Http;
+using WeightSwarm.Web.Dashboard.Markup;
+
+namespace WeightSwarm.Web.Dashboard;
+
+/// <summary>
+/// The sign-in page of the remote dashboard. Strangers can see it, so it does not use the layout of the other pages,
+/// which shows the node's version.
+/// </summary>
+internal static class SignInPage
+{
+    public const string FormPath = "/sign-in", SignOutPath = "/sign-out";
+
+    /// <summary>Sends the form. <paramref name="error"/> may be empty; backticks in it mark code.</summary>
+    public static Task SendFormAsync(HttpContext context, int status, string error)
+    {
+        // The status requires this header. Browsers show the page if they do not know the scheme.
+        if (status == StatusCodes.Status401Unauthorized) context.Response.Headers.WWWAuthenticate = "Form";
+        return SendAsync(context, status, "Sign in", Html.Of($"""
+            <section class="answer sign-in"><h1>Sign in</h1>
+            {(error.Length == 0 ? Html.None : Html.Of($"""<p role="alert">{ShellCommandMarkup.Inline(error)}</p>"""))}
+            <form method="post" action="{FormPath}">
+            <label>Password<input type="password" name="password" autocomplete="current-password" required
+                autofocus></label>
+            <button>Sign in</button>
+            </form>
+            <p class="small">Forgot it? Run <code>weightswarm dashboard password</code> on the node.</p></section>
+            """));
+    }
+
+    /// <summary>Sends a page that redirects to the overview under the new session's URL prefix.</summary>
+    public static Task SendSignedInAsync(HttpContext context, string scope)
+    {
+        // An HTTP redirect would count as part of a referring site's navigation, and omit the cookie.
+        context.Response.Headers["Refresh"] = $"0; url={scope}/";
+        return SendAsync(context, StatusCodes.Status200OK, "Signed in", Html.Of($"""
+            <section class="answer well"><h1>Signed in</h1>
+            <p class="lead"><a id="session" href="{scope}/">Go to the overview</a></p></section>
+            """));
+    }
+
+    private static Task SendAsync(HttpContext context, int status, string title, Html main) =>
+        DashboardPageSender.SendHtmlAsync(context, status, Render(title, main).ToString());
+
+    private static Html Render(string title, Html main) => Html.Of($"""
+        {DashboardPage.RenderStart(title)}
+        <link rel="stylesheet" href="{DashboardAssets.GetUrl("sign-in.css")}">
+        <script src="{DashboardAssets.GetUrl("sign-in.js")}" defer></script>
+        </head>
+        <body>
+        <header class="top"><p class="brand"><img src="{DashboardAssets.GetUrl("icon.svg")}" alt="" width="30"
+            height="30">WeightSwarm</p></header>
+        <main>
+        {main}
+        </main>
+        </body>
+        </html>
+
+        """);
+}

@@ -1,0 +1,156 @@
+using System.Security.Cryptography;
+using WeightSwarm.Node.State.Settings;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
+
+namespace WeightSwarm.Web.Http;
+
+/// <summary>
+/// The password and the metrics token of the remote dashboard. The state folder holds only their hashes, and a damaged
+/// hash counts as none, which denies access. Thread-safe.
+/// </summary>
+internal sealed partial class DashboardCredentials(
+    StateFolder state, LiveSettings settings, ILogger<DashboardCredentials> log)
+{
+    /// <summary>Limits on a password's length, in characters.</summary>
+    public const int MinLength = 10, MaxLength = 256;
+
+    private const string PasswordName = "dashboard-password.hash", TokenName = "metrics-token.hash";
+    private const int MaxFileBytes = 4096;
+
+    private readonly Lock _lock = new();
+    private volatile PasswordHash? _stored = PasswordHash.Parse(Read(state, PasswordName));
+    private volatile PasswordHash? _fromFile;
+    private volatile string _tokenHash = Read(state, TokenName);
+
+    /// <summary>The password in force; null if there is none. Every change yields a different instance.</summary>
+    public PasswordHash? Password => PasswordFile.Length > 0 ? _fromFile : _stored;
+
+    /// <summary>The configured file that overrides the stored password; empty if there is none.</summary>
+    public string PasswordFile =>
+        settings.Latest.GetAll<string>(SettingTable.DashboardPasswordFile).FirstOrDefault("");
+
+    public bool HasToken => _tokenHash.Length == 2 * SHA256.HashSizeInBytes;
+
+    /// <summary>Reads <see cref="PasswordFile"/>, now and after every reload of the settings.</summary>
+    /// <exception cref="DaemonSetupException">The file is unreadable or has no valid password.</exception>
+    public void FollowPasswordFile()
+    {
+        if (LoadPasswordFile() is { } problem) throw new DaemonSetupException(problem);
+        settings.Changed -= ReloadPasswordFile;
+        settings.Changed += ReloadPasswordFile;
+    }
+
+    private void ReloadPasswordFile()
+    {
+        if (LoadPasswordFile() is { } problem) LogPasswordFileRejected(problem);
+    }
+
+    /// <summary>Stores a new password, or removes it if <paramref name="password"/> is null.</summary>
+    /// <exception cref="CommandException">The password is invalid or cannot be stored, or <see cref="PasswordFile"/> is
+    /// set and would override it.</exception>
+    public void SetPassword(string? password)
+    {
+        if (PasswordFile is { Length: > 0 } file)
+            throw new CommandException(CommandExitCode.Refused, ErrorCode.PasswordFromFile,
+                $"the password comes from {file} ({SettingTable.DashboardPasswordFile.Name}): edit that file and run "
+                + "`weightswarm config reload`");
+        if (password is not null && Validate(password) is { } problem)
+            throw CommandException.Usage(ErrorCode.BadPassword, $"the password {problem}; nothing was changed");
+        var hash = password is null ? null : PasswordHash.Create(password);
+        lock (_lock)
+        {
+            Write(PasswordName, hash?.ToString());
+            _stored = hash;
+        }
+    }
+
+    /// <summary>Replaces the metrics token and returns the new one, which cannot be retrieved later.</summary>
+    /// <exception cref="CommandException">The token cannot be stored.</exception>
+    public string CreateToken()
+    {
+        var token = RandomNumberGenerator.GetHexString(64, lowercase: true);
+        SetTokenHash(HashToken(token));
+        return token;
+    }
+
+    /// <exception cref="CommandException">The token's file cannot be deleted.</exception>
+    public void RemoveToken() => SetTokenHash(null);
+
+    public bool IsToken(string text) => CryptographicOperations.FixedTimeEquals(
+        Encoding.ASCII.GetBytes(HashToken(text)), Encoding.ASCII.GetBytes(_tokenHash));
+
+    // A token is random and too long to guess, so a fast hash is enough.
+    private static string HashToken(string token) =>
+        Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(token)));
+
+    private void SetTokenHash(string? hash)
+    {
+        lock (_lock)
+        {
+            Write(TokenName, hash);
+            _tokenHash = hash ?? "";
+        }
+    }
+
+    /// <summary>Returns the problem with the password file; null if it is valid or not configured.</summary>
+    private string? LoadPasswordFile()
+    {
+        lock (_lock)
+        {
+            var path = PasswordFile;
+            var password = path.Length == 0 ? null : ReadText(path);
+            if (password is not null && Validate(password) is null)
+            {
+                // Keeping the instance keeps the sessions.
+                if (_fromFile?.Matches(password) != true) _fromFile = PasswordHash.Create(password);
+                return null;
+            }
+            _fromFile = null;
+            var name = SettingTable.DashboardPasswordFile.Name;
+            return path.Length == 0 ? null
+                : password is not null ? $"the password in {path} ({name}) {Validate(password)}"
+                : $"cannot read the password from {path} ({name}): it must be a file of one line that the daemon's "
+                    + "user may read";
+        }
+    }
+
+    private static string? Validate(string password) =>
+        password.Length is < MinLength or > MaxLength
+            ? $"has {Plural.Format(password.Length, "character")}, but must have {MinLength} to {MaxLength}"
+        : password.Any(c => char.IsControl(c) || c == '\uFFFD')
+            ? "has a line break, a control character or invalid UTF-8: use only characters that you can type"
+        : null;
+
+    private static string Read(StateFolder state, string name) => ReadText(Path.Combine(state.FolderPath, name)) ?? "";
+
+    // Some editors add a byte order mark and a carriage return.
+    private static string? ReadText(string path) => BoundedFileReader.TryRead(path, MaxFileBytes) is { } bytes
+        ? Encoding.UTF8.GetString(bytes).TrimStart('\uFEFF').TrimEnd('\r', '\n') : null;
+
+    private void Write(string name, string? text)
+    {
+        var path = Path.Combine(state.FolderPath, name);
+        try
+        {
+            if (text is not null)
+                AtomicFile.Write(
+                    path, Encoding.ASCII.GetBytes($"{text}\n"), UnixFileMode.UserRead | UnixFileMode.UserWrite,
+                    replace: true);
+            else
+            {
+                File.Delete(path);
+                FileFlusher.FlushFolder(state.FolderPath);
+            }
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw CommandException.NotWritable($"cannot write {path} ({e.Message}); run `weightswarm doctor`");
+        }
+    }
+
+    [LoggerMessage(2912, LogLevel.Error,
+        "Remote dashboard sign-in is disabled until the password file is fixed and reloaded: {Problem}")]
+    private partial void LogPasswordFileRejected(string problem);
+}

@@ -1,0 +1,72 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.Extensions.DependencyInjection;
+using WeightSwarm.Export.Endpoint;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Runtime;
+
+namespace WeightSwarm.Web.Http;
+
+/// <summary>
+/// Serves the model download API to the local network, if the owner has configured a port for it. Rejects clients on
+/// the internet, public host names (to prevent DNS rebinding) and all requests for a private network's models.
+/// </summary>
+internal sealed partial class LanHttpServer(
+    DaemonOptions options, HuggingFaceApiEndpoint endpoint, SwarmHandle swarm, HttpServerPorts ports,
+    ILogger<LanHttpServer> log) : KestrelHostedService("lan")
+{
+    // Suffixes that no public name has (RFC 6762, RFC 8375 and common router defaults).
+    private static readonly string[] _localSuffixes =
+        [".local", ".lan", ".home", ".internal", ".localdomain", ".home.arpa"];
+
+    private static readonly OutboundAddressPolicy _localAddresses = new(Public: false, Private: true, Loopback: true);
+
+    protected override void Listen(KestrelServerOptions kestrel)
+    {
+        kestrel.Limits.MaxResponseBufferSize = HuggingFaceApiEndpoint.ReadAheadBytes;
+        kestrel.Limits.MaxConcurrentConnections = FileDescriptorBudget.Current.GetLanConnections(options);
+        kestrel.Listen(options.BindAddress, options.LanPort ?? 0);
+    }
+
+    // Only local clients are served, and containers on this machine reach the address through another interface.
+    protected override void AddServices(IServiceCollection services) => services
+        .AddSingleton<IConnectionListenerFactory>(new InterfaceBoundListenerFactory(options, restrictsReplies: false));
+
+    protected override void Map(WebApplication app) => app.Run(HandleAsync);
+
+    protected override void OnStarted()
+    {
+        ports.Lan = Port;
+        LogListening(Port);
+    }
+
+    /// <summary>Whether a Host header, given without its port, can only refer to a local network machine.</summary>
+    internal static bool IsLocalHostName(string host, string machine) =>
+        host.Length > 0 && (IPAddress.TryParse(host, out _) || !host.Contains('.', StringComparison.Ordinal)
+            || host.Equals(machine, StringComparison.OrdinalIgnoreCase)
+            || _localSuffixes.Any(suffix => host.EndsWith(suffix, StringComparison.OrdinalIgnoreCase)));
+
+    private async Task HandleAsync(HttpContext context)
+    {
+        var host = context.Request.Host.Host;
+        if (context.Connection.RemoteIpAddress is not { } remote || !_localAddresses.Allows(remote))
+            await RejectAsync(context, StatusCodes.Status403Forbidden, "this port is only for the local network");
+        else if (!IsLocalHostName(host, Dns.GetHostName()))
+            await RejectAsync(
+                context, StatusCodes.Status421MisdirectedRequest,
+                "this host name is not accepted: use the machine's IP address or its name on the local network");
+        else if (swarm.IsPrivate)
+            await RejectAsync(
+                context, StatusCodes.Status403Forbidden,
+                "this node is in a private network, so it serves models only to programs on its own machine");
+        else await endpoint.HandleAsync(context);
+    }
+
+    private static Task RejectAsync(HttpContext context, int status, string message) =>
+        HuggingFaceResponseWriter.WriteErrorAsync(context, new ModelEndpointException(status, "", message));
+
+    [LoggerMessage(2911, LogLevel.Information, "Serving models to the local network on port {Port}")]
+    private partial void LogListening(int port);
+}

@@ -1,0 +1,79 @@
+using WeightSwarm.Control.Replies;
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.Planning.Alerts;
+using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Import.Sites;
+
+namespace WeightSwarm.Web.Publishing;
+
+/// <summary>A model to publish. <c>Reference</c> is a name that <c>restore</c> resolves to this model alone.</summary>
+internal sealed record ListedModel(SiteModel Site, string Reference, bool IsAtRisk, bool IsStoredHere)
+{
+    public CatalogueEntry Entry => Site.Entry;
+
+    /// <summary>Whether the site has the model's torrents and manifest.</summary>
+    public bool HasMetadata => Site.Version1Magnet.Length > 0;
+
+    public string GetPath(string name) => SiteLayout.GetPath(Entry.ModelId, name);
+}
+
+/// <summary>Selects the facts about catalogued models that outsiders may see.</summary>
+internal static class SiteListing
+{
+    /// <summary>The health of a model whose copies this node does not track, or has yet to hear of.</summary>
+    public const string Unknown = "unknown";
+
+    /// <summary>Lists the catalogue by name, vanished models first, without magnet links.</summary>
+    public static List<ListedModel> Create(SwarmSnapshot snapshot, PeerReachability reach, string announcedHost)
+    {
+        var addresses = snapshot.Nodes.Values.SelectMany(node => node.Endpoints)
+            .Where(endpoint => endpoint.Ip.Length is 4 or 16).Select(endpoint => $"{new IPAddress(endpoint.Ip.Span)}");
+        var redactor = new EntryRedactor(addresses.Append($"{snapshot.PublicIPv4}").Append(announcedHost).ToHashSet());
+        return Create(reach, redactor, snapshot.IsCaughtUp);
+    }
+
+    internal static List<ListedModel> Create(PeerReachability reach, EntryRedactor redactor, bool isCaughtUp)
+    {
+        var (view, alerts) = (reach.View, new AlertEvaluator(reach));
+        var isStarting = !isCaughtUp && reach.AwakeMs < view.Policy.Timings.StartupQuietMs;
+        // A new model's entry can also arrive before the records of its holders.
+        var recentMs = reach.Now.UnixMs - view.Policy.Timings.ProbeMs;
+        var healths = ModelHealthReport.Compute(reach).Models
+            .Where(health => health.Risk != ModelLossRisk.Lost
+                || !isStarting && view.Find(health.Entry.ModelId)!.AddedMs < recentMs)
+            .ToDictionary(health => health.Entry.ModelId);
+        // Subscribers download whatever enters the feed, so an ordinary night must not add to it.
+        var atRisk = ModelHealthReport.Compute(reach.WithReturned(node => !alerts.IsOverdue(node))).Models
+            .Where(health => health.Risk != ModelLossRisk.Safe).Select(health => health.Entry.ModelId).ToHashSet();
+        var byName = view.Models.ToLookup(one => one.Entry.Model, one => one.Entry, StringComparer.OrdinalIgnoreCase);
+        return
+        [
+            .. view.Models.OrderByDescending(model => model.Origin.HasVanished)
+                .ThenBy(model => model.Entry.Model, StringComparer.OrdinalIgnoreCase)
+                .ThenByDescending(model => model.AddedMs).Select(List),
+        ];
+
+        ListedModel List(ModelView model)
+        {
+            var (entry, health) = (model.Entry, healths.GetValueOrDefault(model.Entry.ModelId));
+            var site = new SiteModel(redactor.Redact(entry))
+            {
+                AddedMs = model.AddedMs,
+                Health = health is null ? Unknown : health.Risk.ToName(),
+                Copies = health?.Counted ?? 0,
+                Target = model.GetTarget(view.Policy),
+                OriginState = OriginStatusMapper.Map(model, view.Policy)?.State ?? "",
+                IsVanished = model.Origin.HasVanished,
+            };
+            var name = ModelReferenceResolver.FormatShortName(entry);
+            var isUnique = !name.StartsWith('-')
+                && ModelReferenceResolver.Find(name, [.. byName[entry.Model]]) is [var only]
+                && only.ModelId == entry.ModelId;
+            return new(
+                site, isUnique ? name : entry.ModelId.ToString(), health is not null && atRisk.Contains(entry.ModelId),
+                model.Holders.Any(holder => holder.Node == view.Self && holder.Verified.Count == entry.Slices));
+        }
+    }
+}

@@ -1,0 +1,90 @@
+using WeightSwarm.Control.Replies;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Weights;
+using WeightSwarm.Import.Sites;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Web.Dashboard.Markup;
+using static WeightSwarm.Web.Dashboard.Models.ModelProvenanceSection;
+
+namespace WeightSwarm.Web.Publishing;
+
+/// <summary>Renders a model's page of a published site.</summary>
+internal static class SiteModelPage
+{
+    /// <summary>Renders the page. The manifest is null if unavailable, and the proof null unless it is valid.</summary>
+    public static Html Render(SitePages pages, ListedModel model, Manifest? manifest, V1.ProofInfo? proof)
+    {
+        var (entry, site) = (model.Entry, model.Site);
+        return pages.Render(entry.Model, "../../", $"""
+            <section class="answer site-answer"><h1><bdi>{entry.Model}</bdi></h1>
+            <p class="lead">{SitePages.FormatCopies(site)} on {pages.Date}: {site.Health}.</p>
+            <p class="small">The <a href="../../{SitePages.Index}">list of models</a> has the latest count.</p>
+            </section>
+            <div class="stack">
+            {Html.Each(ListWarnings(model), warning => Html.Of($"""<p class="problem">{warning}.</p>"""))}
+            {RenderFetching(pages, model)}
+            {Html.Card("about", "About", "", $"""
+                <dl class="facts">
+                {RenderRow("Licence", entry.Licence)}
+                {RenderRow("Size", $"{ByteSize.Format(entry.Bytes)} in {Plural.Format(entry.Files, "file")}")}
+                {RenderRow("Version", entry.Revision)}
+                {RenderRow("Proof", DescribeProof(proof))}
+                {RenderRow("Origin", entry.Origin.Length > 0 ? entry.Origin : entry.Source)}
+                {RenderRow("Status", SitePages.FormatOrigin(site))}
+                {RenderRow("Added", SitePages.FormatDate(site.AddedMs))}
+                {RenderRow("Model id", entry.ModelId.ToString())}
+                </dl>
+                """)}
+            {(manifest is null ? Html.None : Html.Card("files", "Files", "", $"""
+                <table><tr><th>Name and SHA-256</th><th>Size</th></tr>
+                {Html.Each(manifest.Files, file => Html.Of($"""
+                    <tr><td><bdi>{file.Path}</bdi> <code>{file.Sha256.ToString()}</code></td>
+                    <td>{ByteSize.Format(file.Bytes)}</td></tr>
+                    """))}</table>
+                """))}
+            </div>
+            """);
+    }
+
+    private static Html RenderFetching(SitePages pages, ListedModel model)
+    {
+        var folder = "./" + Path.GetFileName(model.Entry.Model);
+        var command = $"weightswarm restore {ShellQuoting.Quote(model.Reference)} {ShellQuoting.Quote(folder)} " +
+            $"--from {ShellQuoting.Quote(pages.Link)}";
+        return Html.Card("fetch", "Fetch this model", "", $"""
+            <p>With <a href="../../{SitePages.Index}#fetch">WeightSwarm</a>, which verifies every file:</p>
+            {pages.RenderCommand(command)}
+            <p>With qBittorrent, or another client that supports BitTorrent v2:</p>
+            <p class="chips"><a href="{model.Site.Magnet}">Magnet link</a>
+            {(!model.HasMetadata ? Html.None : Html.Of($"""
+                <a href="{SiteLayout.Torrent}">.torrent file</a></p>
+                <p>With Transmission, aria2 or rtorrent:</p>
+                <p class="chips"><a href="{model.Site.Version1Magnet}">v1 magnet link</a>
+                <a href="{SiteLayout.Version1Torrent}">v1 .torrent file</a>
+                """))}</p>
+            """);
+    }
+
+    private static IEnumerable<string> ListWarnings(ListedModel model)
+    {
+        if (model.Site.IsLost)
+            yield return "This network has no complete copy. If you have one, please seed it";
+        if (!model.HasMetadata)
+            yield return "No online member could supply this model's file list and .torrent. Try the magnet link";
+        if (ModelMetadataReplyMapper.MapMissingFiles(model.Entry) is { } missing)
+            yield return $"Incomplete: it was added with {Plural.Format(missing.Count, "file")} missing";
+        if (model.Entry.Completeness == ModelFileSetCompleteness.Selection)
+            yield return "Only selected files of this commit are preserved";
+        if (model.Entry.WeightMetadata?.Hazards.Contains(ModelSafetyLabels.DangerousPickle) == true)
+            yield return "It contains a pickle file that can run arbitrary code when it is loaded";
+    }
+
+    // Files outside Git LFS can be compared with the commit only by a node that has them.
+    private static string DescribeProof(V1.ProofInfo? proof) => (proof?.FilesBySha256 + proof?.FilesCompared) switch
+    {
+        null => "None verified. The files are checked only against the hashes in the catalogue.",
+        var matched when matched >= proof!.Files => $"Proved commit {proof.Commit}: every file matches it.",
+        var matched => $"{matched} of {proof!.Files} files match commit {proof.Commit}. The publisher does not store " +
+            "the others; WeightSwarm checks them when you fetch the model.",
+    };
+}

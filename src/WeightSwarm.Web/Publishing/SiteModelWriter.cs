@@ -1,0 +1,130 @@
+using Google.Protobuf;
+using WeightSwarm.Control.Models;
+using WeightSwarm.Control.Replies;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Import.Sites;
+using WeightSwarm.Node.Catalogue.Provenance;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Networking.Pausing;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Platform.Runtime;
+
+namespace WeightSwarm.Web.Publishing;
+
+/// <summary>Fetches the metadata of published models, and writes each model's folder of a site.</summary>
+internal sealed class SiteModelWriter(
+    NodeStore store, ModelContentProvider contents, CommitProofProvider proofs, CommitProofMapper verifier,
+    WorkPauseGate pause, Clock clock)
+{
+    private const int ParallelFetches = 8;
+    private static readonly TimeSpan _stallTimeout = TimeSpan.FromSeconds(15);
+
+    /// <summary>The names of the files in a model's folder.</summary>
+    public static ImmutableArray<string> Files { get; } =
+        [SiteLayout.Torrent, SiteLayout.Version1Torrent, SiteLayout.Manifest, SiteLayout.Proof, SitePages.Index];
+
+    /// <summary>Fetches the metadata that this node lacks, for as long as any arrives and it is not paused.</summary>
+    public async Task FetchMissingAsync(SwarmSnapshot snapshot, CancellationToken cancellation)
+    {
+        using var stalled = new CancellationTokenSource(_stallTimeout, clock.Time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(stalled.Token, cancellation);
+        var options = new ParallelOptions { MaxDegreeOfParallelism = ParallelFetches };
+        // In random order, so that models whose holders never answer cannot starve the rest.
+        var missing = snapshot.View!.Models.Select(model => model.Entry).Where(e => CountMissing(e) > 0).Shuffle();
+        try
+        {
+            await Parallel.ForEachAsync(missing, options, async (entry, _) =>
+            {
+                either.Token.ThrowIfCancellationRequested();
+                if (pause.IsPaused) return;
+                SiteFolder.RequireSpace(store.Content.Folder, entry.MetainfoBytes);
+                var holders = ModelSourceFinder.GetHolders(snapshot, entry.ModelId);
+                if ((await contents.GetAsync(entry, holders, either.Token)).Content is not { } content) return;
+                await proofs.GetAsync(content, holders, either.Token);
+                if (CountMissing(entry) == 0) stalled.CancelAfter(_stallTimeout);
+            });
+        }
+        catch (Exception e) when (e is OperationCanceledException or CommandException { Exit: CommandExitCode.NoSpace }
+            && !cancellation.IsCancellationRequested)
+        {
+            // The remaining models are listed without their files until a later update. Withdrawals must not wait.
+        }
+    }
+
+    /// <summary>
+    /// Updates a model's files, and returns it with its magnet links. If neither the files nor their inputs have
+    /// changed, no metadata is read, and the links are those of <paramref name="published"/>.
+    /// </summary>
+    public async Task<ListedModel> WriteAsync(
+        SiteFolder folder, SitePages pages, ListedModel model, SiteModel? published, CancellationToken cancellation)
+    {
+        var (entry, site, page) = (model.Entry, model.Site, model.GetPath(SitePages.Index));
+        var inputs = string.Join(
+            '\n', pages.Version, Hash256.Compute(RecordBodyCodec.MapEntry(entry).ToByteArray()), model.Reference,
+            site.AddedMs, site.Health, site.Copies, site.Target, site.OriginState, site.IsVanished, CountMissing(entry),
+            proofs.FindRejection(entry), model.IsStoredHere);
+        if (published is not null && folder.Record[page] == ComputeStamp(published))
+            return WithLinks(published.Magnet, published.Version1Magnet);
+
+        var content = ModelContentProvider.Read(store.Content, entry).Content;
+        model = WithLinks(pages.AddSeeders(TorrentLinkBuilder.BuildMagnetLink(entry, new())), "");
+        V1.ProofInfo? proof = null;
+        if (content is not null)
+        {
+            var origin = site.IsVanished ? null : OriginUrl.Parse(entry.Origin, out _);
+            var hints = new TorrentSourceHints { WebSeed = origin?.GetWebSeedUrl(content.Metainfo.Name) };
+            Copy(SiteLayout.Torrent, entry.MetainfoHash);
+            Copy(SiteLayout.Manifest, entry.ManifestHash);
+            folder.Write(model.GetPath(SiteLayout.Version1Torrent), content.Metainfo.ToVersion1Bytes(hints));
+            if (entry.ProofHash is { } hash && Copy(SiteLayout.Proof, hash))
+                proof = await VerifyAsync(content, cancellation);
+            model = WithLinks(
+                pages.AddSeeders(TorrentLinkBuilder.BuildMagnetLink(content, hints, version1: false)),
+                pages.AddSeeders(TorrentLinkBuilder.BuildMagnetLink(content, hints, version1: true)));
+        }
+
+        var html = SiteModelPage.Render(pages, model, content?.Manifest, proof);
+        folder.Write(page, Encoding.UTF8.GetBytes(html.ToString()));
+        folder.Record[page] = ComputeStamp(model.Site);
+        return model;
+
+        ListedModel WithLinks(string magnet, string version1)
+        {
+            // Readers refuse a model whose entry names a proof that the site cannot supply.
+            var lacksProof = version1.Length > 0
+                && (GetVersion(SiteLayout.Proof).Length == 0 || proofs.FindRejection(entry) is not null);
+            var listed = lacksProof ? entry with { ProofHash = null } : entry;
+            return model with { Site = site with { Entry = listed, Magnet = magnet, Version1Magnet = version1 } };
+        }
+
+        string ComputeStamp(SiteModel links) => Hash256.Compute(Encoding.UTF8.GetBytes(string.Join(
+            '\n', [inputs, links.Magnet, links.Version1Magnet, .. Files.Select(GetVersion)]))).ToString();
+
+        string GetVersion(string name) => folder.GetVersion(model.GetPath(name));
+
+        bool Copy(string name, Hash256 hash)
+        {
+            if (store.Content.Read(hash).Bytes is not { } bytes) return false;
+            folder.Write(model.GetPath(name), bytes);
+            return true;
+        }
+    }
+
+    private async Task<V1.ProofInfo?> VerifyAsync(ModelContent content, CancellationToken cancellation)
+    {
+        try
+        {
+            return await verifier.VerifyAsync(content, withObjects: false, cancellation);
+        }
+        catch (CommandException)
+        {
+            return null;
+        }
+    }
+
+    private int CountMissing(CatalogueEntry entry) => new[] { entry.ManifestHash, entry.MetainfoHash, entry.ProofHash }
+        .Count(hash => hash is not null && store.Content.GetSize(hash.Value) is null);
+}

@@ -1,0 +1,147 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Import.Sites;
+using WeightSwarm.Node.Lifecycle.Networks;
+using WeightSwarm.Node.State.Diagnostics;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
+using WeightSwarm.Web.Dashboard.Markup;
+
+namespace WeightSwarm.Web.Publishing;
+
+/// <summary>Renders a site's index and the parts that its pages share. <c>url</c> is empty if unknown.</summary>
+internal sealed class SitePages(string network, string url, string key, IReadOnlyList<string> seeders, long nowMs)
+{
+    public const string Index = "index.html";
+
+    public static ImmutableArray<string> Assets { get; } = ["icon.svg", "page.css", "page.js", "site.css", "site.js"];
+
+    /// <summary>The site's URL with its key. The script replaces the placeholder for an unknown URL.</summary>
+    public string Link => $"{(url.Length > 0 ? url : "SITE_URL")}#key={key}";
+
+    /// <summary>The UTC date on which the copies were counted.</summary>
+    public string Date => FormatDate(nowMs);
+
+    /// <summary>A text that changes when every model's page must be rendered again.</summary>
+    public string Version { get; } = string.Join('\n', [DaemonVersion.Text, network, url, key, .. seeders]);
+
+    public static string FormatDate(long unixMs, string format = "d MMMM yyyy") => DateTimeOffset
+        .FromUnixTimeMilliseconds(Math.Clamp(unixMs, 0, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()))
+        .ToString(format, CultureInfo.InvariantCulture);
+
+    public static string FormatCopies(SiteModel model) => model.Health == SiteListing.Unknown
+        ? "Copies not counted" : $"{model.Copies} of {Plural.Format(model.Target, "copy", "copies")}";
+
+    public static string FormatOrigin(SiteModel model) => model.OriginState switch
+    {
+        "" => "",
+        "there" => "Still at its origin",
+        "licence-changed" => "Relicensed at its origin",
+        "gone" => "Gone from its origin",
+        var state => $"{SentenceFormatter.Capitalise(state)} at its origin",
+    };
+
+    public string AddSeeders(string magnet) => magnet + string.Concat(seeders.Select(seeder => $"&x.pe={seeder}"));
+
+    /// <summary>Renders a command that contains <see cref="Link"/>.</summary>
+    public Html RenderCommand(string command) => Html.Of($"""
+        {ShellCommandMarkup.Line(command)}{(url.Length > 0 ? Html.None
+            : Html.Of($"""<p class="small url-hint">Replace SITE_URL with the address of this page.</p>"""))}
+        """);
+
+    /// <summary>Renders a document. <paramref name="root"/> is the relative path to the top of the site.</summary>
+    public Html Render(string title, string root, HtmlInterpolationHandler main) => Html.Of($"""
+        <!doctype html>
+        <html lang="en">
+        <head>
+        <meta charset="utf-8">
+        <meta http-equiv="Content-Security-Policy" content="default-src 'self'; base-uri 'none'; form-action 'none'">
+        <meta name="viewport" content="width=device-width, initial-scale=1">
+        <title>{title} · {network}</title>
+        <link rel="icon" href="{root}assets/icon.svg" type="image/svg+xml">
+        <link rel="stylesheet" href="{root}assets/page.css"><link rel="stylesheet" href="{root}assets/site.css">
+        <link rel="alternate" type="application/rss+xml" title="All models" href="{root}feed.xml">
+        <script src="{root}assets/page.js" defer></script><script src="{root}assets/site.js" defer></script>
+        </head>
+        <body>
+        <header class="top">
+        <a class="brand" href="{root}{Index}"><img src="{root}assets/icon.svg" alt="" width="30" height="30"
+            ><bdi>{network}</bdi></a>
+        <nav aria-label="Main"><a href="{root}{Index}">Models</a><a href="{root}{Index}#fetch">How to fetch</a>
+        <a href="{root}{Index}#help">How to help</a></nav>
+        </header>
+        <main data-refresh="0">{Html.Of(main)}</main>
+        <footer class="foot"><p>Published with WeightSwarm. Each model has its own licence.
+        <a href="{root}{SiteLayout.Catalogue}">{SiteLayout.Catalogue}</a> is signed with the key {key}.</p></footer>
+        </body>
+        </html>
+        """);
+
+    public Html RenderIndex(IReadOnlyList<ListedModel> models, InviteWithNotes? invite, string[] packages)
+    {
+        var byVanished = models.ToLookup(model => model.Site.IsVanished);
+        var size = ByteSize.Format(models.Sum(model => model.Entry.Bytes));
+        return Render("Preserved models", "", $"""
+            <section class="answer site-answer">
+            <h1>{(models.Count == 0 ? "No models yet" : $"{Plural.Format(models.Count, "model")}, {size}")}</h1>
+            <p class="lead">Volunteers keep verified copies of openly released model weights. Anyone can fetch them,
+            without an account.</p>
+            <p class="small">Copies as of {Date} (UTC).</p></section>
+            {(models.Count == 0 ? Html.None : Html.Of($"""
+                <div class="finder" role="search">
+                <label hidden>Search by name, licence or tag<input type="search"></label>
+                <p class="small" role="status">Every model is listed here: search with your browser's Find in page.</p>
+                </div>
+                """))}
+            {RenderList("vanished", "Vanished from their origin", byVanished[true])}
+            {RenderList("listed", byVanished.Contains(true) ? "Other models" : "Models", byVanished[false])}
+            <div class="stack">{RenderFetching(packages)}{RenderHelp(invite)}</div>
+            """);
+    }
+
+    private static Html RenderList(string id, string heading, IEnumerable<ListedModel> models) => !models.Any()
+        ? Html.None : Html.Of($"""
+            <section class="models {id}" aria-labelledby="{id}"><h2 id="{id}">{heading}</h2>
+            <ul>{Html.Each(models, model => RenderRow(model, model.Entry, model.Site))}</ul></section>
+            """);
+
+    private static Html RenderRow(ListedModel model, CatalogueEntry entry, SiteModel site) => Html.Of($"""
+        <li class="model {site.Health}" data-words="{string.Join(' ', entry.Tags.Concat(entry.Aliases.Names))}">
+        <div class="name"><a href="{model.GetPath(Index)}"><bdi>{entry.Model}</bdi></a>
+        <p class="small">{ByteSize.Format(entry.Bytes)} · {entry.Licence} ·
+        {entry.Revision[..Math.Min(entry.Revision.Length, 12)]}{(site.IsVanished ? $" · {FormatOrigin(site)}" : "")}</p>
+        </div><p class="copies">{FormatCopies(site)} <span>{site.Health}</span></p></li>
+        """);
+
+    private Html RenderFetching(string[] packages) => Html.Card("fetch", "How to fetch", "", $"""
+        <p>Each model's page has a magnet link and a .torrent file for a BitTorrent client such as qBittorrent,
+        Transmission or aria2. You need nothing else.</p>
+        <p>The WeightSwarm program also checks this site's signature and each model's commit. It needs no service, root
+        access or invite for that.</p>
+        {(packages.Length > 0 ? Html.Of($"""
+            <p class="chips">{Html.Each(
+                packages, name => Html.Of($"""<a href="{Uri.EscapeDataString(name)}">{name}</a>"""))}</p>
+            """) : Html.Of($"""
+            <p>To get it, ask this site's publisher for a package, or run <code>./deploy/build</code> in its source
+            code.</p>
+            """))}
+        <p>It can then list these models:</p>
+        {RenderCommand($"weightswarm ls --from {ShellQuoting.Quote(Link)}")}
+        """);
+
+    private Html RenderHelp(InviteWithNotes? invite) => Html.Card("help", "How to help", "", $"""
+        <h3>Seed with your torrent client</h3>
+        <p>Subscribe to an RSS feed, and keep seeding what it downloads. Your client may limit the number of articles
+        that it keeps for a feed; raise that limit to see every model.</p>
+        <p class="chips">{Html.Each(SiteFeed.All, feed => Html.Of($"""<a href="{feed.File}">{feed.Title}</a>"""))}</p>
+        <h3>Mirror this archive</h3>
+        <p>If you run a WeightSwarm network, it can keep its own copies, up to a size that you choose:</p>
+        {RenderCommand($"weightswarm follow {ShellQuoting.Quote(Link)} --budget 1TB")}
+        <h3>Donate disk space</h3>
+        {(invite is null ? Html.Of($"<p>Ask this site's publisher for an invite to the network.</p>") : Html.Of($"""
+            <p>Install the WeightSwarm package, join this network, and choose how much space to donate:</p>
+            {ShellCommandMarkup.Line(
+                $"sudo weightswarm network join {invite.Invite}{(invite.At is null ? "" : $" --at {invite.At}")}")}
+            {ShellCommandMarkup.Line("sudo weightswarm setup")}
+            """))}
+        """);
+}

@@ -1,0 +1,132 @@
+using Grpc.Core;
+using WeightSwarm.Control.Server;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.State.Diagnostics;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
+using WeightSwarm.Platform.Threading;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Web.Publishing;
+
+/// <summary>Handles <c>publish</c>, and keeps one site current.</summary>
+internal sealed class SitePublisher(
+    SiteRequestValidator validator, SiteWriter writer, SiteModelWriter models, SwarmHandle swarm, NodeStore store,
+    Clock clock) : PeriodicLoop(clock), IControlHandler, IDiagnosticSource
+{
+    private const long PollMs = 5_000;
+
+    private readonly AsyncLock _lock = new();
+    private readonly WakeSignal _wake = new();
+    private volatile Lazy<KeptSite?> _kept = new(() => store.Values.KeptSite.Get());
+    private volatile PublishReply? _last;
+    private long _catalogueVersion, _dueMs = long.MinValue;
+
+    public IEnumerable<Rpc> Rpcs => [new("Publish", PublishAsync)];
+
+    protected override long IntervalMs => Math.Min(PollMs, swarm.PollTimings.PlanMs);
+    protected override bool WaitsFirst => true;
+
+    private KeptSite? Kept => _kept.Value;
+
+    public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot)
+    {
+        if (Kept?.Request is not { } site || _last is not { Problem.Length: > 0 } last) yield break;
+        var options = (site.Url.Length > 0 ? $" --url {ShellQuoting.Quote(site.Url)}" : "")
+            + (site.Invite ? " --invite" : "")
+            + string.Concat(site.Seeders.Select(seeder => $" --seeder {ShellQuoting.Quote(seeder)}"));
+        yield return new(
+            DiagnosticKinds.PublishFailing, site.Folder,
+            $"The site in '{site.Folder}' is not being updated: {last.Problem}",
+            last.KeptCurrent
+                ? $"Fix the cause and retry with `weightswarm publish {ShellQuoting.Quote(site.Folder)}{options}`, " +
+                    "or run `weightswarm publish --stop`"
+                : "Take the site offline if it should no longer be public, and run `weightswarm publish --stop`");
+    }
+
+    protected override Task WaitAsync(CancellationToken stopping) =>
+        Kept is null ? _wake.WaitAsync(stopping) : base.WaitAsync(stopping);
+
+    protected override async Task RunOnceAsync(CancellationToken stopping)
+    {
+        if (Kept is not { } kept) return;
+        if (_catalogueVersion == swarm.CatalogueVersion && Clock.Now.MonotonicMs < _dueMs) return;
+        if (_last is null && await IsStartingAsync(stopping)) return;
+        // Copy counts change fastest just after a model is added.
+        var waitMs = _catalogueVersion == swarm.CatalogueVersion ? swarm.Timings.FollowMs : swarm.Timings.PlanMs;
+        (_catalogueVersion, _dueMs) = (swarm.CatalogueVersion, Clock.Now.MonotonicMs + waitMs);
+        try
+        {
+            await models.FetchMissingAsync(await GetPublicSnapshotAsync(kept.Network, stopping), stopping);
+            using var turn = await _lock.EnterAsync(stopping);
+            if (!ReferenceEquals(kept, Kept)) return;
+            var snapshot = await GetPublicSnapshotAsync(kept.Network, stopping);
+            // Parents are never created here: the volume may have been unmounted.
+            if (Directory.Exists(Path.GetDirectoryName(kept.Request.Folder))) SiteFolder.Create(kept.Request.Folder);
+            _last = new(await writer.WriteAsync(kept.Request, snapshot, stopping)) { KeptCurrent = true };
+        }
+        catch (Exception e) when (e is DaemonSetupException || ControlService.ToExpectedError(e) is not null)
+        {
+            var willRetry = $"{swarm.Network}" == kept.Network && !swarm.IsPrivate;
+            if (ReferenceEquals(kept, Kept)) _last = new(GetState()) { Problem = e.Message, KeptCurrent = willRetry };
+        }
+    }
+
+    private async Task<PublishReply> PublishAsync(PublishRequest request, ServerCallContext call)
+    {
+        var cancellation = call.CancellationToken;
+        if (request.Stop)
+            using (await _lock.EnterAsync(cancellation))
+                return new PublishReply { Stopped = Keep(null, null) };
+        if (request.Folder.Length == 0) return GetState();
+
+        var network = $"{swarm.Network ?? throw SwarmHandle.NoNetwork()}";
+        var snapshot = await GetPublicSnapshotAsync(network, cancellation);
+        request = validator.Validate(request, call.GetCaller());
+        SiteFolder.Create(request.Folder);
+        await models.FetchMissingAsync(snapshot, cancellation);
+        using var turn = await _lock.EnterAsync(cancellation);
+        var reply = await writer.WriteAsync(request, await GetPublicSnapshotAsync(network, cancellation), cancellation);
+        reply.KeptCurrent = request.Keep || Kept?.Request.Folder == request.Folder;
+        request.Url = reply.Link.Split('#')[0];
+        if (reply.KeptCurrent) reply.Stopped = Keep(new() { Request = request, Network = network }, reply.Clone());
+        return reply;
+    }
+
+    private PublishReply GetState() => Kept?.Request is not { } site ? new()
+        : _last ?? new() { Folder = site.Folder, KeptCurrent = true, Invite = site.Invite, Seeders = { site.Seeders } };
+
+    /// <summary>Replaces the site that is kept current. Returns the folder that no longer is, if any.</summary>
+    private string Keep(KeptSite? site, PublishReply? state)
+    {
+        var previous = Kept?.Request.Folder ?? "";
+        if (!Equals(site, Kept)) store.Values.KeptSite.Save(site);
+        (_kept, _last) = (new(site), state);
+        _wake.Set();
+        return previous == site?.Request.Folder ? "" : previous;
+    }
+
+    /// <summary>Whether this node has just started, and has yet to hear what the other members hold.</summary>
+    private async Task<bool> IsStartingAsync(CancellationToken cancellation) =>
+        await swarm.GetSnapshotAsync(cancellation) is { HasReconciled: false } snapshot
+        && snapshot.GetReachability(Clock.Now) is { } reach
+        && reach.Others.Any() && reach.AwakeMs < swarm.Timings.StartupQuietMs;
+
+    private async Task<SwarmSnapshot> GetPublicSnapshotAsync(string network, CancellationToken cancellation)
+    {
+        var snapshot = await swarm.GetSnapshotAsync(cancellation);
+        if (snapshot is null || $"{snapshot.Network}" != network)
+            throw new CommandException(
+                CommandExitCode.Refused, ErrorCode.OtherNetwork, "this node has left the network that the site lists");
+        if (snapshot.View is null)
+            throw new CommandException(
+                CommandExitCode.Incomplete, ErrorCode.NoRules,
+                "this node has not received the network's rules yet; try again when `weightswarm peers` lists a peer");
+        return !snapshot.View.Policy.IsPrivate ? snapshot : throw new CommandException(
+            CommandExitCode.Refused, ErrorCode.PrivateNetwork,
+            $"the network '{snapshot.Charter!.Name}' is private, so its catalogue cannot be published; members can " +
+            "list it with `weightswarm ls`");
+    }
+}

@@ -1,0 +1,122 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Import.Sites;
+using WeightSwarm.Node.Catalogue.Curation;
+using WeightSwarm.Node.Lifecycle.Networks;
+using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Runtime;
+using WeightSwarm.V1;
+using WeightSwarm.Web.Dashboard;
+
+namespace WeightSwarm.Web.Publishing;
+
+/// <summary>
+/// Brings a site up to date. Files are written before anything links to them and removed after nothing does, so an
+/// interrupted update leaves a working site.
+/// </summary>
+internal sealed class SiteWriter(
+    SiteModelWriter models, SigningKeySelector keys, InviteBuilder invites, DaemonOptions options, SwarmHandle swarm,
+    Clock clock)
+{
+    private const string UrlSetting = ":url";
+
+    /// <summary>Updates the existing folder of a validated request, from the snapshot of a public network.</summary>
+    /// <exception cref="CommandException">The folder holds another site, or files with the same names.</exception>
+    /// <exception cref="IOException">The folder is locked or cannot be written.</exception>
+    public async Task<PublishReply> WriteAsync(
+        PublishRequest request, SwarmSnapshot snapshot, CancellationToken cancellation)
+    {
+        using var key = keys.DeriveSiteKey(snapshot.Network);
+        using var folder = new SiteFolder(request.Folder);
+        var fingerprint = SiteCatalogueCodec.GetFingerprint(key.PublicKey);
+        var oldBytes = folder.Read(SiteLayout.Catalogue);
+        var old = oldBytes is null ? null : SiteCatalogueCodec.Read(oldBytes, out _);
+        if (old is not null) await CheckReplaceableAsync(old, fingerprint, request.Folder, snapshot, cancellation);
+        var published = (old?.Models ?? []).ToDictionary(model => model.Entry.ModelId);
+        // The signature identifies the site's own files even if the record was lost.
+        if (old is not null && !folder.Record.ContainsKey(UrlSetting))
+            foreach (var path in ListPaths(published.Keys)) folder.Record[path] = "";
+        var url = request.HasUrl ? request.Url : folder.Record.GetValueOrDefault(UrlSetting, "");
+        url = OriginUrl.Parse(url, out _)?.ToString() ?? "";
+        folder.Record[UrlSetting] = url;
+
+        var now = clock.Now;
+        var listed = SiteListing.Create(snapshot, snapshot.GetReachability(now)!, options.AnnouncedHost);
+        var pages = new SitePages(snapshot.Charter!.Name, url, fingerprint, request.Seeders, now.UnixMs);
+        var paths = ListPaths(listed.Select(model => model.Entry.ModelId)).ToHashSet();
+        folder.Claim(paths);
+        foreach (var name in SitePages.Assets) folder.Write($"assets/{name}", DashboardAssets.GetBytes(name));
+        for (var i = 0; i < listed.Count; i++)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            listed[i] = await models.WriteAsync(
+                folder, pages, listed[i], published.GetValueOrDefault(listed[i].Entry.ModelId), cancellation);
+        }
+
+        var catalogue = new SiteCatalogue(snapshot.Charter.Name, now.UnixMs, [.. listed.Select(model => model.Site)])
+        {
+            Seeders = [.. request.Seeders],
+        };
+        if (old is null || SitePages.FormatDate(old.UpdatedMs) != pages.Date || !SiteCatalogueCodec.IsSame(
+            oldBytes!, SiteCatalogueCodec.Write(catalogue with { UpdatedMs = old.UpdatedMs }, key)))
+            folder.Write(SiteLayout.Catalogue, SiteCatalogueCodec.Write(catalogue, key));
+        foreach (var feed in SiteFeed.All)
+            folder.Write(feed.File, Encoding.UTF8.GetBytes(feed.Render(catalogue.Name, url, listed)));
+        var invite = request.Invite ? await invites.CreateAsync(cancellation) : null;
+        // The node may have moved to a private network during the update.
+        if (invite?.Invite.Network != snapshot.Network) invite = null;
+        var index = pages.RenderIndex(listed, invite, folder.ListPackages());
+        folder.Write(SitePages.Index, Encoding.UTF8.GetBytes(index.ToString()));
+
+        foreach (var path in folder.Record.Keys.Where(path => !paths.Contains(path) && IsModelFile(path)).ToList())
+            folder.Remove(path);
+        folder.SaveRecord();
+        return new PublishReply
+        {
+            Folder = request.Folder,
+            Link = url.Length > 0 ? pages.Link : "",
+            Key = fingerprint,
+            Invite = request.Invite,
+            Seeders = { request.Seeders },
+            LoopbackSeeder = options.IsLoopbackOnly
+                && PeerAddressReader.GetTorrentAddresses(snapshot, snapshot.Self) is [var own, ..] ? $"{own}" : "",
+            Models = (uint)listed.Count,
+            ModelsWithoutMetadata = (uint)listed.Count(model => !model.HasMetadata),
+            FilesWritten = folder.Written,
+            FilesRemoved = folder.Removed,
+            CheckedMs = (ulong)now.UnixMs,
+        };
+    }
+
+    /// <summary>Refuses to replace another publisher's site, or one that knows more than a rebuilt node does.</summary>
+    private async Task CheckReplaceableAsync(
+        SiteCatalogue old, string key, string folder, SwarmSnapshot snapshot, CancellationToken cancellation)
+    {
+        const string Override = $"delete its {SiteLayout.Catalogue} to replace the site anyway";
+        if (old.Key != key)
+            throw new CommandException(
+                CommandExitCode.Refused, ErrorCode.OtherSite,
+                $"'{folder}' holds the site of another network or node; publish to another folder, or {Override}");
+        var dropped = old.Models.Select(one => one.Entry.ModelId).Where(id => snapshot.View!.Find(id) is null).ToList();
+        // A withdrawn model still has an entry.
+        if (!snapshot.IsCaughtUp
+            && await swarm.QueryNetworkAsync(core => dropped.Exists(id => !core.GetEntries(id).Any()), cancellation))
+            throw new CommandException(
+                CommandExitCode.Incomplete, ErrorCode.NotSynchronised,
+                $"'{folder}' lists models that this node has no record of; try again a few minutes after " +
+                $"`weightswarm peers` lists a peer, or {Override}");
+    }
+
+    private static IEnumerable<string> ListPaths(IEnumerable<Hash256> models) =>
+    [
+        SitePages.Index, SiteLayout.Catalogue, .. SiteFeed.All.Select(feed => feed.File),
+        .. SitePages.Assets.Select(name => $"assets/{name}"),
+        .. models.SelectMany(_ => SiteModelWriter.Files, SiteLayout.GetPath),
+    ];
+
+    // Other users may be able to edit the record, so it alone must not decide what is deleted.
+    private static bool IsModelFile(string path) => path.Split('/') is [_, var hex, var name]
+        && Hash256.TryParseHex(hex, out var id) && SiteModelWriter.Files.Contains(name)
+        && path == SiteLayout.GetPath(id, name);
+}

@@ -1,0 +1,76 @@
+using System.Diagnostics.CodeAnalysis;
+using Microsoft.Extensions.DependencyInjection;
+using WeightSwarm.Control.Server;
+using WeightSwarm.Node.State.Diagnostics;
+using WeightSwarm.Node.State.Settings;
+using WeightSwarm.Platform.Runtime;
+using WeightSwarm.Web.Dashboard;
+using WeightSwarm.Web.Dashboard.Adding;
+using WeightSwarm.Web.Dashboard.Donating;
+using WeightSwarm.Web.Dashboard.Limits;
+using WeightSwarm.Web.Dashboard.Listing;
+using WeightSwarm.Web.Dashboard.Members;
+using WeightSwarm.Web.Dashboard.Models;
+using WeightSwarm.Web.Http;
+using WeightSwarm.Web.Publishing;
+
+namespace WeightSwarm.Web;
+
+/// <summary>The one place that registers the services of this project.</summary>
+public static class WebServices
+{
+    /// <summary>Registers the HTTP servers, the dashboard and the site. Middleware runs in this order.</summary>
+    public static IServiceCollection AddWeb(this IServiceCollection services, DaemonOptions options)
+    {
+        services
+            .Add<DashboardCommandHandler>()
+            .Add<SiteRequestValidator>()
+            .Add<SiteModelWriter>()
+            .Add<SiteWriter>()
+            .Add<SitePublisher>()
+            .AddSingleton<IDiagnosticSource>(provider => provider.GetRequiredService<SitePublisher>())
+            .Add<TestRestoreRunner>()
+            .Add<DashboardSignInEndpoint>()
+            .Add<DashboardWriteAuthorizer>()
+            .Add<DashboardAssets>()
+            .Add<OverviewPage>()
+            .Add<DashboardActions>()
+            .Add<CommitFileVerificationCache>()
+            .Add<ModelPage>()
+            .Add<ModelDownloadEndpoint>()
+            .Add<PinAndRemoveActions>()
+            .Add<CataloguePage>()
+            .Add<DownloadTimeEstimator>()
+            .Add<MembersPage>()
+            .Add<ProposalsPage>()
+            .Add<RepositoryLookup>()
+            .Add<AddModelPage>()
+            .Add<FollowPage>()
+            .Add<HistoryPage>()
+            .Add<DonatableFolderFinder>()
+            .Add<DonatePage>()
+            .Add<LimitsPage>()
+            .Add<RiskMetrics>()
+            .Add<TrafficMetrics>()
+            .Add<MetricsCollector>()
+            .Add<DashboardRoutes>()
+            .Add<DashboardCredentials>()
+            .Add<DashboardSessions>()
+            .Add<SignInThrottle>()
+            .Add<LanAddressClassifier>()
+            .Add<ExternalUrlFinder>()
+            .Add<DashboardAuthenticator>()
+            .AddSingleton<IRemoteSignIn, RemoteSignInEndpoint>()
+            .AddSingleton<ISettingsListener>(provider => provider.GetRequiredService<RemoteDashboardServer>())
+            .AddHosted<LoopbackHttpServer>(StartupOrder.Monitoring);
+        if (options.LanPort is not null) services.AddHosted<LanHttpServer>(StartupOrder.Monitoring);
+        return services
+            .AddHosted<RemoteDashboardServer>(StartupOrder.Monitoring)
+            .AddHosted<SitePublisher>(StartupOrder.Commands);
+    }
+
+    private static IServiceCollection Add<
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] T>(
+        this IServiceCollection services)
+        where T : class => services.AddWithRoles<T>(typeof(IControlHandler), typeof(IHttpRouteProvider));
+}

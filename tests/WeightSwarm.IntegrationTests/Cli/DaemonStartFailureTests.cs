@@ -1,0 +1,70 @@
+using System.Globalization;
+using System.Net;
+using System.Net.Sockets;
+using WeightSwarm.Cli.Service;
+using WeightSwarm.IntegrationTests.Support;
+
+namespace WeightSwarm.IntegrationTests.Cli;
+
+/// <summary>Daemon startup errors and the remedies they suggest.</summary>
+public sealed class DaemonStartFailureTests : IDisposable
+{
+    private readonly WorkFolder _folder = new();
+
+    public void Dispose() => _folder.Dispose();
+
+    [Theory]
+    [InlineData("libweightswarm_torrent.so")]
+    [InlineData("libe_sqlite3.so")]
+    [Trait("takes", "short")]
+    public async Task Start_WithoutALibrary_NamesIt(string library)
+    {
+        var built = Path.GetDirectoryName(ProgramUnderTest.Path)!;
+        WorldReadableFileWriter.CopyFiles(
+            ProgramFileList.Read(built).Except([library]).Select(file => Path.Combine(built, file)), _folder.At("bin"));
+
+        var result = await DaemonProcess.RunToEndAsync(
+            _folder.At("state"), new DaemonStart { Program = _folder.At("bin", "weightswarm") });
+
+        result.Failed(1, "setup", $"{_folder.At("bin", library)} is missing");
+    }
+
+    [Theory]
+    [InlineData("gossip")]
+    [InlineData("torrent")]
+    [InlineData("http")]
+    public async Task Start_OnAPortInUse_NamesThePortAndTheOption(string which)
+    {
+        using var taken = new TcpListener(IPAddress.Loopback, 0);
+        taken.Start();
+        var port = ((IPEndPoint)taken.LocalEndpoint).Port;
+        var start = which switch
+        {
+            "gossip" => new DaemonStart { GossipPort = port },
+            "torrent" => new DaemonStart { TorrentPort = port },
+            _ => new DaemonStart { HttpPort = port },
+        };
+        var result = await DaemonProcess.RunToEndAsync(_folder.At("state"), start);
+        result.Failed(1, "setup", port.ToString(CultureInfo.InvariantCulture), $"--{which}-port");
+    }
+
+    [Fact]
+    public async Task Start_OnAStateFolderInUse_NamesTheOtherDaemon()
+    {
+        await using var daemon = await DaemonProcess.StartAsync(_folder.At("state"));
+        var second = await DaemonProcess.RunToEndAsync(_folder.At("state"));
+        second.Failed(1, "setup", _folder.At("state"), daemon.Pid.ToString(CultureInfo.InvariantCulture));
+        // The first daemon is unaffected.
+        Assert.Equal(daemon.Id, (await daemon.AskAsync("status")).GetProperty("node_id").GetString());
+    }
+
+    [Fact]
+    public async Task Start_WithWorldReadableKey_SuggestsChmod()
+    {
+        await using (var daemon = await DaemonProcess.StartAsync(_folder.At("state")))
+            await daemon.TerminateAsync(TimeSpan.FromSeconds(30));
+        var key = _folder.At("state", "node.key");
+        File.SetUnixFileMode(key, (UnixFileMode)Convert.ToInt32("644", 8));
+        (await DaemonProcess.RunToEndAsync(_folder.At("state"))).Failed(1, "setup", key, "chmod 600");
+    }
+}

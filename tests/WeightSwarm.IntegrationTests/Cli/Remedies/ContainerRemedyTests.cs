@@ -1,0 +1,78 @@
+using WeightSwarm.IntegrationTests.Support;
+
+namespace WeightSwarm.IntegrationTests.Cli.Remedies;
+
+/// <summary>Runs the remedies for problems that a container's volumes and variables cause.</summary>
+public sealed class ContainerRemedyTests
+{
+    [RemedyFact("wrong-owner")]
+    public async Task WrongOwner_StateVolume_ChownOnTheHost()
+    {
+        await using var container = new SimulatedContainer();
+        File.SetUnixFileMode(container.State, (UnixFileMode)0b111_101_101);
+        var problem = (await DiagnoseAsync(container)).Single(found => found.Name == "wrong-owner");
+        Assert.Equal($"sudo chown -R {SimulatedContainer.User} FOLDER", problem.Command);
+        (await container.FailToStartAsync()).Failed(1, "setup", "cannot be written", problem.Command);
+
+        (await RunResult.RunAsync("chown", [.. problem.Command.Split(' ')[2..^1], container.State])).Succeeded();
+
+        await container.StartAsync();
+        Assert.DoesNotContain(await DiagnoseAsync(container), found => found.Name == problem.Name);
+    }
+
+    [RemedyFact("not-on-volume")]
+    [Trait("takes", "long")]
+    public async Task NotOnVolume_Donation_TakeItBack()
+    {
+        await using var rig = await RemedyRig.StartAsync(copies: 2);
+        await using var container = new SimulatedContainer();
+        var anonymous = container.CreateFolder("anonymous");
+        container.Volumes[anonymous] = container.CreateFolder(new string('a', 64), "_data");
+        container.Variables["WEIGHTSWARM_INVITE"] = await rig.Swarm.InviteAsync();
+        container.Variables["WEIGHTSWARM_DONATE"] = $"{anonymous}=50MB";
+        // Versions without the check accepted such a folder.
+        container.Variables["WEIGHTSWARM_CONTAINER"] = "";
+        await container.StartAsync();
+        await rig.Swarm.WaitUntilHeldAsync(container.Node, RemedyRig.Model);
+        await rig.Node.KillAsync();
+        container.Variables["WEIGHTSWARM_CONTAINER"] = "1";
+        await container.StartAsync();
+        rig.State = container.State;
+        var problem = await rig.WaitForAsync("not-on-volume");
+        Assert.Equal(anonymous, problem.About);
+        (await container.Node.RunAsync("donate", "60MB", anonymous)).Failed(5, "not-on-volume", "anonymous volume");
+
+        await container.Node.AskAsync("donate", "50MB", container.Data);
+        await rig.RunAsync(problem.Command);
+
+        await rig.WaitUntilClearedAsync(problem);
+        container.Volumes.Remove(anonymous);
+        await container.StartAsync();
+        await rig.Swarm.WaitUntilHeldAsync(container.Node, RemedyRig.Model);
+        var restored = Path.Combine(container.CreateFolder("restored"), "model");
+        (await container.ExecAsync("restore", RemedyRig.Model, restored)).Succeeded();
+        ModelFolder.AssertSame(rig.Original, restored);
+    }
+
+    [RemedyFact("invite-not-used")]
+    [Trait("takes", "long")]
+    public async Task InviteNotUsed_OtherNetwork_Join()
+    {
+        await using var rig = await RemedyRig.StartAsync();
+        await using var other = await Swarm.StartAsync(nodes: 1);
+        var invite = await other.InviteAsync();
+        await rig.RestartAsync(
+            start: rig.Start with { Wrapper = [.. rig.Start.Wrapper, "env", $"WEIGHTSWARM_INVITE={invite}"] });
+        var problem = await rig.WaitForAsync("invite-not-used");
+        await rig.Swarm.WaitUntilHeldAsync(rig.Node, RemedyRig.Model);
+
+        // Without a terminal, --yes answers the question whether to leave.
+        await rig.RunAsync($"{problem.Command} --yes", ("INVITE", invite));
+
+        await rig.WaitUntilClearedAsync(problem);
+        await other.WaitForPeersAsync(other[0], 1);
+    }
+
+    private static async Task<IReadOnlyList<ReportedProblem>> DiagnoseAsync(SimulatedContainer container) =>
+        ReportedProblem.ReadAll((await container.ExecAsync("doctor")).Json);
+}

@@ -1,0 +1,53 @@
+using WeightSwarm.IntegrationTests.Import.Hubs;
+using WeightSwarm.IntegrationTests.Support;
+
+namespace WeightSwarm.IntegrationTests.Cli.Remedies;
+
+/// <summary>Runs the remedies for problems with follow rules.</summary>
+public sealed class FollowRemedyTests
+{
+    [RemedyFact("follow-limited")]
+    [Trait("takes", "long")]
+    public async Task UsedBudget_Raise()
+    {
+        await using var rig = await RemedyRig.StartWithDiskAsync();
+        await using var hub = await FollowAsync(rig, "--budget", "100kB");
+        var problem = await rig.WaitForAsync("follow-limited");
+
+        await rig.RunAsync(problem.Command);
+
+        await rig.AssertResolvedAsync(problem);
+        await rig.Swarm.UntilAsync(
+            async () => (await rig.Node.RunAsync("show", "lab/model")).ExitCode == 0, "the model to be added");
+    }
+
+    [RemedyFact("follow-failing")]
+    [Trait("takes", "long")]
+    public async Task FailingHub_Retry()
+    {
+        await using var rig = await RemedyRig.StartWithDiskAsync();
+        await using var hub = await FollowAsync(rig, "--min-likes", "1");
+        var behave = hub.Misbehave;
+        hub.Misbehave = request =>
+        {
+            request.Response.StatusCode = 403;
+            return Task.FromResult(true);
+        };
+        var problem = await rig.WaitForAsync("follow-failing");
+        hub.Misbehave = behave;
+
+        await rig.RunAsync(problem.Command);
+
+        await rig.AssertResolvedAsync(problem);
+    }
+
+    private static async Task<HubUnderTest> FollowAsync(RemedyRig rig, params string[] options)
+    {
+        await rig.Swarm[0].AskAsync("network", "curator", "add", rig.Node.Id);
+        await rig.Node.WaitUntilCuratorAsync();
+        var hub = await HubUnderTest.StartAsync(
+            new HubRepository("lab/model", ModelFolder.Create(rig.Swarm.At("lab"), seed: 7, shards: 2, 100_000)));
+        await rig.Node.AskAsync(["follow", "lab/m*", "--hub", hub.Url, .. options]);
+        return hub;
+    }
+}

@@ -1,0 +1,166 @@
+using System.IO.MemoryMappedFiles;
+using WeightSwarm.IntegrationTests.Import.Hubs;
+using WeightSwarm.IntegrationTests.Node.Clocks;
+using WeightSwarm.IntegrationTests.Node.FileSystems;
+using WeightSwarm.IntegrationTests.Node.Upgrades;
+using WeightSwarm.IntegrationTests.Support;
+
+namespace WeightSwarm.IntegrationTests.Cli.Remedies;
+
+/// <summary>Runs the remedies for problems with the owner's own models.</summary>
+public sealed class ModelRemedyTests
+{
+    private const string Other = "org/other";
+
+    [RemedyFact("model-not-added")]
+    [Trait("takes", "long")]
+    public async Task ModelNotAdded_CancelJob()
+    {
+        await using var rig = await RemedyRig.StartAsync();
+        var folder = ModelFolder.Create(rig.Swarm.At("hub"), seed: 2, shards: 2, 2 * ModelFolder.MiB);
+        await using var hub = await HubUnderTest.StartAsync(new HubRepository(Other, folder));
+        hub.Misbehave = HubFaults.WrongByte(RemedyRig.Shard, times: 2);
+        await rig.Swarm.DonateAsync(0, "50MB");
+        (await rig.Node.RunAsync("add", Other, "--hub", hub.Url)).Failed(6, "wrong-bytes");
+        var problem = await rig.WaitForAsync("model-not-added");
+
+        Assert.Contains(Other, (await rig.RunAsync(problem.Command)).Output, StringComparison.Ordinal);
+        await rig.RunAsync(problem.FindCommand("jobs cancel"));
+
+        await rig.AssertResolvedAsync(problem);
+    }
+
+    [RemedyFact("model-incomplete")]
+    public async Task ModelIncomplete_AddAgain()
+    {
+        await using var rig = await RemedyRig.StartAsync();
+        var folder = ModelFolder.Create(rig.Swarm.At("second model"), seed: 2, shards: 2, 5000);
+        var (shard, aside) = (Path.Combine(folder, RemedyRig.Shard), rig.Swarm.At("aside"));
+        File.Move(shard, aside);
+        await rig.Swarm.AddAsync(0, folder, Other);
+        var problem = await rig.WaitForAsync("model-incomplete");
+
+        Assert.Contains(RemedyRig.Shard, (await rig.RunAsync(problem.Command)).Output, StringComparison.Ordinal);
+        File.Move(aside, shard);
+        await rig.RunAsync(problem.FindCommand(" add"), ("PATH", folder));
+
+        await rig.AssertResolvedAsync(problem);
+    }
+
+    [RemedyFact("files-omitted")]
+    [Trait("takes", "long")]
+    public async Task FilesOmitted_ByVersion02_AddAgain()
+    {
+        await using var rig = await RemedyRig.StartAsync();
+        var folders = Enumerable.Range(2, 4).ToDictionary(
+            seed => $"org/m{seed}", seed => ModelFolder.Create(rig.Swarm.At($"model {seed}"), seed, shards: 2, 5000));
+        foreach (var folder in folders.Values) ModelFolder.Write(folder, "notes/.metadata", 100, seed: 1);
+        await using var hub = await HubUnderTest.StartAsync(new HubRepository("org/m2", folders["org/m2"]));
+        await rig.Swarm.DonateAsync(0, "50MB");
+        await rig.RestartAsync(start: rig.Start with { Program = ReleasedProgram.Find("7ae0314e") });
+        var old = (await rig.Node.AskAsync("add", "org/m2", "--hub", hub.Url)).GetProperty("model");
+        await rig.Swarm.AddAsync(0, folders["org/m3"], "org/m3");
+        await rig.Swarm.AddAsync(0, folders["org/m4"], "org/m4", "--revision", "v1");
+        var cache = new HubRepository("org/m5", folders["org/m5"]).ToCache(rig.Swarm.At("cache"));
+        await rig.Node.AskAsync("adopt", GeneratedRepository.WaitUntilClosed(cache), "--licence", "MIT");
+        await rig.RestartAsync();
+
+        ReportedProblem problem = null!;
+        for (var left = folders.Count; left > 0; left--)
+        {
+            problem = await rig.WaitForAsync("files-omitted");
+            await rig.RunAsync($"export HF_ENDPOINT={hub.Url}; {problem.Command}");
+        }
+
+        await rig.AssertResolvedAsync(problem);
+        foreach (var (name, folder) in folders) await rig.Node.AssertRestoresAsync(name, folder);
+        File.Delete(Path.Combine(folders["org/m2"], "notes/.metadata"));
+        await rig.Node.AssertRestoresAsync(old.GetProperty("info_hash_v2").GetString()!, folders["org/m2"]);
+    }
+
+    [RemedyFact("folder-changed")]
+    [Trait("takes", "long")]
+    public async Task FolderChanged_FileEdited_AddAgain()
+    {
+        await using var rig = await RemedyRig.StartAsync();
+        var folder = ModelFolder.Create(rig.Swarm.At("owner's second"), seed: 2, shards: 2, 5000);
+        await rig.Swarm.AddAsync(0, folder, Other);
+        ModelFolder.Write(folder, "config.json", 900, seed: 3);
+        var problem = await rig.WaitForAsync("folder-changed");
+
+        await rig.RunAsync(problem.Command);
+
+        await rig.AssertResolvedAsync(problem);
+    }
+
+    [RemedyFact("folder-changed")]
+    [Trait("takes", "long")]
+    public async Task FolderChanged_FolderDeleted_Unshare()
+    {
+        await using var rig = await RemedyRig.StartWithDiskAsync();
+        rig.State = rig.Swarm[0].State;
+        // Move the folder atomically, because a partly deleted folder has a different remedy.
+        Directory.Move(rig.Shared, rig.Swarm.At("bin"));
+        var problem = await rig.WaitForAsync("folder-changed");
+
+        await rig.RunAsync(problem.Command);
+
+        await rig.AssertResolvedAsync(problem);
+    }
+
+    [RemedyFact("copy-damaged")]
+    [Trait("takes", "long")]
+    public async Task CopyDamaged_RestoreAndAddAgain()
+    {
+        using var volume = new TmpfsVolume(16 * ModelFolder.MiB);
+        await using var rig = await RemedyRig.StartWithDiskAsync();
+        var owner = rig.Swarm[0];
+        var folder = ModelFolder.Create(volume.At("second model"), seed: 2, shards: 2, 5000);
+        await rig.Swarm.AddAsync(0, folder, Other);
+        await rig.Swarm.WaitForCopiesAsync(owner, Other, 2);
+        var (shard, restored) = (Path.Combine(folder, RemedyRig.Shard), rig.Swarm.At("restored"));
+        FlipSilently(shard);
+        Assert.Equal(6, (await owner.RunAsync("verify")).ExitCode);
+        rig.State = owner.State;
+        var problem = await rig.WaitForAsync("copy-damaged");
+
+        await rig.RunAsync(problem.Command, ("DIR", restored));
+        File.Copy(Path.Combine(restored, RemedyRig.Shard), shard, overwrite: true);
+        await rig.RunAsync(problem.FindCommand(" add "));
+
+        await rig.AssertResolvedAsync(problem, holder: owner);
+        await owner.AssertRestoresAsync(Other, restored);
+    }
+
+    [RemedyFact("not-checked")]
+    [Trait("takes", "long")]
+    public async Task NotChecked_Verify()
+    {
+        using var calendar = new ShiftedWallClock();
+        await using var rig = await RemedyRig.StartAsync();
+        // The pause stops the scrub, so that only the command can clear the problem.
+        await rig.Node.AskAsync("pause");
+        calendar.Shift(days: 2);
+        await rig.RestartAsync(start: new DaemonStart { Wrapper = [.. rig.Start.Wrapper, .. calendar.Start.Wrapper] });
+        var problem = await rig.WaitForAsync("not-checked");
+
+        await rig.RunAsync(problem.Command);
+
+        await rig.WaitUntilClearedAsync(problem);
+        await rig.Node.AskAsync("resume");
+        await rig.AssertResolvedAsync(problem);
+    }
+
+    /// <summary>
+    /// Flips a bit and keeps the file's timestamps, like bit rot. On tmpfs, writing to a mapped page that was read
+    /// first does not update them.
+    /// </summary>
+    private static void FlipSilently(string path)
+    {
+        using var file = new FileStream(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
+        using var mapped = MemoryMappedFile.CreateFromFile(
+            file, mapName: null, capacity: 0, MemoryMappedFileAccess.ReadWrite, HandleInheritability.None, true);
+        using var view = mapped.CreateViewAccessor();
+        view.Write(1000, (byte)(view.ReadByte(1000) ^ 1));
+    }
+}

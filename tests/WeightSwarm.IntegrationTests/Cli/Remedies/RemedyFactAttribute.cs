@@ -1,0 +1,16 @@
+using WeightSwarm.Tests.Support;
+
+namespace WeightSwarm.IntegrationTests.Cli.Remedies;
+
+/// <summary>A test that causes the named problem and runs its remedy. Skipped unless run as root.</summary>
+[AttributeUsage(AttributeTargets.Method)]
+internal sealed class RemedyFactAttribute : FactAttribute
+{
+    public RemedyFactAttribute(string problem)
+    {
+        Problem = problem;
+        Skip = Prerequisites.SkipWithoutRoot("create mount namespaces");
+    }
+
+    public string Problem { get; }
+}

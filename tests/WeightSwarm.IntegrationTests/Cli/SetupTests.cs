@@ -1,0 +1,48 @@
+using WeightSwarm.IntegrationTests.Support;
+
+namespace WeightSwarm.IntegrationTests.Cli;
+
+/// <summary><c>setup</c> with options, against real daemons. tests/readme answers its questions.</summary>
+public sealed class SetupTests
+{
+    [Fact]
+    [Trait("takes", "short")]
+    public async Task Setup_CreatesAndJoins_AndCanBeRepeated()
+    {
+        await using var swarm = new Swarm();
+        await swarm.AddNodesAsync(2);
+        string[] create =
+            ["setup", "--create", "home", "--donate", "50MB", "--folder", swarm.At("a"), "--single-copy", "yes"];
+        var created = await swarm[0].AskAsync(create);
+        Assert.True(created.GetProperty("single_copy").GetBoolean());
+        Assert.Equal("loopback", created.GetProperty("reachability").GetString());
+
+        string[] join = ["setup", "--invite", await swarm.InviteAsync(), "--donate", "60MB"];
+        Assert.Equal("home", (await swarm[1].AskAsync(join)).GetProperty("network").GetProperty("name").GetString());
+        await swarm.WaitForPeersAsync(swarm[0], 1);
+
+        foreach (var (node, command, bytes) in new[] { (0, create, 50e6), (0, ["setup"], 50e6), (1, join, 60e6) })
+        {
+            var again = await swarm[node].AskAsync(command);
+            Assert.Equal(
+                created.GetProperty("network").GetProperty("network_id").GetString(),
+                again.GetProperty("network").GetProperty("network_id").GetString());
+            var donation = Assert.Single(again.GetProperty("donations").EnumerateArray());
+            Assert.Equal(bytes, donation.GetProperty("quota_bytes").GetDouble());
+        }
+    }
+
+    [Fact]
+    public async Task Setup_InAPublicNetwork_RejectsAnotherNetworkAndThePrivateOption()
+    {
+        await using var swarm = new Swarm();
+        await swarm.AddNodesAsync(2);
+        foreach (var node in swarm.Nodes) await node.AskAsync("setup", "--create", "home", "--donate", "none");
+
+        string[][] others = [["--invite", await swarm.InviteAsync()], ["--create", "other"], ["--private"]];
+        foreach (var options in others)
+            (await swarm[1].RunAsync(["setup", "--yes", .. options])).Failed(5, "has-network", "public network 'home'");
+
+        Assert.Empty((await swarm[1].AskAsync("donations")).GetProperty("donations").EnumerateArray());
+    }
+}

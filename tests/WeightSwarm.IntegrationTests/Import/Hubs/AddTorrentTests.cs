@@ -1,0 +1,105 @@
+using WeightSwarm.IntegrationTests.Support;
+using WeightSwarm.IntegrationTests.Support.Clients;
+using WeightSwarm.IntegrationTests.Torrent;
+
+namespace WeightSwarm.IntegrationTests.Import.Hubs;
+
+/// <summary>Tests <c>add</c> with magnet links and third-party .torrent files.</summary>
+public sealed class AddTorrentTests(LoneDonor donor) : IClassFixture<LoneDonor>
+{
+    private const string Model = "org/model";
+
+    [Theory]
+    [InlineData("v1", false, 1)]
+    [InlineData("v1", true, 2)]
+    [InlineData("v2", false, 3)]
+    [InlineData("v2", true, 4)]
+    [InlineData("hybrid", false, 5)]
+    [InlineData("hybrid", true, 6)]
+    public async Task TorrentFromStockClient_IsFetchedAndAdded(string version, bool isMagnet, int seed)
+    {
+        var (swarm, model) = (donor.Swarm, $"org/model{seed}");
+        string At(params string[] names) => swarm.At([$"{seed}", .. names]);
+        var folder = ModelFolder.Create(At("seeds", "model"), seed, shards: 2, 2 * ModelFolder.MiB);
+        var torrent = At("model.torrent");
+        var magnet = await CreateTorrentAsync(torrent, folder, version);
+        await using var seeder = await StockClient.ServeAsync(torrent, At("seeds"));
+        await using var tracker = new Tracker(seeder.Port);
+        if (!isMagnet) await CreateTorrentAsync(torrent, folder, version, tracker.Url);
+        var source = isMagnet ? $"{magnet}&x.pe=127.0.0.1:{seeder.Port}" : torrent;
+
+        (await swarm[0].RunAsync("add", source)).Failed(2, "no-name", "--name ORG/MODEL");
+        var added = await swarm[0].AskAsync("add", source, "--name", model, "--licence", "MIT");
+
+        Assert.Equal(model, added.GetProperty("model").GetProperty("name").GetString());
+        var job = (await swarm[0].AskAsync("jobs")).GetProperty("jobs").EnumerateArray()
+            .Single(job => job.GetProperty("model").GetString() == model);
+        Assert.Equal("done", job.GetProperty("state").GetString());
+        Assert.StartsWith("magnet:?xt=urn:", job.GetProperty("hub").GetString(), StringComparison.Ordinal);
+        await swarm.WaitForCopiesAsync(swarm[0], model, 1);
+        Assert.True((await swarm[0].AskAsync("add", source, "--name", model, "--licence", "MIT"))
+            .GetProperty("preserved").GetBoolean());
+        foreach (var query in new[] { magnet, torrent })
+            Assert.Contains(model, $"{await swarm[0].AskAsync("find", query)}", StringComparison.Ordinal);
+        await swarm[0].AskAsync("restore", isMagnet ? magnet : model, At("restored"));
+        ModelFolder.AssertSame(folder, At("restored"));
+    }
+
+    /// <summary>
+    /// A magnet link has no piece layers, so a file's hashes may come from one peer and its pieces from another.
+    /// </summary>
+    [Fact]
+    public async Task HybridMagnet_WithManyFilesAndSeveralSeeders_IsFetched()
+    {
+        var swarm = donor.Swarm;
+        var (seeds, torrent) = (swarm.At("many", "seeds"), swarm.At("many", "model.torrent"));
+        var folder = Path.Combine(seeds, "model");
+        for (var file = 0; file < 300; file++) ModelFolder.Write(folder, $"{file}.bin", 64 << 10, seed: file);
+        var magnet = await CreateTorrentAsync(torrent, folder, "hybrid");
+        await using var first = await StockClient.ServeAsync(torrent, seeds);
+        await using var second = await StockClient.ServeAsync(torrent, seeds);
+        await using var third = await StockClient.ServeAsync(torrent, seeds);
+        // Piece layers are requested only from peers found by the v2 hash.
+        await using var tracker = new Tracker(first.Port, second.Port, third.Port);
+
+        await swarm[0].AskAsync("add", $"{magnet}&tr={tracker.Url}", "--name", "org/many", "--licence", "MIT");
+
+        await swarm.WaitForCopiesAsync(swarm[0], "org/many", 1);
+        await swarm[0].AskAsync("restore", "org/many", swarm.At("many", "restored"));
+        ModelFolder.AssertSame(folder, swarm.At("many", "restored"));
+    }
+
+    [Fact]
+    public async Task Job_WaitsForPeers_AndResumesAfterRestart()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
+        await swarm.DonateAsync(0, "100MB");
+        var folder = ModelFolder.Create(swarm.At("seeds", "model"), seed: 6, shards: 1, ModelFolder.MiB);
+        var torrent = swarm.At("model.torrent");
+        var port = ExternalProgram.FindFreePort();
+        await using var tracker = new Tracker(port);
+        await CreateTorrentAsync(torrent, folder, "hybrid", tracker.Url);
+
+        var command = swarm[0].RunAsync("add", torrent, "--name", Model, "--licence", "MIT");
+        await swarm.UntilAsync(
+            async () => (await swarm[0].AskAsync("jobs")).GetProperty("jobs").EnumerateArray().Any(
+                job => job.GetProperty("state").GetString() == "waiting"
+                    && job.GetProperty("reason").GetString()!.Contains("no peer", StringComparison.Ordinal)),
+            "a job without peers");
+        await swarm[0].KillAsync();
+        Assert.NotEqual(0, (await command).ExitCode);
+        await swarm[0].RestartAsync();
+        await using var seeder = await StockClient.ServeAsync(torrent, swarm.At("seeds"), port);
+
+        await swarm.WaitForCopiesAsync(swarm[0], Model, 1);
+        await swarm[0].AskAsync("restore", Model, swarm.At("restored"));
+        ModelFolder.AssertSame(folder, swarm.At("restored"));
+    }
+
+    /// <summary>Creates a .torrent and returns its magnet link.</summary>
+    private static async Task<string> CreateTorrentAsync(
+        string torrent, string folder, string version, params string[] trackers) =>
+        (await RunResult.RunAsync(
+            "/usr/bin/python3", [StockClient.GetScriptPath(), "make", torrent, folder, version, .. trackers]))
+        .Succeeded().Output.Trim();
+}

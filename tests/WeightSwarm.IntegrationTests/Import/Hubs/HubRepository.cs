@@ -1,0 +1,102 @@
+using System.Collections.Concurrent;
+using System.Security.Cryptography;
+using System.Text;
+using WeightSwarm.Core.Common.Names;
+using WeightSwarm.Core.Content.Torrents;
+
+namespace WeightSwarm.IntegrationTests.Import.Hubs;
+
+/// <summary>A model on the test hub: a folder of files and the metadata that the hub reports for it.</summary>
+internal sealed record HubRepository(string Name, string Folder)
+{
+    // Cached, because hashing large files for every listing is slow.
+    private static readonly ConcurrentDictionary<(string File, long Bytes, DateTime Written), Lazy<object>> _entries =
+        new();
+
+    // Largest file stored in git itself. Larger files use LFS and are listed with their SHA-256.
+    private const int MaxGitFileBytes = 10_000;
+
+    /// <summary>40 hexadecimal digits, determined by the files.</summary>
+    public string Commit { get; init; } = HubGit.Create(Folder, GetGitBlob);
+
+    public string Licence { get; init; } = "apache-2.0";
+
+    public bool IsPrivate { get; init; }
+
+    public bool IsGated { get; init; }
+
+    public bool IsDisabled { get; init; }
+
+    public int Likes { get; init; }
+
+    /// <summary>The time of the commit, and of the repository's creation.</summary>
+    public DateTimeOffset Modified { get; init; } = DateTimeOffset.UnixEpoch.AddYears(54);
+
+    public IReadOnlyList<string> Paths { get; } =
+    [
+        .. Directory.EnumerateFiles(Folder, "*", SearchOption.AllDirectories)
+            .Select(path => Path.GetRelativePath(Folder, path)).Order(StringComparer.Ordinal),
+    ];
+
+    public byte[] Read(string path) => File.ReadAllBytes(Path.Combine(Folder, path));
+
+    public bool IsLarge(string path) => IsLargeFile(Path.Combine(Folder, path));
+
+    public object GetInfo() => new Dictionary<string, object>
+    {
+        ["id"] = DatasetName.GetId(Name),
+        ["sha"] = Commit,
+        ["private"] = IsPrivate,
+        ["gated"] = IsGated ? "auto" : false,
+        ["disabled"] = IsDisabled,
+        ["likes"] = Likes,
+        ["createdAt"] = Modified.UtcDateTime,
+        ["lastModified"] = Modified.UtcDateTime,
+        ["tags"] = new[] { $"license:{Licence}" },
+        ["cardData"] = new { license = Licence },
+        ["siblings"] = Paths.Select(path => new { rfilename = path }),
+    };
+
+    public object GetEntry(string path)
+    {
+        var file = new FileInfo(Path.Combine(Folder, path));
+        return _entries.GetOrAdd((file.FullName, file.Length, file.LastWriteTimeUtc), _ => new(() => CreateEntry(path)))
+            .Value;
+    }
+
+    private object CreateEntry(string path)
+    {
+        var content = Read(path);
+        if (!IsLarge(path)) return new { type = "file", oid = ComputeGitId(content), size = content.Length, path };
+        var pointer = CreateLfsPointer(content);
+        return new
+        {
+            type = "file",
+            oid = ComputeGitId(pointer),
+            size = content.Length,
+            lfs = new
+            {
+                oid = Convert.ToHexStringLower(SHA256.HashData(content)),
+                size = content.Length,
+                pointerSize = pointer.Length,
+            },
+            xetHash = new string('5', 64),
+            path,
+        };
+    }
+
+    private static string ComputeGitId(byte[] content) => Convert.ToHexStringLower(
+        Sha1.Compute([.. Encoding.ASCII.GetBytes($"blob {content.Length}\0"), .. content]));
+
+    private static bool IsLargeFile(string path) => new FileInfo(path).Length > MaxGitFileBytes;
+
+    private static byte[] GetGitBlob(string path)
+    {
+        var content = File.ReadAllBytes(path);
+        return IsLargeFile(path) ? CreateLfsPointer(content) : content;
+    }
+
+    private static byte[] CreateLfsPointer(byte[] content) => Encoding.ASCII.GetBytes(
+        "version https://git-lfs.github.com/spec/v1\n"
+            + $"oid sha256:{Convert.ToHexStringLower(SHA256.HashData(content))}\nsize {content.Length}\n");
+}

@@ -1,0 +1,37 @@
+using WeightSwarm.IntegrationTests.Support;
+
+namespace WeightSwarm.IntegrationTests.Node.Upgrades;
+
+/// <summary>
+/// The mixed-version test that CI runs. Its released daemon is a managed build, which is too slow on a busy machine.
+/// </summary>
+[Collection(SerialTests.Name)]
+public sealed class LatestReleaseTests
+{
+    private const string Version03 = "1a2fcbaf", Model = "org/model";
+
+    [Fact]
+    public async Task Version03_TakesOverAnUnsharedCopy_AndHandsItBackWhenDrained()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2);
+        await swarm.AddNodesAsync(1, new() { Program = ReleasedProgram.Find(Version03) });
+        var (current, old) = (swarm[1], swarm[2]);
+        await swarm.JoinAsync([old]);
+        var original = ModelFolder.Create(swarm.At("model"), seed: 1, shards: 1, ModelFolder.MiB);
+        await swarm.DonateAsync(1, "50MB");
+        await swarm.AddAsync(0, original, Model);
+        await swarm.WaitUntilHeldAsync(current, Model);
+        await swarm.DonateAsync(2, "50MB");
+
+        (await ReleasedProgram.RunAsync(Version03, current, "unshare", Model, "--yes")).Succeeded();
+        await swarm.UntilAsync(async () => await Swarm.CountSlicesAsync(current) == 0, "the hand-over", Model);
+        await swarm.WaitUntilHeldAsync(old, Model);
+
+        await current.AskAsync("accept", "1");
+        await old.AskAsync("drain");
+        await swarm.UntilAsync(async () => await Swarm.CountSlicesAsync(old) == 0, "the drain", Model);
+        await swarm[0].KillAsync();
+        await old.KillAsync();
+        await current.AssertRestoresAsync(Model, original);
+    }
+}

@@ -1,0 +1,81 @@
+using WeightSwarm.Control.Storage;
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Replication.Holdings;
+using WeightSwarm.Tests.Core.Replication.Planning;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Tests.Control.Storage;
+
+/// <summary>Node 1 hands over six slices of 64 MiB.</summary>
+public sealed class BlockedDrainExplainerTests
+{
+    private const long Slice = 64 << 20;
+
+    private static SwarmFixture CreateSwarm(int copies) => new SwarmFixture()
+        .WithCopies(copies, FailureDomainRule.Subnet).With(SwarmFixture.Model(0, slices: 6)).Node(1)
+        .Holds(1, 0, 1, 2, 3, 4, 5);
+
+    private static string Explain(SwarmView view) =>
+        string.Join('\n', BlockedDrainExplainer.Build(view, isFounder: true, SwarmFixture.Now));
+
+    [Fact]
+    public void TooFewHomes_AreReported_BeforeTheyHaveCopiedAnything()
+    {
+        Assert.Contains("--copies 2`", Explain(CreateSwarm(3).Nodes(2, 3).SeenBy(1)), StringComparison.Ordinal);
+        Assert.Contains(
+            "--copies 1`", Explain(CreateSwarm(2).Node(2, subnet: "a").Node(3, subnet: "a").SeenBy(1)),
+            StringComparison.Ordinal);
+        Assert.Empty(Explain(CreateSwarm(3).Nodes(2, 4).SeenBy(1)));
+    }
+
+    [Theory]
+    [InlineData(2, false)]
+    [InlineData(4, true)]
+    public void Space_IsAddedUpOverAllSlices(int freeSlices, bool canFinish) =>
+        Assert.Equal(canFinish, Explain(CreateSwarm(2).Nodes(2, 4, free: freeSlices * Slice).SeenBy(1)).Length == 0);
+
+    [Fact]
+    public void Probation_IsReportedWithItsEnd_UnlessTrustedNodesSuffice()
+    {
+        var swarm = CreateSwarm(2).OnProbation(2).OnProbation(3);
+
+        var advice = Explain(swarm.SeenBy(1));
+
+        Assert.Contains("until 2027-01-15 08:03 UTC", advice, StringComparison.Ordinal);
+        Assert.Contains("`weightswarm drain --deadline 1h`", advice, StringComparison.Ordinal);
+        Assert.DoesNotContain("too few", advice, StringComparison.Ordinal);
+        Assert.Empty(Explain(swarm.Nodes(4, 5).SeenBy(1)));
+    }
+
+    [Theory]
+    [InlineData(0, false)]
+    [InlineData(120_000, true)]
+    public void OfflineNode_IsAHome_IfItIsAwayAsUsual(long usualMs, bool canFinish)
+    {
+        var view = CreateSwarm(1).Node(2, absentMs: 60_000).SeenBy(1);
+        var sleeper = view.Nodes[SwarmFixture.Id(2)] with { UsualAbsenceMs = usualMs };
+
+        Assert.Equal(canFinish, Explain(view with { Nodes = view.Nodes.SetItem(sleeper.Id, sleeper) }).Length == 0);
+    }
+
+    [Theory]
+    [InlineData("present", "`weightswarm donate 1000B '/my disk' --deadline 1h`")]
+    [InlineData("returning", "`weightswarm donate 0 '/my disk' --deadline 1h`")]
+    public void Shrink_SuggestsADeadlineForItsFolder(string state, string command)
+    {
+        var view = CreateSwarm(1).SeenBy(1);
+        ReleaseStatus release = new(
+            view.Models[0].Entry.ModelId, 0, ReleaseReason.Shrink, ReleasePhase.Waiting, 0, 0, 1, "");
+        DonationInfo[] donations =
+        [
+            new() { Path = "/my disk", State = state, QuotaBytes = 1000, UsedBytes = 2000 },
+            new() { Path = "/other", State = "present", QuotaBytes = 1000, UsedBytes = 1000 },
+        ];
+
+        var advice = BlockedDrainExplainer.Build(view, [release], donations, isFounder: true, SwarmFixture.Now);
+
+        Assert.Contains($"run {command}. That can delete the only", advice[^1], StringComparison.Ordinal);
+    }
+}

@@ -1,0 +1,34 @@
+using WeightSwarm.Export.Endpoint;
+
+namespace WeightSwarm.Tests.Export.Endpoint;
+
+public class ProxiedHuggingFaceRoutesTests
+{
+    [Theory]
+    [InlineData("/gpt2/resolve/main/config.json")]
+    [InlineData("/org/m/resolve/refs%2Fpr%2F4/a%20b/c%3F%23.json")]
+    [InlineData("/datasets/org/d/resolve/main/train.csv")]
+    [InlineData("/api/models/org/m/tree/main/a%2Fb")]
+    [InlineData("/api/whoami-v2")]
+    [InlineData("/v2/org/m/blobs/sha256:00")]
+    public void ReadRoute_KeepsItsPathBelowTheHub(string path)
+    {
+        var parts = HuggingFaceRequestPath.GetSegments(path);
+        Assert.True(ProxiedHuggingFaceRoutes.IsForwardable(parts));
+        Assert.Equal(
+            $"https://hub.example/mirror{path}?a=1",
+            ProxiedHuggingFaceRoutes.GetUrl(new Uri("https://hub.example/mirror/"), parts, "?a=1").AbsoluteUri);
+    }
+
+    [Theory]
+    [InlineData("/")]
+    [InlineData("/settings/tokens")]
+    [InlineData("/api/settings/resolve/a/b")]
+    [InlineData("/api/models/../../settings")]
+    [InlineData("/api/models/%2E%2E/settings")]
+    [InlineData("/org/m/resolve/main/..%2F..%2Fsettings")]
+    [InlineData("/org/m/resolve/main/..%5Csettings")]
+    [InlineData("http://other.example/resolve/main/a")]
+    public void OtherRoute_IsNotForwardable(string path) =>
+        Assert.False(ProxiedHuggingFaceRoutes.IsForwardable(HuggingFaceRequestPath.GetSegments(path)));
+}

@@ -1,0 +1,65 @@
+using System.Collections.Immutable;
+using WeightSwarm.Core.Common.Names;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Export.Restore;
+using WeightSwarm.Platform.Runtime;
+using WeightSwarm.Tests.Core.Content.Models;
+
+namespace WeightSwarm.Tests.Export.Restore;
+
+/// <summary>Tests which commit supplies the requested files when selections of several are catalogued.</summary>
+public sealed class ModelFileResolverTests
+{
+    // The first is the current main.
+    private static readonly (CatalogueEntry Entry, string Files)[] _catalogue =
+    [
+        (Create(1, "main", 40), "README.md m-Q4_0.gguf"),
+        (Create(2, "main", 10), "README.md m-Q8_0.gguf m-Q5_0.gguf"),
+        (Create(3, "main", 20), "README.md m-Q8_0.gguf"),
+        (Create(4, "refs/pr/4", 30), "README.md m-Q2_K.gguf"),
+        (Create(5, "", 0), "m-Q6_K.gguf"),
+    ];
+
+    [Theory]
+    [InlineData("", "README.md", 1)]
+    [InlineData("", "README.md *Q8_0*", 3)]
+    [InlineData("", "README.md *.bin", 1)]
+    [InlineData("", "README.md *Q5_0* *.bin", 2)]
+    [InlineData("Q8_0", "", 3)]
+    [InlineData("Q6_K", "", 5)]
+    public async Task LatestMainCommit_WithAllRequestedFiles_IsChosen(string tag, string patterns, int expected) =>
+        Assert.Same(_catalogue[expected - 1].Entry, await FindAsync(tag, patterns));
+
+    [Theory]
+    [InlineData("Q2_K", "", "no-such-file")]
+    [InlineData("", "*Q2_K*", "no-such-file")]
+    [InlineData("", "*Q4_0* *Q8_0*", "ambiguous")]
+    public async Task FilesOfAPullRequestOrOfTwoCommits_AreNotChosen(string tag, string patterns, string code) =>
+        Assert.Equal(code, (await Assert.ThrowsAsync<CommandException>(() => FindAsync(tag, patterns))).Code.ToName());
+
+    private static async Task<CatalogueEntry> FindAsync(string tag, string patterns)
+    {
+        var globs = patterns.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(pattern => new FileGlob(pattern));
+        var found = await new Resolver().ResolveAsync(tag.Length > 0 ? $"org/m:{tag}" : "org/m", [.. globs], default);
+        return Assert.NotNull(found).Entry;
+    }
+
+    private static CatalogueEntry Create(byte number, string branch, long seenMs) =>
+        NamedEntry.Create("org/m", $"{new string((char)('0' + number), 40)}+a", number) with
+        {
+            Aliases = branch.Length == 0 ? ModelAliases.None : ModelAliases.Create([new(branch, false, seenMs)], []),
+        };
+
+    private sealed class Resolver : ModelFileResolver
+    {
+        protected override ImmutableArray<CatalogueEntry> Find(string name) =>
+            FindUntrusted(name, [.. _catalogue.Select(one => one.Entry)]);
+
+        protected override Task<(IEnumerable<string>? Paths, string Problem)> ListFilesAsync(
+            CatalogueEntry entry, CancellationToken cancellation) => Task.FromResult<(IEnumerable<string>?, string)>(
+            (_catalogue.Single(one => one.Entry == entry).Files.Split(' '), ""));
+
+        protected override string SuggestFileList(CatalogueEntry entry) => "";
+    }
+}

@@ -1,0 +1,50 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Export.Restore;
+
+namespace WeightSwarm.Tests.Export.Restore;
+
+public sealed class PieceDownloadWindowTests
+{
+    [Fact]
+    public void TerabyteModel_DeliversEachPieceOnce_WithinTheCapacity()
+    {
+        const int Pieces = 65_536, Capacity = 32;
+        var window = new PieceDownloadWindow(Enumerable.Range(0, Pieces), piecesPerSlice: 64, Capacity, run: 1);
+        List<int> delivered = [];
+        for (window.Fill(SliceSet.Empty); window.Active.ToList() is [_, ..] active; window.Fill(SliceSet.Empty))
+        {
+            Assert.InRange(active.Count, 1, Capacity);
+            active.ForEach(window.Complete);
+            delivered.AddRange(active);
+        }
+        Assert.Equal(Enumerable.Range(0, Pieces), delivered.Order());
+    }
+
+    [Fact]
+    public void SlowSlice_OccupiesOnlyItsShareOfTheWindow()
+    {
+        var window = new PieceDownloadWindow(Enumerable.Range(0, 200), piecesPerSlice: 100, capacity: 8, run: 2);
+        for (var round = 0; round < 10; round++)
+        {
+            window.Fill(SliceSet.Empty);
+            Assert.Equal([0, 1, 2, 3], window.Active.Where(piece => piece < 100));
+            Assert.Equal(8, window.Active.Count());
+            window.Active.Where(piece => piece >= 100).ToList().ForEach(window.Complete);
+        }
+    }
+
+    [Fact]
+    public void SliceWithoutASource_IsDeferredToTheEnd()
+    {
+        var window = new PieceDownloadWindow(Enumerable.Range(0, 8), piecesPerSlice: 4, capacity: 4, run: 1);
+        window.Fill(SliceSet.Empty);
+        Assert.Equal([0, 1, 4, 5], window.Active);
+
+        window.Fill(SliceSet.Create([0]));
+        Assert.Equal([4, 5, 6, 7], window.Active);
+
+        window.Active.ToList().ForEach(window.Complete);
+        window.Fill(SliceSet.Create([0]));
+        Assert.Equal([0, 1, 2, 3], window.Active);
+    }
+}

@@ -1,0 +1,37 @@
+using WeightSwarm.Import.Downloads;
+using WeightSwarm.Tests.Node.State.Store;
+
+namespace WeightSwarm.Tests.Import.HuggingFace;
+
+/// <summary>Tests the download progress that survives a crash.</summary>
+public sealed class DownloadedRangeLogTests : IDisposable
+{
+    private readonly TempFolder _folder = new();
+
+    public void Dispose() => _folder.Dispose();
+
+    [Fact]
+    public void Reopen_KeepsEntries_ExceptTruncatedOrForgottenOnes()
+    {
+        var path = _folder.At("ranges");
+        using (var log = new DownloadedRangeLog(path))
+        {
+            log.Add(0, 0);
+            log.Add(1, 0);
+            log.Add(1, 12);
+            log.Forget(0);
+            log.Add(0, 3);
+        }
+        File.AppendAllText(path, "2 1");
+        for (var run = 0; run < 2; run++)
+        {
+            using var log = new DownloadedRangeLog(path);
+            Assert.Equal(
+                [(0, 3), (1, 0), (1, 12)],
+                from file in Enumerable.Range(0, 4)
+                from range in Enumerable.Range(0, 20)
+                where log.Contains(file, range)
+                select (file, range));
+        }
+    }
+}

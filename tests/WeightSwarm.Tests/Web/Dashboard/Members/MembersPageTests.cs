@@ -1,0 +1,26 @@
+using WeightSwarm.Tests.Cli;
+using WeightSwarm.V1;
+using WeightSwarm.Web.Dashboard.Members;
+
+namespace WeightSwarm.Tests.Web.Dashboard.Members;
+
+public class MembersPageTests
+{
+    [Theory]
+    [InlineData("blocked-here", "it is blocked by this node", true)]
+    [InlineData("unapproved", "it is not approved", false)]
+    [InlineData("over-limit", "it is over the limit of members", false)]
+    public void OfflineMember_IsExplained_AndOnlyTheOwnerSeesItsAddress(string standing, string reason, bool isOwner)
+    {
+        var member = new MemberInfo { NodeId = Samples.NodeA, NodeName = "<i>nas", Standing = standing };
+        var peer = new PeerInfo { NodeId = Samples.NodeA, Liveness = "away", AbsentS = 7200 };
+        (peer.Site, peer.Address) = ("<i>attic", "192.0.2.7:1");
+
+        var page = MembersPage.Render(new() { Members = { member } }, new() { Peers = { peer } }, new(isOwner))
+            .Main.ToString();
+
+        Assert.Matches($"(?s)nas.*attic.*do not count: {reason}.*away, last seen 2", page);
+        Assert.DoesNotContain("<i>", page, StringComparison.Ordinal);
+        Assert.Equal(isOwner, page.Contains(peer.Address, StringComparison.Ordinal));
+    }
+}

@@ -1,0 +1,70 @@
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Tests.Core.Replication.Planning;
+using WeightSwarm.Web.Publishing;
+using static WeightSwarm.Tests.Core.Replication.Planning.SwarmFixture;
+
+namespace WeightSwarm.Tests.Web.Publishing;
+
+/// <summary>The facts that a published site shows about a model.</summary>
+public sealed class SiteListingTests
+{
+    private const long Hour = 3_600_000;
+
+    private readonly EntryRedactor _redactor = new(new HashSet<string> { "93.184.216.34", "hub.example.org" });
+
+    [Theory]
+    [InlineData(8 * Hour, false)]
+    [InlineData(30 * Hour, true)]
+    public void OfflineHolders_AreNotSafe_ButAtRiskOnlyAfterANight(long absentMs, bool isAtRisk)
+    {
+        var model = List(
+            Create(copies: 2).Node(1).Node(2, absentMs).Node(3, absentMs).Holds(2, 0, 1).Holds(3, 0, 1), 99 * Hour);
+        Assert.Equal(("unreachable", 2, isAtRisk), (model.Site.Health, model.Site.Copies, model.IsAtRisk));
+    }
+
+    [Theory]
+    [InlineData(1_000, "unknown", false)]
+    [InlineData(Hour, "lost", true)]
+    public void ModelWithoutHolders_IsNotLostDuringStartup(long awakeMs, string health, bool isAtRisk)
+    {
+        var model = List(Create(copies: 2).Nodes(1, 2), awakeMs);
+        Assert.Equal((health, isAtRisk), (model.Site.Health, model.IsAtRisk));
+    }
+
+    [Theory]
+    [InlineData("https://huggingface.co/org/llama/resolve/main/", true)]
+    [InlineData("http://192.168.1.5/llama/", false)]
+    [InlineData("http://[fd00::1]/llama/", false)]
+    [InlineData("http://100.64.1.2/llama/", false)]
+    [InlineData("http://93.184.216.34:8080/llama/", false)]
+    [InlineData("http://HUB.example.org/llama/", false)]
+    [InlineData("http://nas/llama/", false)]
+    [InlineData("http://nas.local./llama/", false)]
+    [InlineData("https://me:secret@example.org/llama/", false)]
+    [InlineData("https://example.org/llama/?token=secret", false)]
+    [InlineData("/home/llama:8b", false)]
+    [InlineData("nas:/srv/llama", false)]
+    public void OriginAndSource_AreShownOnlyIfPublic(string text, bool isShown)
+    {
+        var entry = _redactor.Redact(Model(0, 2) with { Model = "org/llama", Origin = text, Source = text });
+        Assert.Equal(isShown ? (text, text) : ("", ""), (entry.Origin, entry.Source));
+    }
+
+    [Theory]
+    [InlineData("llama:8b", "llama:8b")]
+    [InlineData("hf.co/org/llama:Q4", "hf.co/org/llama:Q4")]
+    [InlineData("10.0.0.2:5000/org/llama:8b", "org/llama:8b")]
+    public void OllamaName_LosesOnlyAPrivateRegistry(string source, string shown) =>
+        Assert.Equal(shown, _redactor.Redact(Model(0, 2) with { Model = "org/llama", Source = source }).Source);
+
+    private static SwarmFixture Create(int copies) =>
+        new SwarmFixture().WithCopies(copies, timings: TimingProfile.Real).With(Model(0, slices: 2));
+
+    private ListedModel List(SwarmFixture swarm, long awakeMs)
+    {
+        var reach = PeerReachability.FromView(swarm.SeenBy(1), Now);
+        return Assert.Single(SiteListing.Create(
+            new(reach.View, reach.Connectivity, Now) { AwakeMs = awakeMs }, _redactor, isCaughtUp: false));
+    }
+}
