@@ -50,6 +50,9 @@ need_dotnet() {
     fail "ASP.NET Core $wanted is missing: on Arch, run 'sudo pacman -S --needed aspnet-runtime aspnet-targeting-pack'"
 }
 
+# compile ARGUMENT...: runs a dotnet command that compiles. Profiling the compiler costs the JIT more than it gains.
+compile() { DOTNET_TieredPGO=0 dotnet "$@"; }
+
 # Formats a byte count in SI units, such as 1.5 MB.
 human_bytes() {
   awk -v bytes="$1" 'BEGIN {

@@ -5,7 +5,7 @@
 publish() {
   rm -rf "$published"
   with_progress "Compiling WeightSwarm to native code for $architecture; the first time takes a few minutes" \
-    dotnet publish "$root/src/WeightSwarm" --configuration Release --output "$published" --verbosity quiet --nologo \
+    compile publish "$root/src/WeightSwarm" --configuration Release --output "$published" --verbosity quiet --nologo \
     -p:Native=true "$@" >&2
   rm -f "$published"/*.{pdb,dbg}
   [ -x "$published/weightswarm" ] || fail "the build left no program at $published/weightswarm"

@@ -2,7 +2,6 @@ using System.Collections;
 using Google.Protobuf;
 using Google.Protobuf.Collections;
 using Grpc.Core;
-using WeightSwarm.Control.Client;
 using WeightSwarm.Control.Lookup;
 using WeightSwarm.Control.Replies;
 using WeightSwarm.Control.Server;
@@ -55,7 +54,7 @@ internal sealed class RestoreHandler(
     }
 
     /// <summary>
-    /// Streams a model's metadata and pieces to the CLI (<see cref="StreamingRestoreClient"/>), which writes the
+    /// Streams a model's metadata and pieces to the CLI (<c>StreamingRestoreClient</c>), which writes the
     /// restored files.
     /// </summary>
     public async Task TransferAsync(

@@ -175,8 +175,8 @@ public sealed class DownloadSpace(
     /// <summary>Returns the paths of other models' files in a donated folder, by SHA-256.</summary>
     internal ILookup<string, string> GetHeldFiles(Guid donation) => operations.GetHeldFiles(donation);
 
-    internal static CommandException CreateNotDonatedError(DownloadJob job, CommandExitCode exit, ErrorCode code) =>
-        new(
+    internal static CommandException CreateNotDonatedError(
+        DownloadJob job, CommandExitCode exit, ErrorCode code) => new(
         exit, code,
         $"{job.Stored.Model} was being downloaded to a folder that is no longer donated: add the model again " +
         "to download it elsewhere");

@@ -108,6 +108,13 @@ public sealed class Disk
     public void Run(Action operation, int seconds = DefaultSeconds) =>
         Run(ToFunction(operation), seconds);
 
+    /// <summary>As <see cref="Run{T}"/>, unless the caller is such an operation, whose limit then applies.</summary>
+    public T Guard<T>(Func<T> operation, int seconds = DefaultSeconds) =>
+        _isDedicatedThread ? operation() : Run(operation, seconds);
+
+    /// <inheritdoc cref="Guard{T}"/>
+    public void Guard(Action operation, int seconds = DefaultSeconds) => Guard(ToFunction(operation), seconds);
+
     /// <summary>As <see cref="Run{T}"/>, but returns <paramref name="whenHung"/> if the folder is hung.</summary>
     public T RunOr<T>(T whenHung, Func<T> operation, int seconds = DefaultSeconds)
     {
@@ -160,8 +167,7 @@ public sealed class Disk
     internal static T Access<T>(string path, DiskAccess access, Func<T> operation)
     {
         if (FindContaining(path) is not { } disk) return operation();
-        if (_isDedicatedThread) return RunHere();
-        return disk.Run(RunHere, access is DiskAccess.Write or DiskAccess.Delete ? SlowSeconds : DefaultSeconds);
+        return disk.Guard(RunHere, access is DiskAccess.Write or DiskAccess.Delete ? SlowSeconds : DefaultSeconds);
 
         T RunHere()
         {

@@ -83,7 +83,7 @@ internal static class RestoreCommand
         }
         catch (RpcException e)
             when (DaemonErrorMapper.From(e).Code is ErrorCode.NoSuchModel or ErrorCode.NoNetwork or ErrorCode.NoCharter
-            || !options.IsPrivate && DaemonErrorMapper.From(e).Code is ErrorCode.Incomplete or ErrorCode.NoMetainfo)
+                || !options.IsPrivate && DaemonErrorMapper.From(e).Code is ErrorCode.Incomplete or ErrorCode.NoMetainfo)
         {
             // The daemon's network lacks the model, or has lost it.
         }

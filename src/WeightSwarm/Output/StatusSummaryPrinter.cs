@@ -80,8 +80,8 @@ internal static class StatusSummaryPrinter
     /// </summary>
     private static ulong GetFreeBytes(DonationInfo donation) =>
         donation.GetState() != DonationState.Present ? 0 : Math.Min(
-        donation.QuotaBytes - Math.Min(donation.QuotaBytes, donation.UsedBytes),
-        donation.VolumeFreeBytes - Math.Min(donation.VolumeFreeBytes, donation.ReserveBytes));
+            donation.QuotaBytes - Math.Min(donation.QuotaBytes, donation.UsedBytes),
+            donation.VolumeFreeBytes - Math.Min(donation.VolumeFreeBytes, donation.ReserveBytes));
 
     private static string FormatActivity(StatusReply reply, IReadOnlyCollection<TroubleInfo> diagnostics)
     {

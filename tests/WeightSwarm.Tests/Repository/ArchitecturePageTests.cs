@@ -26,15 +26,12 @@ public class ArchitecturePageTests
     }
 
     [Fact]
-    public void TableOfTasks_NamesTheFolderOfEachType()
+    public void FilesToReadFirst_Exist()
     {
-        var rows = Regex.Matches(RepositoryFiles.Text(Page), @"(?m)^\| [^|]+ \| `(\w+)\..* \| `([\w/]+)` \|$");
+        var links = Regex.Matches(RepositoryFiles.Text(Page), @"(?m)^\d+\. \[\w+\]\(\.\./\.\./(.*)\)");
 
-        Assert.InRange(rows.Count, 15, int.MaxValue);
-        RepositoryFiles.AssertNone(
-            $"{Page} names a file that does not exist",
-            rows.Select(row => $"src/WeightSwarm.{row.Groups[2].Value}/{row.Groups[1].Value}.cs")
-                .Except(RepositoryFiles.All));
+        Assert.Equal(10, links.Count);
+        Assert.Empty(links.Select(link => link.Groups[1].Value).Except(RepositoryFiles.All));
     }
 
     [Fact]

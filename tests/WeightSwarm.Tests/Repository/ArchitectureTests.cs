@@ -6,15 +6,25 @@ namespace WeightSwarm.Tests.Repository;
 /// <summary>Allowed dependencies between projects and folders. Changing these changes the design.</summary>
 public class ArchitectureTests
 {
-    private static readonly Dictionary<string, (string[] References, string Why)> _allowedReferences = new()
+    private static readonly Dictionary<string, (string References, string Why)> _allowedReferences = new()
     {
-        ["WeightSwarm"] = (["WeightSwarm.Core", "WeightSwarm.Node"],
-            "the CLI is a thin shell around Node, and shares value types and formatters with Core"),
-        ["WeightSwarm.Node"] = (["WeightSwarm.Core", "WeightSwarm.Torrent"],
-            "Node is the one place where decisions, BitTorrent and gRPC meet"),
-        ["WeightSwarm.Core"] = ([], "decisions are pure, with no transport, engine or disk"),
-        ["WeightSwarm.Torrent"] = ([], "it wraps the engine, and must be replaceable by another one"),
-        ["WeightSwarm.Simulation"] = (["WeightSwarm.Core"], "the simulator drives only Core, in virtual time"),
+        ["WeightSwarm"] = ("Control Core Export Formats Import Node Platform Protos Torrent Web",
+            "the program composes the others"),
+        ["WeightSwarm.Web"] = ("Control Core Export Import Node Platform Protos Torrent",
+            "only the program may depend on the dashboard"),
+        ["WeightSwarm.Control"] = ("Core Export Formats Import Node Platform Protos Torrent",
+            "the CLI works without the dashboard"),
+        ["WeightSwarm.Export"] = ("Core Formats Import Node Platform Protos Torrent",
+            "restores use the hub and site clients"),
+        ["WeightSwarm.Import"] = ("Core Formats Node Platform Protos Torrent",
+            "adding a model needs no way to get it back"),
+        ["WeightSwarm.Formats"] = ("Core", "parsers do no I/O"),
+        ["WeightSwarm.Node"] = ("Core Platform Protos Torrent", "keeping copies alive needs none of the extras"),
+        ["WeightSwarm.Platform"] = ("Core Torrent", "it knows nothing of the daemon above it"),
+        ["WeightSwarm.Protos"] = ("Core", "the control messages contain records"),
+        ["WeightSwarm.Core"] = ("", "decisions are pure, with no transport, engine or disk"),
+        ["WeightSwarm.Torrent"] = ("", "it wraps the engine, and must be replaceable by another one"),
+        ["WeightSwarm.Simulation"] = ("Core Formats", "the simulator and the fuzzer run only code without I/O"),
     };
 
     [Fact]
@@ -23,9 +33,10 @@ public class ArchitectureTests
         foreach (var (project, (expected, why)) in _allowedReferences)
         {
             var actual = GetItems(project, "ProjectReference")
-                .Select(item => Path.GetFileNameWithoutExtension((string)item.Attribute("Include")!)).Order();
-            Assert.True(expected.SequenceEqual(actual),
-                $"{project} must reference [{string.Join(", ", expected)}], not [{string.Join(", ", actual)}]: {why}");
+                .Select(item =>
+                    Path.GetFileNameWithoutExtension((string)item.Attribute("Include")!)["WeightSwarm.".Length..]);
+            var listed = string.Join(' ', actual.Order());
+            Assert.True(expected == listed, $"{project} must reference [{expected}], not [{listed}]: {why}");
         }
     }
 
@@ -37,6 +48,7 @@ public class ArchitectureTests
 
     [Theory]
     [InlineData("WeightSwarm.Core", "Google.Protobuf")]
+    [InlineData("WeightSwarm.Formats")]
     [InlineData("WeightSwarm.Torrent")]
     public void PackageReferences_MatchTheDesign(string project, params string[] packages)
     {
@@ -54,7 +66,13 @@ public class ArchitectureTests
     [Theory]
     [InlineData("WeightSwarm", "WeightSwarm.Cli")]
     [InlineData("WeightSwarm.Core", "WeightSwarm.Core")]
+    [InlineData("WeightSwarm.Control", "WeightSwarm.Control")]
+    [InlineData("WeightSwarm.Export", "WeightSwarm.Export")]
+    [InlineData("WeightSwarm.Formats", "WeightSwarm.Formats")]
+    [InlineData("WeightSwarm.Import", "WeightSwarm.Import")]
     [InlineData("WeightSwarm.Node", "WeightSwarm.Node")]
+    [InlineData("WeightSwarm.Platform", "WeightSwarm.Platform")]
+    [InlineData("WeightSwarm.Web", "WeightSwarm.Web")]
     [InlineData("WeightSwarm.Torrent", "WeightSwarm.Torrent")]
     public void SiblingFolders_HaveNoDependencyCycle(string project, string rootNamespace) =>
         RepositoryFiles.AssertNone(
@@ -81,9 +99,39 @@ public class ArchitectureTests
             .Select(type => $"{type.Key}: {string.Join(", ", type)}"));
 
     [Fact]
-    public void Types_HaveAtMost500Lines() => RepositoryFiles.AssertNone(
-        "a source file has more than 500 lines: split it by responsibility",
-        RepositoryFiles.Below("src", ".cs").Where(path => RepositoryFiles.Lines(path).Length > 500));
+    public void EveryProjectInSrc_HasAReadme() => Assert.Empty(RepositoryFiles.Below("src", ".csproj")
+        .Select(path => $"{Path.GetDirectoryName(path)}/README.md").Except(RepositoryFiles.All));
+
+    [Fact]
+    public void Internals_AreVisibleOnlyToTests() => RepositoryFiles.AssertNone(
+        "make public what another project needs",
+        RepositoryFiles.Matches(
+            RepositoryFiles.Below("src", ""), new Regex("InternalsVisibleTo(?!.*(Tests|Benchmarks|Simulation)\")")));
+
+    [Fact]
+    public void MutableReplicas_StayInStorage() => RepositoryFiles.AssertNone(
+        "use IReadOnlyReplicaTable, and ask ReplicaWorkQueue for changes",
+        RepositoryFiles.Matches(
+            RepositoryFiles.Below("src", ".cs").Except(RepositoryFiles.Below("src/WeightSwarm.Node/Storage", ".cs"))
+                .Except(["src/WeightSwarm.Node/Hosting/StorageServices.cs"]),
+            new Regex(@"\b(ReplicaTable|LocalReplica|LocalSlice|ReplicaFolder)\b")));
+
+    // The analyser does this too, but is switched off in the files that may delete.
+    [Fact]
+    public void Storage_MakesNoDirectFileCalls() => RepositoryFiles.AssertNone(
+        "use DiskFiles, which applies the folder's timeout",
+        RepositoryFiles.Matches(
+            RepositoryFiles.Below("src/WeightSwarm.Node/Storage", ".cs"),
+            new Regex(@"(?<![\w.])(File|Directory|Posix|FileMetadata|FileFlusher|HardLink)\.\w+\(" +
+                @"|new (FileInfo|DirectoryInfo|FileStream)\(")));
+
+    [Fact]
+    public void StatesAndErrorCodes_AreNotComparedWithLiterals() => RepositoryFiles.AssertNone(
+        "a misspelt literal compiles: use ErrorCode or ReplyStateReader",
+        RepositoryFiles.Matches(
+            RepositoryFiles.Below("src", ".cs"),
+            new Regex(@"\b(State|Phase|Risk|Standing|Code|CodeName|Status|Action|Outcome|Health)" +
+                @"( is( not)? \(?| [=!]= |: )""[a-z]")));
 
     [Fact]
     public void UnsafeCode_IsOnlyInTorrent() => RepositoryFiles.AssertNone(

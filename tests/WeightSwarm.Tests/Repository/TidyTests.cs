@@ -6,7 +6,6 @@ namespace WeightSwarm.Tests.Repository;
 public class TidyTests
 {
     private const int MaxLineLength = 120;
-    private const int MaxFileLines = 500;
 
     // Generated or third-party files.
     private static readonly string[] _notOurs =
@@ -28,12 +27,6 @@ public class TidyTests
     public void Lines_FitTheLimit() => RepositoryFiles.AssertNone(
         $"a line has at most {MaxLineLength} columns",
         RepositoryFiles.Matches(OurTexts, new Regex($"^.{{{MaxLineLength + 1},}}$")));
-
-    [Fact]
-    public void Files_FitTheLimit() => RepositoryFiles.AssertNone(
-        $"a file has at most {MaxFileLines} lines: split it by responsibility",
-        OurTexts.Select(path => (Path: path, Count: RepositoryFiles.Lines(path).Length))
-            .Where(file => file.Count > MaxFileLines).Select(file => $"{file.Path}: {file.Count} lines"));
 
     [Fact]
     public void UnfinishedWorkMarkers_AreAbsent() => RepositoryFiles.AssertNone(

@@ -25,7 +25,7 @@ internal sealed partial class CorruptPieceQuarantine(
         foreach (var piece in bad)
             try
             {
-                Add(model, piece, status, folder);
+                status.Donation.Disk.Guard(() => Add(model, piece, status, folder), Disk.SlowSeconds);
             }
             catch (Exception e) when (Disk.IsError(e))
             {

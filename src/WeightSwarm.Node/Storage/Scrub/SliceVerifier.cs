@@ -72,7 +72,9 @@ public sealed class SliceVerifier
         return (Metainfo.GetPieceBytes(piece), bad);
     }
 
-    private BadPiece? VerifyPiece(int piece)
+    private BadPiece? VerifyPiece(int piece) => Model.Disk.Guard(() => ReadAndCheck(piece));
+
+    private BadPiece? ReadAndCheck(int piece)
     {
         try
         {

@@ -29,7 +29,8 @@ internal static class ModelList
                     """))}</div>
                 """))}
             <ul class="rows">{Html.Each(rows, row => Html.Of($"""
-                <li class="model {row.Health?.Risk ?? ""}{(row.IsAccepted ? " accepted" : "")}" data-key="{row.Model.InfoHashV2}">
+                <li class="model {row.Health?.Risk ?? ""}{(row.IsAccepted ? " accepted" : "")}"
+                  data-key="{row.Model.InfoHashV2}">
                 {(!controls.IsOwner || !IsCatalogued(row.Model) ? Html.None : Html.Of($"""
                     <input type="checkbox" class="pick" form="selection" name="model" value="{row.Model.InfoHashV2}"
                         data-bytes="{row.Model.Bytes}" aria-label="Select {row.Model.Name}" autocomplete="off">
@@ -84,8 +85,8 @@ internal static class ModelList
         row.Health is { } model ? Html.Of($"""
             {ModelReplicaCountDiagram.Render(model, row.Read)}
             <p class="copies">{model.Counted} of {model.TargetCopies} copies<span>{(
-                model.GetRisk() == ModelLossRisk.Lost ? "no complete copy is left" : model.Counted == 0
-                    ? "no copy counts"
+                model.GetRisk() == ModelLossRisk.Lost ? "no complete copy is left"
+                : model.Counted == 0 ? "no copy counts"
                 : model.Leaving > 0 ? $"{model.Leaving} about to be deleted" : model.Counted == 1 ? "the last copy"
                 : model.Fetching > 0 ? $"{model.Whole} whole, {model.Fetching} downloading"
                 : $"{model.Whole} whole")}{(model.Counted == 0 ? "" : $", {model.Online} online")}</span></p>

@@ -1,6 +1,9 @@
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.IntegrationTests.Support;
 using WeightSwarm.IntegrationTests.Support.Clients;
 using WeightSwarm.IntegrationTests.Torrent;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Import.Hubs;
 
@@ -97,6 +100,51 @@ public sealed class AddTorrentTests(LoneDonor donor) : IClassFixture<LoneDonor>
     }
 
     /// <summary>Creates a .torrent and returns its magnet link.</summary>
+    [Theory]
+    [InlineData("v1", 7)]
+    [InlineData("v2", 8)]
+    [InlineData("hybrid", 9)]
+    public async Task Job_LiftsTheBanOfItsOnlySeeder_AndRechecksItsSavedProgress(string version, int seed)
+    {
+        var (swarm, model) = (donor.Swarm, $"org/banned{seed}");
+        string At(params string[] names) => swarm.At([$"{seed}", .. names]);
+        var folder = At("seeds", "model");
+        foreach (var file in "ab") ModelFolder.Write(folder, $"{file}.dat", 4 * ModelFolder.MiB, seed * file);
+        var magnet = await CreateTorrentAsync(At("model.torrent"), folder, version);
+        await using var seeder = await StockClient.ServeAsync(At("model.torrent"), At("seeds"));
+        Invert(Path.Combine(folder, "b.dat"), bytes: 1);
+
+        var adding = swarm[0].AskAsync(
+            "add", $"{magnet}&x.pe=127.0.0.1:{seeder.Port}", "--name", model, "--licence", "MIT");
+        string[] downloads = [];
+        await swarm.UntilAsync(
+            async () => HasSavedProgress()
+                && $"{await swarm[0].AskAsync("jobs")}".Contains("no peer", StringComparison.Ordinal),
+            "saved progress and a banned seeder");
+        // As if a power cut had lost data that the saved progress covers.
+        foreach (var file in Directory.GetFiles(downloads[0], "*.dat", SearchOption.AllDirectories))
+            Invert(file, (int)new FileInfo(file).Length);
+        Invert(Path.Combine(folder, "b.dat"), bytes: 1);
+
+        await adding;
+        await swarm[0].AskAsync("restore", model, At("restored"));
+        ModelFolder.AssertSame(folder, At("restored"));
+
+        bool HasSavedProgress()
+        {
+            downloads = Directory.GetDirectories(Path.Combine(swarm.GetDonation(0), "models"), $"*banned{seed}@*");
+            return downloads is [var only] && BoundedFileReader.TryRead(Path.Combine(only, "pieces"), 4096) is { } saved
+                && saved.AsSpan(Hash256.Size..^Hash256.Size).ContainsAnyExcept((byte)0);
+        }
+    }
+
+    private static void Invert(string path, int bytes)
+    {
+        var inverted = Array.ConvertAll(BoundedFileReader.ReadStart(path, bytes), value => (byte)~value);
+        using var file = SharedFile.OpenWrite(path);
+        file.Write(inverted);
+    }
+
     private static async Task<string> CreateTorrentAsync(
         string torrent, string folder, string version, params string[] trackers) =>
         (await RunResult.RunAsync(

@@ -56,6 +56,34 @@ public sealed class FileSelectionTests
     }
 
     [Fact]
+    public async Task Quantisation_MeansTheSame_ForAMember_OnASite_AndOnAShelfCopy()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
+        foreach (var (seed, tag) in "Q2_K Q4_K_M Q8_0".Split(' ').Index())
+            ModelFolder.Write(swarm.At("hub"), $"m-{tag}.gguf", 100_000, seed);
+        await using var hub = await HubUnderTest.StartAsync(new HubRepository("org/m", swarm.At("hub")));
+        await swarm.DonateAsync(0, "100MB");
+        await swarm[0].AskAsync("add", "org/m:Q4_K_M", "--hub", hub.Url, "--force");
+        await swarm[0].AskAsync("add", "org/m:Q8_0", "--hub", hub.Url, "--force");
+        await swarm[0].AskAsync("restore", "--archive", "--all", swarm.At("shelf"));
+        await using var site = await MirroredSite.StartAsync();
+        site.Publish(swarm);
+
+        string[][] sources = [[], ["--from", site.Url], ["--from", swarm.At("shelf")]];
+        foreach (var (index, from) in sources.Index())
+        {
+            var (tagged, matched) = (swarm.At($"tagged{index}"), swarm.At($"matched{index}"));
+            await swarm[0].AskAsync(["restore", "org/m:Q4_K_M", tagged, .. from]);
+            await swarm[0].AskAsync(["restore", "org/m", matched, "--files", "*Q8_0*", .. from]);
+
+            Assert.Equal(["m-Q4_K_M.gguf"], Directory.GetFiles(tagged).Select(Path.GetFileName));
+            Assert.Equal(["m-Q8_0.gguf"], Directory.GetFiles(matched).Select(Path.GetFileName));
+            (await swarm[0].RunAsync(["restore", "org/m:Q2_K", tagged, .. from])).Failed(3, "no-such-file");
+            (await swarm[0].RunAsync(["restore", "org/m", tagged, .. from])).Failed(2, "ambiguous");
+        }
+    }
+
+    [Fact]
     public async Task NameOfAParentFolder_IsPublishedOnlyIfConfirmed()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);

@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using WeightSwarm.Cli.Commands;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Tests.Cli.Commands;
@@ -24,6 +25,15 @@ public sealed class LsTests
 
         Assert.Equal(0, result.Code);
         Assert.Equal(expected, string.Join(' ', result.Out.Trim().Split('\n').Skip(1).Select(row => row[0])));
+    }
+
+    [Fact]
+    public void Ls_RanksRisks_AsHealthDoes()
+    {
+        string[] risks = ["lost", "critical", "unreachable", "endangered", "thin", "safe", "unknown"];
+        var query = new ModelListQuery("risk", Here: false, AtRisk: false, MinBytes: 0);
+
+        Assert.Equal(risks, query.Apply(risks.Order(), risk => (risk, 0, 0, risk)));
     }
 
     private static ModelInfo Create(string name, ulong bytes, ulong held) =>

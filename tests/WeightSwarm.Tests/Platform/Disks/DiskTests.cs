@@ -41,4 +41,46 @@ public sealed class DiskTests
             () => Disk.Of(_folder).Run(() => Directory.GetFiles(_folder)));
         Assert.False(Disk.Of(_folder).IsHung);
     }
+
+    [Fact]
+    public async Task SingleOperation_OnADiskThatHangs_Fails_InsteadOfReportingAMissingFile()
+    {
+        var (disk, blocked, responds) = (Disk.Of(_folder), new TaskCompletionSource(), new TaskCompletionSource());
+        disk.BeforeAccess = _ =>
+        {
+            blocked.TrySetResult();
+            responds.Task.Wait();
+        };
+        var unguarded = Task.Run(() => DiskFiles.FileExists(_folder + "/models/a"));
+        await blocked.Task;
+
+        await Assert.ThrowsAsync<VolumeNotRespondingException>(
+            () => disk.RunAsync(() => DiskFiles.ReadMetadata(_folder), seconds: 1));
+
+        await Assert.ThrowsAsync<VolumeNotRespondingException>(() => unguarded);
+        Assert.False(DiskFiles.FileExists(_folder + "-neighbour/a"));
+        responds.SetResult();
+    }
+
+    [Fact]
+    public void StateFolder_IsUsable_InsideAHungFolder_ButItsDonationIsGuarded()
+    {
+        var (state, responds) = (_folder + "/state", new TaskCompletionSource());
+        Disk.ExemptStateFolder(state, state + "/donation");
+        foreach (var folder in new[] { _folder, state + "/adopted/a", state + "/donation" })
+            Disk.Of(folder).ReportHang(responds.Task);
+
+        Assert.Null(DiskFiles.ReadLink(state + "/adopted/a/file"));
+        Assert.Throws<VolumeNotRespondingException>(() => DiskFiles.FolderExists(state + "/donation/models"));
+        responds.SetResult();
+    }
+
+    [Fact]
+    public void File_CannotBeOpened_WithoutATimeoutForItsUse()
+    {
+        var disk = Disk.Of(_folder);
+
+        Assert.Throws<InvalidOperationException>(() => DiskFiles.Open(_folder + "/a"));
+        Assert.Throws<DirectoryNotFoundException>(() => disk.Run(() => DiskFiles.Open(_folder + "/a")));
+    }
 }

@@ -5,6 +5,8 @@ using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Scrub;
+using WeightSwarm.Platform.Disks;
+using WeightSwarm.Platform.Linux;
 using WeightSwarm.Tests.Node.Storage.Scrub;
 using WeightSwarm.Tests.Support;
 
@@ -44,6 +46,28 @@ public sealed class SliceMoverTests : IAsyncLifetime, IAsyncDisposable
         Assert.False(Directory.Exists(_rig.Key.Folder));
         Assert.DoesNotContain(
             await _rig.GetStepsAsync(), step => step.StartsWith("core: lost", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData(Errno.NoSpace)]
+    [InlineData(Errno.InputOutput)]
+    public async Task TargetThatIsFullOrFailing_LeavesTheSourceInService(int errno)
+    {
+        await _rig.HoldAsync(0, 1);
+        var failures = 0;
+        _second.Disk.BeforeAccess = access =>
+        {
+            // Fail only once the copy has begun.
+            if (access != DiskAccess.Write || !Directory.Exists(TargetRoot)) return;
+            Interlocked.Increment(ref failures);
+            throw new IOException("injected", errno);
+        };
+
+        Ledger.Donate(0, _rig.Donation.Path);
+        await _rig.TickUntilAsync(() => failures > 0 && _rig.Loaded.Moving.IsEmpty, "the move to fail");
+
+        Assert.Equal([0, 1], _rig.Store.Models.Find(_rig.Key)!.Verified.Slices);
+        _rig.AssertIntact();
     }
 
     [Fact]

@@ -32,6 +32,13 @@ public class CataloguePageTests
     public void Query_SelectsModels_AndToleratesBadValues(string query, string expected) =>
         Assert.Contains(expected, Render(_rows, query), StringComparison.Ordinal);
 
+    [Theory]
+    [InlineData("thin", false)]
+    [InlineData("endangered", true)]
+    [InlineData("unreachable", true)]
+    public void AtRisk_MeansWhatItDoesForLs(string risk, bool isListed) => Assert.Equal(
+        isListed, ListIds(Render([CreateRow(1) with { Health = Samples.Health("", risk, 2) }], "show=risk")).Any());
+
     [Fact]
     public void SearchText_IsEscaped_InTheFieldAndInLinks()
     {
