@@ -13,7 +13,7 @@ namespace WeightSwarm.Export.Restore;
 /// </summary>
 internal sealed class ArrivingFileHasher(RestoreFileSelection selection, RestoreStagingFolder staging)
 {
-    private const int BlockBytes = 256 << 10, WriteBackBytes = 16 << 20, DontNeed = 4; // POSIX_FADV_DONTNEED
+    private const int BlockBytes = 256 << 10, WriteBackBytes = 16 << 20;
 
     private readonly Metainfo _metainfo = selection.Content.Metainfo;
     private readonly WakeSignal _advanced = new();
@@ -63,7 +63,7 @@ internal sealed class ArrivingFileHasher(RestoreFileSelection selection, Restore
                 offset += block.Length;
                 // This starts the write-back, which leaves little for the fsync at the end.
                 if (offset % WriteBackBytes == 0)
-                    _ = Libc.Fadvise(handle, offset - WriteBackBytes, WriteBackBytes, DontNeed);
+                    LinuxFileSyscalls.DropCached(handle, offset - WriteBackBytes, WriteBackBytes);
             }
             return new Hash256(hash.GetHashAndReset());
         }

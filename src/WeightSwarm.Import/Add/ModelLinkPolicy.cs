@@ -28,7 +28,7 @@ public sealed class ModelLinkPolicy(string root, ModelFileFilter filter)
     {
         var link = Path.Combine(_root, path);
         if (filter.FollowsAllLinks || new FileInfo(link).LinkTarget is not { } text
-            || Libc.RealPath(link, IntPtr.Zero) is not { } target) return null;
+            || LinuxFileSyscalls.RealPath(link) is not { } target) return null;
         var blob = Path.GetFullPath(text, ModelLocation.Resolve(Path.GetDirectoryName(link)!));
         // A parent outside the root was reached through a link that has already been accepted.
         var isOwn = SymlinkPathResolver.ListParents(link).Take(path.Count('/') + 1).Select(ModelLocation.Resolve)

@@ -11,6 +11,9 @@ public static class FileOwner
     /// <summary>The effective user id of this process.</summary>
     public static uint CurrentUserId => Libc.EffectiveUser();
 
+    /// <summary>The effective group id of this process.</summary>
+    public static uint CurrentGroupId => Libc.EffectiveGroup();
+
     /// <summary>Returns the id of the user who owns a path. Symbolic links are not followed.</summary>
     public static uint GetUserId(string path) =>
         Libc.Statx(Libc.CurrentFolder, path, Libc.NoFollow, Libc.BasicStats, out var stat) == 0

@@ -6,21 +6,19 @@ namespace WeightSwarm.Platform.Linux;
 /// C library functions that .NET does not expose, documented in man page sections 2 and 3. Read errno with
 /// <see cref="Marshal.GetLastPInvokeError"/>.
 /// </summary>
-public static class Libc
+internal static class Libc
 {
     /// <summary>AT_FDCWD: resolve relative paths against the working directory.</summary>
     internal const int CurrentFolder = -100;
 
-    /// <summary>AT_SYMLINK_NOFOLLOW and AT_EMPTY_PATH.</summary>
-    public const int NoFollow = 0x100, EmptyPath = 0x1000; // AT_SYMLINK_NOFOLLOW, AT_EMPTY_PATH
+    internal const int NoFollow = 0x100, EmptyPath = 0x1000; // AT_SYMLINK_NOFOLLOW, AT_EMPTY_PATH
     internal const uint BasicStats = 0x7FF;                  // STATX_BASIC_STATS
 
     [DllImport("libc", EntryPoint = "open", SetLastError = true)]
     internal static extern int Open([MarshalAs(UnmanagedType.LPUTF8Str)] string path, int flags, int mode);
 
-    /// <summary>mkdir(2); returns -1 and sets errno on failure.</summary>
     [DllImport("libc", EntryPoint = "mkdir", SetLastError = true)]
-    public static extern int MakeFolder([MarshalAs(UnmanagedType.LPUTF8Str)] string path, int mode);
+    internal static extern int MakeFolder([MarshalAs(UnmanagedType.LPUTF8Str)] string path, int mode);
 
     [DllImport("libc", EntryPoint = "lseek", SetLastError = true)]
     internal static extern long Seek(SafeHandle file, long offset, int whence);
@@ -28,20 +26,17 @@ public static class Libc
     [DllImport("libc", EntryPoint = "fsync", SetLastError = true)]
     internal static extern int Fsync(SafeHandle file);
 
-    /// <summary>flock(2); returns -1 and sets errno on failure.</summary>
     [DllImport("libc", EntryPoint = "flock", SetLastError = true)]
-    public static extern int Flock(SafeHandle file, int operation);
+    internal static extern int Flock(SafeHandle file, int operation);
 
-    /// <summary>posix_fadvise(2); returns 0 or an error number.</summary>
     [DllImport("libc", EntryPoint = "posix_fadvise")]
-    public static extern int Fadvise(SafeHandle file, long offset, long bytes, int advice);
+    internal static extern int Fadvise(SafeHandle file, long offset, long bytes, int advice);
 
     [DllImport("libc", EntryPoint = "fcntl", SetLastError = true)]
     internal static extern int Fcntl(SafeHandle file, int command, int argument);
 
-    /// <summary>access(2); returns -1 and sets errno on failure.</summary>
     [DllImport("libc", EntryPoint = "access", SetLastError = true)]
-    public static extern int Access([MarshalAs(UnmanagedType.LPUTF8Str)] string path, int mode);
+    internal static extern int Access([MarshalAs(UnmanagedType.LPUTF8Str)] string path, int mode);
 
     [DllImport("libc", EntryPoint = "statx", SetLastError = true)]
     internal static extern int Statx(
@@ -55,17 +50,15 @@ public static class Libc
     [DllImport("libc", EntryPoint = "statvfs", SetLastError = true)]
     internal static extern int Statvfs([MarshalAs(UnmanagedType.LPUTF8Str)] string path, out StatvfsResult result);
 
-    /// <summary>fchownat(2); returns -1 and sets errno on failure.</summary>
     [DllImport("libc", EntryPoint = "fchownat", SetLastError = true)]
-    public static extern int ChangeOwner(
+    internal static extern int ChangeOwner(
         SafeHandle file, [MarshalAs(UnmanagedType.LPUTF8Str)] string path, uint user, uint group, int flags);
 
     [DllImport("libc", EntryPoint = "geteuid")]
     internal static extern uint EffectiveUser();
 
-    /// <summary>getegid(2).</summary>
     [DllImport("libc", EntryPoint = "getegid")]
-    public static extern uint EffectiveGroup();
+    internal static extern uint EffectiveGroup();
 
     [DllImport("libc", EntryPoint = "setfsuid")]
     internal static extern uint SetFileSystemUser(uint user);
@@ -121,15 +114,13 @@ public static class Libc
         int fromFolder, [MarshalAs(UnmanagedType.LPUTF8Str)] string from, int toFolder,
         [MarshalAs(UnmanagedType.LPUTF8Str)] string to, uint flags);
 
-    /// <summary>realpath(3); returns null and sets errno on failure.</summary>
     // The marshaller frees the returned string.
     [DllImport("libc", EntryPoint = "realpath", SetLastError = true)]
     [return: MarshalAs(UnmanagedType.LPUTF8Str)]
-    public static extern string? RealPath([MarshalAs(UnmanagedType.LPUTF8Str)] string path, IntPtr resolved);
+    internal static extern string? RealPath([MarshalAs(UnmanagedType.LPUTF8Str)] string path, IntPtr resolved);
 
-    /// <summary>syscall(2), for calls that libc does not wrap.</summary>
     [DllImport("libc", EntryPoint = "syscall")]
-    public static extern long Syscall(long number, long first, long second, long third);
+    internal static extern long Syscall(long number, long first, long second, long third);
 
     [DllImport("libc", EntryPoint = "syscall")]
     internal static extern long Syscall(long number, long count, uint[] values);

@@ -104,4 +104,20 @@ public static class LinuxFileSyscalls
     /// <summary>Creates an exception for the last failed system call, which was made on the given path.</summary>
     public static IOException CreateLastError(string path) =>
         new($"'{path}': {Marshal.GetLastPInvokeErrorMessage()}");
+
+    /// <summary>realpath(3). Returns null if the path cannot be resolved.</summary>
+    public static string? RealPath(string path) => Libc.RealPath(path, IntPtr.Zero);
+
+    /// <summary>flock(2). Returns 0 or errno.</summary>
+    public static int Lock(SafeHandle file, int operation) => GetError(Libc.Flock(file, operation));
+
+    /// <summary>mkdir(2). Returns 0 or errno.</summary>
+    public static int MakeFolder(string path, UnixFileMode mode) => GetError(Libc.MakeFolder(path, (int)mode));
+
+    /// <summary>access(2). Returns 0 or errno.</summary>
+    public static int CheckAccess(string path, int mode) => GetError(Libc.Access(path, mode));
+
+    /// <summary>Changes the owner and group of an open file. Returns 0 or errno.</summary>
+    public static int ChangeOwner(SafeHandle file, uint user, uint group) =>
+        GetError(Libc.ChangeOwner(file, "", user, group, Libc.EmptyPath));
 }

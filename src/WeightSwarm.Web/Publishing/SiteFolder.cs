@@ -28,7 +28,7 @@ internal sealed class SiteFolder : IDisposable
         using var located = SymlinkPathResolver.Open(path);
         _root = LinuxFileSyscalls.Open(LinuxFileSyscalls.GetProcPath(located), LinuxOpenFlags.Current.Folder, out _)
             ?? throw LinuxFileSyscalls.CreateLastError(path);
-        if (LinuxFileSyscalls.GetError(Libc.Flock(_root, LockOrFail)) == WouldBlock)
+        if (LinuxFileSyscalls.Lock(_root, LockOrFail) == WouldBlock)
         {
             _root.Dispose();
             throw new IOException($"another process is publishing to '{path}'; try again when it has finished");
@@ -168,7 +168,7 @@ internal sealed class SiteFolder : IDisposable
     {
         var segments = path.Split('/', 2);
         var entry = GetPath(parent, segments[0]);
-        var error = create ? LinuxFileSyscalls.GetError(Libc.MakeFolder(entry, (int)Mode0755))
+        var error = create ? LinuxFileSyscalls.MakeFolder(entry, Mode0755)
             : LinuxFileSyscalls.Exists;
         if (error is not (0 or LinuxFileSyscalls.Exists))
             throw new IOException($"cannot create '{path}': {LinuxFileSyscalls.Describe(error)}", error);

@@ -23,7 +23,7 @@ public static class RecoveryMetadataFiles
     /// </summary>
     public static IEnumerable<(string Name, byte[] Bytes)> Render(
         ModelContent content, ModelDiskLayout files, byte[]? torrent, byte[]? proof,
-        SignedCatalogueEntry? signed)
+        SignedCatalogueEntry? signedEntry)
     {
         yield return (Entry, RecordBodyCodec.MapEntry(content.Entry).ToByteArray());
         if (torrent is not null) yield return (Torrent, torrent);
@@ -32,17 +32,18 @@ public static class RecoveryMetadataFiles
         yield return (Layout, JoinLines(files.All.Select(file => FormatLayout(content.Metainfo, file))));
         yield return (Readme, Encoding.UTF8.GetBytes(RecoveryInstructions.DescribeModel(content)));
         if (proof is not null) yield return (Proof, proof);
-        if (signed is null) yield break;
-        yield return (Envelope, Redact(signed));
-        yield return (Network, signed.IsPrivate ? [] : JoinLines([signed.Network.ToString()]));
+        if (signedEntry is null) yield break;
+        yield return (Envelope, Redact(signedEntry));
+        yield return (Network, signedEntry.IsPrivate ? [] : JoinLines([signedEntry.Network.ToString()]));
     }
 
     // The id of a private network is its secret, and is the hash of the founder's public key. File modes would not
     // protect either on a disk that is lent, sold or formatted with FAT.
-    private static byte[] Redact(SignedCatalogueEntry signed)
+    private static byte[] Redact(SignedCatalogueEntry signedEntry)
     {
-        if (!signed.IsPrivate || signed.Record.Author.Hash != signed.Network.Hash) return signed.Record.Bytes.ToArray();
-        var envelope = V1.Envelope.Parser.ParseFrom(signed.Record.Bytes.Span);
+        if (!signedEntry.IsPrivate || signedEntry.Record.Author.Hash != signedEntry.Network.Hash)
+            return signedEntry.Record.Bytes.ToArray();
+        var envelope = V1.Envelope.Parser.ParseFrom(signedEntry.Record.Bytes.Span);
         envelope.Author = ByteString.Empty;
         return envelope.ToByteArray();
     }

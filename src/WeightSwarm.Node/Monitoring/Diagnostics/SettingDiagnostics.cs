@@ -28,11 +28,11 @@ public sealed class SettingDiagnostics(LiveSettings settings) : IDiagnosticSourc
     private static IEnumerable<Diagnostic> CheckSecrets(NodeSettings settings)
     {
         var secret = settings.Values.FirstOrDefault(each => each.Place.Source == SettingSource.File && each.IsSecret);
-        if (secret is null || Libc.RealPath(settings.Input.File, IntPtr.Zero) is not { } file
+        if (secret is null || LinuxFileSyscalls.RealPath(settings.Input.File) is not { } file
             || !SecretFiles.IsOpen(file)
             || !SymlinkPathResolver.ListParents(file).All(at => SecretFiles.IsOpen(at, UnixFileMode.OtherExecute)))
             yield break;
-        var (quoted, group) = (ShellQuoting.Quote(file), Libc.EffectiveGroup());
+        var (quoted, group) = (ShellQuoting.Quote(file), FileOwner.CurrentGroupId);
         var remedy = FileOwner.GetUserId(file) == FileOwner.CurrentUserId
             ? $"`{ContainerEnvironment.Sudo}chmod o= {quoted}`"
             : ContainerEnvironment.IsCurrent ? $"on the host, give the file group {group} and mode 640"

@@ -26,7 +26,7 @@ public sealed class ConfigFileEdit : IDisposable
             () => Directory.CreateDirectory(folder));
         _folder = LinuxFileSyscalls.Open(folder, 0, out _) ?? throw LinuxFileSyscalls.CreateLastError(folder);
         // The file itself cannot carry the lock, because it is replaced.
-        _ = Libc.Flock(_folder, ExclusiveLock);
+        _ = LinuxFileSyscalls.Lock(_folder, ExclusiveLock);
     }
 
     /// <summary>The setting that changes.</summary>
@@ -120,7 +120,7 @@ public sealed class ConfigFileEdit : IDisposable
             {
                 // The ACL includes the mode, and must not open the file to others even briefly.
                 var closed = acl.ConvertAll(entry => entry.Tag == PosixAcl.Other ? entry with { Rights = 0 } : entry);
-                if (Libc.ChangeOwner(file, "", user, group, Libc.EmptyPath) != 0
+                if (LinuxFileSyscalls.ChangeOwner(file, user, group) != 0
                     || acl.Count > 0 && !PosixAcl.TryWriteEntries(LinuxFileSyscalls.GetProcPath(file), closed))
                     throw CommandException.NotWritable($"the owner of {_path} cannot be kept: use sudo");
                 File.SetUnixFileMode(file, changeMode(mode));

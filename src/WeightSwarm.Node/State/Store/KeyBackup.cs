@@ -103,6 +103,6 @@ public static class KeyBackup
         file =>
         {
             // This fails on FAT, whose owner is a mount option.
-            if (owner is { } user) _ = Libc.ChangeOwner(file, "", user, FileOwner.SameGroup, Libc.EmptyPath);
+            if (owner is { } user) _ = LinuxFileSyscalls.ChangeOwner(file, user, FileOwner.SameGroup);
         });
 }

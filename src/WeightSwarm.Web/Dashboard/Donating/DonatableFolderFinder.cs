@@ -72,8 +72,9 @@ internal sealed class DonatableFolderFinder(DonationLedger ledger, StateFolder s
         var subfolder = Path.Combine(point, ServiceSandbox.Subfolder);
         // Anyone who can write to the disk could point a link at another folder.
         if (new FileInfo(subfolder).LinkTarget is not null) return null;
-        if (Directory.Exists(subfolder)) return Libc.Access(subfolder, CanWrite) == 0 ? subfolder : null;
-        if (Libc.Access(point, CanWrite) != 0) return null;
+        if (Directory.Exists(subfolder)) return LinuxFileSyscalls.CheckAccess(subfolder, CanWrite)
+            == 0 ? subfolder : null;
+        if (LinuxFileSyscalls.CheckAccess(point, CanWrite) != 0) return null;
         return DonationStructure.IsDonation(point)
             || Directory.EnumerateFileSystemEntries(point).All(entry => Path.GetFileName(entry) == "lost+found")
             ? point : subfolder;

@@ -3,6 +3,7 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Storage.Replicas.Donated;
 using WeightSwarm.Node.Storage.Replicas.Erasure;
+using WeightSwarm.Platform.Disks;
 using WeightSwarm.Tests.Core.Replication.Audits;
 using WeightSwarm.Tests.Node.State.Store;
 
@@ -74,7 +75,8 @@ public sealed class ModelDiskLayoutTests : IDisposable
         }
         File.WriteAllText(_folder.At("new", "secret.key"), "none of the model's");
 
-        DownloadedFileMover.Place(_folder.At("new"), _folder.At("save"), _model.Metainfo, Cut);
+        Disk.Of(_folder.At("new"))
+            .Run(() => DownloadedFileMover.Place(_folder.At("new"), _folder.At("save"), _model.Metainfo, Cut));
 
         Assert.All(Cut.All, file => Assert.Equal(GetBytes(file), File.ReadAllBytes(GetPath(file))));
         Assert.False(Directory.Exists(_folder.At("new")));

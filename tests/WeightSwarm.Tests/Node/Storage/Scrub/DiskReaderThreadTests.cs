@@ -1,5 +1,6 @@
 using System.Globalization;
 using WeightSwarm.Node.Storage.Scrub;
+using WeightSwarm.Platform.Disks;
 
 namespace WeightSwarm.Tests.Node.Storage.Scrub;
 

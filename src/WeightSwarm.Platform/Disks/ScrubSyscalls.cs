@@ -1,12 +1,11 @@
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
-using WeightSwarm.Platform.Disks;
 using WeightSwarm.Platform.Linux;
 
-namespace WeightSwarm.Node.Storage.Scrub;
+namespace WeightSwarm.Platform.Disks;
 
 /// <summary>Linux system calls for low-priority reads. See open(2) and ioprio_set(2).</summary>
-internal static class ScrubSyscalls
+public static class ScrubSyscalls
 {
     /// <summary>I/O priorities, in the encoding of ioprio_set(2).</summary>
     public const int IdleClass = 3 << 13, LowestBestEffort = 2 << 13 | 7;
