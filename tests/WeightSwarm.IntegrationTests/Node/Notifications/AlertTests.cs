@@ -13,7 +13,7 @@ public sealed class AlertTests
 {
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(90);
     private static readonly string _rules =
-        Path.GetFullPath(Path.Combine(GetSourceFolder(), "../../../deploy/alerts.yml"));
+        Path.GetFullPath(Path.Combine(GetSourceFolder(), "../../../../deploy/alerts.yml"));
 
     [Fact]
     public async Task Rules_PassPromtool()

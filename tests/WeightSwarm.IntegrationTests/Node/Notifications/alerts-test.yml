@@ -1,5 +1,5 @@
 # For promtool: each rule of deploy/alerts.yml fires when it should, and not before.
-rule_files: [../../../deploy/alerts.yml]
+rule_files: [../../../../deploy/alerts.yml]
 evaluation_interval: 5m
 tests:
   - interval: 1m
