@@ -136,7 +136,7 @@ public sealed class PublishedSitesHandler : IDisposable
         {
             try
             {
-                if (await site.CreateResolver().ResolveAsync(name, globs, cancellation) is var (entry, files))
+                if (await site.ResolveAsync(name, globs, cancellation) is var (entry, files))
                     matches.Add((site, entry, files));
             }
             catch (CommandException e) when (!IsForgery(e) && e.Code != ErrorCode.Ambiguous)
@@ -149,7 +149,10 @@ public sealed class PublishedSitesHandler : IDisposable
         foreach (var (site, error) in failures)
         {
             // A site that knows the name must not be overruled by another site's model.
-            if (models.IsEmpty || !site.Entries.Any(entry => entry.ModelId == models[0].ModelId)) throw error;
+            if (models.IsEmpty) throw error;
+            var untagged = MagnetLink.IsMagnetLink(name)
+                ? name : ModelReference.Parse(name).SplitTag().Reference.Format();
+            if ((await site.ResolveAsync(untagged, [], cancellation))?.Entry.ModelId != models[0].ModelId) throw error;
             _warn(error.Message);
         }
         if (models.IsEmpty) throw CreateNotFoundError(ErrorCode.NoSuchModel, name);

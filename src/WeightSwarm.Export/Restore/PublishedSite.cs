@@ -82,17 +82,42 @@ public sealed record PublishedSite(
             ? found.Entry.ModelId.ToString() : text;
     }
 
-    /// <summary>Resolves names against this site alone.</summary>
-    public ModelFileResolver CreateResolver() => new SiteResolver(this);
+    /// <summary>Resolves a name against this site alone; see <see cref="ModelFileResolver.ResolveAsync"/>.</summary>
+    public async Task<(CatalogueEntry Entry, ImmutableArray<FileGlob> Globs)?> ResolveAsync(
+        string name, ImmutableArray<FileGlob> globs, CancellationToken cancellation)
+    {
+        var resolver = new SiteResolver(this);
+        try
+        {
+            return await resolver.ResolveAsync(name, globs, cancellation);
+        }
+        catch (CommandException e) when (e.Code == ErrorCode.NoMetainfo && resolver.LastError is { } cause)
+        {
+            throw cause;
+        }
+    }
 
     private sealed class SiteResolver(PublishedSite site) : ModelFileResolver
     {
+        public CommandException? LastError { get; private set; }
+
         protected override ImmutableArray<CatalogueEntry> Find(string name) =>
             FindUntrusted(site.ResolveVersion1(name), site.Entries);
 
         protected override async Task<(IEnumerable<string>? Paths, string Problem)> ListFilesAsync(
-            CatalogueEntry entry, CancellationToken cancellation) =>
-            ((await site.Reader.ReadManifestAsync(entry, cancellation)).Files.Select(file => file.Path), "");
+            CatalogueEntry entry, CancellationToken cancellation)
+        {
+            try
+            {
+                return ((await site.Reader.ReadManifestAsync(entry, cancellation)).Files.Select(file => file.Path), "");
+            }
+            catch (CommandException e) when (e.Exit != CommandExitCode.VerificationFailed)
+            {
+                // Another entry may have the requested files.
+                LastError = e;
+                return (null, e.Message);
+            }
+        }
 
         protected override string SuggestFileList(CatalogueEntry entry) => "its page on the site lists its files";
 

@@ -55,8 +55,15 @@ public sealed partial class DownloadJobManager(
         await job.StopAsync(reason: null);
         // A lookup may have started its download just before it was cancelled.
         if (job.Download is { } download) await (job = download).StopAsync(reason: null);
-        await space.DiscardAsync(job.Stored);
-        Forget(job);
+        try
+        {
+            await space.DiscardAsync(job.Stored);
+        }
+        finally
+        {
+            // A job that stayed stored would resume after a restart, and publish its model.
+            Forget(job);
+        }
     }
 
     /// <summary>

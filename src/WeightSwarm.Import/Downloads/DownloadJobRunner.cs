@@ -86,13 +86,13 @@ public sealed class DownloadJobRunner(
             if (await scheduler.RunAsync(source, attempt, cancellation) is not { } request) return null;
             var result = await AddAsync(source, attempt, request, cancellation);
             foreach (var reservation in attempt.Reservations) reservation.Complete();
-            await space.CleanUpAsync(job.Stored, result.Entry.ModelId);
+            await TryCleanUpAsync(space.CleanUpAsync(job.Stored, result.Entry.ModelId));
             return result;
         }
         catch (CommandException e) when (e.Code is ErrorCode.DonationReturned
             or ErrorCode.NoSeeder or ErrorCode.Rejected)
         {
-            await space.DiscardAsync(job.Stored);
+            await TryCleanUpAsync(space.DiscardAsync(job.Stored));
             throw;
         }
         catch (CommandException e)
@@ -135,6 +135,18 @@ public sealed class DownloadJobRunner(
                 job.Progress.SetWaiting(e.Message);
             }
             await Task.Delay(space.RetryInterval, clock.Time, cancellation);
+        }
+    }
+
+    private static async Task TryCleanUpAsync(Task cleaning)
+    {
+        try
+        {
+            await cleaning;
+        }
+        catch (VolumeNotRespondingException)
+        {
+            // The job's result is already decided, and the hung disk is reported separately.
         }
     }
 }

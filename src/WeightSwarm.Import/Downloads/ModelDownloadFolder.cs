@@ -127,5 +127,9 @@ public sealed record ModelDownloadFolder(string Path)
         DiskFiles.CreateFolder(System.IO.Path.GetDirectoryName(System.IO.Path.Combine(Files, file))!);
     }
 
-    internal void Delete() => ScratchFiles.DeleteFolder(Path);
+    internal void Delete()
+    {
+        var donation = System.IO.Path.GetDirectoryName(System.IO.Path.GetDirectoryName(Path))!;
+        Disk.Of(donation).Guard(() => ScratchFiles.DeleteFolder(Path), Disk.NoLimit);
+    }
 }

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace WeightSwarm.Import.Follow;
 
 /// <summary>A rule, and what it has learnt about each repository. The JSON names are a stored format.</summary>
@@ -101,6 +103,7 @@ public sealed record FollowedRepository(ListedRepository Listed, long SeenMs, bo
     private const long RecentMs = 3 * 86_400_000;
 
     /// <summary>The name to show to users.</summary>
+    [JsonIgnore]
     public string Name => Listed.Site?.Label ?? Listed.Name;
 
     internal string Key => Listed.Key;

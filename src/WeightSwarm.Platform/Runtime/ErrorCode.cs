@@ -53,7 +53,7 @@ public enum ErrorCode
     BadModel,
     /// <summary>A name is malformed or too long.</summary>
     BadName,
-    /// <summary>A form's field is not a whole number.</summary>
+    /// <summary>A number is malformed, or does not apply.</summary>
     BadNumber,
     /// <summary>The origin's URL is malformed or not allowed.</summary>
     BadOrigin,
@@ -165,7 +165,7 @@ public enum ErrorCode
     IsCurator,
     /// <summary>The named member is this node.</summary>
     OwnNode,
-    /// <summary>Another node catalogued the model.</summary>
+    /// <summary>Another node catalogued the model, or the caller cannot read its files.</summary>
     NotYours,
     /// <summary>The curator's budget is too small.</summary>
     OverBudget,
@@ -271,7 +271,7 @@ public enum ErrorCode
     DonationReturned,
     /// <summary>The partial download has disappeared.</summary>
     DownloadGone,
-    /// <summary>No peer sent a magnet link's metadata.</summary>
+    /// <summary>No peer supplied the metadata.</summary>
     NoPeer,
     /// <summary>No seeder sent data in time.</summary>
     NoSeeder,
@@ -359,7 +359,7 @@ public enum ErrorCode
     NotThisPage,
     /// <summary>The password is set by a file.</summary>
     PasswordFromFile,
-    /// <summary>A preview is still being computed.</summary>
+    /// <summary>A lookup or preview did not finish in time.</summary>
     Timeout,
     /// <summary>The dashboard cannot serve the data now.</summary>
     Unavailable,

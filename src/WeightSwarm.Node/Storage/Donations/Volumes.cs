@@ -23,8 +23,8 @@ public sealed record VolumeInfo(long TotalBytes, long FreeBytes, ulong Device, s
 /// <summary>Reads the size, free space and capabilities of the volume that holds a folder. Thread-safe.</summary>
 public interface IVolumeInspector
 {
-    /// <summary>Returns a folder's volume; null if the folder is missing or the volume does not respond.</summary>
-    /// <exception cref="IOException">The process has no free file descriptor.</exception>
+    /// <summary>Returns a folder's volume; null if the folder is missing or its volume reports an error.</summary>
+    /// <exception cref="IOException">The process has no free file descriptor, or the disk hangs.</exception>
     VolumeInfo? GetVolume(string folder);
 
     /// <summary>Tests whether a folder supports sparse files by writing a small file to it.</summary>
@@ -49,7 +49,7 @@ public sealed class LinuxVolumeInspector : IVolumeInspector
             };
         }
         catch (Exception e) when (
-            Disk.IsError(e) && Disk.Classify(e) != DiskError.TooManyOpenFiles)
+            Disk.IsError(e) && Disk.Classify(e) is not (DiskError.TooManyOpenFiles or DiskError.NotResponding))
         {
             return null;
         }

@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Storage.Replicas;
 
 /// <summary>
 /// What other projects may ask of the storage layer, besides the single requests of <see cref="ReplicaWorkQueue"/>.
-/// Thread-safe, but not for the replica loop, which these operations wait for.
+/// Thread-safe, but not for the replica loop, which the asynchronous operations wait for.
 /// </summary>
 public interface IReplicaOperations
 {

@@ -57,6 +57,21 @@ public sealed class FetchWithoutJoiningTests(FetchFixture rig) : IClassFixture<F
     }
 
     [Fact]
+    public async Task SiteWhoseFileListIsMissing_IsNotOverruledByAnotherModel()
+    {
+        var (url, folder) = rig.Publish();
+        var impostor = rig.Load(Plain).Entry with { Model = Proved };
+        File.Delete(Path.Combine(folder, SiteLayout.GetPath(rig.Load(Proved).Entry.ModelId, SiteLayout.Manifest)));
+        // An Ollama tag needs no file list, so only the first site has to read one.
+        var other = rig.Publish(impostor with { Source = "ollama:org/proved:q4" }).Url;
+
+        var result = await rig.RunAsync("restore", $"{Proved}:q4", Target, "--from", url, other);
+
+        Assert.Contains("not-on-site", result.Output + result.Error, StringComparison.Ordinal);
+        Assert.False(Path.Exists(Target));
+    }
+
+    [Fact]
     public async Task RequestedCommit_IsNotAnsweredByAnAlias()
     {
         var commit = rig.Load(Proved).Entry.Revision;
