@@ -3,13 +3,13 @@ namespace WeightSwarm.Control.Replies;
 /// <summary>A model's place in the network.</summary>
 public enum ModelState
 {
-    /// <summary>It is in the catalogue.</summary>
+    /// <summary>The model is in the catalogue.</summary>
     Active,
 
-    /// <summary>It was removed from the catalogue.</summary>
+    /// <summary>The model was removed from the catalogue.</summary>
     Withdrawn,
 
-    /// <summary>It waits for a curator.</summary>
+    /// <summary>The model waits for a curator.</summary>
     Proposed,
 
     /// <summary>The network does not know it.</summary>
@@ -19,16 +19,16 @@ public enum ModelState
 /// <summary>The state of a download job.</summary>
 public enum JobState
 {
-    /// <summary>It is making progress.</summary>
+    /// <summary>The job is making progress.</summary>
     Running,
 
-    /// <summary>It continues once its reason for waiting has ended.</summary>
+    /// <summary>The job continues once its reason for waiting has ended.</summary>
     Waiting,
 
-    /// <summary>It has succeeded.</summary>
+    /// <summary>The job has succeeded.</summary>
     Done,
 
-    /// <summary>It has ended with an error.</summary>
+    /// <summary>The job has ended with an error.</summary>
     Failed,
 }
 
@@ -38,13 +38,13 @@ public enum OfferState
     /// <summary>The owner has not offered it.</summary>
     NotOffered,
 
-    /// <summary>It waits to be catalogued or proposed.</summary>
+    /// <summary>The model waits to be catalogued or proposed.</summary>
     Offered,
 
     /// <summary>The network does not accept it.</summary>
     Refused,
 
-    /// <summary>It is in the catalogue.</summary>
+    /// <summary>The model is in the catalogue.</summary>
     Catalogued,
 }
 
@@ -54,13 +54,13 @@ public enum DependencyState
     /// <summary>The network does not know it.</summary>
     None,
 
-    /// <summary>It waits for a curator.</summary>
+    /// <summary>The model waits for a curator.</summary>
     Proposed,
 
     /// <summary>This node is downloading it.</summary>
     Fetching,
 
-    /// <summary>It is catalogued, but only other nodes count its copies.</summary>
+    /// <summary>The model is catalogued, but only other nodes count its copies.</summary>
     Unwatched,
 
     /// <summary>Only some of its files are catalogued.</summary>
@@ -70,7 +70,7 @@ public enum DependencyState
 /// <summary>Whether a member's replicas count, as <c>members</c> and <c>peers</c> report it.</summary>
 public enum ReportedStanding
 {
-    /// <summary>They count.</summary>
+    /// <summary>The member's replicas count.</summary>
     Counted,
 
     /// <summary>Other members have not confirmed its location.</summary>
@@ -88,6 +88,6 @@ public enum ReportedStanding
     /// <summary>Its subnet has too many members.</summary>
     OverLimit,
 
-    /// <summary>It is not a member now.</summary>
+    /// <summary>The node is not a member now.</summary>
     Absent,
 }

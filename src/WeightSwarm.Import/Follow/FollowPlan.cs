@@ -10,7 +10,7 @@ public enum FollowStatus
 {
     /// <summary>The network has it.</summary>
     Preserved,
-    /// <summary>It is being checked or downloaded, or will be.</summary>
+    /// <summary>The repository is being checked or downloaded, or will be.</summary>
     Queued,
     /// <summary>The rule leaves it out.</summary>
     Skipped,
