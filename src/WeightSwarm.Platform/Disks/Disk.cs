@@ -164,10 +164,11 @@ public sealed class Disk
     public override string ToString() => Folder;
 
     /// <summary>Runs one file operation through the innermost known folder that contains its path.</summary>
-    internal static T Access<T>(string path, DiskAccess access, Func<T> operation)
+    internal static T Access<T>(string path, DiskAccess access, Func<T> operation, int? seconds = null)
     {
         if (FindContaining(path) is not { } disk) return operation();
-        return disk.Guard(RunHere, access is DiskAccess.Write or DiskAccess.Delete ? SlowSeconds : DefaultSeconds);
+        seconds ??= access is DiskAccess.Write or DiskAccess.Delete ? SlowSeconds : DefaultSeconds;
+        return disk.Guard(RunHere, seconds.Value);
 
         T RunHere()
         {
@@ -180,6 +181,17 @@ public sealed class Disk
     internal static void Access(string path, DiskAccess access, Action operation) =>
         Access(path, access, ToFunction(operation));
 
+    /// <summary>As <see cref="Access{T}"/>, without blocking the caller's thread.</summary>
+    internal static Task AccessAsync(string path, DiskAccess access, int seconds, Action operation) =>
+        FindContaining(path)?.RunAsync(() => Access(path, access, operation), seconds) ?? Task.Run(operation);
+
+    /// <summary>Closes a file, which blocks on a hung share. It is attempted even then, but not waited for.</summary>
+    internal static Task CloseAsync(string path, IDisposable file)
+    {
+        var closing = DiskWorkerPool.Start(ToFunction(file.Dispose)).Task;
+        return FindContaining(path)?.WaitAsync(closing, BackgroundSeconds) ?? closing;
+    }
+
     /// <summary>As <see cref="Access{T}"/>, for opening a file, whose later use needs the timeout too.</summary>
     internal static T Open<T>(string path, FileAccess access, Func<T> open)
     {
@@ -187,6 +199,12 @@ public sealed class Disk
             throw new InvalidOperationException($"{path} must be opened and used inside Disk.Run");
         return Access(path, access == FileAccess.Read ? DiskAccess.Read : DiskAccess.Write, open);
     }
+
+    internal static Func<bool> ToFunction(Action operation) => () =>
+    {
+        operation();
+        return true;
+    };
 
     private static Disk? FindContaining(string path)
     {
@@ -216,12 +234,6 @@ public sealed class Disk
             Interlocked.Increment(ref _changes);
         }
     }
-
-    private static Func<bool> ToFunction(Action operation) => () =>
-    {
-        operation();
-        return true;
-    };
 
     private async Task<T> FinishAsync<T>(Task<T> task, int seconds)
     {

@@ -177,6 +177,18 @@ public static class DiskFiles
         return stamp;
     }
 
+    /// <summary>
+    /// Runs code that reads one file within one timeout, in seconds. If the path is a link, the disk of its target is
+    /// the one that counts as hung.
+    /// </summary>
+    /// <exception cref="IOException">The path does not exist.</exception>
+    public static T Read<T>(string path, Func<T> read, int seconds = Disk.SlowSeconds) =>
+        Disk.Access(FollowLinks(path) ?? path, DiskAccess.Read, read, seconds);
+
+    /// <summary>As <see cref="Read{T}"/>, for repeated reads: the caller has followed the links.</summary>
+    public static void ReadResolved(string path, Action read) =>
+        Disk.Access(path, DiskAccess.Read, Disk.ToFunction(read), Disk.SlowSeconds);
+
     /// <summary>Opens a file, uses it and closes it, all within one timeout.</summary>
     public static void Use(string path, FileMode mode, FileAccess access, Action<SafeFileHandle> use) =>
         Disk.Access(path, access == FileAccess.Read ? DiskAccess.Read : DiskAccess.Write, () =>
