@@ -5,7 +5,7 @@ using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Scrub;
-using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Disks;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 using ManifestFile = WeightSwarm.Core.Content.Models.ManifestFile;
@@ -88,9 +88,21 @@ public sealed class CommitProofMapper(SwarmHandle swarm, CommitProofProvider pro
             if (bytesLeft < 0) yield break;
             // An empty file may not exist on disk.
             var bytes = file.File.Bytes == 0 ? []
-                : getPath(file.File) is { } path ? BoundedFileReader.TryRead(path, MaxFileBytes) : null;
+                : getPath(file.File) is { } path ? TryRead(path) : null;
             if (bytes is not null && ToStoredObject("blob", bytes) is var blob && blob.Id == file.Id)
                 yield return blob;
+        }
+    }
+
+    private static byte[]? TryRead(string path)
+    {
+        try
+        {
+            return DiskFiles.TryRead(path, MaxFileBytes);
+        }
+        catch (VolumeNotRespondingException)
+        {
+            return null;
         }
     }
 

@@ -7,6 +7,7 @@ using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Scrub;
+using WeightSwarm.Platform.Disks;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
@@ -72,11 +73,11 @@ internal sealed class LocateModelFilesHandler(
     {
         try
         {
-            return path is null ? "" : Posix.RealPath(path);
+            return path is null ? "" : DiskFiles.Read(path, () => Posix.RealPath(path));
         }
         catch (IOException)
         {
-            // Deleted since it was last checked.
+            // It was deleted, or its disk began to hang, since it was last checked.
             return "";
         }
     }

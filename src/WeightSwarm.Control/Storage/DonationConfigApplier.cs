@@ -3,6 +3,7 @@ using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Settings;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Platform.Disks;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
@@ -122,7 +123,7 @@ internal sealed partial class DonationConfigApplier(
             if (ledger.Find(path)?.Drain is not null) return;
             if (ledger.Find(path)?.QuotaBytes != bytes)
             {
-                if (path.Length > 0 && !Directory.Exists(path) && !MayCreate(path))
+                if (path.Length > 0 && !DiskFiles.FolderExists(path) && !MayCreate(path))
                     throw CommandException.Usage(
                         ErrorCode.NoFolder, $"the folder {path} does not exist: create it, or mount its disk");
                 await donations.DonateAsync(new DonateRequest { Bytes = (ulong)bytes, Path = path }, stopping);

@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
+using WeightSwarm.Platform.Disks;
 using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Node.Catalogue.Provenance;
@@ -48,15 +49,20 @@ internal static class GitCommitFileVerifier
         if (expected.Bytes == 0) return GitObject.ComputeId("blob", []);
         try
         {
+            return DiskFiles.Read(path, Compute, Disk.BackgroundSeconds);
+        }
+        catch (Exception e) when (Disk.IsError(e))
+        {
+            return null;
+        }
+
+        string? Compute()
+        {
             using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
             if (file.Length != expected.Bytes) return null;
             // Local corruption is no evidence against the commit.
             if (!isHashed && FileHasher.Compute(file.SafeFileHandle, expected.Bytes) != expected.Sha256) return null;
             return GitObject.ComputeBlobId(file, expected.Bytes);
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            return null;
         }
     }
 }
