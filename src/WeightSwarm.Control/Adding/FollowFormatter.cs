@@ -1,3 +1,4 @@
+using WeightSwarm.Control.Replies;
 using WeightSwarm.Import.Follow;
 using WeightSwarm.V1;
 
@@ -42,6 +43,6 @@ public static class FollowFormatter
 
     /// <summary>Returns a repository's state with its reason.</summary>
     public static string FormatState(FollowedModelInfo model) =>
-        (model.Code == FollowCodes.Downloading ? model.Code : model.State)
+        (model.GetCode() == FollowCode.Downloading ? model.Code : model.State)
         + (model.Reason.Length > 0 ? $": {model.Reason}" : "");
 }

@@ -78,9 +78,9 @@ public sealed class FollowHandler(
             await report(follower.WaitReason is { Length: > 0 } reason ? reason : follower.Plan switch
             {
                 null => $"listing {follower.Rule.Source}",
-                var plan when plan[FollowCodes.Unchecked].Count() is > 0 and var left =>
+                var plan when plan[FollowCode.Unchecked].Count() is > 0 and var left =>
                     $"inspecting repositories, {left} left",
-                var plan => plan[FollowCodes.Downloading].FirstOrDefault(one => one.Reason.Length > 0)?.Reason
+                var plan => plan[FollowCode.Downloading].FirstOrDefault(one => one.Reason.Length > 0)?.Reason
                     ?? (downloads.IsPaused ? "this node is paused; see `weightswarm status`"
                         : $"adding models, {plan[FollowStatus.Queued].Count()} left"),
             });
@@ -111,7 +111,7 @@ public sealed class FollowHandler(
                 $"each copy needs its own node, and there {(others == 1 ? "is" : "are")} " +
                 $"{Plural.Format(others, "other donor")}, so this node keeps every model, and stops when it is full" +
                 (others < 2 ? "" : $"; with --copies {others} it can hand models over"));
-        if (draft.Plan![FollowCodes.NoRoom].Select(one => one.Bytes).ToList() is [_, ..] large)
+        if (draft.Plan![FollowCode.NoRoom].Select(one => one.Bytes).ToList() is [_, ..] large)
             reply.Notes.Add(
                 $"{Plural.Format(large.Count, "more model")}, {ByteSize.Format(large.Sum())}, would be added if this " +
                 $"node had {ByteSize.Format(large.Max())} of donated space for downloads");
@@ -170,7 +170,7 @@ public sealed class FollowHandler(
     {
         Name = decision.Repository.Name,
         State = decision.Status.ToName(),
-        Code = decision.Code,
+        Code = decision.Code?.ToName() ?? "",
         Reason = decision.Reason,
         Bytes = (ulong)decision.Bytes,
     };

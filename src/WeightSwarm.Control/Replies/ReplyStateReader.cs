@@ -44,6 +44,9 @@ public static class ReplyStateReader
     /// <inheritdoc cref="FollowStatus"/>
     public static FollowStatus? GetState(this FollowedModelInfo reply) => EnumNames.Parse<FollowStatus>(reply.State);
 
+    /// <inheritdoc cref="FollowCode"/>
+    public static FollowCode? GetCode(this FollowedModelInfo reply) => EnumNames.Parse<FollowCode>(reply.Code);
+
     /// <inheritdoc cref="FileVerificationStatus"/>
     public static FileVerificationStatus? GetState(this RestoredFile reply) =>
         EnumNames.Parse<FileVerificationStatus>(reply.State);

@@ -31,7 +31,7 @@ public sealed class CommitInspector(ModelContentProvider contents, SwarmHandle s
             .ReadFilesAsync(listed.Name, listed.Commit, cancellation);
         var model = new HuggingFaceModel(listed.Name, listed.Commit, [], "", listed.IsGated, files);
         if (!files.Any(file => ReleaseFiles.IsWeights(file.Path, file.Bytes)))
-            return (model.Bytes, new(FollowCodes.Incomplete, "has no weights yet"));
+            return (model.Bytes, new(FollowCode.Incomplete, "has no weights yet"));
         model = HuggingFaceAddPlan.Create(new(listed.Name, new AddOptions()), target, model).Model;
 
         var awaited = ReleaseFiles.FindExpectedFile([.. files.Select(file => file.Path)]);
@@ -47,12 +47,12 @@ public sealed class CommitInspector(ModelContentProvider contents, SwarmHandle s
         }
         var missing = await new HuggingFaceModelInspector(client, target, model).DescribeMissingAsync(cancellation);
         if (missing.FirstOrDefault() is { } first)
-            return (model.Bytes, new(FollowCodes.Incomplete, $"not completely uploaded; {PlainText.Sanitise(first)}"));
+            return (model.Bytes, new(FollowCode.Incomplete, $"not completely uploaded; {PlainText.Sanitise(first)}"));
         var settledMs = Math.Min(repository.SeenMs, listed.ModifiedMs > 0 ? listed.ModifiedMs : long.MaxValue)
             + UploadPauseMs;
         return settledMs > clock.Now.UnixMs && awaited is not null
-            ? (model.Bytes, new(FollowCodes.Incomplete, $"waiting up to an hour for its {awaited}", settledMs))
-            : (model.Bytes, new(FollowCodes.Ready));
+            ? (model.Bytes, new(FollowCode.Incomplete, $"waiting up to an hour for its {awaited}", settledMs))
+            : (model.Bytes, new(FollowCode.Ready));
     }
 
     /// <summary>Whether a set of shards mixes old and new files, as it does while it is being uploaded again.</summary>
@@ -68,7 +68,7 @@ public sealed class CommitInspector(ModelContentProvider contents, SwarmHandle s
     {
         var origin = OriginUrl.Parse(target.Hub.GetFilesUrl(model.Name, model.Commit), out var fault)
             ?? throw CommandException.Usage(ErrorCode.BadHub, $"the URL of its files {fault}");
-        var verdict = new FollowVerdict(FollowCodes.Unchanged, "only its documentation has changed");
+        var verdict = new FollowVerdict(FollowCode.Unchanged, "only its documentation has changed");
         foreach (var file in model.Files)
         {
             var isWeights = ReleaseFiles.IsWeights(file.Path, file.Bytes);
@@ -80,7 +80,7 @@ public sealed class CommitInspector(ModelContentProvider contents, SwarmHandle s
             if (isWeights || old is null && ReleaseFiles.IsLoaderFile(file.Path)
                 || addedMs + MinorChangeMs <= clock.Now.UnixMs) return null;
             verdict = new(
-                FollowCodes.Unchanged, "the same weights; other changes are added every 90 days",
+                FollowCode.Unchanged, "the same weights; other changes are added every 90 days",
                 addedMs + MinorChangeMs);
         }
         return verdict;

@@ -41,27 +41,27 @@ internal sealed class FollowDiagnostics(FollowStore store, FollowLoop loop) : ID
                     ? "Add the models again" : $"Once this node is a curator here, resume it with `{rule.Command}`");
         const string Retry = "Fix the cause and retry with `weightswarm follow --now`";
         if (follower.Failures >= MinFailures) return Create($"keeps failing: {follower.Error}", Retry);
-        if (plan[FollowCodes.Missing].ToList() is [_, ..] missing)
+        if (plan[FollowCode.Missing].ToList() is [_, ..] missing)
             return Create(
                 $"has lost the catalogue entries of {FormatNames(missing)}",
                 "If they do not return from other nodes, add them again with `weightswarm follow --now`");
-        var failed = plan[FollowCodes.Failed].Where(one => one.Repository.Failures >= MinFailures).ToList();
+        var failed = plan[FollowCode.Failed].Where(one => one.Repository.Failures >= MinFailures).ToList();
         return failed.Count > 0 ? Create($"keeps failing for {FormatNames(failed)}: {failed[0].Reason}", Retry) : null;
     }
 
     private static Diagnostic? CheckLimits(FollowRule rule, FollowPlan plan, DiagnosticSnapshot? snapshot)
     {
-        var skipped = new[] { FollowCodes.Budget, FollowCodes.CuratorBudget, FollowCodes.NoRoom }
+        var skipped = new[] { FollowCode.Budget, FollowCode.CuratorBudget, FollowCode.NoRoom }
             .Select(code => plan[code].ToList()).FirstOrDefault(models => models.Count > 0);
         if (skipped is null || rule.IsOnce || plan.Suspension.Length > 0) return null;
         var bytes = skipped.Sum(one => one.Bytes);
-        var needed = bytes + plan[FollowCodes.Ready].Concat(plan[FollowCodes.NoSeeder]).Sum(one => one.Bytes);
+        var needed = bytes + plan[FollowCode.Ready].Concat(plan[FollowCode.NoSeeder]).Sum(one => one.Bytes);
         var (cause, remedy) = skipped[0].Code switch
         {
-            FollowCodes.Budget => (
+            FollowCode.Budget => (
                 $"has used its budget of {ByteSize.Format(rule.BudgetBytes)}",
                 $"Raise it with `{rule.Command} --budget {RoundUp(plan.UsedBytes + needed)}`"),
-            FollowCodes.CuratorBudget => (
+            FollowCode.CuratorBudget => (
                 "has used this curator's budget",
                 $"Ask the founder to raise the budget of {snapshot?.Self.ShortId} by {RoundUp(bytes)}; " +
                 "`weightswarm network curator list` shows it"),

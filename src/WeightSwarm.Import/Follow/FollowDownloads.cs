@@ -53,7 +53,7 @@ public sealed class FollowDownloads(
         using var planning = await planner.Lock.EnterAsync(cancellation);
         var context = await planner.PlanAsync([follower], cancellation);
         if (!store.All.Contains(follower) || follower.Plan!.Suspension.Length > 0
-            || !follower.Plan[FollowCodes.Ready].Any(one => one.Repository.Listed == repository.Listed)) return;
+            || !follower.Plan[FollowCode.Ready].Any(one => one.Repository.Listed == repository.Listed)) return;
         // The budget is charged first, so that a crash cannot lose the charge.
         if (!context.Lost.Contains(repository.Key)
             && follower.State.Repositories.GetValueOrDefault(repository.Key)?.ChargedBytes != plan.Job.Bytes)
@@ -79,7 +79,7 @@ public sealed class FollowDownloads(
         store.Flush();
         old.ForEach(jobs.Forget);
         foreach (var round in store.All.Where(one => one.Rule.IsOnce && !one.Plan![FollowStatus.Queued].Any()))
-            if (round == reported || !round.Plan![FollowCodes.Failed].Any())
+            if (round == reported || !round.Plan![FollowCode.Failed].Any())
                 store.Remove(round);
         UpdateHeadroom();
     }

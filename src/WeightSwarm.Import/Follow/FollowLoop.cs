@@ -53,7 +53,7 @@ internal sealed class FollowLoop(
             if (due.Count > 0) StartWorker(rules.Key, "check", () => CheckAsync(due, stopping));
             foreach (var trigger in new[] { AddTrigger.NewRelease, AddTrigger.Backfill })
                 if (SelectNext(rules, trigger) is ({ } follower, { } next))
-                    StartWorker(rules.Key, $"{trigger}", () => next.Code == FollowCodes.Unchecked
+                    StartWorker(rules.Key, $"{trigger}", () => next.Code == FollowCode.Unchecked
                         ? reader.InspectAsync(follower, next.Repository, context, stopping)
                         : reader.LookUpAsync(
                             follower, next.Repository,
@@ -74,7 +74,7 @@ internal sealed class FollowLoop(
         // While a server is down, each attempt would only postpone another repository.
         return rules.Where(follower => follower.Failures == 0 || follower.Rule.IsOnce)
             .Select(one => (one, Next: one.Plan!.FindNext(trigger == AddTrigger.NewRelease, mayDownload)))
-            .Where(one => one.Next is not null).OrderBy(one => one.Next!.Code != FollowCodes.Ready)
+            .Where(one => one.Next is not null).OrderBy(one => one.Next!.Code != FollowCode.Ready)
             .ThenBy(one => one.Next!.Repository.GetRank(Clock.Now.UnixMs)).FirstOrDefault();
     }
 

@@ -16,8 +16,8 @@ public enum FollowStatus
     Skipped,
 }
 
-/// <summary>The decision about one repository. The code is a stable name for the reason; both may be empty.</summary>
-public sealed record FollowDecision(FollowedRepository Repository, FollowStatus Status, string Code, string Reason)
+/// <summary>The decision about one repository. If it needs no reason, that is empty and the code is null.</summary>
+public sealed record FollowDecision(FollowedRepository Repository, FollowStatus Status, FollowCode? Code, string Reason)
 {
     /// <summary>0 if unknown.</summary>
     public long Bytes { get; init; } = Repository.Bytes;
@@ -63,27 +63,27 @@ public sealed class FollowPlan
     /// <summary>The decisions with a status.</summary>
     public IEnumerable<FollowDecision> this[FollowStatus status] => Decisions.Where(one => one.Status == status);
 
-    /// <summary>The decisions with one of the <see cref="FollowCodes"/>.</summary>
-    public IEnumerable<FollowDecision> this[string code] => Decisions.Where(one => one.Code == code);
+    /// <summary>The decisions with a code.</summary>
+    public IEnumerable<FollowDecision> this[FollowCode code] => Decisions.Where(one => one.Code == code);
 
     /// <summary>
     /// Whether a running download may continue. A catalogue that is still arriving is no reason to stop.
     /// </summary>
     internal bool Wants(string key) => Decisions.Any(
-        one => one.Repository.Key == key && (one.Status != FollowStatus.Skipped || one.Code == FollowCodes.Missing));
+        one => one.Repository.Key == key && (one.Status != FollowStatus.Skipped || one.Code == FollowCode.Missing));
 
     /// <summary>Returns the next repository to inspect or to download; null if there is none.</summary>
     internal FollowDecision? FindNext(bool isNew, bool mayDownload)
     {
         if (_rule.Site is not null && _site is null) return null;
         // Each attempt without a seeder takes minutes, so the retries could otherwise use all the time.
-        FollowDecision? First(string code) => this[code].Where(one => one.Repository.IsNew == isNew)
+        FollowDecision? First(FollowCode code) => this[code].Where(one => one.Repository.IsNew == isNew)
             .MinBy(one => _site is null ? 0 : one.Repository.Failures);
 
-        var ready = mayDownload ? First(FollowCodes.Ready) : null;
+        var ready = mayDownload ? First(FollowCode.Ready) : null;
         // The backfill cannot be ordered until every size is known.
         return Suspension.Length > 0 ? null
-            : isNew ? ready ?? First(FollowCodes.Unchecked) : First(FollowCodes.Unchecked) ?? ready;
+            : isNew ? ready ?? First(FollowCode.Unchecked) : First(FollowCode.Unchecked) ?? ready;
     }
 
     private long GetUsedBytes(FollowedRepository repository)
@@ -104,8 +104,9 @@ public sealed class FollowPlan
             (repository.Listed, repository.Verdict?.UntilMs > _context.NowMs ? repository.Verdict : null);
         var revisions = _context.Models[listed.Key];
         var latest = revisions.MaxBy(model => model.AddedMs)?.Entry;
-        FollowDecision Queue(string code, string reason = "") => new(repository, FollowStatus.Queued, code, reason);
-        FollowDecision Keep(string code, string reason) =>
+        FollowDecision Queue(FollowCode code, string reason = "") =>
+            new(repository, FollowStatus.Queued, code, reason);
+        FollowDecision Keep(FollowCode? code, string reason) =>
             new(repository, FollowStatus.Preserved, code, reason) { Bytes = latest?.Bytes ?? repository.Bytes };
         FollowDecision Skip(FollowVerdict why) => new(
             repository, FollowStatus.Skipped, why.Code,
@@ -115,33 +116,33 @@ public sealed class FollowPlan
         var isLost = _context.Lost.Contains(listed.Key);
         if (!isLost && revisions.Any(model => listed.Site is not null ||
             model.Entry.Revision == listed.Commit && model.Entry.Completeness == ModelFileSetCompleteness.Commit))
-            return repository.IsGone ? Keep("gone", "no longer listed") : Keep("", "");
+            return repository.IsGone ? Keep(FollowCode.Gone, "no longer listed") : Keep(null, "");
         if (!isLost && (repository.WasWithdrawn || _context.IsWithdrawn(listed)))
-            return Skip(new("withdrawn", "withdrawn from the catalogue"));
+            return Skip(new(FollowCode.Withdrawn, "withdrawn from the catalogue"));
         if (repository.WasCatalogued && latest is null)
-            return Skip(new(FollowCodes.Missing, "was catalogued earlier, but this node has no entry for it now"));
-        if (repository is { IsGone: true, Verdict.Code: FollowCodes.Unchanged })
-            return Keep("gone", "no longer listed");
-        if (verdict?.Code == FollowCodes.Unchanged) return Keep(verdict.Code, verdict.Reason);
+            return Skip(new(FollowCode.Missing, "was catalogued earlier, but this node has no entry for it now"));
+        if (repository is { IsGone: true, Verdict.Code: FollowCode.Unchanged })
+            return Keep(FollowCode.Gone, "no longer listed");
+        if (verdict?.Code == FollowCode.Unchanged) return Keep(verdict.Code, verdict.Reason);
         if (FindObstacle(repository) is { } obstacle) return Skip(obstacle);
         // This includes an earlier commit, with which the current one can be compared only once it is catalogued.
         if (_context.Jobs[listed.Key].FirstOrDefault(job => !job.IsFinished) is { } running)
-            return Queue(FollowCodes.Downloading, running.WaitReason);
-        if (repository.IsGone || listed.Commit.Length == 0) return Skip(new("gone", "no longer available"));
+            return Queue(FollowCode.Downloading, running.WaitReason);
+        if (repository.IsGone || listed.Commit.Length == 0) return Skip(new(FollowCode.Gone, "no longer available"));
         if (listed.IsGated && !_hasToken)
-            return Skip(new("gated", "gated: if its terms allow redistribution, set HF_TOKEN and run " +
+            return Skip(new(FollowCode.Gated, "gated: if its terms allow redistribution, set HF_TOKEN and run " +
                 $"`weightswarm add {ShellQuoting.Quote(listed.Name)}" +
                 (_rule.Hub == $"{HuggingFaceServerUrl.Public}" ? "`" : $" --hub {ShellQuoting.Quote(_rule.Hub)}`")));
-        if (listed.Site is not null) verdict ??= new(FollowCodes.Ready, isLost ? "this network has lost it" : "");
+        if (listed.Site is not null) verdict ??= new(FollowCode.Ready, isLost ? "this network has lost it" : "");
         var isStarted = _context.Jobs[listed.Key].Any(IsStalled);
-        return verdict?.Code switch
+        if (verdict is null) return Queue(FollowCode.Unchecked);
+        return verdict.Code switch
         {
-            null => Queue(FollowCodes.Unchecked),
-            FollowCodes.Ready when !isStarted && repository.Bytes > _context.LargestDownloadBytes => Skip(new(
-                FollowCodes.NoRoom,
+            FollowCode.Ready when !isStarted && repository.Bytes > _context.LargestDownloadBytes => Skip(new(
+                FollowCode.NoRoom,
                 $"larger than the {ByteSize.Format(_context.LargestDownloadBytes)} of donated space that this node " +
                 "can use for a download")),
-            FollowCodes.Ready or FollowCodes.NoSeeder => Queue(verdict.Code, verdict.Reason),
+            FollowCode.Ready or FollowCode.NoSeeder => Queue(verdict.Code.Value, verdict.Reason),
             _ => Skip(verdict),
         };
     }
@@ -151,20 +152,22 @@ public sealed class FollowPlan
     {
         var (name, commit, licence, _, likes, _, _) = repository.Listed;
         if (_rule.Exclude.FirstOrDefault(pattern => FollowRule.Matches(pattern, name)) is { } excluded)
-            return new("excluded", $"matches --exclude {excluded}");
+            return new(FollowCode.Excluded, $"matches --exclude {excluded}");
         if (!name.StartsWith(_context.Scope ?? "", StringComparison.Ordinal))
-            return new("scope", $"outside this curator's scope, {_context.Scope}");
+            return new(FollowCode.Scope, $"outside this curator's scope, {_context.Scope}");
         if (commit.Length > 0 && !_rule.Accepts(licence))
-            return new("licence", licence.Length == 0
+            return new(FollowCode.Licence, licence.Length == 0
                 ? "no recognised licence" : $"the licence {licence} is not accepted; see --licence");
-        if (likes < _rule.MinLikes) return new("likes", $"fewer than {Plural.Format(_rule.MinLikes, "like")}");
+        if (likes < _rule.MinLikes)
+            return new(FollowCode.Likes, $"fewer than {Plural.Format(_rule.MinLikes, "like")}");
         if (_rule.MaxModelBytes > 0 && repository.Bytes > _rule.MaxModelBytes)
-            return new("size", $"larger than --max-size {ByteSize.Format(_rule.MaxModelBytes)}");
+            return new(FollowCode.Size, $"larger than --max-size {ByteSize.Format(_rule.MaxModelBytes)}");
         if (_context.Declines.IsEmpty) return null;
         var attributes = _site?.Models.GetValueOrDefault(commit) is { } model
             ? new ModelFilterAttributes(model.Entry) : new ModelFilterAttributes(name, licence, repository.Bytes);
         return _context.Declines.FindMatchingRule(attributes) is { } rule
-            ? new("declined", $"this node declines it ({rule.Describe()}); see `weightswarm declined`") : null;
+            ? new(FollowCode.Declined, $"this node declines it ({rule.Describe()}); see `weightswarm declined`")
+            : null;
     }
 
     private IEnumerable<FollowDecision> ApplyBudgets(IEnumerable<FollowDecision> decisions)
@@ -174,16 +177,16 @@ public sealed class FollowPlan
         {
             var bytes = queuedBytes + decision.Bytes;
             // A model keeps its share while its seeders sleep. A repair adds nothing to the catalogue.
-            if (decision.Code is not (FollowCodes.Ready or FollowCodes.NoSeeder)
+            if (decision.Code is not (FollowCode.Ready or FollowCode.NoSeeder)
                 || decision.Repository.ChargedBytes > 0 && _context.Jobs[decision.Repository.Key].Any(IsStalled)
                 || _context.Lost.Contains(decision.Repository.Key)) yield return decision;
             else if (_rule.BudgetBytes > 0 && bytes > _rule.BudgetBytes - UsedBytes)
                 yield return new(
-                    decision.Repository, FollowStatus.Skipped, FollowCodes.Budget,
+                    decision.Repository, FollowStatus.Skipped, FollowCode.Budget,
                     $"does not fit in --budget {ByteSize.Format(_rule.BudgetBytes)}");
             else if (bytes > _context.CuratorBytes)
                 yield return new(
-                    decision.Repository, FollowStatus.Skipped, FollowCodes.CuratorBudget,
+                    decision.Repository, FollowStatus.Skipped, FollowCode.CuratorBudget,
                     "does not fit in this curator's budget");
             else
             {

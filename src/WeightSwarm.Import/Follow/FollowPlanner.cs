@@ -19,7 +19,7 @@ public sealed class FollowPlanner(
     private const int MaxSeederWaits = 30;
 
     private static readonly FollowVerdict _cancelled =
-        new(FollowCodes.Cancelled, "its download was cancelled; to retry: `weightswarm follow --now`");
+        new(FollowCode.Cancelled, "its download was cancelled; to retry: `weightswarm follow --now`");
 
     /// <summary>Held while planning and acting on the plan, so that a budget cannot be spent twice.</summary>
     internal AsyncLock Lock { get; } = new();
@@ -61,12 +61,12 @@ public sealed class FollowPlanner(
         {
             Failures = repository.Failures + 1,
             Verdict = error.Code == ErrorCode.NetworkChanged ? null
-                : error.Code == ErrorCode.Rejected ? new(FollowCodes.Rejected, reason)
+                : error.Code == ErrorCode.Rejected ? new(FollowCode.Rejected, reason)
                 : error.Code is ErrorCode.NoSeeder or ErrorCode.SeederLeft or ErrorCode.NotOnSite
-                    && repository.Failures < MaxSeederWaits ? new(FollowCodes.NoSeeder, reason, retryMs)
-                : error.Code == ErrorCode.IncompleteUpload ? new(FollowCodes.Incomplete, reason)
-                : IsFaultOfCommit(error.Exit, error.Code) ? new("unsuitable", reason)
-                : new(FollowCodes.Failed, reason, retryMs),
+                    && repository.Failures < MaxSeederWaits ? new(FollowCode.NoSeeder, reason, retryMs)
+                : error.Code == ErrorCode.IncompleteUpload ? new(FollowCode.Incomplete, reason)
+                : IsFaultOfCommit(error.Exit, error.Code) ? new(FollowCode.Unsuitable, reason)
+                : new(FollowCode.Failed, reason, retryMs),
         };
     }
 
@@ -74,8 +74,8 @@ public sealed class FollowPlanner(
     {
         var revisions = context.Models[repository.Key].Count();
         // The verdict came from a comparison with the catalogued revisions.
-        var isStale = repository.Verdict?.Code == FollowCodes.Ready && revisions != repository.Revisions
-            || repository.Verdict?.Code == FollowCodes.Unchanged && revisions < repository.Revisions;
+        var isStale = repository.Verdict?.Code == FollowCode.Ready && revisions != repository.Revisions
+            || repository.Verdict?.Code == FollowCode.Unchanged && revisions < repository.Revisions;
         var all = context.Jobs[repository.Key].Select(one => one.Stored);
         var job = all.FirstOrDefault(one => one is { IsFollowed: true, EndedMs: 0 })
             ?? all.LastOrDefault(one => one.Revision == repository.JobRevision);
@@ -97,9 +97,9 @@ public sealed class FollowPlanner(
             return updated with
             {
                 Failures = 0,
-                Verdict = new(FollowCodes.Unchanged, UntilMs: context.NowMs + swarm.Timings.FollowMs),
+                Verdict = new(FollowCode.Unchanged, untilMs: context.NowMs + swarm.Timings.FollowMs),
             };
-        return job.Exit == 0 ? updated with { Verdict = new(FollowCodes.Unchanged, "its files are catalogued") }
+        return job.Exit == 0 ? updated with { Verdict = new(FollowCode.Unchanged, "its files are catalogued") }
             : Fail(updated, job.GetError());
     }
 

@@ -39,7 +39,7 @@ public sealed partial class FollowReader(
             var download = follower.Rule.Site is not null ? await site.PlanAsync(follower, repository, cancellation)
                 : await hub.PlanAsync(follower, repository, () => CheckAsync(follower, cancellation), cancellation);
             if (download is not null) await start(download);
-            else follower.Update(repository, now => now with { Verdict = new(FollowCodes.Unchanged) });
+            else follower.Update(repository, now => now with { Verdict = new(FollowCode.Unchanged) });
         });
 
     private async Task AttemptAsync(Follower follower, FollowedRepository repository, Func<Task> work)

@@ -99,7 +99,7 @@ public sealed class FollowService(
     {
         if (await reader.CheckAsync(draft, cancellation) is { } error) throw error;
         var context = await planner.RefreshAsync([draft], cancellation);
-        foreach (var next in draft.Plan![FollowCodes.Unchecked])
+        foreach (var next in draft.Plan![FollowCode.Unchecked])
         {
             await reader.InspectAsync(draft, next.Repository, context, cancellation);
             context = await planner.RefreshAsync([draft], cancellation);
@@ -152,6 +152,6 @@ public sealed class FollowService(
     }
 
     private static FollowedRepository Retry(FollowedRepository repository) =>
-        repository.Verdict?.Code is FollowCodes.Failed or FollowCodes.Cancelled or FollowCodes.NoSeeder
-            or FollowCodes.Rejected ? repository with { Verdict = null } : repository;
+        repository.Verdict?.Code is FollowCode.Failed or FollowCode.Cancelled or FollowCode.NoSeeder
+            or FollowCode.Rejected ? repository with { Verdict = null } : repository;
 }

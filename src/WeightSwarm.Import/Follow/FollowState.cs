@@ -23,7 +23,7 @@ public sealed record FollowState(
 
     /// <summary>Takes over the results of a preview for the commits that have not been inspected here.</summary>
     internal FollowState WithInspections(FollowState preview) => Change(own => own.Verdict is null
-        && preview.Repositories.GetValueOrDefault(own.Key) is { Verdict.Code: FollowCodes.Ready } other
+        && preview.Repositories.GetValueOrDefault(own.Key) is { Verdict.Code: FollowCode.Ready } other
         && (other.Listed.Commit, other.Revisions) == (own.Listed.Commit, own.Revisions)
             ? own with { Bytes = other.Bytes, Verdict = other.Verdict } : own);
 
@@ -62,10 +62,10 @@ public sealed record FollowState(
             return known.Listed.Commit == listed.Commit ? merged : merged with
             {
                 SeenMs = nowMs,
-                IsNew = merged.IsNew || known.WasCatalogued || known.Verdict?.Code == FollowCodes.Incomplete,
+                IsNew = merged.IsNew || known.WasCatalogued || known.Verdict?.Code == FollowCode.Incomplete,
                 Bytes = 0,
                 Failures = 0,
-                Verdict = known.Verdict?.Code == FollowCodes.Cancelled ? known.Verdict : null,
+                Verdict = known.Verdict?.Code == FollowCode.Cancelled ? known.Verdict : null,
             };
         }
     }
@@ -144,16 +144,69 @@ public sealed record FollowedRepository(ListedRepository Listed, long SeenMs, bo
 }
 
 /// <summary>
-/// One of the <see cref="FollowCodes"/>, and its reason. At the Unix time, the commit is inspected again.
+/// A <see cref="FollowCode"/> by name, so that one from a newer version is kept, and its reason. At the time in Unix
+/// milliseconds, the commit is inspected again.
 /// </summary>
-public sealed record FollowVerdict(string Code, string Reason = "", long UntilMs = long.MaxValue);
-
-/// <summary>The codes that affect scheduling. They are stored, and appear in JSON output.</summary>
-public static class FollowCodes
+[method: JsonConstructor]
+public sealed record FollowVerdict(
+    [property: JsonPropertyName("Code")] string CodeName, string Reason = "", long UntilMs = long.MaxValue)
 {
-    /// <summary>The names, as rules store them and scripts see them.</summary>
-    public const string Unchecked = "unchecked", Ready = "ready", Downloading = "downloading", Unchanged = "unchanged",
-        Incomplete = "incomplete", Failed = "failed", Cancelled = "cancelled", Budget = "budget",
-        CuratorBudget = "curator-budget", NoRoom = "no-room", Missing = "missing",
-        NoSeeder = "no-seeder", Rejected = "rejected";
+    internal FollowVerdict(FollowCode code, string reason = "", long untilMs = long.MaxValue)
+        : this(code.ToName(), reason, untilMs)
+    {
+    }
+
+    /// <summary>Null if this version does not know the name.</summary>
+    internal FollowCode? Code => EnumNames.Parse<FollowCode>(CodeName);
+}
+
+/// <summary>Why a repository has its <see cref="FollowStatus"/>. The names are stored, and appear in JSON.</summary>
+public enum FollowCode
+{
+    /// <summary>The commit has not been inspected.</summary>
+    Unchecked,
+    /// <summary>The commit can be downloaded.</summary>
+    Ready,
+    /// <summary>A job is downloading it.</summary>
+    Downloading,
+    /// <summary>The catalogue has its weights.</summary>
+    Unchanged,
+    /// <summary>The upload has not finished.</summary>
+    Incomplete,
+    /// <summary>The last attempt failed, and will be retried.</summary>
+    Failed,
+    /// <summary>The owner cancelled its download.</summary>
+    Cancelled,
+    /// <summary>It does not fit in the rule's budget.</summary>
+    Budget,
+    /// <summary>It does not fit in the curator's budget.</summary>
+    CuratorBudget,
+    /// <summary>It does not fit in the donated space.</summary>
+    NoRoom,
+    /// <summary>It was catalogued, but this node has no entry for it now.</summary>
+    Missing,
+    /// <summary>No seeder could be reached, so it will be retried.</summary>
+    NoSeeder,
+    /// <summary>Its files do not match its entry, or this node declines them.</summary>
+    Rejected,
+    /// <summary>The commit cannot be added, for example because its weights are broken.</summary>
+    Unsuitable,
+    /// <summary>The source no longer has it.</summary>
+    Gone,
+    /// <summary>It was withdrawn from the catalogue.</summary>
+    Withdrawn,
+    /// <summary>It needs an access token.</summary>
+    Gated,
+    /// <summary>It matches one of the rule's exclusions.</summary>
+    Excluded,
+    /// <summary>It is outside the curator's scope.</summary>
+    Scope,
+    /// <summary>The rule does not accept its licence.</summary>
+    Licence,
+    /// <summary>It has fewer likes than the rule requires.</summary>
+    Likes,
+    /// <summary>It is larger than the rule allows.</summary>
+    Size,
+    /// <summary>One of this node's decline rules matches it.</summary>
+    Declined,
 }

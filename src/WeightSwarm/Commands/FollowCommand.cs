@@ -131,8 +131,8 @@ internal static class FollowCommand
         if (asks && !request.Once) reply.Rules[0].Models.Clear();
         session.Print(reply, text => FollowReport.Write(text, reply));
         return request is { Once: true, DryRun: false } && reply.Rules.SelectMany(rule => rule.Models).Any(
-            model => model.GetState() == FollowStatus.Queued || model.Code is FollowCodes.Failed
-                or FollowCodes.Cancelled or FollowCodes.NoRoom or FollowCodes.CuratorBudget)
+            model => model.GetState() == FollowStatus.Queued || model.GetCode() is FollowCode.Failed
+                or FollowCode.Cancelled or FollowCode.NoRoom or FollowCode.CuratorBudget)
             ? ExitCode.Incomplete : ExitCode.Ok;
     }
 

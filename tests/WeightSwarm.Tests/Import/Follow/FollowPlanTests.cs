@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Microsoft.Extensions.Time.Testing;
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Values;
@@ -65,8 +66,8 @@ public sealed class FollowPlanTests
             state with { Rule = _rule with { BudgetBytes = 300 } }, Context([Entry("done")], jobs: [new(job, "")]));
 
         Assert.Equal((200, 100), (plan.UsedBytes, plan.IntakeBytes));
-        Assert.Equal("lab/big", plan["budget"].Single().Repository.Name);
-        Assert.Equal("lab/small", plan["ready"].Single().Repository.Name);
+        Assert.Equal("lab/big", plan[FollowCode.Budget].Single().Repository.Name);
+        Assert.Equal("lab/small", plan[FollowCode.Ready].Single().Repository.Name);
     }
 
     [Fact]
@@ -77,9 +78,28 @@ public sealed class FollowPlanTests
             .Change(one => one with { WasCatalogued = one.Name == "lab/lost" });
 
         Assert.Equal(
-            ["missing", "withdrawn", "withdrawn"],
+            [FollowCode.Missing, FollowCode.Withdrawn, FollowCode.Withdrawn],
             new FollowPlan(state, Context(withdrawn: [Entry("M")]))[FollowStatus.Skipped].Select(one => one.Code));
     }
+
+    [Theory]
+    [InlineData("no-seeder", FollowCode.NoSeeder)]
+    [InlineData("from-a-newer-version", null)]
+    public void Verdict_KeepsItsStoredFormat(string name, FollowCode? code)
+    {
+        var json = $$"""{"Code":"{{name}}","Reason":"why","UntilMs":5}""";
+
+        var verdict = JsonSerializer.Deserialize(json, FollowJsonContext.Default.FollowVerdict)!;
+
+        Assert.Equal(code, verdict.Code);
+        Assert.Equal(json, JsonSerializer.Serialize(verdict, FollowJsonContext.Default.FollowVerdict));
+    }
+
+    [Fact]
+    public void Codes_KeepTheirReleasedNames() => Assert.Equal(
+        "unchecked ready downloading unchanged incomplete failed cancelled budget curator-budget no-room missing " +
+        "no-seeder rejected unsuitable gone withdrawn gated excluded scope licence likes size declined",
+        string.Join(' ', Enum.GetValues<FollowCode>().Select(code => code.ToName())));
 
     [Fact]
     public void Withdrawal_FollowsARepository_ThatIsRenamedAndEdited()
@@ -87,7 +107,7 @@ public sealed class FollowPlanTests
         var state = Start(Listed("old") with { Id = "1" }).Change(one => one with { WasWithdrawn = true })
             .WithListing([Listed("new") with { Id = "1", Commit = _second }], Now);
 
-        Assert.Equal(2, new FollowPlan(state, Context())["withdrawn"].Count());
+        Assert.Equal(2, new FollowPlan(state, Context())[FollowCode.Withdrawn].Count());
     }
 
     [Fact]
@@ -178,11 +198,11 @@ public sealed class FollowPlanTests
         ]);
         var rule = FollowRule.Create(SiteAddress.Parse("https://example.org")) with { BudgetBytes = 200 };
         var state = new FollowState(rule, "network", []).WithListing(listing, Now)
-            .Change(one => one.Name == "lab/vanished" ? one with { Verdict = new(FollowCodes.NoSeeder) } : one);
+            .Change(one => one.Name == "lab/vanished" ? one with { Verdict = new(FollowCode.NoSeeder) } : one);
 
         Assert.Equal(
             ["lab/vanished no-seeder", "lab/thin ready", "lab/safe budget", "lab/lost budget"],
-            new FollowPlan(state, Context()).Decisions.Select(one => $"{one.Repository.Name} {one.Code}"));
+            new FollowPlan(state, Context()).Decisions.Select(one => $"{one.Repository.Name} {one.Code?.ToName()}"));
         Assert.Equal(state, state.WithListing(listing, Now));
     }
 
@@ -211,7 +231,7 @@ public sealed class FollowPlanTests
         var plan =
             new FollowPlan(state with { Rule = _rule with { BudgetBytes = 150 } }, Context(jobs: [new(job, "")]));
 
-        Assert.Equal("lab/next", Assert.Single(plan[FollowCodes.Budget]).Repository.Name);
+        Assert.Equal("lab/next", Assert.Single(plan[FollowCode.Budget]).Repository.Name);
     }
 
     [Fact]
@@ -249,7 +269,7 @@ public sealed class FollowPlanTests
         one => one with
         {
             Bytes = sizes.Where(size => one.Name == $"lab/{size.Name}").Select(size => size.Bytes).FirstOrDefault(100),
-            Verdict = new(FollowCodes.Ready),
+            Verdict = new(FollowCode.Ready),
         });
 
     private static CatalogueEntry Entry(string name) =>
