@@ -62,6 +62,7 @@ public static class ImportServices
             .AddSingleton<HuggingFaceOriginProbe>()
             .AddSingleton<DownloadUrlChecker>()
             .AddHosted<CatalogueEntryRebuilder>(StartupOrder.Replicas)
+            .AddHosted<DownloadCleaner>(StartupOrder.Jobs)
             .AddHosted<DownloadJobManager>(StartupOrder.Jobs)
             .AddHosted<FollowLoop>(StartupOrder.Commands);
     }

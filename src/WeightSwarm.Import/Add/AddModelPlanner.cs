@@ -85,8 +85,8 @@ public sealed class AddModelPlanner(
 
     private async Task<AddModelPlan> PlanAsync(AddModelRequest request, CancellationToken cancellation)
     {
-        var plan = await Task.Run(() => AddModelPlan.Create(request, cancellation), cancellation);
-        permissions.Check(plan.Scan, request.Caller);
+        var plan = await request.ReadAsync(() => AddModelPlan.Create(request, cancellation), cancellation);
+        await request.ReadAsync(() => permissions.Check(plan.Scan, request.Caller), cancellation);
         if (request.HubModel is null)
             plan = await CompareWithOlderEntryAsync(plan, cancellation) with
             {

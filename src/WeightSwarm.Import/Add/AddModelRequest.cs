@@ -2,6 +2,7 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Formats.Metadata;
 using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.Node.Catalogue.Provenance;
+using WeightSwarm.Platform.Disks;
 using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Import.Add;
@@ -52,4 +53,33 @@ public sealed record AddModelRequest(string Path, AddOptions Options)
 
     /// <summary>Fetches the Git commit of a download. If null, it is read from the folder where possible.</summary>
     internal CommitProofSource? FetchProof { get; init; }
+
+    /// <summary>The disks that the files of a download are on; empty for the user's own files.</summary>
+    internal ImmutableArray<Disk> Disks { get; init; } = [];
+
+    /// <summary>
+    /// Runs a step that reads the files on another thread. Its duration depends on the model, so it has no limit, but
+    /// it is abandoned once one of <see cref="Disks"/> counts as hung.
+    /// </summary>
+    /// <exception cref="VolumeNotRespondingException">A disk of the download hangs.</exception>
+    internal Task<T> ReadAsync<T>(Func<T> read, CancellationToken cancellation)
+    {
+        if (Disks.IsEmpty) return Task.Run(read, cancellation);
+        // The calls are nested, so that each disk can abandon the step without making the others count as hung.
+        foreach (var disk in Disks.Skip(1))
+        {
+            var inner = read;
+            read = () => disk.Run(inner, Disk.NoLimit);
+        }
+        return Disks[0].RunAsync(read, Disk.NoLimit);
+    }
+
+    /// <inheritdoc cref="ReadAsync{T}"/>
+    internal Task ReadAsync(Action read, CancellationToken cancellation) => ReadAsync(
+        () =>
+        {
+            read();
+            return true;
+        },
+        cancellation);
 }

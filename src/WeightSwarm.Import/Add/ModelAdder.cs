@@ -105,7 +105,7 @@ public sealed class ModelAdder(
         if (add.Plan.Match is not null) return;
         if (decision == IfUnmatched.Reject)
             throw await matcher.CreateMismatchErrorAsync(add, named, hashed: null, cancellation);
-        add.Plan.CheckFinished(add.Options.Force);
+        await add.Request.ReadAsync(() => add.Plan.CheckFinished(add.Options.Force), cancellation);
         await catalogue.CheckNewAsync(add.Name, add.Scan.Bytes, add.Plan.Licence, add.Plan.CardProblem, cancellation);
     }
 
@@ -124,7 +124,7 @@ public sealed class ModelAdder(
     {
         if (add.Plan.Match is not null
             || await matcher.IncludeSpareFilesAsync(add.Name, add.Scan, cancellation) is not { } scan) return null;
-        var model = await HashAsync(scan, add.TorrentName, progress, cancellation);
+        var model = await HashAsync(add, scan, progress, cancellation);
         if (await matcher.FindExactAsync(model, cancellation) is not { } entry) return null;
         return CreateExistingResult(add, await JoinAsync(add, entry, model, cancellation), scan);
     }
@@ -136,9 +136,11 @@ public sealed class ModelAdder(
         var mayChange = add.Request.Donation is null;
         if (mayChange) WriteInProgressCheck.CheckWriters(add.Scan);
         progress.Start(AddPhase.Inspecting);
-        var inspection = await Task.Run(() => add.Plan.Inspect(add.Options.Force, cancellation), cancellation);
-        var metadata = inspection.WeightMetadata with { Related = add.Plan.ReadRelated() };
-        var model = await HashAsync(add.Scan, add.TorrentName, progress, cancellation);
+        var inspection = await add.Request.ReadAsync(
+            () => add.Plan.Inspect(add.Options.Force, cancellation), cancellation);
+        var related = await add.Request.ReadAsync(add.Plan.ReadRelated, cancellation);
+        var metadata = inspection.WeightMetadata with { Related = related };
+        var model = await HashAsync(add, add.Scan, progress, cancellation);
         progress.Start(AddPhase.Cataloguing);
         if (mayChange)
             await new WriteInProgressCheck(clock)
@@ -229,7 +231,7 @@ public sealed class ModelAdder(
             OllamaLayers = request.OllamaLayers,
             Copies = add.Options.Copies,
             Origin = request.Origin,
-            Tags = ReadTags(model, inspection.WeightMetadata.Architecture),
+            Tags = await request.ReadAsync(() => ReadTags(model, inspection.WeightMetadata.Architecture), cancellation),
             ProofHash = proof.Hash,
             Completeness = completeness,
             Aliases = add.Plan.Aliases with { Torrents = request.SourceTorrents },
@@ -292,11 +294,11 @@ public sealed class ModelAdder(
         scan.Files.Select(file => file.Path));
 
     private Task<HashedModel> HashAsync(
-        FolderScanResult scan, string torrent, AddModelProgress progress, CancellationToken cancellation)
+        PendingModelAdd add, FolderScanResult scan, AddModelProgress progress, CancellationToken cancellation)
     {
         progress.Start(AddPhase.Hashing);
-        return new ModelHasher().HashAsync(
-            scan, torrent, progress, hashCache: store.ImportHashes, cancellation: cancellation);
+        return new ModelHasher { UsesDiskTimeouts = add.Request.Donation is not null }.HashAsync(
+            scan, add.TorrentName, progress, hashCache: store.ImportHashes, cancellation: cancellation);
     }
 
     private static List<string> BuildNotes(PendingModelAdd add, ModelInspectionResult inspection, HashedModel model)

@@ -10,7 +10,7 @@ using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
-using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Disks;
 using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Import.Downloads;
@@ -34,18 +34,18 @@ internal sealed class CataloguedModelAdder(
         var claimed = saved.ReadEntry();
         var scan = new FolderScanResult(request.Path, [.. torrent.Files.Select(file => Scan(request.Path, file))], []);
         progress.Start(AddPhase.Hashing);
-        var model = await new ModelHasher()
+        var model = await new ModelHasher { UsesDiskTimeouts = true }
             .HashAsync(scan, torrent.Name, progress, claimed.PieceLength, cancellation: cancellation);
         progress.Start(AddPhase.Inspecting);
-        await Task.Run(() => Verify(claimed, saved.Proof, model, scan.Root, cancellation), cancellation);
+        await request.ReadAsync(() => Verify(claimed, saved.Proof, model, scan.Root, cancellation), cancellation);
         var plan = new AddModelPlan(request.Options.ParseName(), claimed.Revision, claimed.Licence, scan, [])
         {
             Path = scan.Root,
             Filter = new([], []),
         };
         var add = new PendingModelAdd(request, plan, policy, startedIn);
-        var inspection = await Task.Run(() => plan.Inspect(force: true, cancellation), cancellation);
-        var entry = CreateEntry(add, claimed, model, inspection);
+        var inspection = await request.ReadAsync(() => plan.Inspect(force: true, cancellation), cancellation);
+        var entry = await request.ReadAsync(() => CreateEntry(add, claimed, model, inspection), cancellation);
 
         using var membership = await network.LockAsync(cancellation);
         if (network.Network != startedIn) throw NetworkMembershipService.NetworkChanged(entry.Model);
@@ -104,7 +104,7 @@ internal sealed class CataloguedModelAdder(
     private static ScannedFile Scan(string folder, ThirdPartyTorrentFile file)
     {
         var path = Path.Combine(folder, file.Path);
-        return new(file.Path, path, FileChangeStamp.Read(path) ?? throw new IOException($"'{path}' no longer exists"));
+        return new(file.Path, path, DiskFiles.ReadStamp(path) ?? throw new IOException($"'{path}' no longer exists"));
     }
 
     private static CommandException Reject(string reason) => new(CommandExitCode.Refused, ErrorCode.Rejected, reason);

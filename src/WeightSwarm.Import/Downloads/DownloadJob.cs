@@ -69,6 +69,12 @@ public sealed class DownloadJob(StoredDownloadJob stored, HuggingFaceConnection?
     /// </summary>
     internal ConcurrentDictionary<(int File, int Range), long> PartialRanges { get; } = new();
 
+    /// <summary>
+    /// The <see cref="DownloadPlan.Prepare"/> that a hung disk interrupted, which the next attempt repeats; usually
+    /// null. Not persisted.
+    /// </summary>
+    internal Action<ModelDownloadFolder>? PendingPrepare { get; set; }
+
     /// <summary>Recreates a job from its file. Its token and proxy password were not saved.</summary>
     internal static DownloadJob Restore(StoredDownloadJob stored)
     {

@@ -2,6 +2,7 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Lifecycle.Networks;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.State.Diagnostics;
+using WeightSwarm.Node.State.Store;
 using WeightSwarm.Platform.Disks;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
@@ -13,8 +14,9 @@ namespace WeightSwarm.Import.Downloads;
 /// the daemon: it outlives the command that started it and resumes after a restart.
 /// </summary>
 public sealed partial class DownloadJobManager(
-    DownloadJobStore store, DownloadJobRunner runner, DownloadSpace space, HuggingFaceAddPlanner planner, Clock clock,
-    ILogger<DownloadJobManager> log) : BackgroundLoop, IDiagnosticSource, INetworkChangeListener
+    DownloadJobStore store, DownloadJobRunner runner, DownloadSpace space, DownloadCleaner cleaner,
+    HuggingFaceAddPlanner planner, Clock clock, ILogger<DownloadJobManager> log)
+    : BackgroundLoop, IDiagnosticSource, INetworkChangeListener
 {
     // How long finished jobs stay listed, so that a user who closed the terminal can see the result. A failed
     // followed job stays until it is cancelled, because its files may be all that is left of the model.
@@ -57,7 +59,7 @@ public sealed partial class DownloadJobManager(
         if (job.Download is { } download) await (job = download).StopAsync(reason: null);
         try
         {
-            await space.DiscardAsync(job.Stored);
+            await cleaner.DiscardAsync(job.Stored);
         }
         finally
         {
@@ -147,7 +149,7 @@ public sealed partial class DownloadJobManager(
                 if (job.Stored is CataloguedTorrentJob && plan.Job is CataloguedTorrentJob { IsFollowed: false })
                 {
                     // The command may name other seeders, so the attempt restarts with them.
-                    plan.Prepare(job.Stored.GetDownloadFolder(space.Choose(plan, job.Stored.Donation).Path));
+                    Prepare(job, plan, space.Choose(plan, job.Stored.Donation));
                     job.Restart();
                 }
                 if (plan.Access is { } access && (job.Stored.IsFollowed || !plan.Job.IsFollowed))
@@ -155,6 +157,7 @@ public sealed partial class DownloadJobManager(
             }
             else
             {
+                cleaner.Keep(plan.Job);
                 var donation = space.Choose(plan, job?.Stored.Donation);
                 var stored = plan.Job with
                 {
@@ -162,12 +165,27 @@ public sealed partial class DownloadJobManager(
                     Donation = donation.Id,
                     StartedMs = clock.Now.UnixMs,
                 };
-                plan.Prepare(stored.GetDownloadFolder(donation.Path));
+                job = new DownloadJob(stored, plan.Access);
+                Prepare(job, plan, donation);
                 store.Save(stored);
-                job = Resume(new DownloadJob(stored, plan.Access), stopping);
+                Resume(job, stopping);
             }
             if (lookup is not null) Forget(lookup);
             return job;
+        }
+    }
+
+    /// <summary>Prepares a job's folder, or leaves that to its next attempt if the disk hangs.</summary>
+    private static void Prepare(DownloadJob job, DownloadPlan plan, Donation donation)
+    {
+        try
+        {
+            plan.Prepare(job.Stored.GetDownloadFolder(donation.Path));
+            job.PendingPrepare = null;
+        }
+        catch (VolumeNotRespondingException)
+        {
+            job.PendingPrepare = plan.Prepare;
         }
     }
 

@@ -11,8 +11,8 @@ namespace WeightSwarm.Import.Downloads;
 /// <see cref="IDownloadSource"/> fetch the files, and adds the model to the network.
 /// </summary>
 public sealed class DownloadJobRunner(
-    IEnumerable<IDownloadSource> sources, DownloadSpace space, DownloadScheduler scheduler, ModelAdder adder,
-    WorkPauseGate gate, Clock clock)
+    IEnumerable<IDownloadSource> sources, DownloadSpace space, DownloadScheduler scheduler, DownloadCleaner cleaner,
+    ModelAdder adder, WorkPauseGate gate, Clock clock)
 {
     private const int MaxChangedRetries = 3;
 
@@ -83,16 +83,21 @@ public sealed class DownloadJobRunner(
         var job = attempt.Job;
         try
         {
+            if (job.PendingPrepare is { } prepare)
+            {
+                prepare(attempt.Folder);
+                job.PendingPrepare = null;
+            }
             if (await scheduler.RunAsync(source, attempt, cancellation) is not { } request) return null;
             var result = await AddAsync(source, attempt, request, cancellation);
             foreach (var reservation in attempt.Reservations) reservation.Complete();
-            await TryCleanUpAsync(space.CleanUpAsync(job.Stored, result.Entry.ModelId));
+            await cleaner.CleanUpAsync(job.Stored, result.Entry.ModelId);
             return result;
         }
         catch (CommandException e) when (e.Code is ErrorCode.DonationReturned
             or ErrorCode.NoSeeder or ErrorCode.Rejected)
         {
-            await TryCleanUpAsync(space.DiscardAsync(job.Stored));
+            await cleaner.DiscardAsync(job.Stored);
             throw;
         }
         catch (CommandException e)
@@ -135,18 +140,6 @@ public sealed class DownloadJobRunner(
                 job.Progress.SetWaiting(e.Message);
             }
             await Task.Delay(space.RetryInterval, clock.Time, cancellation);
-        }
-    }
-
-    private static async Task TryCleanUpAsync(Task cleaning)
-    {
-        try
-        {
-            await cleaning;
-        }
-        catch (VolumeNotRespondingException)
-        {
-            // The job's result is already decided, and the hung disk is reported separately.
         }
     }
 }

@@ -32,7 +32,8 @@ public sealed class DownloadSpace(
     internal TimeSpan RetryInterval => TimeSpan.FromMilliseconds(swarm.Timings.OriginRetryMs);
 
     /// <summary>
-    /// Chooses a job's donated folder, preferring the one it used before (<paramref name="earlier"/>).
+    /// Chooses a job's donated folder, preferring the one it used before (<paramref name="earlier"/>). A hung folder
+    /// is chosen only if no other has room; the job then waits for it.
     /// </summary>
     /// <exception cref="CommandException">The donated folders have too little space, even after a handover.</exception>
     internal Donation Choose(DownloadPlan plan, Guid? earlier = null)
@@ -41,9 +42,9 @@ public sealed class DownloadSpace(
         var present = ledger.GetStatus().Where(d => d is { State: DonationState.Present, IsWritable: true })
             .ToList();
         // A download that has already started stays in its donated folder.
-        if (present.Find(d => d.Donation.Id == earlier
-            || DiskFiles.FolderExists(wanted.GetDownloadFolder(d.Donation.Path).Files)) is { } started)
+        if (present.Find(d => d.Donation.Id == earlier || HasStarted(d.Donation)) is { } started)
             return started.Donation;
+        present.RemoveAll(d => d.Donation.Disk.IsHung);
         var layouts = present.OrderByDescending(d => d.AvailableBytes)
             .Select(d => (d.Donation, Layout: CreateLayout(wanted, files, d.Donation)))
             .OrderBy(d => d.Layout.Files.Sum(file => file.MissingBytes)).ToList();
@@ -51,7 +52,12 @@ public sealed class DownloadSpace(
             foreach (var (donation, layout) in layouts.OrderBy(d => !d.Layout.Fits(room)))
                 if (Fit(wanted with { Donation = donation.Id }, layout, room) is not null)
                     return donation;
-        throw CreateNoRoomError(wanted, hasDonation: present.Count > 0);
+        var hung = ledger.GetStatus().FirstOrDefault(d => d.Donation is { Disk.IsHung: true, Returning: false }
+            && d.Donation.Drain is null && wanted.Bytes <= d.Donation.QuotaBytes - d.UsedBytes);
+        return hung?.Donation ?? throw CreateNoRoomError(wanted, hasDonation: present.Count > 0);
+
+        bool HasStarted(Donation donation) =>
+            donation.Disk.RunOr(false, () => DiskFiles.FolderExists(wanted.GetDownloadFolder(donation.Path).Files));
     }
 
     private CommandException CreateNoRoomError(StoredDownloadJob job, bool hasDonation)
@@ -125,15 +131,16 @@ public sealed class DownloadSpace(
     internal void DeleteStrayLinks(StoredDownloadJob job, ModelDownloadFolder folder)
     {
         var overflows = ledger.GetStatus().Select(d => job.GetDownloadFolder(d.Donation.Path).Overflow).ToList();
-        Visit(new DirectoryInfo(folder.Files));
+        Visit(folder.Files);
 
-        void Visit(FileSystemInfo entry)
+        void Visit(string entry)
         {
-            var path = Path.GetRelativePath(folder.Files, entry.FullName);
-            if (entry.LinkTarget is { } target && !overflows.Exists(other => target == Path.Combine(other, path)))
-                ScratchFiles.Delete(entry.FullName);
-            else if (entry is DirectoryInfo { LinkTarget: null } parent)
-                Array.ForEach(parent.GetFileSystemInfos(), Visit);
+            if (DiskFiles.ReadLink(entry) is { } target)
+            {
+                var path = Path.GetRelativePath(folder.Files, entry);
+                if (!overflows.Exists(other => target == Path.Combine(other, path))) ScratchFiles.Delete(entry);
+            }
+            else if (DiskFiles.FolderExists(entry)) Array.ForEach(DiskFiles.ListEntries(entry), Visit);
         }
     }
 
@@ -142,21 +149,6 @@ public sealed class DownloadSpace(
     {
         if (ledger.GetStatus(donation) is null or { State: DonationState.Returning })
             throw CreateNotDonatedError(job, CommandExitCode.Refused, ErrorCode.DonationReturned);
-    }
-
-    /// <summary>Deletes a job's downloaded files, unless the model was added to the network.</summary>
-    internal async Task DiscardAsync(StoredDownloadJob stored)
-    {
-        foreach (var donation in await Task.Run(() => DeleteFolders(stored)))
-            await ledger.RecountAsync(donation, CancellationToken.None);
-    }
-
-    /// <summary>Deletes what is left of a download after its model was added.</summary>
-    internal async Task CleanUpAsync(StoredDownloadJob stored, Hash256 model)
-    {
-        if (DeleteFolders(stored) is not { Count: > 1 } donations) return;
-        await operations.FreeStrayDataAsync(model);
-        foreach (var donation in donations) await ledger.RecountAsync(donation, CancellationToken.None);
     }
 
     /// <summary>
@@ -170,6 +162,8 @@ public sealed class DownloadSpace(
                 .Select(local => Path.Combine(local.Key.Folder, torrent)).FirstOrDefault(DiskFiles.FolderExists)
             : null;
 
+    internal Disk? FindDisk(Guid donation) => ledger.GetStatus(donation)?.Donation.Disk;
+
     internal bool IsUnwritable(Guid donation) => ledger.GetStatus(donation) is { IsWritable: false };
 
     /// <summary>Returns the paths of other models' files in a donated folder, by SHA-256.</summary>
@@ -180,16 +174,6 @@ public sealed class DownloadSpace(
         exit, code,
         $"{job.Stored.Model} was being downloaded to a folder that is no longer donated: add the model again " +
         "to download it elsewhere");
-
-    /// <summary>Deletes a job's download folders, and returns the donated folders that had one.</summary>
-    private List<Guid> DeleteFolders(StoredDownloadJob stored)
-    {
-        if (stored is HubLookupJob) return [];
-        var used = ledger.GetStatus().Where(d => d.IsWritable).Select(d => d.Donation)
-            .Where(d => DiskFiles.FolderExists(stored.GetDownloadFolder(d.Path).Path)).ToList();
-        foreach (var donation in used) stored.GetDownloadFolder(donation.Path).Delete();
-        return used.ConvertAll(donation => donation.Id);
-    }
 
     /// <summary>Returns a donated folder's free bytes, plus those of its cache and trash.</summary>
     private long GetUsableBytes(DonationStatus status) => status.AvailableBytes

@@ -3,7 +3,7 @@ using WeightSwarm.Import.Add.Hashing;
 using WeightSwarm.Import.Add.Scanning;
 using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.Node.State.Store;
-using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Disks;
 
 namespace WeightSwarm.Import.Downloads;
 
@@ -16,7 +16,7 @@ internal sealed class DownloadVerifier(ImportHashCache hashCache, ImportHashCach
     // Hugging Face lists a SHA-256 for large files; small ones have only a git hash.
     private const long MaxBytesWithoutSha256 = 256 << 20;
 
-    private readonly ModelHasher _hasher = new();
+    private readonly ModelHasher _hasher = new() { UsesDiskTimeouts = true };
     private readonly FileHashJournal _journal = new(hashCache, key);
 
     /// <summary>Returns null if the file matches its Hugging Face hash, otherwise describes the mismatch.</summary>
@@ -35,21 +35,22 @@ internal sealed class DownloadVerifier(ImportHashCache hashCache, ImportHashCach
 
     private async Task<Hash256> HashAsync(HuggingFaceFile file, string path, CancellationToken cancellation)
     {
-        var stamp = FileChangeStamp.Read(path) ?? throw new IOException($"'{path}' no longer exists");
+        var stamp = DiskFiles.ReadStamp(path) ?? throw new IOException($"'{path}' no longer exists");
         try
         {
             return await _hasher.HashFileAsync(new ScannedFile(file.Path, path, stamp), key, _journal, cancellation);
         }
-        catch (IOException) when (FileChangeStamp.Read(path) is { } now && now != stamp && now.HasSameContentAs(stamp))
+        catch (IOException e) when (e is not VolumeNotRespondingException
+            && DiskFiles.ReadStamp(path) is { } now && now != stamp && now.HasSameContentAs(stamp))
         {
             // Another model linked or unlinked the same file in the meantime.
             return await HashAsync(file, path, cancellation);
         }
     }
 
-    private static string ComputeGitId(string path, long bytes)
+    private static string ComputeGitId(string path, long bytes) => DiskFiles.Read(path, () =>
     {
-        using var file = File.OpenRead(path);
+        using var file = DiskFiles.OpenStream(path, FileMode.Open, FileAccess.Read);
         return GitObject.ComputeBlobId(file, bytes);
-    }
+    });
 }

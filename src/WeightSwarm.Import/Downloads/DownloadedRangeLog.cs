@@ -1,4 +1,5 @@
-using WeightSwarm.Node.Storage.Donations;
+using System.Collections.Concurrent;
+using WeightSwarm.Platform.Disks;
 
 namespace WeightSwarm.Import.Downloads;
 
@@ -7,61 +8,62 @@ namespace WeightSwarm.Import.Downloads;
 /// is discarded. A line is written after its data is flushed, so a power cut loses only the ranges in flight.
 /// Thread-safe.
 /// </summary>
-internal sealed class DownloadedRangeLog : IDisposable
+internal sealed class DownloadedRangeLog
 {
     private const string ResetMarker = "-";
 
-    private readonly Lock _lock = new();
-    private readonly HashSet<(int File, int Range)> _done = [];
-    private readonly FileStream _stream;
+    private readonly Lock _writing = new();
+    private readonly ConcurrentDictionary<(int File, int Range), bool> _done = [];
+    private readonly string _path;
+    private long _length;
 
     public DownloadedRangeLog(string path)
     {
-        var validLength = 0L;
-        if (File.Exists(path))
-        {
-            var text = File.ReadAllText(path, Encoding.ASCII);
-            // Drop a last line that was truncated by a crash.
-            validLength = text.LastIndexOf('\n') + 1;
-            foreach (var line in text[..(int)validLength].Split('\n', StringSplitOptions.RemoveEmptyEntries))
-                ReplayLine(line);
-        }
-        _stream = new FileStream(path, FileMode.OpenOrCreate, FileAccess.Write, FileShare.Read, bufferSize: 0);
-        ScratchFiles.SetLength(_stream, validLength);
-        _stream.Position = validLength;
+        _path = path;
+        var text = DiskFiles.FileExists(path) ? Encoding.ASCII.GetString(DiskFiles.ReadAllBytes(path)) : "";
+        // A last line that was truncated by a crash is ignored, and later overwritten.
+        _length = text.LastIndexOf('\n') + 1;
+        foreach (var line in text[..(int)_length].Split('\n', StringSplitOptions.RemoveEmptyEntries)) ReplayLine(line);
     }
 
-    public bool Contains(int file, int range)
-    {
-        lock (_lock) return _done.Contains((file, range));
-    }
+    public bool Contains(int file, int range) => _done.ContainsKey((file, range));
 
     public void Add(int file, int range)
     {
-        lock (_lock)
-            if (_done.Add((file, range)))
-                Write(string.Create(CultureInfo.InvariantCulture, $"{file} {range}\n"));
+        if (_done.TryAdd((file, range), true)) Append($"{file} {range}\n");
     }
 
     /// <summary>Marks all downloaded byte ranges of a file as discarded.</summary>
     public void Forget(int file)
     {
-        lock (_lock)
+        RemoveRanges(file);
+        Append($"{file} {ResetMarker}\n");
+    }
+
+    private void Append(FormattableString line)
+    {
+        var bytes = Encoding.ASCII.GetBytes(FormattableString.Invariant(line));
+        lock (_writing)
         {
-            _done.RemoveWhere(done => done.File == file);
-            Write(string.Create(CultureInfo.InvariantCulture, $"{file} {ResetMarker}\n"));
+            var offset = _length;
+            DiskFiles.Use(
+                _path, FileMode.OpenOrCreate, FileAccess.Write, file => RandomAccess.Write(file, bytes, offset));
+            _length += bytes.Length;
         }
     }
 
-    public void Dispose() => _stream.Dispose();
-
-    private void Write(string line) => _stream.Write(Encoding.ASCII.GetBytes(line));
+    private void RemoveRanges(int file)
+    {
+        foreach (var (range, _) in _done)
+            if (range.File == file)
+                _done.TryRemove(range, out _);
+    }
 
     private void ReplayLine(string line)
     {
         var parts = line.Split(' ');
         if (parts.Length != 2 || !int.TryParse(parts[0], CultureInfo.InvariantCulture, out var file)) return;
-        if (parts[1] == ResetMarker) _done.RemoveWhere(done => done.File == file);
-        else if (int.TryParse(parts[1], CultureInfo.InvariantCulture, out var range)) _done.Add((file, range));
+        if (parts[1] == ResetMarker) RemoveRanges(file);
+        else if (int.TryParse(parts[1], CultureInfo.InvariantCulture, out var range)) _done[(file, range)] = true;
     }
 }

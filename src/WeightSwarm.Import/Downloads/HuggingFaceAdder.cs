@@ -98,7 +98,7 @@ public sealed class HuggingFaceAdder(
         if (content is null) return GitCommitProofBuilder.None(problem).Note;
         // The resolver checks that the disk responds, so it is created after the fetch, just before the first read.
         Func<ManifestFile, string?>? resolve = null;
-        var folder = Directory.CreateTempSubdirectory("weightswarm-git-").FullName;
+        var folder = GitCommitFetcher.CreateTemporaryFolder();
         var (hash, note) = await proofs.BuildAsync(
             entry.Revision, content.Manifest,
             (commit, paths, ended) =>

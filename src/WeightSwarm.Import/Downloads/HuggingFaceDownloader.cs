@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Formats.Files;
 using WeightSwarm.Import.Add;
@@ -48,10 +49,24 @@ internal sealed class HuggingFaceDownloader(
                 file.Sha256.Length > 0 ? file.Sha256 : file.GitId, "the server's file list")))),
             Extent = stored.Revision == model.Commit
                 ? ModelFileSetCompleteness.Commit : ModelFileSetCompleteness.Selection,
-            FetchProof = (commit, paths, ended) => _commits.FetchAsync(
-                job.IsTokenRejected ? access with { Token = "" } : access, model.Name, commit, paths, folder.Git,
-                job.Progress.SetWaiting, ended),
+            FetchProof = FetchProofAsync,
         };
+
+        // Git works in the download's folder, so it cannot even be stopped while that disk hangs.
+        async Task<GitCommitProof> FetchProofAsync(string commit, IReadOnlyList<string> paths, CancellationToken ended)
+        {
+            using var abandoned = CancellationTokenSource.CreateLinkedTokenSource(ended);
+            var token = abandoned.Token;
+            var fetch = Task.Run(
+                () => _commits.FetchAsync(
+                    job.IsTokenRejected ? access with { Token = "" } : access, model.Name, commit, paths, folder.Git,
+                    job.Progress.SetWaiting, token),
+                token);
+            if (await attempt.Disk.WaitAsync(fetch)) return await fetch;
+            attempt.Disk.ReportHang(fetch);
+            _ = abandoned.CancelAsync();
+            throw new VolumeNotRespondingException(attempt.Disk);
+        }
     }
 
     /// <summary>Whether the URL may be catalogued as the download origin; a local address usually may not.</summary>
@@ -72,7 +87,7 @@ internal sealed class HuggingFaceDownloader(
             job.Stored.ParseName().GetTorrentName(job.Stored.Revision), PieceLength.Choose(model.Bytes),
             model.Files.Length > 1);
         using var verifier = new DownloadVerifier(store.ImportHashes, key);
-        using var log = new DownloadedRangeLog(folder.Ranges);
+        var log = new DownloadedRangeLog(folder.Ranges);
         var throttle = new HuggingFaceDownloadThrottle(traffic.AddHubBytes, clock.Time);
         var source = new HuggingFaceRangeFetcher(
             job, files, origins.GetServer(origin, http.Router.SelectProxy(access.Server.Root)),

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Threading.Channels;
-using Microsoft.Win32.SafeHandles;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.Node.Networking.Origins;
@@ -87,8 +86,7 @@ internal sealed class ModelDownload(
         if (!DiskFiles.FileExists(path) || DiskFiles.GetLength(path) != bytes)
         {
             log.Forget(file);
-            foreach (var range in Job.PartialRanges.Keys.Where(key => key.File == file))
-                Job.PartialRanges.Remove(range, out _);
+            ForgetPartialRanges(file);
             ScratchFiles.Delete(path);
             ScratchFiles.CreateSparse(path, bytes);
         }
@@ -122,24 +120,43 @@ internal sealed class ModelDownload(
     /// <summary>Downloads one range, and returns whether that completed its file.</summary>
     private async Task<bool> FetchRangeAsync(int file, int range, CancellationToken cancellation)
     {
-        using var target = File.OpenHandle(
-            GetPath(file), FileMode.Open, FileAccess.Write, FileShare.ReadWrite, FileOptions.Asynchronous);
-        if (_isRangeIgnored[file] || !await source.FetchAsync(file, GetRemainder(file, range), Write, cancellation))
-            _isRangeIgnored[file] = true;
+        if (!_isRangeIgnored[file] && !await CopyAsync(file, range, cancellation)) _isRangeIgnored[file] = true;
         if (Interlocked.Decrement(ref _rangesLeft[file]) > 0) return false;
         // Only one task gets here, after all others have left the file.
-        if (_isRangeIgnored[file]) await source.FetchWholeAsync(file, Write, cancellation);
+        if (_isRangeIgnored[file]) await CopyAsync(file, range: null, cancellation);
         return true;
+    }
 
-        ValueTask Write(ReadOnlyMemory<byte> bytes, long offset) =>
-            WriteAsync(file, target, bytes, offset, cancellation);
+    /// <summary>Copies a range, or else the whole file, to disk. Returns false if the server ignores ranges.</summary>
+    private async Task<bool> CopyAsync(int file, int? range, CancellationToken cancellation)
+    {
+        try
+        {
+            await using var target = new DiskFileWriter(GetPath(file));
+            ValueTask Write(ReadOnlyMemory<byte> bytes, long offset) => WriteAsync(file, target, bytes, offset);
+            if (range is { } part) return await source.FetchAsync(file, GetRemainder(file, part), Write, cancellation);
+            await source.FetchWholeAsync(file, Write, cancellation);
+            return true;
+        }
+        catch (Exception e) when (Disk.IsError(e))
+        {
+            // The bytes that were not flushed may be lost.
+            if (range is { } failed) Job.PartialRanges.Remove((file, failed), out _);
+            else ForgetPartialRanges(file);
+            throw;
+        }
+    }
+
+    private void ForgetPartialRanges(int file)
+    {
+        foreach (var range in Job.PartialRanges.Keys.Where(key => key.File == file))
+            Job.PartialRanges.Remove(range, out _);
     }
 
     /// <summary>
     /// Writes received bytes, skipping any already written. Flushes and journals each completed range.
     /// </summary>
-    private async ValueTask WriteAsync(
-        int file, SafeFileHandle target, ReadOnlyMemory<byte> bytes, long offset, CancellationToken cancellation)
+    private async ValueTask WriteAsync(int file, DiskFileWriter target, ReadOnlyMemory<byte> bytes, long offset)
     {
         var end = offset + bytes.Length;
         for (var range = (int)(offset / RangeBytes); range * RangeBytes < end; range++)
@@ -147,8 +164,7 @@ internal sealed class ModelDownload(
             var missing = GetRemainder(file, range);
             var count = (int)(Math.Min(end, missing.Last + 1) - missing.First);
             if (count <= 0 || log.Contains(file, range)) continue;
-            await RandomAccess.WriteAsync(
-                target, bytes.Slice((int)(missing.First - offset), count), missing.First, cancellation);
+            await target.WriteAsync(bytes.Slice((int)(missing.First - offset), count), missing.First);
             Job.Progress.Add(count, isFetched: true);
             _reservations[model.Files[file].Path].AddWritten(count);
             if (count < missing.Length)
@@ -156,7 +172,7 @@ internal sealed class ModelDownload(
                 Job.PartialRanges[(file, range)] = missing.First + count - range * RangeBytes;
                 continue;
             }
-            await Task.Run(() => RandomAccess.FlushToDisk(target), cancellation);
+            await target.FlushAsync();
             log.Add(file, range);
             Job.PartialRanges.Remove((file, range), out _);
             attempt.CheckCanContinue();

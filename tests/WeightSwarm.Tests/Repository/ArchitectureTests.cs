@@ -125,6 +125,16 @@ public class ArchitectureTests
             new Regex(@"(?<![\w.])(File|Directory|Posix|FileMetadata|FileFlusher|HardLink)\.\w+\(" +
                 @"|new (FileInfo|DirectoryInfo|FileStream)\(")));
 
+    // The analyser does this too, but is switched off in the files that may make direct calls.
+    [Fact]
+    public void Import_DeletesNothingDirectly() => RepositoryFiles.AssertNone(
+        "use ScratchFiles, which rejects the paths of stored models",
+        RepositoryFiles.Matches(
+            RepositoryFiles.Below("src/WeightSwarm.Import", ".cs"),
+            new Regex(@"\b(File|Directory|DiskFiles)\.(Delete\w*|Move|Copy|Replace|Create|CreateText|WriteAll\w+)\b" +
+                @"|\bFileMode\.(Create|Truncate)\b|\.(MoveTo|SetLength|PunchHole)\(" +
+                @"|\b(File|Directory)Info\(.*\)\.(Delete|Create|CopyTo)\(")));
+
     [Fact]
     public void StatesAndErrorCodes_AreNotComparedWithLiterals() => RepositoryFiles.AssertNone(
         "a misspelt literal compiles: use ErrorCode or ReplyStateReader",

@@ -22,6 +22,8 @@ internal sealed class FileHashState(ScannedFile file, long pieceLength, Memory<b
     private int _pendingHashes;
 
     public ScannedFile File => file;
+    /// <summary>The file's path after following links; null until that is needed.</summary>
+    public string? TargetPath { get; set; }
     public int NextPiece { get; set; }
     /// <summary>Whether the file was read to its end without changing.</summary>
     public bool IsRead { get; private set; }

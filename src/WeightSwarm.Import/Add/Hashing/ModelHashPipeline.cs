@@ -3,6 +3,7 @@ using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Formats.Files;
 using WeightSwarm.Import.Add.Scanning;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Platform.Disks;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 
@@ -64,6 +65,12 @@ internal sealed class ModelHashPipeline
         }
         _unopened = new Queue<FileHashState>(_files.Where(file => !TryRestore(file)));
     }
+
+    /// <summary>
+    /// Whether each piece is read through its <see cref="Disk"/>, so that hashing fails with
+    /// <see cref="VolumeNotRespondingException"/> if that hangs. Set for files in donated folders.
+    /// </summary>
+    public bool UsesDiskTimeouts { get; init; }
 
     /// <summary>SHA-1 of every piece.</summary>
     public ReadOnlyMemory<byte> PiecesV1 => _piecesV1;
@@ -182,24 +189,33 @@ internal sealed class ModelHashPipeline
 
     private void ReadNextPiece(FileHashState file, PieceBuffer? piece, PieceHasher hasher, byte[] block)
     {
-        int length;
+        var length = (int)Math.Min(_pieceLength, file.File.Bytes - file.NextPiece * _pieceLength);
         try
         {
-            if (file.Handle is null) Open(file);
-            length = (int)Math.Min(_pieceLength, file.File.Bytes - file.NextPiece * _pieceLength);
-            if (length > 0) ReadPiece(file, piece, length, hasher, block);
-            var atEnd = length == 0 || ++file.NextPiece * _pieceLength >= file.File.Bytes;
-            if (atEnd) Close(file);
+            if (UsesDiskTimeouts)
+            {
+                file.TargetPath ??= DiskFiles.FollowLinks(file.File.FullPath) ?? file.File.FullPath;
+                DiskFiles.ReadResolved(file.TargetPath, Read);
+            }
+            else Read();
         }
         catch (FileNotFoundException)
         {
             throw CreateChangedError(file, "changed after the folder was scanned (it no longer exists)");
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (Exception e) when (Disk.IsError(e) && e is not VolumeNotRespondingException)
         {
             throw CommandException.NotReadable($"'{file.File.FullPath}' cannot be read: {e.Message}");
         }
         OnPieceRead(file, piece, length);
+
+        void Read()
+        {
+            if (file.Handle is null) Open(file);
+            if (length > 0) ReadPiece(file, piece, length, hasher, block);
+            var atEnd = length == 0 || ++file.NextPiece * _pieceLength >= file.File.Bytes;
+            if (atEnd) Close(file);
+        }
     }
 
     private void Open(FileHashState file)

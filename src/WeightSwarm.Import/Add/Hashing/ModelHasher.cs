@@ -22,6 +22,9 @@ internal sealed class ModelHasher
         _workers = Math.Clamp(workers == 0 ? Environment.ProcessorCount : workers, 1, 64);
     }
 
+    /// <inheritdoc cref="ModelHashPipeline.UsesDiskTimeouts"/>
+    public bool UsesDiskTimeouts { get; init; }
+
     /// <summary>
     /// Hashes the files of a scan, using at most 64 MiB of buffers per thread. Cancellation is checked after
     /// each piece. Progress is reported by one thread at a time and never decreases. The piece length is in bytes; null
@@ -38,7 +41,10 @@ internal sealed class ModelHasher
         var journal = hashCache is null
             ? null
             : new FileHashJournal(hashCache, new ImportHashCacheKey(torrentName, length, scan.Files.Length > 1));
-        var pipeline = new ModelHashPipeline(scan.Files, length, scan.Files.Length > 1, _workers, journal, progress);
+        var pipeline = new ModelHashPipeline(scan.Files, length, scan.Files.Length > 1, _workers, journal, progress)
+        {
+            UsesDiskTimeouts = UsesDiskTimeouts,
+        };
         await pipeline.RunAsync(cancellation).ConfigureAwait(false);
         return Assemble(scan.Files, torrentName, length, pipeline);
     }
@@ -54,7 +60,10 @@ internal sealed class ModelHasher
     {
         if (journal.Find(file) is { } known) return known.Sha256;
         var pipeline = new ModelHashPipeline(
-            [file], key.PieceLength, key.Padded, _workers, journal: null, progress: null);
+            [file], key.PieceLength, key.Padded, _workers, journal: null, progress: null)
+        {
+            UsesDiskTimeouts = UsesDiskTimeouts,
+        };
         try
         {
             await pipeline.RunAsync(cancellation).ConfigureAwait(false);

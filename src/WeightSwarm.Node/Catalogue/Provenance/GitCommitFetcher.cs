@@ -53,10 +53,12 @@ public sealed class GitCommitFetcher(Clock clock)
     /// <exception cref="GitException">The commit cannot be read.</exception>
     public static GitCommitProof Read(string objects, string commit, IReadOnlyList<string> paths)
     {
-        var folder = Directory.CreateTempSubdirectory("weightswarm-git-").FullName;
-        using var repository = new ScratchGitRepository(folder) { Objects = objects };
+        using var repository = new ScratchGitRepository(CreateTemporaryFolder()) { Objects = objects };
         return Gather(repository, commit, paths, followsLinks: true);
     }
+
+    /// <summary>Creates scratch space for git in the system's temporary folder.</summary>
+    public static string CreateTemporaryFolder() => Directory.CreateTempSubdirectory("weightswarm-git-").FullName;
 
     private static GitCommitProof Gather(
         ScratchGitRepository repository, string commit, IReadOnlyList<string> paths, bool followsLinks)

@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Platform.Disks;
 
 namespace WeightSwarm.Node.Catalogue.Provenance;
 
@@ -18,6 +19,7 @@ public sealed class GitCommitProofBuilder(ContentAddressedStore store)
     /// <paramref name="getPath"/> returns the path of a complete local file, or null. <paramref name="isHashed"/> means
     /// that the files have just been verified against the manifest's SHA-256.
     /// </summary>
+    /// <exception cref="VolumeNotRespondingException">The source works on a disk that hangs.</exception>
     public async Task<(Hash256? Hash, string Note)> BuildAsync(
         string revision, Manifest manifest, CommitProofSource source, Func<ManifestFile, string?> getPath,
         bool isHashed, CancellationToken cancellation)
@@ -29,7 +31,7 @@ public sealed class GitCommitProofBuilder(ContentAddressedStore store)
             return await Task.Run(
                 () => VerifyAndStore(proof, revision, manifest, getPath, isHashed, cancellation), cancellation);
         }
-        catch (Exception e) when (e is GitException or IOException or UnauthorizedAccessException)
+        catch (Exception e) when (e is GitException || Disk.IsError(e) && e is not VolumeNotRespondingException)
         {
             return None(e.Message);
         }

@@ -12,6 +12,9 @@ public sealed class StoredValue<T>(Database database, Func<SqlSession, T> read, 
     public void Save(T value) => database.Write(session => write(session, value));
 }
 
+/// <summary>A download to delete: the id of its donated folder, and its name among the models there.</summary>
+public sealed record PostponedDeletion(Guid Donation, string Folder);
+
 /// <summary>The node's single values. Their keys and encodings are part of the stored format.</summary>
 public sealed class StoredValues(Database database)
 {
@@ -60,6 +63,16 @@ public sealed class StoredValues(Database database)
     public StoredValue<V1.KeptSite?> KeptSite => Text<V1.KeptSite>(
         "kept_site", text => V1.KeptSite.Parser.ParseFrom(Convert.FromBase64String(text)),
         site => $"{Convert.ToBase64String(site.ToByteArray())}");
+
+    /// <summary>The download folders that are to be deleted once their hung disks respond; null if none.</summary>
+    public StoredValue<ImmutableList<PostponedDeletion>?> PostponedDeletions => Text<ImmutableList<PostponedDeletion>>(
+        "postponed_download_deletions",
+        text =>
+        [
+            .. text.Split('\n').Select(line => line.Split(' ', 2))
+                .Select(parts => new PostponedDeletion(Guid.Parse(parts[0]), parts[1])),
+        ],
+        deletions => $"{string.Join('\n', deletions.Select(one => $"{one.Donation} {one.Folder}"))}");
 
     /// <summary>When this node first ran a version that observes locations, in Unix milliseconds.</summary>
     internal StoredValue<long?> LocatingSince => Number("locating_since_ms");

@@ -35,7 +35,7 @@ public static class ScratchFiles
     }
 
     /// <summary>Truncates or extends an open file.</summary>
-    public static void SetLength(FileStream file, long bytes)
+    internal static void SetLength(FileStream file, long bytes)
     {
         Check(file.Name);
         file.SetLength(bytes);

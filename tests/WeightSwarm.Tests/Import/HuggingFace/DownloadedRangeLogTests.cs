@@ -14,18 +14,17 @@ public sealed class DownloadedRangeLogTests : IDisposable
     public void Reopen_KeepsEntries_ExceptTruncatedOrForgottenOnes()
     {
         var path = _folder.At("ranges");
-        using (var log = new DownloadedRangeLog(path))
-        {
-            log.Add(0, 0);
-            log.Add(1, 0);
-            log.Add(1, 12);
-            log.Forget(0);
-            log.Add(0, 3);
-        }
-        File.AppendAllText(path, "2 1");
+        var first = new DownloadedRangeLog(path);
+        first.Add(0, 0);
+        first.Add(1, 0);
+        first.Add(1, 12);
+        first.Forget(0);
+        // This truncated line is longer than the one that overwrites it.
+        File.AppendAllText(path, "10002 1");
+        new DownloadedRangeLog(path).Add(0, 3);
         for (var run = 0; run < 2; run++)
         {
-            using var log = new DownloadedRangeLog(path);
+            var log = new DownloadedRangeLog(path);
             Assert.Equal(
                 [(0, 3), (1, 0), (1, 12)],
                 from file in Enumerable.Range(0, 4)

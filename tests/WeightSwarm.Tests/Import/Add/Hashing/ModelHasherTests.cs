@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Import.Add.Hashing;
 using WeightSwarm.Import.Add.Scanning;
+using WeightSwarm.Platform.Disks;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Tests.Core.Content.Models;
 using Xunit.Abstractions;
@@ -137,6 +138,30 @@ public sealed class ModelHasherTests(ITestOutputHelper output) : IDisposable
         var sink = new Sink(_ => throw new InvalidOperationException("a bug"));
         await Assert.ThrowsAsync<InvalidOperationException>(() =>
             new ModelHasher(2).HashAsync(ModelFolderScanner.Run(_folder.Root), "n", sink, K));
+    }
+
+    [Fact]
+    public async Task Hash_OfALinkToAHungDisk_Fails_AndBlamesOnlyThatDisk()
+    {
+        var (own, other) = (Disk.Of(_folder.Path("own")), Disk.Of(_folder.Path("other")));
+        var (link, target) = (Path.Combine(own.Folder, "b"), Path.Combine(other.Folder, "b"));
+        _folder.Write(Path.Combine(own.Folder, "a"), new byte[3 * K]);
+        _folder.Write(target, new byte[3 * K]);
+        File.CreateSymbolicLink(link, target);
+        var scan = ModelFolderScanner.Run(own.Folder, new([], []) { FollowsAllLinks = true });
+        var (responds, reads) = (new TaskCompletionSource(), 0);
+        other.BeforeAccess = _ =>
+        {
+            if (++reads != 2) return;
+            other.ReportHang(responds.Task);
+            responds.Task.Wait();
+        };
+
+        await Assert.ThrowsAsync<VolumeNotRespondingException>(
+            () => new ModelHasher(2) { UsesDiskTimeouts = true }.HashAsync(scan, "n", null, K));
+
+        Assert.False(own.IsHung);
+        responds.SetResult();
     }
 
     private async Task AssertMatchesReferenceAsync((string Path, byte[] Content)[] files, int pieceLength, int workers)
