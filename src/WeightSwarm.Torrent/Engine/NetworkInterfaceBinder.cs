@@ -35,7 +35,8 @@ internal sealed class NetworkInterfaceBinder : IDisposable
         var session = NativeTorrentSession.Create(
             LibtorrentSettingsBuilder.FromOptions(options, initial), options.SavedState,
             plainPeers: !options.UsesInternet);
-        var utp = new OutgoingUtpToggle(session, options);
+        // These periods follow libtorrent's own timeouts, which run in real time.
+        var utp = new OutgoingUtpToggle(session.Apply, options, callback => new Timer(callback));
         var binder = options.FindInterface is null ? null : new NetworkInterfaceBinder(session, utp, options, initial);
         return (session, utp, binder);
     }
@@ -47,7 +48,6 @@ internal sealed class NetworkInterfaceBinder : IDisposable
         {
             if (_isDisposed) return;
             var found = _options.FindInterface!();
-            _utp.Update();
             if (found == _current) return;
             if (_current is not null) _utp.OnCutOff();
             // Close the sockets first: libtorrent would keep those of a deleted interface whose address is back.
