@@ -278,8 +278,11 @@ public sealed record TorrentStatus(
     string Key, TorrentState State, string Error, int Peers, long DownloadBytesPerSecond, long TotalWantedBytes,
     long TotalWantedDoneBytes, long TotalDownloadedBytes, long TotalUploadedBytes);
 
-/// <summary>A connected peer, with the client name it reports and the number of pieces it has.</summary>
-public sealed record TorrentPeer(IPEndPoint Address, string Client, int Pieces);
+/// <summary>
+/// A connected peer, with the client name it reports, the number of pieces it has, and the payload that it has sent
+/// over this connection.
+/// </summary>
+public sealed record TorrentPeer(IPEndPoint Address, string Client, int Pieces, long DownloadedBytes, bool IsUtp);
 
 /// <summary>The lifecycle state of a torrent.</summary>
 public enum TorrentState

@@ -147,7 +147,6 @@ public sealed class LibtorrentEngine : ITorrentEngine
     public Task ConnectPeerAsync(string key, IPEndPoint peer, CancellationToken cancellation) =>
         RunAsync(() =>
         {
-            _utp.Update();
             var torrent = _torrents.GetRequired(key);
             _scheduler.Loader.TryLoad(torrent, peer.Address);
             torrent.Connect(peer);
@@ -160,7 +159,7 @@ public sealed class LibtorrentEngine : ITorrentEngine
     public Task<IReadOnlyList<TorrentPeer>?> GetPeersAsync(string key, CancellationToken cancellation) =>
         QueryTorrentAsync<IReadOnlyList<TorrentPeer>>(key, torrent => Array.ConvertAll(
             torrent.GetPeers(), static peer => new TorrentPeer(
-                peer.Endpoint.ToEndPoint(), peer.GetClientName(), peer.Pieces)),
+                peer.Endpoint.ToEndPoint(), peer.GetClientName(), peer.Pieces, peer.Downloaded, peer.Utp != 0)),
             cancellation);
 
     /// <inheritdoc />
@@ -270,6 +269,7 @@ public sealed class LibtorrentEngine : ITorrentEngine
         await Task.Run(() =>
         {
             _binder?.Dispose();
+            _utp.Dispose();
             _scheduler.Dispose();
             _session.Pause();
             _reader.Stop();

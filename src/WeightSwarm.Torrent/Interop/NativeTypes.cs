@@ -203,6 +203,7 @@ internal unsafe struct NativePeer
     public long Uploaded;
     public int Pieces;
     public int Seed;
+    public int Utp;
     public fixed byte Client[ClientSize];
 
     public readonly string GetClientName()

@@ -31,6 +31,7 @@ ws_peer to_peer(lt::peer_info const& info)
     peer.uploaded = info.total_upload;
     peer.pieces = info.num_pieces;
     peer.seed = (info.flags & lt::peer_info::seed) ? 1 : 0;
+    peer.utp = (info.flags & lt::peer_info::utp_socket) ? 1 : 0;
     ws::copy_text(peer.client, info.client);
     return peer;
 }

@@ -158,6 +158,7 @@ typedef struct ws_peer {
     int64_t uploaded;
     int32_t pieces;
     int32_t seed;
+    int32_t utp;
     char client[64];
 } ws_peer;
 

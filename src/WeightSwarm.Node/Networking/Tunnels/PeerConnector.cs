@@ -81,7 +81,8 @@ public sealed class PeerConnector(
         var generation = streams.Generation;
         using var slot = transport.Quota.TryTake(peer);
         using var tunnel = slot is null ? null
-            : await tunnels.OpenAsync(peer, model: null, TunnelRouting.RelayFirst, lifetime.ApplicationStopping);
+            : await tunnels.OpenAsync(
+                peer, model: null, TunnelRouting.RelayFirst, relayTurn: 0, lifetime.ApplicationStopping);
         // The handshake would give a new network's id to a member of the old one.
         if (tunnel is null || generation != streams.Generation) return;
         var frames = new TunnelFrameStream(tunnel.Stream);

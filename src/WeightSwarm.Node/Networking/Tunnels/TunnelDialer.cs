@@ -25,9 +25,11 @@ public sealed partial class TunnelDialer(
     /// <summary>
     /// Lists the nodes at which a tunnel to the target can be set up, best first: the target itself, this node (the
     /// target connects back) or relays. Unless the tunnel is for data, only relays are listed, since direct gossip
-    /// needs no tunnel.
+    /// needs no tunnel. Each <paramref name="relayTurn"/>, from 0, puts the next relay first, because only a transfer
+    /// shows how fast a relay is.
     /// </summary>
-    internal static IReadOnlyList<NodeId> GetRoutes(SwarmSnapshot? snapshot, NodeId target, bool forData)
+    internal static IReadOnlyList<NodeId> GetRoutes(
+        SwarmSnapshot? snapshot, NodeId target, bool forData, int relayTurn = 0)
     {
         if (snapshot?.View is not { } view || view.Nodes.GetValueOrDefault(target) is not { UsesRelays: true } node)
             return [];
@@ -37,7 +39,9 @@ public sealed partial class TunnelDialer(
         if (forData && snapshot.Peers.Any(p => p.Peer == target && p is { IsOutbound: false, IsRelayed: false }))
             routes.Insert(0, snapshot.Self);
         else if (forData && !snapshot.IsBehindNat) routes.Add(snapshot.Self);
-        return [.. routes, .. RelaySelector.Select(view, target).Where(r => r != snapshot.Self).Take(MaxRelaysTried)];
+        var relays = RelaySelector.Select(view, target).Where(relay => relay != snapshot.Self).ToList();
+        var first = relayTurn % Math.Max(1, relays.Count);
+        return [.. routes, .. relays.Skip(first).Concat(relays.Take(first)).Take(MaxRelaysTried)];
     }
 
     /// <inheritdoc cref="TunnelQuota.HasSpareSlot"/>
@@ -48,18 +52,20 @@ public sealed partial class TunnelDialer(
         .Where(open => open.Model == model).Select(open => swarm.Current?.Describe(open.Via)).Distinct());
 
     /// <summary>Offers the torrent engine a tunnel to a holder; null if too many tunnels or files are open.</summary>
-    internal TorrentTunnel? TryListen(NodeId holder, Hash256 model, TunnelRouting routing) => TorrentTunnel.TryStart(
-        holder, token => OpenAsync(holder, model, routing, token), transport.Quota, lifetime.ApplicationStopping);
+    internal TorrentTunnel? TryListen(NodeId holder, Hash256 model, TunnelRouting routing, int relayTurn) =>
+        TorrentTunnel.TryStart(
+            holder, token => OpenAsync(holder, model, routing, relayTurn, token), transport.Quota,
+            lifetime.ApplicationStopping);
 
     /// <summary>
     /// Opens a tunnel for BitTorrent, or for gossip if <paramref name="model"/> is null. Returns null if all of
     /// <see cref="GetRoutes"/> fail. The caller must first take a slot from <see cref="TunnelTransport.Quota"/>.
     /// </summary>
     internal async Task<TunnelConnection?> OpenAsync(
-        NodeId target, Hash256? model, TunnelRouting routing, CancellationToken cancellation)
+        NodeId target, Hash256? model, TunnelRouting routing, int relayTurn, CancellationToken cancellation)
     {
         var snapshot = await swarm.GetSnapshotAsync(cancellation);
-        var (self, routes) = (snapshot?.Self, GetRoutes(snapshot, target, model is not null));
+        var (self, routes) = (snapshot?.Self, GetRoutes(snapshot, target, model is not null, relayTurn));
         bool IsDirect(NodeId via) => via == self || via == target;
         foreach (var via in routes.Where(via => routing != TunnelRouting.DirectOnly || IsDirect(via))
             .OrderBy(via => routing == TunnelRouting.RelayFirst && IsDirect(via)))
