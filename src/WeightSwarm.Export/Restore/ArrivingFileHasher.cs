@@ -11,7 +11,8 @@ namespace WeightSwarm.Export.Restore;
 /// match are added to <see cref="RestoreStagingFolder.HashedFiles"/>. A mismatch proves nothing, because the engine may
 /// report a piece before writing it, so <see cref="RestorePipeline"/> reads such a file again.
 /// </summary>
-internal sealed class ArrivingFileHasher(RestoreFileSelection selection, RestoreStagingFolder staging)
+internal sealed class ArrivingFileHasher(
+    RestoreFileSelection selection, RestoreStagingFolder staging, Action<RestoreProgress> report)
 {
     private const int BlockBytes = 256 << 10, WriteBackBytes = 16 << 20;
 
@@ -28,14 +29,30 @@ internal sealed class ArrivingFileHasher(RestoreFileSelection selection, Restore
         _advanced.Set();
     }
 
-    /// <summary>Lets <see cref="RunAsync"/> end after its current file. All pieces must have been written.</summary>
-    public void Complete()
+    /// <summary>
+    /// Hashes during a transfer, which must call <see cref="Advance"/> and returns whether it has written all pieces.
+    /// If it has, the file in progress is finished too.
+    /// </summary>
+    public async Task<bool> HashDuringAsync(Func<Task<bool>> transfer, CancellationToken cancellation)
     {
-        _isDownloaded = true;
-        _advanced.Set();
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        var hashing = Task.Run(() => HashFilesAsync(stop.Token), CancellationToken.None);
+        try
+        {
+            if (!await transfer()) return false;
+            _isDownloaded = true;
+            _advanced.Set();
+            await hashing;
+            return true;
+        }
+        finally
+        {
+            await stop.CancelAsync();
+            await hashing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
     }
 
-    public async Task RunAsync(CancellationToken cancellation)
+    private async Task HashFilesAsync(CancellationToken cancellation)
     {
         var buffer = new byte[Math.Min(BlockBytes, _metainfo.PieceLength)];
         // Any files that remain after the download are hashed faster in parallel.
@@ -61,9 +78,11 @@ internal sealed class ArrivingFileHasher(RestoreFileSelection selection, Restore
                 if (!LocalPieceSource.TryFill(handle, offset, block)) return null;
                 hash.AppendData(block);
                 offset += block.Length;
+                if (offset % WriteBackBytes != 0) continue;
                 // This starts the write-back, which leaves little for the fsync at the end.
-                if (offset % WriteBackBytes == 0)
-                    LinuxFileSyscalls.DropCached(handle, offset - WriteBackBytes, WriteBackBytes);
+                LinuxFileSyscalls.DropCached(handle, offset - WriteBackBytes, WriteBackBytes);
+                if (_isDownloaded)
+                    report(new RestoreProgress(RestorePhase.Verifying, offset, file.Bytes, 0, 0, file.Path));
             }
             return new Hash256(hash.GetHashAndReset());
         }

@@ -21,8 +21,9 @@ public sealed class PieceReceiver(
     private readonly Metainfo _metainfo = selection.Content.Metainfo;
     private readonly long _totalBytes = selection.Bytes;
     private readonly StagedPieceWriter _writer = new(selection, staging, report);
+    private readonly ArrivingFileHasher _hasher = new(selection, staging, report);
     private TransferDownload? _download;
-    private long _doneBytes;
+    private long _doneBytes, _fetchedBytes;
 
     /// <summary>
     /// Receives pieces from the daemon until the restore's staging folder has all that are needed. Returns the number
@@ -43,7 +44,9 @@ public sealed class PieceReceiver(
             new TransferRequest { Pieces = ByteString.CopyFrom(bits), StagingFolder = staging.Folder }, cancellation);
         try
         {
-            return await ReceiveAsync(staged, wanted, cancellation);
+            if (await _hasher.HashDuringAsync(() => TryReceiveAsync(staged, wanted, cancellation), cancellation))
+                return _fetchedBytes;
+            throw new IOException("the daemon ended the transfer early; run the same command again to resume");
         }
         finally
         {
@@ -51,13 +54,17 @@ public sealed class PieceReceiver(
         }
     }
 
-    private async Task<long> ReceiveAsync(bool[] staged, BitArray wanted, CancellationToken cancellation)
+    private async Task<bool> TryReceiveAsync(bool[] staged, BitArray wanted, CancellationToken cancellation)
     {
         var savedAt = time.GetTimestamp();
         while (await call.ResponseStream.MoveNext(cancellation))
         {
             var step = call.ResponseStream.Current;
-            if (step.Done is { } done) return (long)done.BytesFetched;
+            if (step.Done is { } done)
+            {
+                _fetchedBytes = (long)done.BytesFetched;
+                return true;
+            }
             if (step.Download is { } download)
             {
                 _download = download;
@@ -65,11 +72,12 @@ public sealed class PieceReceiver(
             }
             if (step.Chunk is not { } chunk || !Write(chunk, wanted)) continue;
             staged[chunk.Piece] = true;
+            _hasher.Advance(staged);
             if (time.GetElapsedTime(savedAt) < _saveInterval) continue;
             Save(staged);
             savedAt = time.GetTimestamp();
         }
-        throw new IOException("the daemon ended the transfer early; run the same command again to resume");
+        return false;
     }
 
     /// <summary>Writes a chunk, and returns whether it completes its piece.</summary>

@@ -26,6 +26,8 @@ internal sealed class RestoreDownloader(
     Action<RestoreProgress> report) : TorrentDownloadLoop(engine, clock)
 {
     private RestoreSourceConnector? _sources;
+    // Hashes staged files as they arrive, for which they are downloaded in order.
+    private ArrivingFileHasher? _hasher;
 
     /// <summary>After how many idle milliseconds the phase is reported as waiting.</summary>
     public long WarnAfterMs { get; init; } = long.MaxValue;
@@ -37,10 +39,7 @@ internal sealed class RestoreDownloader(
     /// </summary>
     public DownloadedPieceBuffer? Buffer { get; init; }
 
-    /// <summary>Hashes the files as they arrive, for which they are downloaded in order; may be null.</summary>
-    public ArrivingFileHasher? Hasher { get; init; }
-
-    protected override TimeSpan PollInterval => TimeSpan.FromMilliseconds(Buffer is null && Hasher is null ? 200 : 50);
+    protected override TimeSpan PollInterval => TimeSpan.FromMilliseconds(torrent.Selection is null ? 200 : 50);
 
     protected override VerifiedPieceFile? SavedPieces => Buffer is null ? staging.Pieces : null;
 
@@ -51,7 +50,9 @@ internal sealed class RestoreDownloader(
     public Task<bool> RunAsync(RestoreSourceConnector sources, TimeSpan timeout, CancellationToken cancellation)
     {
         _sources = sources;
-        return RunAsync(timeout, cancellation);
+        if (Buffer is not null || torrent.Selection is null) return RunAsync(timeout, cancellation);
+        _hasher = new ArrivingFileHasher(torrent.Selection, staging, report);
+        return _hasher.HashDuringAsync(() => RunAsync(timeout, cancellation), cancellation);
     }
 
     protected override async Task<TorrentSpec> CreateSpecAsync(CancellationToken cancellation) => new()
@@ -61,7 +62,7 @@ internal sealed class RestoreDownloader(
         PiecePriorities = Buffer is null ? torrent.Priorities : await Buffer.FillWindowAsync(cancellation),
         VerifiedPieces = LoadVerified() ?? [],
         Private = IsPrivate,
-        Sequential = Hasher is not null,
+        Sequential = _hasher is not null,
         Trackers = torrent.Trackers,
     };
 
@@ -75,7 +76,7 @@ internal sealed class RestoreDownloader(
             ""));
         if (Buffer is not null && isChecked) await Buffer.ForwardAsync(Engine, status, cancellation);
         if (Buffer?.IsComplete ?? IsComplete(status)) return true;
-        if (isChecked) Hasher?.Advance(await Engine.GetPiecesAsync(key, cancellation));
+        if (isChecked) _hasher?.Advance(await Engine.GetPiecesAsync(key, cancellation));
         return false;
     }
 

@@ -7,6 +7,7 @@ using WeightSwarm.Node.Networking.Tunnels;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
+using WeightSwarm.Platform.Threading;
 using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Export.Restore;
@@ -105,8 +106,9 @@ public sealed class RestorePieceFetcher(
             throw localSource.CreateLocalOnlyError(entry, local.Incomplete);
         }
 
-        using var slot = await _engineSlots.AcquireAsync(cancellationToken: cancellation);
-        await using var engine = await Task.Run(() => CreateEngine(plan.EngineSettings), cancellation);
+        var (engine, slot) = await StartEngineAsync(plan.EngineSettings, cancellation);
+        // The download has closed its files by then. Closing the engine may wait seconds for DNS or for the router.
+        using var closing = new DisposeAction(() => _ = CloseEngineAsync(engine, slot));
         using var membership = await bandwidth.JoinAsync(engine, cancellation);
         using var origin = new WebSeedAttacher(origins, proxy, engine);
         var fetch = plan.CreateDownloader(engine);
@@ -128,8 +130,26 @@ public sealed class RestorePieceFetcher(
             await plan.CopyLocal(await localSource.OpenAsync(plan.Content, isCatalogued, timeout, cancellation));
     }
 
-    private ITorrentEngine CreateEngine(IReadOnlyList<string> settings) =>
-        engines.Create(TorrentEngineHost.CreateTemporaryOptions(options) with { Settings = settings });
+    private async Task<(ITorrentEngine Engine, IDisposable Slot)> StartEngineAsync(
+        IReadOnlyList<string> settings, CancellationToken cancellation)
+    {
+        var engineOptions = TorrentEngineHost.CreateTemporaryOptions(options) with { Settings = settings };
+        var slot = await _engineSlots.AcquireAsync(cancellationToken: cancellation);
+        try
+        {
+            return (await Task.Run(() => engines.Create(engineOptions), cancellation), slot);
+        }
+        catch
+        {
+            slot.Dispose();
+            throw;
+        }
+    }
+
+    private static async Task CloseEngineAsync(ITorrentEngine engine, IDisposable slot)
+    {
+        using (slot) await engine.DisposeAsync();
+    }
 
     /// <inheritdoc cref="RestoreSourceConnector"/>
     private async Task<bool> ConnectAsync(

@@ -101,27 +101,6 @@ public sealed class StandaloneDownloader
     public async Task<long> FetchAsync(
         RestoreTorrent torrent, RestoreStagingFolder staging, CancellationToken cancellation)
     {
-        if (torrent.Selection is null) return await DownloadAsync(torrent, staging, null, cancellation);
-        var hasher = new ArrivingFileHasher(torrent.Selection, staging);
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        var hashing = Task.Run(() => hasher.RunAsync(stop.Token), CancellationToken.None);
-        try
-        {
-            var fetched = await DownloadAsync(torrent, staging, hasher, cancellation);
-            await hashing;
-            return fetched;
-        }
-        finally
-        {
-            await stop.CancelAsync();
-            await hashing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-    }
-
-    private async Task<long> DownloadAsync(
-        RestoreTorrent torrent, RestoreStagingFolder staging, ArrivingFileHasher? hasher,
-        CancellationToken cancellation)
-    {
         var entry = torrent.Selection?.Content.Entry;
         using var origins = new OriginRegistry(_network, _clock, NullLogger<OriginRegistry>.Instance)
         {
@@ -134,18 +113,13 @@ public sealed class StandaloneDownloader
         using var origin = new WebSeedAttacher(origins, proxy, engine);
         var download = new RestoreDownloader(engine, torrent, staging, _clock, _report)
         {
-            Hasher = hasher,
             Origin = torrent.Selection is { } selection ? (origin, selection.Content) : null,
             Seeders = _seeders,
             MaxSearchIntervalMs = AnnounceIntervalMs,
             WarnAfterMs = WarnAfterMs,
             IsPrivate = _options.IsPrivate,
         };
-        if (await download.RunAsync(StartOriginIfIdleAsync, Timeout, cancellation))
-        {
-            hasher?.Complete();
-            return download.FetchedBytes;
-        }
+        if (await download.RunAsync(StartOriginIfIdleAsync, Timeout, cancellation)) return download.FetchedBytes;
 
         var reason = download.ReceivedCorruptPiece ? "a seeder sent damaged data"
             : download.Peers == 0 ? "no seeder could be reached" : "no seeder with the missing parts could be reached";

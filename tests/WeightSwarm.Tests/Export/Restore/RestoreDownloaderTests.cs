@@ -54,6 +54,31 @@ public sealed class RestoreDownloaderTests : EngineContract<LibtorrentTestFactor
             file.Content, File.ReadAllBytes(Path.Combine(staging.Files, _content.Metainfo.Name, file.Path))));
     }
 
+    [Fact]
+    public async Task Files_AreHashedAsTheyArrive()
+    {
+        ScrubbedModel.Write(Path.Combine(Folder.Make("holder"), _content.Metainfo.Name));
+        var holder = await StartAsync();
+        await holder.AddAndCheckAsync(new TorrentSpec
+        {
+            Metainfo = _content.Metainfo.ToEngineBytes(),
+            SaveFolder = Folder.Make("holder"),
+            ReadOnly = true,
+        });
+        await using var engine = await LibtorrentEngine.CreateAsync(LibtorrentTestFactory.Options);
+        using var staging = RestoreStagingFolder.Open(_content.Entry, Folder.Make("target"));
+        var fetch = new RestoreDownloader(
+            engine, RestoreFileSelection.Create(_content, []).ToTorrent(), staging, new Clock(TimeProvider.System),
+            _ => { })
+        {
+            Seeders = [holder.Address],
+        };
+
+        Assert.True(await fetch.RunAsync((_, _) => Task.FromResult(false), _timeout, default));
+
+        Assert.Contains(_content.Manifest.Files[0], staging.HashedFiles);
+    }
+
     private static void WriteFirstByte(string folder, byte value)
     {
         using var file = SharedFile.OpenWrite(Path.Combine(folder, ScrubbedModel.Files[0].Path));
