@@ -1,6 +1,8 @@
 using WeightSwarm.Node.Storage.Replicas.Dedup;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Node.Storage.Replicas.Inventory;
 using WeightSwarm.Node.Storage.Scrub;
+using WeightSwarm.Platform.Disks;
 
 namespace WeightSwarm.Node.Storage.Replicas.Fetch;
 
@@ -32,9 +34,18 @@ internal sealed partial class LeftoverPieceScanner(
             .SelectMany(folder => folder.Slices.Select(slice => Scan(folder.Model, slice, reader, stopping))).ToList());
     }
 
-    private static SliceVerificationResult Scan(
+    /// <summary>Finds the pieces of a slice that are not intact. Reads nothing if the slice has no data.</summary>
+    internal static SliceVerificationResult Scan(
         StoredModel model, int slice, IScrubReader reader, CancellationToken stopping)
     {
+        // A file gets its full size with its first piece, so the holes of each later slice would be read and hashed.
+        if (IsEmpty(model, slice))
+        {
+            var (first, count) = model.Content.Entry.GetPieceRange(slice);
+            var holes = Enumerable.Range(first, count).Select(piece => new BadPiece(
+                piece, PieceFault.Hole, model.Files.GetFile(piece).Path, $"piece {piece} has no data"));
+            return new SliceVerificationResult(model.Key, slice, [.. holes], IsComplete: true);
+        }
         var verifier = SliceVerifier.Resume(model, slice, cursor: null, reader, nowMs: 0);
         while (!verifier.IsDone)
         {
@@ -42,6 +53,19 @@ internal sealed partial class LeftoverPieceScanner(
             verifier.VerifyNextPiece();
         }
         return verifier.Finding;
+    }
+
+    private static bool IsEmpty(StoredModel model, int slice)
+    {
+        try
+        {
+            return model.Disk.Guard(() => ModelFolderInspector.CountDataBytes(model, slice)) == 0;
+        }
+        catch (Exception e) when (Disk.IsError(e))
+        {
+            // Verifying the pieces classifies the error.
+            return false;
+        }
     }
 
     /// <summary>Marks the intact pieces as present, so that only the others are fetched.</summary>
