@@ -75,9 +75,11 @@ internal static class BenchList
             {Folder}
             {Json}
             """, IngestBench.Run),
-        ["lines"] = new("a restore over home lines with delay and loss, compared with libtorrent; needs root", $"""
-              --only LIST       layouts to run: one, three, relay (all)
-              --bytes SIZE      model size per holder (24M)
+        ["lines"] = new("a restore over lines with delay and loss, compared with TCP and libtorrent; needs root", $"""
+              --only LIST       layouts to run (one,three,relay). Two more compare a restore and a repair from a fast,
+                                a slow, a capped and a relayed holder with the best of them alone: in `mixed` the best
+                                is direct, and in `hidden` it is the relayed one
+              --bytes SIZE      model size; in `three`, per holder (24M)
               --mbit N          speed of every uplink, in Mbit/s (20)
               --rtt MS          round trip between any two sites (80)
               --loss PERCENT    packets lost at random, in each direction (0.5)
