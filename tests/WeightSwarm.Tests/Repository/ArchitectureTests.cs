@@ -116,24 +116,17 @@ public class ArchitectureTests
                 .Except(["src/WeightSwarm.Node/Hosting/StorageServices.cs"]),
             new Regex(@"\b(ReplicaTable|LocalReplica|LocalSlice|ReplicaFolder)\b")));
 
-    // The analyser does this too, but is switched off in the files that may delete.
-    [Fact]
-    public void Storage_MakesNoDirectFileCalls() => RepositoryFiles.AssertNone(
+    // The analyser cannot switch one ban alone. It is off in the files of Storage that may delete, and in Import it
+    // bans only deletions. DownloadJobStore uses the state folder.
+    [Theory]
+    [InlineData("src/WeightSwarm.Node/Storage")]
+    [InlineData("src/WeightSwarm.Import/Downloads")]
+    public void CodeOnDonatedDisks_MakesNoDirectFileCalls(string folder) => RepositoryFiles.AssertNone(
         "use DiskFiles, which applies the folder's timeout",
         RepositoryFiles.Matches(
-            RepositoryFiles.Below("src/WeightSwarm.Node/Storage", ".cs"),
+            RepositoryFiles.Below(folder, ".cs").Where(file => Path.GetFileName(file) != "DownloadJobStore.cs"),
             new Regex(@"(?<![\w.])(File|Directory|Posix|FileMetadata|FileFlusher|HardLink)\.\w+\(" +
                 @"|new (FileInfo|DirectoryInfo|FileStream)\(")));
-
-    // The analyser does this too, but is switched off in the files that may make direct calls.
-    [Fact]
-    public void Import_DeletesNothingDirectly() => RepositoryFiles.AssertNone(
-        "use ScratchFiles, which rejects the paths of stored models",
-        RepositoryFiles.Matches(
-            RepositoryFiles.Below("src/WeightSwarm.Import", ".cs"),
-            new Regex(@"\b(File|Directory|DiskFiles)\.(Delete\w*|Move|Copy|Replace|Create|CreateText|WriteAll\w+)\b" +
-                @"|\bFileMode\.(Create|Truncate)\b|\.(MoveTo|SetLength|PunchHole)\(" +
-                @"|\b(File|Directory)Info\(.*\)\.(Delete|Create|CopyTo)\(")));
 
     [Fact]
     public void StatesAndErrorCodes_AreNotComparedWithLiterals() => RepositoryFiles.AssertNone(
