@@ -59,6 +59,8 @@ public sealed record TimingProfile
     public required long LagMs { get; init; }
     /// <summary>Interval between runs of the planner, which decides which replicas to fetch or delete.</summary>
     public required long PlanMs { get; init; }
+    /// <summary>How long a fetch is measured before it may count as slow.</summary>
+    public required long SlowFetchMs { get; init; }
     /// <summary>
     /// Delay between announcing the intent to delete a replica and asking the other nodes to prove that they store
     /// theirs (W in the safety proof in docs/internals/releases.md).
@@ -210,6 +212,7 @@ public sealed record TimingProfile
         ProbeMisses = 3,
         LagMs = Second,
         PlanMs = Minute,
+        SlowFetchMs = 30 * Second,
         ReleaseWaitMs = 30 * Minute,
         ProofValidityMs = Minute,
         IntentTtlMs = 2 * Hour,
@@ -270,6 +273,7 @@ public sealed record TimingProfile
         ProbeMisses = 3,
         LagMs = Second,
         PlanMs = Second,
+        SlowFetchMs = 5 * Second,
         ReleaseWaitMs = 3 * Second,
         ProofValidityMs = 2 * Second,
         IntentTtlMs = 20 * Second,

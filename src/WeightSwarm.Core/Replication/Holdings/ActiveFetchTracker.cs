@@ -19,16 +19,18 @@ internal sealed class ActiveFetchTracker(CoreOutbox outbox, OwnRecordPublisher p
     private readonly SortedDictionary<(Hash256 Model, int Slice), ActiveFetch> _fetching = [];
     private readonly SortedSet<(Hash256 Model, int Slice)> _staleClaims = [];
     private readonly FetchThroughputMeter _throughput = new();
+    private readonly FetchPaceMeter _paces = new();
     private TokenBucket _claims;
     // Models of which a fetch has finished since the last planner pass.
     private readonly SortedSet<Hash256> _advanced = [];
-    // For each model being fetched: when data last arrived or its first fetch began, and the driver's byte counter.
-    private readonly SortedDictionary<Hash256, (long AtMs, long Bytes)> _received = [];
 
     private sealed record ActiveFetch(
         ReplicationPlanStep Step, long ClaimedUnixMs, int Percent, int PublishedPercent, long PublishedMs)
     {
         public SliceProgressMap Parts { get; init; } = SliceProgressMap.Empty;
+
+        /// <summary>When the fetch began, or its percentage last grew.</summary>
+        public required long AdvancedMs { get; init; }
 
         public long DoneBytes => Step.Bytes * Percent / 100;
     }
@@ -49,8 +51,8 @@ internal sealed class ActiveFetchTracker(CoreOutbox outbox, OwnRecordPublisher p
     public void Start(ReplicationPlanStep step, TimingProfile timings, Instant now)
     {
         if (Contains(step.Model, step.Slice)) return;
-        _received.TryAdd(step.Model, (now.MonotonicMs, 0));
-        var fetch = new ActiveFetch(step, now.UnixMs, 0, 0, now.MonotonicMs);
+        _paces.OnStarted(step.Model, now);
+        var fetch = new ActiveFetch(step, now.UnixMs, 0, 0, now.MonotonicMs) { AdvancedMs = now.MonotonicMs };
         _fetching[(step.Model, step.Slice)] = PublishClaim(fetch, cancelled: false, timings, now);
         outbox.Add(new CoreOutput.StartFetchRequest(step.Model, step.Slice));
     }
@@ -69,9 +71,9 @@ internal sealed class ActiveFetchTracker(CoreOutbox outbox, OwnRecordPublisher p
     {
         if (!_fetching.TryGetValue((progress.Model, progress.Slice), out var fetch)) return;
         var updated = fetch with { Percent = Math.Max(progress.Percent, fetch.Percent), Parts = progress.Parts };
+        if (updated.Percent > fetch.Percent) updated = updated with { AdvancedMs = now.MonotonicMs };
         _fetching[(progress.Model, progress.Slice)] = updated;
-        if (updated.Percent > fetch.Percent || progress.ReceivedBytes != _received[progress.Model].Bytes)
-            _received[progress.Model] = (now.MonotonicMs, progress.ReceivedBytes);
+        _paces.OnProgress(progress.Model, updated.DoneBytes - fetch.DoneBytes, progress.ReceivedBytes, now);
         AdvanceMeter(timings, now);
         _throughput.Add(updated.DoneBytes - fetch.DoneBytes, isComplete: false);
     }
@@ -86,26 +88,25 @@ internal sealed class ActiveFetchTracker(CoreOutbox outbox, OwnRecordPublisher p
         AdvanceMeter(timings, now);
         _throughput.Add(fetch.Step.Bytes - fetch.DoneBytes, isComplete: true);
         _advanced.Add(model);
-        _received[model] = _received[model] with { AtMs = now.MonotonicMs };
+        _paces.OnProgress(model, fetch.Step.Bytes - fetch.DoneBytes, counter: null, now);
         return AllowsBatch(timings, now);
     }
 
     public void OnFailed(Hash256 model, int slice, TimingProfile timings, Instant now)
     {
         AdvanceMeter(timings, now);
-        if (_fetching.Remove((model, slice), out var fetch)) PublishClaim(fetch, cancelled: true, timings, now);
+        if (!_fetching.Remove((model, slice), out var fetch)) return;
+        PublishClaim(fetch, cancelled: true, timings, now);
+        _paces.OnFailed(model);
     }
 
-    /// <summary>
-    /// Returns the models that are being fetched and for which no data has arrived for <c>U0.ClaimTtlMs</c>. A model's
-    /// slices share its connections, so one may wait while another arrives. Call before starting new fetches.
-    /// </summary>
-    public ImmutableSortedSet<Hash256> FindStalled(TimingProfile timings, Instant now)
-    {
-        foreach (var model in _received.Keys.Except(_fetching.Keys.Select(key => key.Model)).ToList())
-            _received.Remove(model);
-        return [.. _received.Where(m => now.MonotonicMs - m.Value.AtMs > timings.U0.ClaimTtlMs).Select(m => m.Key)];
-    }
+    /// <summary>Returns <see cref="LocalPlannerInput.Paces"/>. Call once per pass, before new fetches.</summary>
+    public ImmutableSortedDictionary<Hash256, FetchPace> MeasurePaces(TimingProfile timings, Instant now) =>
+        _paces.Measure([.. _fetching.Keys.Select(key => key.Model)], timings, now);
+
+    /// <summary>Returns <see cref="LocalPlannerInput.Idle"/>.</summary>
+    public ImmutableSortedSet<(Hash256 Model, int Slice)> FindIdle(TimingProfile timings, Instant now) =>
+        [.. _fetching.Where(f => now.MonotonicMs - f.Value.AdvancedMs > 2 * timings.SlowFetchMs).Select(f => f.Key)];
 
     /// <summary>Returns the models whose last running fetch has finished since the previous call.</summary>
     public List<Hash256> TakeFinishedModels()

@@ -365,7 +365,8 @@ internal sealed class ReplicationState(CoreOutbox outbox, OwnRecordPublisher pub
             FreeBytesByModel = unreserved == 0 ? Space.AvailableByModel : Space.AvailableByModel
                 .ToImmutableSortedDictionary(m => m.Key, m => Math.Max(0, m.Value - unreserved)),
             Fetching = FetchingSlices,
-            Stalled = _fetches.FindStalled(timings, now),
+            Paces = _fetches.MeasurePaces(timings, now),
+            Idle = _fetches.FindIdle(timings, now),
             Held = HeldSlices,
             Health = Health,
             InStartupQuiet = quiet,

@@ -25,7 +25,8 @@ internal sealed class PlannerPass
     private readonly PriorityFetchScheduler _priorityFetches;
     private readonly FetchStallMemory _stalls;
     // The running fetches that receive nothing, by index in _fetches.
-    private readonly List<(int Index, FetchStall Stall)> _stalled = [];
+    private readonly List<(int Index, FetchStall Stall, FetchPace Pace, ConcurrentFetchLimiter.FetchQueue Queue)>
+        _silent = [];
     private readonly List<PartialCopy> _partialCopies = [];
     private readonly List<ReplicationPlanStep> _fetches = [], _keeps = [];
     private readonly List<ReplicaDeficit> _deficits = [];
@@ -67,7 +68,7 @@ internal sealed class PlannerPass
         var decided = scheduler.Decide(_deficits);
         memory = scheduler.StillWaiting;
         _fetches.AddRange(_priorityFetches.Decide(likelyToStall: true));
-        GiveWay();
+        GiveWay(rest.FreeBytes);
         var spareBytes = _limiter.Open == 0 && _own.ClaimLimit > 0 ? scheduler.SpareBytes : 0;
         if (_completer.Decide(_view, _own, _partialCopies, spareBytes, _nodes.Now) is { } take) decided.Add(take);
         // OrderBy is stable, so the order within an urgency class is kept.
@@ -110,17 +111,26 @@ internal sealed class PlannerPass
     }
 
     /// <summary>
-    /// Cancels the stalled fetches if a more promising one is waiting for their slots. Otherwise they stay open, and so
-    /// resume as soon as a holder sends again. Their data is kept either way.
+    /// Cancels the stalled fetches if a more promising one is waiting for their slots or their space. A last replica
+    /// gets the space without waiting for a stall. Otherwise they stay open, and so resume as soon as a holder sends
+    /// again. Their data is kept until its space is needed.
     /// </summary>
-    private void GiveWay()
+    private void GiveWay(long freeBytes)
     {
-        foreach (var (index, _) in _stalled.Where(fetch => _limiter.BestRefused?.CompareTo(fetch.Stall) < 0))
-            _fetches[index] = _fetches[index] with
-            {
-                Action = ReplicationPlanAction.Cancel,
-                Reason = "no data is arriving: other parts go first, and this one resumes later",
-            };
+        if (_silent.Count == 0) return;
+        var releasedBytes = _silent.Sum(fetch => _fetches[fetch.Index].Bytes);
+        var lacksSpace = _deficits.Where(deficit => deficit.Obstacle is null && deficit.Stall == default
+            && deficit.Bytes > freeBytes && deficit.Bytes <= freeBytes + releasedBytes
+            && !_own.FreeBytesByModel.ContainsKey(deficit.Model.ModelId))
+            .Select(deficit => deficit.Urgency).DefaultIfEmpty(RepairUrgency.None).Min();
+        foreach (var (index, stall, pace, queue) in _silent)
+            if (lacksSpace == RepairUrgency.U0 || pace == FetchPace.Stalled
+                && (lacksSpace != RepairUrgency.None || queue.BestRefused?.CompareTo(stall) < 0))
+                _fetches[index] = _fetches[index] with
+                {
+                    Action = ReplicationPlanAction.Cancel,
+                    Reason = "no data is arriving: other parts go first, and this one resumes later",
+                };
     }
 
     private void AddCommitted(ModelView model, int slice, SliceReplicaTally tally)
@@ -152,7 +162,8 @@ internal sealed class PlannerPass
         var model = counter.Model.Entry;
         _ranker.SelectGroup(model, slice);
         var bytes = model.GetSliceBytes(slice);
-        _limiter.Add(bytes, tally.UrgencyBeforeClaims);
+        var (stall, source) = _stalls.Get(_view, _own, counter.Model, slice);
+        var queue = _limiter.Add(bytes, tally.UrgencyBeforeClaims, source);
         var claim = FetchCancellationRule.GetOwnClaim(_nodes, counter, slice, _ranker.OwnScore);
         // Never cancel the repair of a slice that is already held.
         var why = held ? null : _declined ?? FetchCancellationRule.FindCancelReason(
@@ -161,12 +172,13 @@ internal sealed class PlannerPass
             && _ranker.HasLostRace(counter, tally, bytes))
             why = "other nodes started copying this model at the same time";
         var action = why is null ? ReplicationPlanAction.Fetch : ReplicationPlanAction.Cancel;
-        var isStalled = _own.TrustsView && _own.Stalled.Contains(model.ModelId);
-        if (isStalled && why is null && !held)
-            _stalled.Add((_fetches.Count, _stalls.Get(_view, _own, counter.Model, slice)));
+        var pace = _own.TrustsView ? _own.Paces.GetValueOrDefault(model.ModelId) : FetchPace.Unknown;
+        if (pace >= FetchPace.Silent && why is null && !held) _silent.Add((_fetches.Count, stall, pace, queue));
+        var note = pace >= FetchPace.Silent ? "; no data is arriving"
+            : pace == FetchPace.Slow ? "; data is arriving slowly" : "";
         _fetches.Add(
             new ReplicationPlanStep(action, model.ModelId, slice, tally.UrgencyBeforeClaims, bytes, claim.Score, 0,
-            why ?? $"fetching, {claim.ProgressPercent} % done{(isStalled ? "; no data is arriving" : "")}"));
+            why ?? $"fetching, {claim.ProgressPercent} % done{note}"));
         _allocator.Add(counter, slice, counter.Count(slice, withOwnClaim: true));
     }
 
@@ -176,6 +188,7 @@ internal sealed class PlannerPass
         var bytes = model.GetSliceBytes(slice);
         _ranker.SelectGroup(model, slice);
         var obstacle = held ? "already held by this node" : FindObstacle(model, tally);
+        var (stall, source) = obstacle is null ? _stalls.Get(_view, _own, counter.Model, slice) : default;
         _deficits.Add(new ReplicaDeficit
         {
             Model = model,
@@ -187,7 +200,8 @@ internal sealed class PlannerPass
             Candidates = obstacle is null ? _ranker.Count(bytes) : default,
             Workers = obstacle is null ? _ranker.FindWorkersAhead(counter, tally, bytes) : default,
             IsStarted = _ranker.IsWorking,
-            Stall = obstacle is null ? _stalls.Get(_view, _own, counter.Model, slice) : default,
+            Stall = stall,
+            Source = source,
             JitterMs = _ranker.GetJitterMs(slice, _nodes.Timings.GetFetchDelays(tally.Urgency).StepMs / 5),
             Obstacle = obstacle,
             Priority = counter.Model.GetSpacePriority(tally.Copies, _view.Policy),

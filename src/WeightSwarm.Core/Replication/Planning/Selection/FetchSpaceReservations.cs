@@ -56,6 +56,7 @@ internal sealed class FetchSpaceReservations
         if (IsOpen(deficit)) reserved = Math.Max(0, reserved - deficit.Bytes);
     }
 
-    private static bool IsOpen(ReplicaDeficit deficit) =>
-        deficit.Obstacle is null && deficit.Workers.GetTimeoutFactor(deficit.Tally) == 0;
+    // No space is kept for a model whose sources have stopped sending, as none is if they are offline.
+    private static bool IsOpen(ReplicaDeficit deficit) => deficit.Obstacle is null
+        && deficit.Workers.GetTimeoutFactor(deficit.Tally) == 0 && (!deficit.IsStarted || deficit.Stall == default);
 }

@@ -1,15 +1,15 @@
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Collections;
-using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.Planning.Counting;
 
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>How badly a fetch is expected to go. The default value is the best.</summary>
-/// <param name="SourcesStalled">Whether every online holder has recently sent nothing to a fetch.</param>
-/// <param name="ModelStalledMs">Monotonic time at which a fetch of the model was last stalled; null if none
-/// was.</param>
+/// <param name="SourcesStalled">Whether every source has recently sent nothing to a fetch.</param>
+/// <param name="ModelStalledMs">Monotonic time at which a fetch of the model last received nothing; null if data has
+/// arrived since.</param>
 internal readonly record struct FetchStall(bool SourcesStalled, long? ModelStalledMs) : IComparable<FetchStall>
 {
     public int CompareTo(FetchStall other) =>
@@ -17,35 +17,67 @@ internal readonly record struct FetchStall(bool SourcesStalled, long? ModelStall
 }
 
 /// <summary>
-/// Remembers for an hour (<c>U0.MaxFetchMs</c>) which models' fetches have stalled, and on which holders, so that other
-/// work goes first. A holder can be online and send nothing, for example after reaching its monthly cap. Remembering
-/// only the model would try each of that holder's models in turn; remembering only the holder would let one unreadable
-/// model block its others.
+/// Remembers which models' fetches received nothing, and from which sources, so that other work goes first. An entry
+/// ends when data arrives, or after an hour (<c>U0.MaxFetchMs</c>). A holder can be online and send nothing, for
+/// example after reaching its monthly cap. Remembering only the model would try each of that holder's models in turn;
+/// remembering only the holder would let one unreadable model block its others.
 /// </summary>
 internal sealed class FetchStallMemory
 {
-    private readonly SortedDictionary<Hash256, long> _models = [];
-    private readonly SortedDictionary<NodeId, long> _holders = [];
+    private readonly SortedDictionary<Hash256, long> _models = [], _senders = [];
+    private bool _isAnySlow;
 
     /// <summary>Forgets old stalls and records the current ones. Call at the start of a planner pass.</summary>
     public void Update(SwarmView view, LocalPlannerInput own, Instant now)
     {
         var oldestMs = now.MonotonicMs - view.Policy.Timings.U0.MaxFetchMs;
         _models.RemoveWhere((_, atMs) => atMs < oldestMs);
-        _holders.RemoveWhere((_, atMs) => atMs < oldestMs);
-        if (!own.TrustsView) return;
-        foreach (var model in own.Stalled.Select(view.Find).OfType<ModelView>())
+        _senders.RemoveWhere((_, atMs) => atMs < oldestMs);
+        // Stalls go last, because data from one of a model's holders does not show that the others send any.
+        foreach (var (id, pace) in own.Paces.OrderBy(model => model.Value))
         {
-            _models[model.Entry.ModelId] = now.MonotonicMs;
-            foreach (var holder in view.GetOtherHolders(
-                model, own.Fetching[model.Entry.ModelId].Slices, ReplicaAvailability.Fetchable))
-                _holders[holder.Node] = now.MonotonicMs;
+            if (!own.TrustsView || pace == FetchPace.Unknown || view.Find(id) is not { } model) continue;
+            var senders = own.Fetching.GetValueOrDefault(id, SliceSet.Empty).Slices
+                .SelectMany(slice => ListSenders(view, own, model, slice));
+            foreach (var sender in senders) Record(_senders, sender, pace);
+            Record(_models, id, pace);
+        }
+        _isAnySlow = _models.Count + _senders.Count > 0 || !own.Idle.IsEmpty || own.Paces.ContainsValue(FetchPace.Slow);
+
+        void Record(SortedDictionary<Hash256, long> stalls, Hash256 id, FetchPace pace)
+        {
+            if (pace >= FetchPace.Silent) stalls[id] = now.MonotonicMs;
+            else stalls.Remove(id);
         }
     }
 
-    public FetchStall Get(SwarmView view, LocalPlannerInput own, ModelView model, int slice) =>
-        _models.Count == 0 ? default : new FetchStall(
-            !own.Origins.Contains(model.Entry.ModelId) && view
-                .GetOtherHolders(model, [slice], ReplicaAvailability.Fetchable).All(h => _holders.ContainsKey(h.Node)),
-            _models.TryGetValue(model.Entry.ModelId, out var stalledMs) ? stalledMs : null);
+    /// <summary>
+    /// Returns what to expect from fetching a slice. The source is null as long as no fetch is slow.
+    /// </summary>
+    public (FetchStall Stall, FetchSource? Source) Get(
+        SwarmView view, LocalPlannerInput own, ModelView model, int slice)
+    {
+        if (!_isAnySlow) return default;
+        var (id, senders) = (model.Entry.ModelId, ListSenders(view, own, model, slice));
+        var stall = new FetchStall(
+            senders.All(_senders.ContainsKey), _models.TryGetValue(id, out var stalledMs) ? stalledMs : null);
+        var pace = own.Paces.GetValueOrDefault(id) switch
+        {
+            FetchPace.Unknown when stall != default => FetchPace.Silent,
+            FetchPace.Fast when own.Idle.Contains((id, slice)) => FetchPace.Slow,
+            var measured => measured,
+        };
+        return (stall, new FetchSource(id, senders, pace));
+    }
+
+    // This includes the local node, which can restore a slice from its own trash.
+    private static ImmutableArray<Hash256> ListSenders(
+        SwarmView view, LocalPlannerInput own, ModelView model, int slice)
+    {
+        var id = model.Entry.ModelId;
+        var holders = model.Holders
+            .Where(holder => view.GetAvailability(id, holder, slice) >= ReplicaAvailability.Fetchable)
+            .Select(holder => holder.Node.Hash);
+        return [.. own.Origins.Contains(id) ? holders.Append(id) : holders];
+    }
 }

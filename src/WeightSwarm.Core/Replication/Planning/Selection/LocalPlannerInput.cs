@@ -24,8 +24,11 @@ internal sealed record LocalPlannerInput
         ImmutableSortedDictionary<Hash256, long>.Empty;
     /// <summary>Model slices that this node is fetching, by model id.</summary>
     public required ImmutableSortedDictionary<Hash256, SliceSet> Fetching { get; init; }
-    /// <summary>The models in <see cref="Fetching"/> for which no data has arrived for <c>U0.ClaimTtlMs</c>.</summary>
-    public ImmutableSortedSet<Hash256> Stalled { get; init; } = [];
+    /// <summary>The pace of the models that are being fetched, or whose last fetch has just ended.</summary>
+    public ImmutableSortedDictionary<Hash256, FetchPace> Paces { get; init; } =
+        ImmutableSortedDictionary<Hash256, FetchPace>.Empty;
+    /// <summary>The slices in <see cref="Fetching"/> that have not advanced for twice <c>SlowFetchMs</c>.</summary>
+    public ImmutableSortedSet<(Hash256 Model, int Slice)> Idle { get; init; } = [];
     /// <summary>Slices that this node stores, by model id. They are never fetched again.</summary>
     public required ImmutableSortedDictionary<Hash256, SliceSet> Held { get; init; }
     /// <summary>

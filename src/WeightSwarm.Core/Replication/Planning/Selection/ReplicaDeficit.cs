@@ -26,6 +26,7 @@ internal sealed record ReplicaDeficit
     /// <summary>Whether this node has recently made progress in fetching the model.</summary>
     public bool IsStarted { get; init; }
     public FetchStall Stall { get; init; }
+    public FetchSource? Source { get; init; }
     /// <inheritdoc cref="ModelView.GetSpacePriority"/>
     public required (int Level, int Copies) Priority { get; init; }
     public required long JitterMs { get; init; }

@@ -220,9 +220,9 @@ internal sealed class SliceFetchScheduler(
         if (_freeBytes - _reservations.GetReservedBytes(deficit) < deficit.Bytes)
             return CreateStep(
                 ReplicationPlanAction.Wait, deficit, _timings.PlanMs, "space is reserved for partly fetched models");
-        if (!limiter.TryOpen(deficit.Bytes, deficit.Urgency, deficit.Stall))
-            return CreateStep(ReplicationPlanAction.Wait, deficit, _timings.PlanMs,
-                $"this node must first fetch {Plural.Format(limiter.Open, "other part", "other parts")}");
+        if (!limiter.TryOpen(deficit.Bytes, deficit.Urgency, deficit.Stall, deficit.Source))
+            return CreateStep(
+                ReplicationPlanAction.Wait, deficit, _timings.PlanMs, limiter.DescribeWait(deficit.Source));
         _freeBytes -= deficit.Bytes;
         _reservations.OnTaken(deficit);
         if (slot <= LastReservingSlot) _reservedInLevel -= deficit.Bytes;

@@ -1,0 +1,76 @@
+using WeightSwarm.Core.Common.Collections;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Replication.Planning.Selection;
+
+namespace WeightSwarm.Core.Replication.Holdings;
+
+/// <summary>
+/// Measures the <see cref="FetchPace"/> of each model that this node fetches. A model's slices share its connections,
+/// so they are measured together.
+/// </summary>
+internal sealed class FetchPaceMeter
+{
+    // A little less than a 10 Mbit/s uplink carries.
+    private const long MinFastBytesPerSecond = 1 << 20;
+
+    private readonly SortedDictionary<Hash256, ModelSample> _samples = [];
+    private readonly SortedSet<Hash256> _failed = [];
+
+    private sealed class ModelSample(long startMs)
+    {
+        /// <summary>When data last arrived, or the first fetch began.</summary>
+        public long DataMs { get; set; } = startMs;
+        /// <summary>The driver's counter of received bytes.</summary>
+        public long Counter { get; set; }
+        /// <summary>The verified bytes that have arrived since <see cref="SinceMs"/>.</summary>
+        public long Bytes { get; set; }
+        public long SinceMs { get; set; } = startMs;
+        /// <summary>The result of the previous sample.</summary>
+        public FetchPace Pace { get; set; }
+    }
+
+    public void OnStarted(Hash256 model, Instant now) => _samples.TryAdd(model, new ModelSample(now.MonotonicMs));
+
+    /// <summary>
+    /// Records newly verified bytes of a running fetch. Any change of <paramref name="counter"/> also shows that data
+    /// is arriving; pass null if it is not known.
+    /// </summary>
+    public void OnProgress(Hash256 model, long bytes, long? counter, Instant now)
+    {
+        var sample = _samples[model];
+        if (bytes > 0 || counter != sample.Counter) sample.DataMs = now.MonotonicMs;
+        (sample.Bytes, sample.Counter) = (sample.Bytes + bytes, counter ?? sample.Counter);
+    }
+
+    public void OnFailed(Hash256 model) => _failed.Add(model);
+
+    /// <summary>
+    /// Returns the pace of the models that are <paramref name="running"/>, have just completed a slice, or have failed
+    /// since the last call. Call it before starting new fetches.
+    /// </summary>
+    public ImmutableSortedDictionary<Hash256, FetchPace> Measure(
+        SortedSet<Hash256> running, TimingProfile timings, Instant now)
+    {
+        _failed.ExceptWith(running);
+        _samples.RemoveWhere((model, sample) => !running.Contains(model)
+            && (_failed.Contains(model) || now.MonotonicMs - sample.DataMs > timings.SlowFetchMs));
+        var paces = ImmutableSortedDictionary.CreateBuilder<Hash256, FetchPace>();
+        foreach (var (model, sample) in _samples) paces[model] = Measure(sample, timings, now.MonotonicMs);
+        foreach (var model in _failed) paces[model] = FetchPace.Silent;
+        _failed.Clear();
+        return paces.ToImmutable();
+    }
+
+    private static FetchPace Measure(ModelSample sample, TimingProfile timings, long nowMs)
+    {
+        if (nowMs - sample.SinceMs is var sampleMs && sampleMs > timings.SlowFetchMs)
+        {
+            sample.Pace = sample.Bytes * 1000 / sampleMs >= MinFastBytesPerSecond ? FetchPace.Fast : FetchPace.Slow;
+            (sample.Bytes, sample.SinceMs) = (0, nowMs);
+        }
+        var idleMs = nowMs - sample.DataMs;
+        return idleMs > timings.U0.ClaimTtlMs ? FetchPace.Stalled
+            : idleMs > timings.SlowFetchMs ? FetchPace.Silent : sample.Pace;
+    }
+}
