@@ -17,7 +17,7 @@ namespace WeightSwarm.Core.Replication.Planning.Selection;
 /// <para>For urgent repairs, <c>step</c> is shorter than the interval between planner passes, so this node may start
 /// before a node ahead of it has planned. That is normally harmless. However, a node whose location already has many
 /// replicas (<see cref="LocationReplicaCounts"/>) waits a few more passes, so that nodes elsewhere go first
-/// (<see cref="FetchCandidateRank.PassesToYield"/>).</para>
+/// (<see cref="FetchCandidateRank.PassesToYield"/>). For a last replica it waits only as many steps.</para>
 /// <para>Two more rules apply when space is scarce. First, a node near the front of the queue for a slice with few
 /// replicas reserves space for it. Second, if the missing replicas would fill more than three quarters of the available
 /// space, they are placed in rounds, so that no slice gets its third replica while another waits for its second. Then
@@ -98,13 +98,23 @@ internal sealed class SliceFetchScheduler(
         if (deficit.Obstacle is not null)
             return CreateStep(ReplicationPlanAction.Blocked, deficit, 0, deficit.Obstacle);
         if (Math.Min(_freeBytes, GetFreeBytes(deficit)) < deficit.Bytes)
-            return CreateStep(ReplicationPlanAction.Blocked, deficit, 0, DescribeNoSpace(deficit));
+            return WaitForSpace(deficit);
         if (_freeBytes - own.IntakeBytes < deficit.Bytes && !MayUseIntakeSpace(deficit))
             return CreateStep(
                 ReplicationPlanAction.Blocked, deficit, 0, "the free space is kept for models that this node adds");
         if (FindHoldReason(deficit.Urgency) is { } gate)
             return CreateStep(ReplicationPlanAction.Wait, deficit, _timings.PlanMs, gate);
         return WaitOrTake(deficit);
+    }
+
+    private ReplicationPlanStep WaitForSpace(ReplicaDeficit deficit)
+    {
+        // A node that gains space must not start confirming a shortage that it has been watching all along.
+        var key = (deficit.Model.ModelId, deficit.Slice);
+        if (deficit.Tally.Placed.IsExposed && nodes.View.IsSmall && FindHoldReason(deficit.Urgency) is null)
+            StillWaiting[key] = memory.GetValueOrDefault(key, SliceFetchWaitState.None)
+                .WithObservation(deficit.Urgency, SliceFetchWaitState.LastSlot, 0, nodes.Now.MonotonicMs);
+        return CreateStep(ReplicationPlanAction.Blocked, deficit, 0, DescribeNoSpace(deficit));
     }
 
     // Every new model starts with one replica, so its first copying is left to other nodes if there are any.
@@ -135,14 +145,10 @@ internal sealed class SliceFetchScheduler(
         var candidates = _reservations.CanFinish(deficit, _freeBytes) ? deficit.Candidates
             : deficit.Candidates with { Rank = Math.Max(deficit.Candidates.Rank, deficit.Candidates.Fitting) };
         // Below a target of three, older members would not count this node's copy, and would make their own as well.
-        if (deficit.Tally.Counts.Target < 3 && candidates.Others > 0 && IsNewcomer)
-            candidates = candidates with
-            {
-                Rank = Math.Max(1, candidates.Rank),
-                PassesToYield = candidates.PassesToYield + FetchCandidateRank.PassesToBeSeen,
-            };
+        var yieldsToOlder = deficit.Tally.Counts.Target < 3 && candidates.Others > 0 && IsNewcomer;
         var slot = Math.Max(0, candidates.Rank - turns + 1);
-        var turn = slot + GetStepsToYield(candidates, delays);
+        var passes = candidates.PassesToYield + (yieldsToOlder ? FetchCandidateRank.PassesToBeSeen : 0);
+        var turn = slot + GetStepsToYield(passes, deficit.Urgency, delays);
         var timeoutFactor = deficit.Workers.GetTimeoutFactor(deficit.Tally);
         var seen = memory.GetValueOrDefault(key, SliceFetchWaitState.None)
             .WithObservation(deficit.Urgency, turn, _spaceIsScarce ? deficit.Copies : 0, now)
@@ -161,7 +167,7 @@ internal sealed class SliceFetchScheduler(
             return CreateStep(ReplicationPlanAction.Wait, deficit, due - now,
                 $"waiting {DurationFormatter.FormatCompact(delays.ConfirmMs)} to confirm that a copy is needed");
         if (now < due)
-            return CreateStep(ReplicationPlanAction.Wait, deficit, due - now, DescribeTurn(candidates));
+            return CreateStep(ReplicationPlanAction.Wait, deficit, due - now, DescribeTurn(candidates, yieldsToOlder));
         return TakeIfAllowed(deficit, slot, key);
     }
 
@@ -198,12 +204,17 @@ internal sealed class SliceFetchScheduler(
     /// <summary>
     /// Expresses the extra wait of <see cref="FetchCandidateRank.PassesToYield"/> as places in the queue. When that
     /// wait no longer applies, this node then moves up, which restarts its <see cref="SliceFetchWaitState"/>.
+    /// <para>The nodes to which it yields may not exist, or may all be yielding too. A last replica therefore waits one
+    /// step for each pass, at the risk of a surplus replica. A large network that is short of space cannot afford that:
+    /// its nodes would fill up with the same slices.</para>
     /// </summary>
-    private int GetStepsToYield(FetchCandidateRank candidates, ReplicaFetchDelays delays) =>
-        (int)((candidates.PassesToYield * _timings.PlanMs + delays.StepMs - 1) / delays.StepMs);
+    private int GetStepsToYield(int passes, RepairUrgency urgency, ReplicaFetchDelays delays) =>
+        urgency == RepairUrgency.U0 && (nodes.View.IsSmall || !_spaceIsScarce) ? passes
+        : (int)((passes * _timings.PlanMs + delays.StepMs - 1) / delays.StepMs);
 
-    private static string DescribeTurn(FetchCandidateRank candidates)
+    private static string DescribeTurn(FetchCandidateRank candidates, bool yieldsToOlder)
     {
+        if (yieldsToOlder) return "this node is a new member; it copies the part if no older member does";
         if (candidates.Rank == 0)
             return candidates.PassesToYield == 0 ? "this node is first in line and about to copy the part"
                 : "this node is first in line, but space is scarce, so it waits to see what other nodes fetch";

@@ -10,6 +10,9 @@ namespace WeightSwarm.Core.Replication.Planning.Selection;
 /// </summary>
 internal readonly record struct SliceFetchWaitState(long? U0, long? U1, long? U2, long? U3, int Slot, long SlotsFromMs)
 {
+    /// <summary>The place of a node that is behind all others, because it has no space.</summary>
+    public const int LastSlot = int.MaxValue - 1;
+
     public static SliceFetchWaitState None { get; } = new(null, null, null, null, int.MaxValue, long.MinValue);
 
     /// <summary>
