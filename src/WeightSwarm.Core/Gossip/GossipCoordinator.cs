@@ -220,9 +220,10 @@ internal sealed class GossipCoordinator
                 session.ReconcileState.RepeatSoon(_records.Timings, now);
     }
 
-    /// <summary>Whether a reconciliation with a connected peer had completed by the given monotonic time.</summary>
-    public bool HasReconciledBy(long monotonicMs) =>
-        Array.Exists(_sessions.All, s => s.ReconcileState.FirstCompletedMs <= monotonicMs);
+    /// <summary>Whether the first reconciliation with a connected peer ended between two monotonic times.</summary>
+    public bool HasReconciledBy(long monotonicMs, long notBeforeMs = long.MinValue) => Array.Exists(
+        _sessions.All,
+        s => s.ReconcileState.FirstCompletedMs is { } atMs && atMs >= notBeforeMs && atMs <= monotonicMs);
 
     /// <summary>Restarts reconciliation after the node's subscriptions to buckets change.</summary>
     public void OnScopeChanged(Instant now)

@@ -15,7 +15,6 @@ internal sealed class LocalNodeHealthMonitor(
     GossipRecordSet records, ClockMonitor clocks, FailureDetector detector, LivenessState liveness)
 {
     private readonly LocalNodeHealthScore _health = new();
-    private readonly long _startedMs = liveness.AwakeSinceMs;
 
     /// <summary>
     /// Whether startup has finished checking the replicas stored before the restart, so that each is either found or
@@ -31,9 +30,6 @@ internal sealed class LocalNodeHealthMonitor(
     /// startup, system sleep and each jump of the wall clock.
     /// </summary>
     public long QuietUntilMs => AwakeSinceMs + Timings.StartupQuietMs;
-
-    /// <summary>Whether the machine has slept, or its wall clock has jumped, since startup.</summary>
-    public bool WasInterrupted => AwakeSinceMs != _startedMs;
 
     /// <summary>Monotonic time of the last start, wake-up or jump of the wall clock.</summary>
     public long AwakeSinceMs => Math.Max(liveness.AwakeSinceMs, clocks.JumpedMs ?? long.MinValue);

@@ -5,31 +5,31 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Swarm;
 
 /// <summary>
-/// Decides when a node that has just started may fetch: once it knows what the network stores and what is on its own
-/// disks. Unlike replica deletions and failure reports, fetches need not wait for the end of the startup quiet period,
-/// because an unnecessary fetch costs only traffic.
+/// Decides when a node that has just started or woken up may fetch: once it knows what the network stores and what is
+/// on its own disks. Unlike replica deletions and failure reports, fetches need not wait for the end of the startup
+/// quiet period, because an unnecessary fetch costs only traffic.
 /// </summary>
 internal sealed class StartupFetchGate(
-    GossipRecordSet records, GossipCoordinator gossip, LocalNodeHealthMonitor health, Instant start)
+    GossipRecordSet records, GossipCoordinator gossip, LocalNodeHealthMonitor health)
 {
     // The records that a reconciliation found missing arrive after it ends. The wait for them is a multiple of the
     // graft delay, because that is the one timer that follows the network's latency in every timing profile.
     private const int SettleGrafts = 6;
 
-    private long _lastBacklogMs = long.MinValue;
+    private long _lastBacklogMs = long.MinValue, _reconciledMs = long.MinValue;
 
-    /// <summary>Whether this node has synchronised with a peer since startup and received missing records.</summary>
-    public bool IsReconciled { get; private set; }
+    /// <summary>Whether this node has received the missing records from a peer since it started or woke up.</summary>
+    public bool IsReconciled => _reconciledMs >= health.AwakeSinceMs;
 
     /// <summary>Whether the daemon has yet to scan its folders for replicas that its database does not list.</summary>
     public bool IsSearchPending { get; set; }
 
     /// <summary>
-    /// Whether this node may start fetches. Synchronising with a peer normally ends the wait after startup early. After
-    /// system sleep or a jump of the wall clock, connections may be dead, so the node waits the full time.
+    /// Whether this node may start fetches. Synchronising with a peer ends the quiet period early, but only on a new
+    /// connection: those from before a sleep or a jump of the wall clock may be dead.
     /// </summary>
-    public bool IsOpen(Instant now) => health.HasRecovered
-        && (!health.IsQuiet(now) || IsReconciled && !IsSearchPending && !health.WasInterrupted);
+    public bool IsOpen(Instant now) =>
+        health.HasRecovered && (!health.IsQuiet(now) || IsReconciled && !IsSearchPending);
 
     /// <summary>
     /// Whether this node has just started and has peers, but has not yet synchronised with one. While true, call
@@ -39,14 +39,15 @@ internal sealed class StartupFetchGate(
 
     public void OnRecord(Record record, Instant now)
     {
-        if (record.IssuedMs < start.UnixMs) _lastBacklogMs = now.MonotonicMs;
+        if (now.UnixMs - record.IssuedMs > now.MonotonicMs - health.AwakeSinceMs) _lastBacklogMs = now.MonotonicMs;
     }
 
     public void Update(Instant now)
     {
         if (!IsWaitingForPeers(now)) return;
         var settledMs = now.MonotonicMs - SettleGrafts * records.Timings.GraftMs;
-        IsReconciled =
-            _lastBacklogMs <= settledMs && gossip.HasReconciledBy(settledMs) && !gossip.HasEarlyReconciliation;
+        if (_lastBacklogMs <= settledMs && gossip.HasReconciledBy(settledMs, notBeforeMs: health.AwakeSinceMs)
+            && !gossip.HasEarlyReconciliation)
+            _reconciledMs = now.MonotonicMs;
     }
 }

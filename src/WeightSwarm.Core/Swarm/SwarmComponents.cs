@@ -43,7 +43,7 @@ internal sealed class SwarmComponents
             TrustsPeers = dependencies.TrustsPeers,
             Buckets = new BucketSubscriberTracker(subscriptions, Views),
         });
-        FetchGate = new StartupFetchGate(Records, Gossip, Health, now);
+        FetchGate = new StartupFetchGate(Records, Gossip, Health);
         Updater = new SwarmViewUpdater(Records, Views, Liveness, Outbox);
         Lapsed = new LapsedRecordKeeper(this);
         Locations = new LocationTracker(this);
