@@ -13,7 +13,7 @@ namespace WeightSwarm.Tests.Simulation;
 /// <summary>Single faults among a few friends, with real cores and the default timers in virtual time.</summary>
 public sealed class SmallNetworkTests : IDisposable
 {
-    private const long Minute = 60_000, Hour = 60 * Minute, Day = 24 * Hour, GiB = 1L << 30;
+    private const long Minute = 60_000, Hour = 60 * Minute, Day = 24 * Hour, MiB = 1L << 20, GiB = 1L << 30;
 
     private SimWorld _world = null!;
 
@@ -87,6 +87,152 @@ public sealed class SmallNetworkTests : IDisposable
         _world.RunFor(Day);
 
         Assert.Equal((1, 0), (_world.Metrics.FetchesStarted, _world.Metrics.FetchesStopped));
+    }
+
+    /// <summary>The first models fill every fetch slot or all the space before the fault.</summary>
+    [Theory]
+    [InlineData("capped", 1, 1024)]
+    [InlineData("capped", 1, 16)]
+    [InlineData("capped", 40, 16)]
+    [InlineData("asleep", 1, 1024)]
+    [InlineData("slow", 1, 1024)]
+    [InlineData("slow", 1, 16)]
+    [InlineData("slow", 40, 16)]
+    [InlineData("capped, and no space", 1, 1024)]
+    public void SourceThatSendsLittle_HoldsUpNoOtherModel(string fault, int models, int sliceMiB)
+    {
+        Start(nodes: 3, copies: 2, donors: [2]);
+        if (fault == "capped, and no space") Donate(2, 3 * GiB / 2);
+        _world.Nodes[1].UpBytesPerSecond = 2_500_000;
+        for (var model = 0; model < models; model++) _world.AddModel(1, model, slices: 40 / models, sliceMiB * MiB);
+        _world.RunUntil("data arrives", Hour, 1000, () => _world.Metrics.TransferredBytes > 0);
+        if (fault == "slow") _world.Nodes[1].UpBytesPerSecond = 20_000;
+        else if (fault == "asleep") _world.Nodes[1].Sleep(Day, countsSleep: true);
+        else _world.Nodes[1].IsPaused = true;
+        _world.RunFor(20_000);
+
+        var second = _world.AddModel(0, models, slices: 1, GiB);
+
+        WaitForData(second, 150_000);
+        _world.RunUntil("the second model is copied", 8 * Minute, Minute, () => Holds(2, second));
+    }
+
+    [Fact]
+    public void HolderOfSomeSlicesIsCapped_TheOtherSlicesAreFetchedAtFullSpeed()
+    {
+        Start(nodes: 3, copies: 2, donors: [2]);
+        var model = _world.CreateEntry(0, slices: 8, GiB, copies: 0);
+        _world.Nodes[1].IsPaused = true;
+        _world.PublishEntry(0, _world.Founder, model);
+        _world.HoldInPlace(1, model, SliceSet.Create([0, 1, 2, 3]));
+        _world.RunFor(20_000);
+
+        _world.HoldInPlace(0, model, SliceSet.Create([4, 5, 6, 7]));
+
+        // The line needs 29 minutes.
+        _world.RunUntil("four slices are copied", 33 * Minute, Minute, () => _world.Metrics.FetchedBytes == 4 * GiB);
+    }
+
+    [Fact]
+    public void SlowAndFastSource_AreBothUsedThroughout()
+    {
+        Start(nodes: 3, copies: 2, donors: [2]);
+        _world.Nodes[1].UpBytesPerSecond = 500_000;
+        var slow = _world.AddModel(1, 0, slices: 200, 16 * MiB);
+        _world.RunFor(2 * Minute);
+        var fast = _world.AddModel(0, 1, slices: 500, 16 * MiB);
+        Dictionary<Hash256, long> received = new() { [slow.ModelId] = 0, [fast.ModelId] = 0 };
+        _world.Transferred += (_, model, _, bytes) => received[model] += bytes;
+
+        _world.RunFor(30 * Minute);
+
+        Assert.InRange(received[slow.ModelId], 30 * 60 * 400_000L, long.MaxValue);
+        Assert.InRange(received[fast.ModelId], 30 * 60 * 2_000_000L, long.MaxValue);
+    }
+
+    [Fact]
+    public void EverySourceIsSlow_FewFetchesAreOpen()
+    {
+        Start(nodes: 9, copies: 2, donors: [0]);
+        for (var node = 1; node < 9; node++)
+        {
+            _world.Nodes[node].UpBytesPerSecond = 20_000;
+            _world.AddModel(node, node, slices: 5, GiB);
+        }
+
+        _world.RunFor(Hour);
+
+        Assert.Equal((4, 0), (_world.Metrics.FetchesStarted, _world.Metrics.FetchesStopped));
+    }
+
+    [Fact]
+    public void FetchesThatKeepFailing_HoldUpNoOtherModel()
+    {
+        Start(nodes: 3, copies: 2, donors: [2], fetchTimeoutMs: 15_000);
+        _world.Nodes[1].IsPaused = true;
+        for (var model = 0; model < 10; model++) Add(at: 1);
+        _world.RunFor(Hour);
+
+        // A model with two copies is less urgent than the failing ones.
+        var second = _world.CreateEntry(10, slices: 1, GiB, copies: 3);
+        _world.PublishEntry(0, _world.Founder, second);
+        _world.HoldInPlace(0, second);
+        _world.HoldInPlace(1, second);
+
+        WaitForData(second, 2 * Minute);
+    }
+
+    [Theory]
+    [InlineData(2, 3, 99)]
+    [InlineData(2, 3, 3)]
+    [InlineData(5, 30, 99)]
+    [InlineData(20, 3, 99)]
+    public void FriendsJoinLate_OneCopiesTheOnlyCopyAtOnce(int friends, int days, int donatedGiB)
+    {
+        Start(nodes: 1 + friends, copies: 2, donors: [], lateNodes: friends);
+        var model = _world.AddModel(0, 0, slices: donatedGiB < 99 ? 5 : 1, GiB);
+        _world.RunFor(days * Day);
+
+        for (var node = 1; node <= friends; node++)
+        {
+            _world.Nodes[node].Disk.QuotaBytes = donatedGiB * GiB;
+            _world.Start(node, 0);
+        }
+
+        WaitForData(model, 70_000);
+        _world.RunUntil("the model is copied", 2 * Hour, Minute, () => _world.GetMinCopies() == 2);
+        Assert.Equal(model.Bytes, _world.Metrics.FetchedBytes);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void FriendReturns_CopiesTheOnlyCopyAtOnce(bool wasSuspended)
+    {
+        Start(nodes: 2, copies: 2, donors: [1]);
+        if (wasSuspended) _world.Nodes[1].Sleep(12 * Hour, countsSleep: true);
+        else _world.Stop(1, hostToo: true);
+        _world.RunFor(Hour);
+        var model = Add(at: 0);
+        _world.RunFor(11 * Hour);
+
+        if (!wasSuspended) _world.Start(1, 0);
+
+        WaitForData(model, Minute);
+    }
+
+    [Fact]
+    public void FriendDonatesWhileOtherHolderIsAway_CopiesAtOnce()
+    {
+        Start(nodes: 3, copies: 2, donors: [1]);
+        var model = Add(at: 0);
+        _world.RunFor(Hour);
+        _world.Stop(1, hostToo: true);
+        _world.RunFor(2 * Day);
+
+        Donate(2);
+
+        WaitForData(model, 30_000);
     }
 
     [Theory]
@@ -327,13 +473,14 @@ public sealed class SmallNetworkTests : IDisposable
     }
 
     private void Start(
-        int nodes, int copies, int[] donors, int[]? behindNat = null, long usualAbsenceMs = 0, int lateNodes = 0)
+        int nodes, int copies, int[] donors, int[]? behindNat = null, long usualAbsenceMs = 0, int lateNodes = 0,
+        long fetchTimeoutMs = long.MaxValue)
     {
         _world = new SimWorld(1, nodes, ReplicationPolicy.Default with { Copies = copies }, trace: null)
         {
             PieceBytes = 16 << 20,
             FetchStepMs = 10_000,
-            FetchTimeoutMs = long.MaxValue,
+            FetchTimeoutMs = fetchTimeoutMs,
             KeepsCancelledData = true,
             UpBytesPerSecond = 2_500_000,
         };
@@ -351,9 +498,17 @@ public sealed class SmallNetworkTests : IDisposable
 
     private CatalogueEntry Add(int at) => _world.AddModel(at, _world.Entries.Count, slices: 1, GiB);
 
-    private void Donate(int node)
+    private void WaitForData(CatalogueEntry model, long withinMs)
     {
-        _world.Nodes[node].Disk.QuotaBytes = 99 * GiB;
+        var hasData = false;
+        _world.Transferred += (_, id, _, _) => hasData |= id == model.ModelId;
+        _world.RunUntil(
+            $"data of {model.Model} arrives", withinMs, 1000, () => hasData, _world.Nodes[^1].DescribePlan);
+    }
+
+    private void Donate(int node, long bytes = 99 * GiB)
+    {
+        _world.Nodes[node].Disk.QuotaBytes = bytes;
         _world.Nodes[node].Transfers.ReportCapacity();
     }
 

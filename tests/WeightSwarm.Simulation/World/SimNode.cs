@@ -59,6 +59,8 @@ internal sealed class SimNode
     public long UsualAbsenceMs { get; set; }
     /// <summary>Whether transfers are paused, as at the monthly cap. The node still gossips.</summary>
     public bool IsPaused { get; set; }
+    /// <summary>The owner's upload limit, or null for the full speed of the line.</summary>
+    public long? UpBytesPerSecond { get; set; }
     /// <summary>Attacker logic that replaces the core, or null for an honest node.</summary>
     public IHostile? Hostile { get; set; }
     /// <summary>Whether a core or an attacker accepts connections.</summary>

@@ -180,17 +180,16 @@ internal sealed class SimWorld : IDisposable
         return entry;
     }
 
-    /// <summary>Makes a node hold all of a model in place.</summary>
-    public void HoldInPlace(int at, CatalogueEntry entry)
+    /// <summary>Makes a node hold some slices of a model in place; by default all.</summary>
+    public void HoldInPlace(int at, CatalogueEntry entry, SliceSet? slices = null)
     {
-        foreach (var slice in Enumerable.Range(0, entry.Slices))
+        slices ??= SliceSet.All(entry.Slices);
+        foreach (var slice in slices.Slices)
         {
             Nodes[at].Disk.Intact.Add((entry.ModelId, slice), 0);
             Nodes[at].Disk.MarkVerified((entry.ModelId, slice), Nodes[at].Now.UnixMs);
         }
-        Nodes[at].Handle(
-            new CoreInput.HeldSlicesReported(entry.ModelId, SliceSet.All(entry.Slices), InPlace: true),
-            EventKind.Verified);
+        Nodes[at].Handle(new CoreInput.HeldSlicesReported(entry.ModelId, slices, InPlace: true), EventKind.Verified);
     }
 
     /// <summary>Publishes or updates a model's entry with the given key.</summary>

@@ -143,7 +143,7 @@ internal sealed class Transfers(SimWorld world, SimNode node)
         if (fetch.Source is { } source)
         {
             var rate = Math.Min(world.DownBytesPerSecond / _fetches.Count,
-                world.UpBytesPerSecond / source.Transfers.Uploads);
+                (source.UpBytesPerSecond ?? world.UpBytesPerSecond) / source.Transfers.Uploads);
             var before = fetch.Done;
             fetch.Done = Math.Min(fetch.Bytes, fetch.Done + rate * world.FetchStepMs / 1000);
             world.Metrics.OnTransferred(fetch.Done - before);
@@ -160,11 +160,15 @@ internal sealed class Transfers(SimWorld world, SimNode node)
     {
         var pieces = GetPieces(key, fetch);
         var percent = pieces.Count(here => here) * 100 / pieces.Length;
-        if (percent > fetch.Percent)
+        // A limited source may need minutes for a piece. The daemon then reports its byte counter.
+        if (percent > fetch.Percent || fetch.Source?.UpBytesPerSecond is not null)
         {
             fetch.Percent = percent;
             node.Handle(
-                new CoreInput.SliceFetchProgressed(key.Model, key.Slice, percent, SliceProgressMap.FromPieces(pieces)),
+                new CoreInput.SliceFetchProgressed(key.Model, key.Slice, percent, SliceProgressMap.FromPieces(pieces))
+                {
+                    ReceivedBytes = fetch.Done,
+                },
                 EventKind.Progress);
         }
         RunLater(world.FetchStepMs, () => Advance(key, fetch));

@@ -8,7 +8,8 @@ namespace WeightSwarm.Simulation.Scenarios.Friends;
 /// <summary>
 /// A few friends with the default rules and home lines. The seed decides who has a server, a laptop or an office
 /// machine, who is behind NAT or shares a home, and when they join, go on holiday, reach a monthly cap, add models and
-/// die. <see cref="CopyingOracle"/>, <see cref="VerdictOracle"/> and <see cref="TrafficOracle"/> watch throughout.
+/// die. <see cref="CopyingOracle"/>, <see cref="FirstCopyOracle"/>, <see cref="VerdictOracle"/> and
+/// <see cref="TrafficOracle"/> watch throughout.
 /// </summary>
 internal sealed class FewFriends(string name, int nodes, int days) : Scenario
 {
@@ -41,19 +42,32 @@ internal sealed class FewFriends(string name, int nodes, int days) : Scenario
         var machines = CreateMachines(world, random);
         var traffic = new TrafficOracle(world, machines);
         var copying = new CopyingOracle(world, machines);
+        var firstCopies = new FirstCopyOracle(world, machines);
         var verdicts = new VerdictOracle(world, machines);
         world.RunFor(12 * Hour);
         machines[0].Join();
         world.PublishCharter(0);
         ScheduleStory(world, machines, random);
+        // Chance alone almost never lets a holder stop in the few minutes of a first copy, with another model waiting.
+        for (var episode = 0; episode < 2; episode++)
+        {
+            var (number, isCapped, draws) = (Models + 2 * episode, episode == 0, random.Split());
+            traffic.ExpectTakeover(world.CreateEntry(number, slices: 1, GiB, copies: 0).ModelId);
+            world.In(Day + random.NextBelow(days * Day / 5), () => Hinder(world, machines, number, isCapped, draws));
+        }
         for (var until = world.NowMs + days * Day; world.NowMs < until;)
         {
-            world.RunFor(SampleMs);
+            for (var sampled = 0L; sampled < SampleMs; sampled += Minute)
+            {
+                world.RunFor(Minute);
+                firstCopies.Check();
+            }
             copying.Check();
             verdicts.Check();
             traffic.Check();
         }
         copying.Report(figures);
+        firstCopies.Report(figures);
         verdicts.Report(figures);
         traffic.Report(figures);
     }
@@ -108,6 +122,34 @@ internal sealed class FewFriends(string name, int nodes, int days) : Scenario
             {
                 if (victim.HasJoined) victim.Die();
             });
+    }
+
+    /// <summary>
+    /// Adds a model whose holder reaches its cap or limits its uplink during the first copy, for half an hour. Another
+    /// machine then adds a second model.
+    /// </summary>
+    private static void Hinder(SimWorld world, Machine[] machines, int number, bool isCapped, SplitMix64 random)
+    {
+        var ready = machines.Where(m => m.Node is { Awake: true, IsPaused: false, Core.Charter: not null }).ToList();
+        if (ready.Count < Math.Min(3, machines.Count(m => m is { HasJoined: true, IsDead: false })) || ready.Count < 2)
+        {
+            world.In(Hour, () => Hinder(world, machines, number, isCapped, random));
+            return;
+        }
+        var pair = random.Pick(ready.Count, 2).Select(n => ready[n]).ToList();
+        world.AddModel(pair[0].Node.Number, number, slices: 3, GiB);
+        world.In(2 * Minute, () => SetHindered(true));
+        world.In(32 * Minute, () => SetHindered(false));
+        world.In(2 * Minute + 20 * Second, () =>
+        {
+            if (pair[1].Node.Awake) world.AddModel(pair[1].Node.Number, number + 1, slices: 1, GiB);
+        });
+
+        void SetHindered(bool isHindered)
+        {
+            if (isCapped) pair[0].SetCapped(isHindered);
+            else pair[0].Node.UpBytesPerSecond = isHindered ? 20_000 : null;
+        }
     }
 
     private static void Add(SimWorld world, Machine[] machines, int number, int slices, SplitMix64 random)

@@ -8,7 +8,8 @@ namespace WeightSwarm.Simulation.Scenarios.Friends;
 /// away for longer than the grace period, which nobody can tell from a death. Whatever is transferred for a slice
 /// beyond its first copies is a repair, including cancelled fetches. The exception is up to two precautionary copies
 /// per slice, which the rules demand although nothing is destroyed: while a holder is on probation, or away for longer
-/// than ever.
+/// than ever. They also demand that a node takes over from one that makes no progress, and both then receive data until
+/// one cancels. That may cost half a slice for the models passed to <see cref="ExpectTakeover"/>.
 /// </summary>
 internal sealed class TrafficOracle
 {
@@ -18,6 +19,7 @@ internal sealed class TrafficOracle
     private readonly HashSet<(int Node, Hash256 Model, int Slice)> _precautionary = [];
     // The start of each machine's last absence that was counted as a loss.
     private readonly long[] _countedMs;
+    private readonly HashSet<Hash256> _takenOver = [];
     private long _writtenOffBytes;
 
     public TrafficOracle(SimWorld world, Machine[] machines)
@@ -33,6 +35,9 @@ internal sealed class TrafficOracle
         };
     }
 
+    /// <summary>Marks a model whose only holder will stop sending in the middle of its first copy.</summary>
+    public void ExpectTakeover(Hash256 model) => _takenOver.Add(model);
+
     public void Check()
     {
         foreach (var machine in _machines)
@@ -47,11 +52,13 @@ internal sealed class TrafficOracle
     public void Report(SortedDictionary<string, long> figures)
     {
         var precautions = _precautions.Values.Sum();
-        var repaired = Math.Max(
-            0, _transferred.Sum(slice => Math.Max(0, slice.Value - GetFirstCopyBytes(slice.Key))) - precautions);
+        var takeovers = _transferred.Keys.Where(key => _takenOver.Contains(key.Model))
+            .Sum(key => Math.Clamp(GetExtraBytes(key) - _precautions.GetValueOrDefault(key), 0, GetBytes(key) / 2));
+        var repaired = Math.Max(0, _transferred.Keys.Sum(GetExtraBytes) - precautions - takeovers);
         var died = _machines.Sum(machine => machine.Destroyed.Sum(GetBytes));
         figures["MiB of repairs"] = repaired >> 20;
         figures["MiB of precautions"] = precautions >> 20;
+        figures["MiB of takeovers"] = takeovers >> 20;
         figures["MiB on dead machines"] = died >> 20;
         figures["MiB away beyond the grace period"] = _writtenOffBytes >> 20;
         if (10 * repaired > 13 * (died + _writtenOffBytes))
@@ -73,6 +80,9 @@ internal sealed class TrafficOracle
 
     private bool IsOnProbation(Machine machine) => machine.JoinedMs > _machines[0].JoinedMs + Machine.Day
         && _world.NowMs < machine.JoinedMs + Truth.ProbationMs;
+
+    private long GetExtraBytes((Hash256 Model, int Slice) key) =>
+        Math.Max(0, _transferred[key] - GetFirstCopyBytes(key));
 
     private long GetFirstCopyBytes((Hash256 Model, int Slice) key) =>
         (Math.Min(_world.GetTarget(key.Model), _machines.DistinctBy(m => m.Home).Count()) - 1) * GetBytes(key);
