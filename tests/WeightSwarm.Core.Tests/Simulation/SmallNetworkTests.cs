@@ -134,6 +134,17 @@ public sealed class SmallNetworkTests : IDisposable
     }
 
     [Fact]
+    public void VerySlowSource_InALargeNetwork_HoldsUpNoOtherModel()
+    {
+        Start(nodes: 17, copies: 2, donors: [2]);
+        _world.Nodes[1].UpBytesPerSecond = 20_000;
+        _world.AddModel(1, 0, slices: 5, GiB);
+        _world.RunFor(Minute);
+
+        WaitForData(Add(at: 0), 2 * Minute);
+    }
+
+    [Fact]
     public void SlowAndFastSource_AreBothUsedThroughout()
     {
         Start(nodes: 3, copies: 2, donors: [2]);

@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
@@ -101,12 +102,16 @@ internal sealed class ActiveFetchTracker(CoreOutbox outbox, OwnRecordPublisher p
     }
 
     /// <summary>Returns <see cref="LocalPlannerInput.Paces"/>. Call once per pass, before new fetches.</summary>
-    public ImmutableSortedDictionary<Hash256, FetchPace> MeasurePaces(TimingProfile timings, Instant now) =>
-        _paces.Measure([.. _fetching.Keys.Select(key => key.Model)], timings, now);
+    public ImmutableSortedDictionary<Hash256, FetchPace> MeasurePaces(SwarmView view, Instant now) =>
+        _paces.Measure([.. _fetching.Keys.Select(key => key.Model)], view, now);
 
     /// <summary>Returns <see cref="LocalPlannerInput.Idle"/>.</summary>
-    public ImmutableSortedSet<(Hash256 Model, int Slice)> FindIdle(TimingProfile timings, Instant now) =>
-        [.. _fetching.Where(f => now.MonotonicMs - f.Value.AdvancedMs > 2 * timings.SlowFetchMs).Select(f => f.Key)];
+    public ImmutableSortedSet<(Hash256 Model, int Slice)> FindIdle(SwarmView view, Instant now)
+    {
+        var timings = view.Policy.Timings;
+        var oldestMs = now.MonotonicMs - (view.IsSmall ? 2 * timings.SlowFetchMs : timings.U0.ClaimTtlMs);
+        return [.. _fetching.Where(fetch => fetch.Value.AdvancedMs < oldestMs).Select(fetch => fetch.Key)];
+    }
 
     /// <summary>Returns the models whose last running fetch has finished since the previous call.</summary>
     public List<Hash256> TakeFinishedModels()

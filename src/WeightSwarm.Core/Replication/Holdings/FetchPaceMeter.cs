@@ -1,5 +1,5 @@
+using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Collections;
-using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Replication.Planning.Selection;
 
@@ -11,8 +11,9 @@ namespace WeightSwarm.Core.Replication.Holdings;
 /// </summary>
 internal sealed class FetchPaceMeter
 {
-    // A little less than a 10 Mbit/s uplink carries.
-    private const long MinFastBytesPerSecond = 1 << 20;
+    // Bytes per second. The first is a little less than a 10 Mbit/s uplink carries. In a large network many nodes share
+    // each uplink, and would duplicate more work if they all reacted to that by opening more fetches.
+    private const long MinFastRateIfSmall = 1 << 20, MinFastRateIfLarge = 32 << 10;
 
     private readonly SortedDictionary<Hash256, ModelSample> _samples = [];
     private readonly SortedSet<Hash256> _failed = [];
@@ -50,23 +51,25 @@ internal sealed class FetchPaceMeter
     /// since the last call. Call it before starting new fetches.
     /// </summary>
     public ImmutableSortedDictionary<Hash256, FetchPace> Measure(
-        SortedSet<Hash256> running, TimingProfile timings, Instant now)
+        SortedSet<Hash256> running, SwarmView view, Instant now)
     {
+        var timings = view.Policy.Timings;
         _failed.ExceptWith(running);
         _samples.RemoveWhere((model, sample) => !running.Contains(model)
             && (_failed.Contains(model) || now.MonotonicMs - sample.DataMs > timings.SlowFetchMs));
         var paces = ImmutableSortedDictionary.CreateBuilder<Hash256, FetchPace>();
-        foreach (var (model, sample) in _samples) paces[model] = Measure(sample, timings, now.MonotonicMs);
+        foreach (var (model, sample) in _samples) paces[model] = Measure(sample, view, now.MonotonicMs);
         foreach (var model in _failed) paces[model] = FetchPace.Silent;
         _failed.Clear();
         return paces.ToImmutable();
     }
 
-    private static FetchPace Measure(ModelSample sample, TimingProfile timings, long nowMs)
+    private static FetchPace Measure(ModelSample sample, SwarmView view, long nowMs)
     {
+        var (timings, minFastRate) = (view.Policy.Timings, view.IsSmall ? MinFastRateIfSmall : MinFastRateIfLarge);
         if (nowMs - sample.SinceMs is var sampleMs && sampleMs > timings.SlowFetchMs)
         {
-            sample.Pace = sample.Bytes * 1000 / sampleMs >= MinFastBytesPerSecond ? FetchPace.Fast : FetchPace.Slow;
+            sample.Pace = sample.Bytes * 1000 / sampleMs >= minFastRate ? FetchPace.Fast : FetchPace.Slow;
             (sample.Bytes, sample.SinceMs) = (0, nowMs);
         }
         var idleMs = nowMs - sample.DataMs;

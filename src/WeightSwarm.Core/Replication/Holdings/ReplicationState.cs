@@ -280,7 +280,7 @@ internal sealed class ReplicationState(CoreOutbox outbox, OwnRecordPublisher pub
     public void RunPlanner(SwarmView view, bool quiet, Instant now)
     {
         var timings = view.Policy.Timings;
-        Plan = _planner.Plan(view, CreatePlannerInput(quiet, timings, now), now);
+        Plan = _planner.Plan(view, CreatePlannerInput(view, quiet, now), now);
         _fetches.Epoch = Plan.Epoch;
         (PlanDueMs, HasNewCapacity) = (ReplicationPlanExpiry.GetNextPassMs(view, Plan, now), false);
         foreach (var step in Plan.Steps)
@@ -355,7 +355,7 @@ internal sealed class ReplicationState(CoreOutbox outbox, OwnRecordPublisher pub
     private static bool IsDue(StoredSlicesOfModel held, TimingProfile timings, Instant now) =>
         held.Dirty && (held.PublishedMs == long.MinValue || now.MonotonicMs - held.PublishedMs >= timings.HoldingGapMs);
 
-    private LocalPlannerInput CreatePlannerInput(bool quiet, TimingProfile timings, Instant now)
+    private LocalPlannerInput CreatePlannerInput(SwarmView view, bool quiet, Instant now)
     {
         var unreserved = _fetches.GetUnreservedBytes(Space);
         return new LocalPlannerInput
@@ -365,8 +365,8 @@ internal sealed class ReplicationState(CoreOutbox outbox, OwnRecordPublisher pub
             FreeBytesByModel = unreserved == 0 ? Space.AvailableByModel : Space.AvailableByModel
                 .ToImmutableSortedDictionary(m => m.Key, m => Math.Max(0, m.Value - unreserved)),
             Fetching = FetchingSlices,
-            Paces = _fetches.MeasurePaces(timings, now),
-            Idle = _fetches.FindIdle(timings, now),
+            Paces = _fetches.MeasurePaces(view, now),
+            Idle = _fetches.FindIdle(view, now),
             Held = HeldSlices,
             Health = Health,
             InStartupQuiet = quiet,
@@ -378,7 +378,7 @@ internal sealed class ReplicationState(CoreOutbox outbox, OwnRecordPublisher pub
             Pinned = Pinned,
             SpaceFreedFor = SpaceFreedFor,
             Origins = Origins,
-            Throughput = _fetches.MeasureThroughput(timings, now),
+            Throughput = _fetches.MeasureThroughput(view.Policy.Timings, now),
         };
     }
 

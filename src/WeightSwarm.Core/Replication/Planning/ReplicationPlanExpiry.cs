@@ -39,16 +39,16 @@ internal static class ReplicationPlanExpiry
 
     /// <summary>
     /// Returns the monotonic time of the next planner pass, normally a minute away. It is earlier if an urgent fetch
-    /// becomes due, a cancelled fetch frees its slot and space, or an offline node stops counting as recently seen.
-    /// Passes are at least half of the shortest delay between two queued nodes (<c>U0.StepMs</c>) apart.
+    /// becomes due, an offline node stops counting as recently seen, or a cancelled fetch frees space in a small
+    /// network. Passes are at least half of the shortest delay between two queued nodes (<c>U0.StepMs</c>) apart.
     /// </summary>
     public static long GetNextPassMs(SwarmView view, ReplicationPlan plan, Instant now)
     {
         var timings = view.Policy.Timings;
         var (next, soonest) = (timings.PlanMs, timings.U0.StepMs / 2);
         foreach (var step in plan.Steps)
-            if (step is { Action: ReplicationPlanAction.Cancel }
-                or { Action: ReplicationPlanAction.Wait, Urgency: <= RepairUrgency.U1 })
+            if (step.Action == ReplicationPlanAction.Wait && step.Urgency <= RepairUrgency.U1
+                || step.Action == ReplicationPlanAction.Cancel && view.IsSmall)
                 next = Math.Min(next, Math.Max(step.DueInMs, soonest));
         foreach (var node in view.Nodes.Values)
             if (node.AbsentSinceMs + timings.RecentMs + 1 - now.MonotonicMs is > 0 and var inMs)

@@ -7,7 +7,7 @@ internal enum FetchPace
 {
     /// <summary>Fetching has not run for long enough to tell.</summary>
     Unknown,
-    /// <summary>At least 1 MiB a second arrives for the model.</summary>
+    /// <summary>At least 1 MiB a second arrives for the model, or 32 KiB in a large network.</summary>
     Fast,
     /// <summary>Data arrives for the model, but more slowly, or not for this slice.</summary>
     Slow,
