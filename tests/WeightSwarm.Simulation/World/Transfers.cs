@@ -12,6 +12,8 @@ namespace WeightSwarm.Simulation.World;
 /// </summary>
 internal sealed class Transfers(SimWorld world, SimNode node)
 {
+    private const long ReportMs = 10_000;
+
     private readonly SortedDictionary<(Hash256 Model, int Slice), Fetch> _fetches = [];
     private readonly SortedSet<(Hash256 Model, int Slice)> _opening = [];
 
@@ -28,6 +30,7 @@ internal sealed class Transfers(SimWorld world, SimNode node)
         public bool IsFlushing { get; set; }
         public int Percent { get; set; }
         public long LastProgressMs { get; set; }
+        public long ReportedMs { get; set; }
         public SimNode? Source { get; set; }
     }
 
@@ -160,10 +163,10 @@ internal sealed class Transfers(SimWorld world, SimNode node)
     {
         var pieces = GetPieces(key, fetch);
         var percent = pieces.Count(here => here) * 100 / pieces.Length;
-        // A limited source may need minutes for a piece. The daemon then reports its byte counter.
-        if (percent > fetch.Percent || fetch.Source?.UpBytesPerSecond is not null)
+        // A slow source may need minutes for one percent. The daemon's byte counter then shows that data is arriving.
+        if (percent > fetch.Percent || fetch.Source is not null && world.NowMs - fetch.ReportedMs >= ReportMs)
         {
-            fetch.Percent = percent;
+            (fetch.Percent, fetch.ReportedMs) = (percent, world.NowMs);
             node.Handle(
                 new CoreInput.SliceFetchProgressed(key.Model, key.Slice, percent, SliceProgressMap.FromPieces(pieces))
                 {
