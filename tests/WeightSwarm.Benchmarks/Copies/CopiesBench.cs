@@ -58,12 +58,23 @@ internal static class CopiesBench
             // Flush the previous run's writes so that they do not affect this measurement.
             Command.GetOutput("/bin/sync");
             files.Warm();
+            var busyBefore = ReadBusySeconds();
             var timing = await copy(scratch.Work);
             Console.WriteLine(
-                $"{name,-12} hashed after {timing.HashedSeconds:0.0} s, three copies after {timing.Seconds:0.0} s " +
+                $"{name,-12} hashed after {timing.HashedSeconds:0.0} s, three copies after {timing.Seconds:0.0} s, " +
+                $"{ReadBusySeconds() - busyBefore:0} CPU seconds " +
                 $"(load average {File.ReadAllText("/proc/loadavg").Split(' ')[0]})");
             return timing;
         }
+    }
+
+    /// <summary>Returns the time for which all of the machine's processors have been busy since it started.</summary>
+    private static double ReadBusySeconds()
+    {
+        const int idle = 3, ioWait = 4, counted = 7, ticksPerSecond = 100;
+        var ticks = File.ReadLines("/proc/stat").First().Split(' ', StringSplitOptions.RemoveEmptyEntries)
+            .Skip(1).Take(counted).Select(field => double.Parse(field, CultureInfo.InvariantCulture)).ToList();
+        return (ticks.Sum() - ticks[idle] - ticks[ioWait]) / ticksPerSecond;
     }
 
     private static async Task<Timing> CopyWithDaemonsAsync(
