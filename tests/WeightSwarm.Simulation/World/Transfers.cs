@@ -16,6 +16,7 @@ internal sealed class Transfers(SimWorld world, SimNode node)
 
     private readonly SortedDictionary<(Hash256 Model, int Slice), Fetch> _fetches = [];
     private readonly SortedSet<(Hash256 Model, int Slice)> _opening = [];
+    private readonly Dictionary<Hash256, long> _receivedBytes = [];
 
     private sealed class Fetch(long bytes, long existingBytes)
     {
@@ -149,6 +150,7 @@ internal sealed class Transfers(SimWorld world, SimNode node)
                 (source.UpBytesPerSecond ?? world.UpBytesPerSecond) / source.Transfers.Uploads);
             var before = fetch.Done;
             fetch.Done = Math.Min(fetch.Bytes, fetch.Done + rate * world.FetchStepMs / 1000);
+            _receivedBytes[key.Model] = _receivedBytes.GetValueOrDefault(key.Model) + fetch.Done - before;
             world.Metrics.OnTransferred(fetch.Done - before);
             world.Transferred?.Invoke(node, key.Model, key.Slice, fetch.Done - before);
             fetch.LastProgressMs = world.NowMs;
@@ -170,7 +172,7 @@ internal sealed class Transfers(SimWorld world, SimNode node)
             node.Handle(
                 new CoreInput.SliceFetchProgressed(key.Model, key.Slice, percent, SliceProgressMap.FromPieces(pieces))
                 {
-                    ReceivedBytes = fetch.Done,
+                    ReceivedBytes = _receivedBytes.GetValueOrDefault(key.Model),
                 },
                 EventKind.Progress);
         }

@@ -22,10 +22,10 @@ internal sealed class FetchPaceMeter
     {
         /// <summary>When data last arrived, or the first fetch began.</summary>
         public long DataMs { get; set; } = startMs;
-        /// <summary>The driver's counter of received bytes.</summary>
-        public long Counter { get; set; }
-        /// <summary>The verified bytes that have arrived since <see cref="SinceMs"/>.</summary>
-        public long Bytes { get; set; }
+        /// <summary>The driver's counter of received bytes; null until it is first reported.</summary>
+        public long? Counter { get; set; }
+        /// <summary>The bytes since <see cref="SinceMs"/>. Verified ones grow only in steps of a whole piece.</summary>
+        public (long Verified, long Received) Bytes { get; set; }
         public long SinceMs { get; set; } = startMs;
         /// <summary>The result of the previous sample.</summary>
         public FetchPace Pace { get; set; }
@@ -34,14 +34,16 @@ internal sealed class FetchPaceMeter
     public void OnStarted(Hash256 model, Instant now) => _samples.TryAdd(model, new ModelSample(now.MonotonicMs));
 
     /// <summary>
-    /// Records newly verified bytes of a running fetch. Any change of <paramref name="counter"/> also shows that data
-    /// is arriving; pass null if it is not known.
+    /// Records newly verified bytes of a running fetch. <paramref name="counter"/> is the total received for the
+    /// model, which may restart from zero; pass null if it is not known.
     /// </summary>
     public void OnProgress(Hash256 model, long bytes, long? counter, Instant now)
     {
         var sample = _samples[model];
-        if (bytes > 0 || counter != sample.Counter) sample.DataMs = now.MonotonicMs;
-        (sample.Bytes, sample.Counter) = (sample.Bytes + bytes, counter ?? sample.Counter);
+        if (bytes > 0 || counter != (sample.Counter ?? 0)) sample.DataMs = now.MonotonicMs;
+        var received = Math.Max(0, counter - sample.Counter ?? 0);
+        sample.Bytes = (sample.Bytes.Verified + bytes, sample.Bytes.Received + received);
+        sample.Counter = counter ?? sample.Counter;
     }
 
     public void OnFailed(Hash256 model) => _failed.Add(model);
@@ -69,8 +71,9 @@ internal sealed class FetchPaceMeter
         var (timings, minFastRate) = (view.Policy.Timings, view.IsSmall ? MinFastRateIfSmall : MinFastRateIfLarge);
         if (nowMs - sample.SinceMs is var sampleMs && sampleMs > timings.SlowFetchMs)
         {
-            sample.Pace = sample.Bytes * 1000 / sampleMs >= minFastRate ? FetchPace.Fast : FetchPace.Slow;
-            (sample.Bytes, sample.SinceMs) = (0, nowMs);
+            var rate = Math.Max(sample.Bytes.Verified, sample.Bytes.Received) * 1000 / sampleMs;
+            sample.Pace = rate >= minFastRate ? FetchPace.Fast : FetchPace.Slow;
+            (sample.Bytes, sample.SinceMs) = (default, nowMs);
         }
         var idleMs = nowMs - sample.DataMs;
         return idleMs > timings.U0.ClaimTtlMs ? FetchPace.Stalled
