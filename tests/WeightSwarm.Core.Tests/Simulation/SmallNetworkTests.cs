@@ -63,6 +63,17 @@ public sealed class SmallNetworkTests : IDisposable
     }
 
     [Fact]
+    public void NewModel_IsClaimedInTheFirstPass()
+    {
+        Start(nodes: 3, copies: 3, donors: [1, 2]);
+
+        Add(at: 0);
+        _world.RunFor(3_000);
+
+        Assert.Equal(2, _world.Metrics.FetchesStarted);
+    }
+
+    [Fact]
     public void StalledFetch_OfPinnedModel_GivesWay()
     {
         Start(nodes: 3, copies: 2, donors: [2]);

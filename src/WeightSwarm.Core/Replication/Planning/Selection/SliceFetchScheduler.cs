@@ -156,8 +156,9 @@ internal sealed class SliceFetchScheduler(
         StillWaiting[key] = seen;
         var confirmed = seen.GetSinceMs(deficit.Urgency) + delays.ConfirmMs;
         var leftUntil = seen.GetDeferredUntilMs(deficit.Urgency, delays, timeoutFactor);
-        var due = Math.Max(leftUntil, seen.GetTurnsStartMs(deficit.Urgency, delays.ConfirmMs)) + turn * delays.StepMs
-            + deficit.JitterMs;
+        var due = Math.Max(leftUntil, seen.GetTurnsStartMs(deficit.Urgency, delays.ConfirmMs)) + turn * delays.StepMs;
+        // Any jitter costs the wait for another pass, and those first in line for a new model have no rivals.
+        if (turn > 0 || !nodes.View.IsSmall || !IsFirstCopying(deficit)) due += deficit.JitterMs;
         // If space is scarce, the workers may well fill up before they reach the slice.
         if (slot <= LastReservingSlot && (_spaceIsScarce || now >= leftUntil)) _reservedInLevel += deficit.Bytes;
         if (now < leftUntil)
