@@ -9,8 +9,10 @@ namespace WeightSwarm.Node.Networking.Tunnels;
 /// <param name="IsDialable">Whether it accepts incoming connections.</param>
 /// <param name="HasDirectRoute">Whether it or this node does, so that a tunnel needs no relay.</param>
 /// <param name="Addresses">The addresses of its torrent engine.</param>
+/// <param name="GetRelays">Lists its relays, which takes a pass over all nodes.</param>
 internal sealed record ReplicaHolder(
-    NodeId Id, bool IsDialable, bool HasDirectRoute, IReadOnlyList<IPEndPoint> Addresses);
+    NodeId Id, bool IsDialable, bool HasDirectRoute, IReadOnlyList<IPEndPoint> Addresses,
+    Func<IReadOnlyList<NodeId>> GetRelays);
 
 /// <summary>
 /// The tunnels of one download. It opens some while no data arrives, and others for as long as its
@@ -19,7 +21,10 @@ internal sealed record ReplicaHolder(
 internal sealed class DownloadTunnels(TunnelDialer dialer, Hash256 model)
 {
     private const int HoldersPerStall = 2, MaxStallTunnels = 4;
-    private const int MaxTrialTunnels = 9;
+    private const int TunnelsPerHolder = 4, MaxTrialTunnels = 12;
+
+    // A younger tunnel's rate is mostly its setup time.
+    private const long MinMeasuredMs = 3_000;
 
     // On a shorter path, TCP recovers from packet loss quickly enough.
     private const uint LongPathRttUs = 10_000;
@@ -28,7 +33,8 @@ internal sealed class DownloadTunnels(TunnelDialer dialer, Hash256 model)
     private const long FullWindowBytes = 1_500_000;
 
     private readonly SlowPathProbe _probe = new();
-    private readonly Dictionary<NodeId, (int Count, long LastMs)> _opened = [];
+    private readonly Dictionary<NodeId, long> _triedMs = [];
+    private readonly Dictionary<NodeId, RelayChooser> _relays = [];
     // Oldest first.
     private readonly List<OpenTunnel> _tunnels = [];
 
@@ -49,7 +55,7 @@ internal sealed class DownloadTunnels(TunnelDialer dialer, Hash256 model)
         long ownLimit, CancellationToken cancellation)
     {
         var peers = await engine.GetPeersAsync(status.Key, cancellation) ?? [];
-        foreach (var open in _tunnels) open.CountReceived(peers);
+        foreach (var open in _tunnels) Measure(open, peers);
         if (status is not { State: TorrentState.Downloading, Peers: > 0 } || Schedule.ActiveMs == 0)
             _probe.RestartMeasurement();
         var isMeasured = _probe.Update(status.TotalDownloadedBytes, Schedule.UpdatedMs);
@@ -58,10 +64,10 @@ internal sealed class DownloadTunnels(TunnelDialer dialer, Hash256 model)
         Close(open => open.Tunnel.HasEnded || open.Trial is { HasEnded: true }
             || open.Routing == TunnelRouting.DirectFirst && direct.Contains(open.Holder));
 
-        var opened = OpenForStall(overdue.Select(holder => holder.Id).Except(direct).Except(GetTunnelled()));
+        var opened = OpenForStall(overdue.ExceptBy(direct.Union(GetTunnelled()), holder => holder.Id));
         if (opened.Count == 0 && isMeasured
             && _probe.StartTrial(ListOptions(holders, peers), ownLimit, Schedule.UpdatedMs) is { } trial)
-            opened = OpenForTrial(trial, direct);
+            opened = OpenForTrial(trial, holders, direct);
         foreach (var tunnel in opened) await engine.ConnectPeerAsync(status.Key, tunnel.Address, cancellation);
     }
 
@@ -111,10 +117,9 @@ internal sealed class DownloadTunnels(TunnelDialer dialer, Hash256 model)
         }
     }
 
-    private List<TorrentTunnel> OpenForStall(IEnumerable<NodeId> candidates)
+    private List<TorrentTunnel> OpenForStall(IEnumerable<ReplicaHolder> candidates)
     {
-        var chosen = candidates.Shuffle()
-            .OrderBy(holder => _opened.TryGetValue(holder, out var earlier) ? earlier.LastMs : long.MinValue)
+        var chosen = candidates.Shuffle().OrderBy(holder => _triedMs.GetValueOrDefault(holder.Id, long.MinValue))
             .Take(HoldersPerStall).ToList();
         List<TorrentTunnel> opened = [];
         foreach (var holder in chosen)
@@ -127,35 +132,45 @@ internal sealed class DownloadTunnels(TunnelDialer dialer, Hash256 model)
         return opened;
     }
 
-    private List<TorrentTunnel> OpenForTrial(PathTrial trial, HashSet<NodeId> direct)
+    private List<TorrentTunnel> OpenForTrial(PathTrial trial, List<ReplicaHolder> holders, HashSet<NodeId> direct)
     {
-        var perHolder = trial.Kind switch
-        {
-            PathKind.OtherHolder or PathKind.Widening => 3,
-            PathKind.Parallel => 4,
-            _ => 1,
-        };
+        var chosen = holders.FindAll(holder => trial.Holders.Contains(holder.Id));
+        var rounds = trial.Kind == PathKind.Detour ? 1 : TunnelsPerHolder;
         List<TorrentTunnel> opened = [];
-        foreach (var holder in Enumerable.Repeat(trial.Holders, perHolder).SelectMany(all => all).Take(MaxTrialTunnels))
+        foreach (var holder in Enumerable.Repeat(chosen, rounds).SelectMany(round => round).Take(MaxTrialTunnels))
         {
             var isOptional = trial.Kind is PathKind.Widening or PathKind.Parallel
-                || opened.Exists(tunnel => tunnel.Holder == holder);
-            if (isOptional && !dialer.HasSpareSlot(holder)) continue;
-            var routing = direct.Contains(holder) ? TunnelRouting.DirectOnly : TunnelRouting.DirectFirst;
+                || opened.Exists(tunnel => tunnel.Holder == holder.Id);
+            if (isOptional && !dialer.HasSpareSlot(holder.Id)) continue;
+            var routing = direct.Contains(holder.Id) ? TunnelRouting.DirectOnly : TunnelRouting.DirectFirst;
             if (trial.Kind == PathKind.Detour) routing = TunnelRouting.RelayFirst;
             if (TryOpen(holder, routing, trial) is { } tunnel) opened.Add(tunnel);
         }
         return opened;
     }
 
-    /// <summary>Opens a tunnel. Each one to the same holder prefers another relay, so no slow relay gets all.</summary>
-    private TorrentTunnel? TryOpen(NodeId holder, TunnelRouting routing, PathTrial? trial)
+    private TorrentTunnel? TryOpen(ReplicaHolder holder, TunnelRouting routing, PathTrial? trial)
     {
-        var count = _opened.GetValueOrDefault(holder).Count;
-        _opened[holder] = (count + 1, Schedule.UpdatedMs);
-        if (dialer.TryListen(holder, model, routing, relayTurn: count) is not { } tunnel) return null;
-        _tunnels.Add(new OpenTunnel(tunnel, routing, trial));
+        _triedMs[holder.Id] = Schedule.UpdatedMs;
+        _relays.TryAdd(holder.Id, new RelayChooser());
+        var relay = routing == TunnelRouting.DirectOnly ? null : _relays[holder.Id].Choose(holder.GetRelays());
+        if (dialer.TryListen(holder.Id, model, routing, relay) is not { } tunnel) return null;
+        _tunnels.Add(new OpenTunnel(tunnel, routing, relay, trial, Schedule.UpdatedMs));
         return tunnel;
+    }
+
+    /// <summary>Credits a tunnel's trial and relay with the payload that has arrived.</summary>
+    private void Measure(OpenTunnel open, IReadOnlyList<TorrentPeer> peers)
+    {
+        var bytes = peers.FirstOrDefault(peer => peer.Address.Equals(open.Tunnel.Address))?.DownloadedBytes ?? 0;
+        if (bytes > open.ReceivedBytes)
+        {
+            open.Trial?.AddReceived(bytes - open.ReceivedBytes);
+            open.ReceivedBytes = bytes;
+        }
+        var ageMs = Schedule.UpdatedMs - open.OpenedMs;
+        if (open.Relay is { } relay && ageMs >= MinMeasuredMs)
+            _relays[open.Holder].OnMeasured(relay, open.ReceivedBytes * 1000 / ageMs);
     }
 
     private void Close(Predicate<OpenTunnel> shouldClose)
@@ -167,23 +182,11 @@ internal sealed class DownloadTunnels(TunnelDialer dialer, Hash256 model)
         }
     }
 
-    /// <summary>A tunnel, and the trial that it belongs to; null if it was opened because no data arrived.</summary>
-    private sealed class OpenTunnel(TorrentTunnel tunnel, TunnelRouting routing, PathTrial? trial)
+    /// <summary>A tunnel with its preferred relay. It has no trial if it was opened because no data arrived.</summary>
+    private sealed record OpenTunnel(
+        TorrentTunnel Tunnel, TunnelRouting Routing, NodeId? Relay, PathTrial? Trial, long OpenedMs)
     {
-        private long _countedBytes;
-
-        public TorrentTunnel Tunnel => tunnel;
-        public NodeId Holder => tunnel.Holder;
-        public TunnelRouting Routing => routing;
-        public PathTrial? Trial => trial;
-
-        /// <summary>Credits the trial with the payload that has arrived since the last call.</summary>
-        public void CountReceived(IReadOnlyList<TorrentPeer> peers)
-        {
-            var bytes = peers.FirstOrDefault(peer => peer.Address.Equals(tunnel.Address))?.DownloadedBytes ?? 0;
-            if (bytes <= _countedBytes) return;
-            trial?.AddReceived(bytes - _countedBytes);
-            _countedBytes = bytes;
-        }
+        public NodeId Holder => Tunnel.Holder;
+        public long ReceivedBytes { get; set; }
     }
 }

@@ -82,7 +82,7 @@ public sealed class PeerConnector(
         using var slot = transport.Quota.TryTake(peer);
         using var tunnel = slot is null ? null
             : await tunnels.OpenAsync(
-                peer, model: null, TunnelRouting.RelayFirst, relayTurn: 0, lifetime.ApplicationStopping);
+                peer, model: null, TunnelRouting.RelayFirst, relay: null, lifetime.ApplicationStopping);
         // The handshake would give a new network's id to a member of the old one.
         if (tunnel is null || generation != streams.Generation) return;
         var frames = new TunnelFrameStream(tunnel.Stream);

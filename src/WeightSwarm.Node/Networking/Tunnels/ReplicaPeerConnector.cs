@@ -91,7 +91,8 @@ public sealed class ReplicaPeerConnector(
             .Where(node => node.UsesRelays)
             .Select(node => new ReplicaHolder(
                 node.Id, node.IsDialable, HasDirectRoute: node.IsDialable || !snapshot!.IsBehindNat,
-                PeerAddressReader.GetTorrentAddresses(snapshot, node.Id))),
+                PeerAddressReader.GetTorrentAddresses(snapshot, node.Id),
+                () => TunnelDialer.GetRelays(snapshot!.View!, node.Id))),
     ];
 
     private DownloadTunnels GetDownload(int enginePort, Hash256 model)

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Google.Protobuf;
 using Microsoft.Extensions.Hosting;
+using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.V1;
@@ -25,11 +26,10 @@ public sealed partial class TunnelDialer(
     /// <summary>
     /// Lists the nodes at which a tunnel to the target can be set up, best first: the target itself, this node (the
     /// target connects back) or relays. Unless the tunnel is for data, only relays are listed, since direct gossip
-    /// needs no tunnel. Each <paramref name="relayTurn"/>, from 0, puts the next relay first, because only a transfer
-    /// shows how fast a relay is.
+    /// needs no tunnel. <paramref name="preferred"/> goes before the other relays.
     /// </summary>
     internal static IReadOnlyList<NodeId> GetRoutes(
-        SwarmSnapshot? snapshot, NodeId target, bool forData, int relayTurn = 0)
+        SwarmSnapshot? snapshot, NodeId target, bool forData, NodeId? preferred = null)
     {
         if (snapshot?.View is not { } view || view.Nodes.GetValueOrDefault(target) is not { UsesRelays: true } node)
             return [];
@@ -39,10 +39,12 @@ public sealed partial class TunnelDialer(
         if (forData && snapshot.Peers.Any(p => p.Peer == target && p is { IsOutbound: false, IsRelayed: false }))
             routes.Insert(0, snapshot.Self);
         else if (forData && !snapshot.IsBehindNat) routes.Add(snapshot.Self);
-        var relays = RelaySelector.Select(view, target).Where(relay => relay != snapshot.Self).ToList();
-        var first = relayTurn % Math.Max(1, relays.Count);
-        return [.. routes, .. relays.Skip(first).Concat(relays.Take(first)).Take(MaxRelaysTried)];
+        return [.. routes, .. GetRelays(view, target).OrderBy(relay => relay != preferred).Take(MaxRelaysTried)];
     }
+
+    /// <summary>Lists the other nodes that can relay to the target, best first.</summary>
+    internal static IReadOnlyList<NodeId> GetRelays(SwarmView view, NodeId target) =>
+        [.. RelaySelector.Select(view, target).Where(relay => relay != view.Self)];
 
     /// <inheritdoc cref="TunnelQuota.HasSpareSlot"/>
     internal bool HasSpareSlot(NodeId target) => transport.Quota.HasSpareSlot(target);
@@ -52,9 +54,9 @@ public sealed partial class TunnelDialer(
         .Where(open => open.Model == model).Select(open => swarm.Current?.Describe(open.Via)).Distinct());
 
     /// <summary>Offers the torrent engine a tunnel to a holder; null if too many tunnels or files are open.</summary>
-    internal TorrentTunnel? TryListen(NodeId holder, Hash256 model, TunnelRouting routing, int relayTurn) =>
+    internal TorrentTunnel? TryListen(NodeId holder, Hash256 model, TunnelRouting routing, NodeId? relay) =>
         TorrentTunnel.TryStart(
-            holder, token => OpenAsync(holder, model, routing, relayTurn, token), transport.Quota,
+            holder, token => OpenAsync(holder, model, routing, relay, token), transport.Quota,
             lifetime.ApplicationStopping);
 
     /// <summary>
@@ -62,10 +64,10 @@ public sealed partial class TunnelDialer(
     /// <see cref="GetRoutes"/> fail. The caller must first take a slot from <see cref="TunnelTransport.Quota"/>.
     /// </summary>
     internal async Task<TunnelConnection?> OpenAsync(
-        NodeId target, Hash256? model, TunnelRouting routing, int relayTurn, CancellationToken cancellation)
+        NodeId target, Hash256? model, TunnelRouting routing, NodeId? relay, CancellationToken cancellation)
     {
         var snapshot = await swarm.GetSnapshotAsync(cancellation);
-        var (self, routes) = (snapshot?.Self, GetRoutes(snapshot, target, model is not null, relayTurn));
+        var (self, routes) = (snapshot?.Self, GetRoutes(snapshot, target, model is not null, relay));
         bool IsDirect(NodeId via) => via == self || via == target;
         foreach (var via in routes.Where(via => routing != TunnelRouting.DirectOnly || IsDirect(via))
             .OrderBy(via => routing == TunnelRouting.RelayFirst && IsDirect(via)))
