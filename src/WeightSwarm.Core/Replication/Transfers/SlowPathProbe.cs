@@ -88,7 +88,7 @@ public sealed class SlowPathProbe
         if (_kept.Exists(kept => kept.Kind == option.Kind && kept.Holders.Contains(option.Holder))) return false;
         if (!_failed.TryGetValue((option.Kind, option.Holder), out var failed)) return true;
         // A failure says nothing once the sources that were better have slowed down.
-        return nowMs >= failed.RetryAtMs || Rate < failed.Baseline / 2;
+        return nowMs >= failed.RetryAtMs || Beats(failed.Baseline, Rate, option.Kind);
     }
 
     private void StartMeasurement(long received, long nowMs)
@@ -111,7 +111,9 @@ public sealed class SlowPathProbe
         foreach (var holder in trial.Holders)
         {
             _failed.Remove((trial.Kind, holder), out var last);
-            var retryAtMs = nowMs + Backoff.Compute(MinRetryMs, 2 * last.Count, MaxRetryMs);
+            // The first trial of a holder also finds out which of its relays are slow, so a second follows at once.
+            var waits = trial.Kind == PathKind.OtherHolder ? last.Count - 1 : last.Count;
+            var retryAtMs = waits < 0 ? nowMs : nowMs + Backoff.Compute(MinRetryMs, 2 * waits, MaxRetryMs);
             if (trial.HasEnded) _failed[(trial.Kind, holder)] = new Failure(last.Count + 1, retryAtMs, trial.Baseline);
         }
         if (trial.HasEnded) return;

@@ -39,7 +39,7 @@ public sealed class SlowPathProbeTests
         download.Paths[fast] = Fast;
 
         Assert.Contains(fast, download.Run(40).Open);
-        Assert.Contains(fast, download.Run(160).Open);
+        Assert.Contains(fast, download.Run(200).Open);
         Assert.InRange(download.Open.Count(), 1, 3);
     }
 
@@ -61,9 +61,21 @@ public sealed class SlowPathProbeTests
             Paths = { [Option(PathKind.OtherHolder)] = Fast },
         };
 
-        Assert.InRange(download.Run(1000).OpenSeconds.Count, 9, 30);
+        Assert.InRange(download.Run(1000).OpenSeconds.Count, 9, 36);
         Assert.Single(download.Run(10).Open);
         Assert.Single(download.Run(100).Open);
+    }
+
+    [Fact]
+    public void HolderWhoseFirstRelaysWereSlow_GetsASecondTrialAtOnce()
+    {
+        var holder = Option(PathKind.OtherHolder);
+        var download = new Download(_ => 350_000) { Paths = { [holder] = 150_000 } };
+        Assert.Empty(download.Run(15).Open);
+
+        download.Paths[holder] = 1_000_000;
+
+        Assert.Equal([holder], download.Run(20).Open);
     }
 
     [Fact]
@@ -74,7 +86,7 @@ public sealed class SlowPathProbeTests
             Paths = { [Option(PathKind.OtherHolder)] = Fast },
         };
 
-        Assert.Equal(Enumerable.Range(4, 9), download.Run(60).OpenSeconds);
+        Assert.Equal([.. Enumerable.Range(4, 9), .. Enumerable.Range(17, 9)], download.Run(60).OpenSeconds);
     }
 
     [Fact]
