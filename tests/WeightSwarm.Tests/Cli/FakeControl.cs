@@ -171,6 +171,8 @@ internal sealed class FakeControl : V1.Control.ControlBase
 
     private void RecordRequest(IMessage request)
     {
+        // The CLI polls the jobs whenever a preview takes over a second, so recording that would depend on the load.
+        if (request is JobsRequest) return;
         lock (Requests) Requests.Add(request);
     }
 
