@@ -177,35 +177,35 @@ public enum FollowCode
     Failed,
     /// <summary>The owner cancelled its download.</summary>
     Cancelled,
-    /// <summary>It does not fit in the rule's budget.</summary>
+    /// <summary>The model does not fit in the rule's budget.</summary>
     Budget,
-    /// <summary>It does not fit in the curator's budget.</summary>
+    /// <summary>The model does not fit in the curator's budget.</summary>
     CuratorBudget,
-    /// <summary>It does not fit in the donated space.</summary>
+    /// <summary>The model does not fit in the donated space.</summary>
     NoRoom,
-    /// <summary>It was catalogued, but this node has no entry for it now.</summary>
+    /// <summary>The model was catalogued, but this node has no entry for it now.</summary>
     Missing,
     /// <summary>No seeder could be reached, so it will be retried.</summary>
     NoSeeder,
-    /// <summary>Its files do not match its entry, or this node declines them.</summary>
+    /// <summary>The model's files do not match its entry, or this node declines them.</summary>
     Rejected,
     /// <summary>The commit cannot be added, for example because its weights are broken.</summary>
     Unsuitable,
     /// <summary>The source no longer has it.</summary>
     Gone,
-    /// <summary>It was withdrawn from the catalogue.</summary>
+    /// <summary>The model was withdrawn from the catalogue.</summary>
     Withdrawn,
-    /// <summary>It needs an access token.</summary>
+    /// <summary>The repository needs an access token.</summary>
     Gated,
-    /// <summary>It matches one of the rule's exclusions.</summary>
+    /// <summary>The repository matches one of the rule's exclusions.</summary>
     Excluded,
-    /// <summary>It is outside the curator's scope.</summary>
+    /// <summary>The repository is outside the curator's scope.</summary>
     Scope,
     /// <summary>The rule does not accept its licence.</summary>
     Licence,
-    /// <summary>It has fewer likes than the rule requires.</summary>
+    /// <summary>The repository has fewer likes than the rule requires.</summary>
     Likes,
-    /// <summary>It is larger than the rule allows.</summary>
+    /// <summary>The model is larger than the rule allows.</summary>
     Size,
     /// <summary>One of this node's decline rules matches it.</summary>
     Declined,
