@@ -24,9 +24,12 @@ public sealed class SpanningDownloadTests
         var (resumed, shards) = (new TaskCompletionSource(), model.Paths.Where(IsShard).ToList());
         hub.Misbehave = HubFaults.Hold(request => request.Path == shards[^1], resumed.Task);
         var command = swarm[0].RunAsync(add);
+        // A job's progress also counts bytes that are not flushed yet, which a crash loses.
+        var saved = shards[..^1].ConvertAll(shard => $"{model.Paths.ToList().IndexOf(shard)} 0");
         await swarm.UntilAsync(
-            async () => (await swarm[0].AskAsync("jobs")).GetProperty("jobs").EnumerateArray()
-                .Any(job => job.GetProperty("phase_bytes_done").GetInt64() >= (Shards - 1) * ShardBytes),
+            () => Task.FromResult(
+                folders.Select(folder => Path.Combine(folder, "models", $"org--wide@{model.Commit}", "ranges"))
+                    .Any(log => File.Exists(log) && saved.TrueForAll(File.ReadLines(log).Contains))),
             "all shards but one");
 
         await swarm[0].KillAsync();
@@ -37,7 +40,7 @@ public sealed class SpanningDownloadTests
         await swarm[0].RestartAsync();
         await swarm[0].WaitForLogAsync("and added it");
 
-        Assert.InRange(hub.CountFileRequests(upTo: 1), Shards, 2 * Shards - 1);
+        Assert.InRange(hub.CountFileRequests(upTo: 1), Shards, Shards + 1);
         Assert.All(
             (await swarm[0].AskAsync("donations")).GetProperty("donations").EnumerateArray(),
             folder => Assert.InRange(
