@@ -41,6 +41,11 @@ internal sealed class ReplicationState(CoreOutbox outbox, OwnRecordPublisher pub
 
         /// <summary>Id of the holding record that was last published for the model.</summary>
         public Hash256 PublishedId { get; set; }
+
+        public bool IsPublishedEmpty { get; set; }
+
+        /// <summary>Whether a change may skip the gap between holdings, because peers know of no slice yet.</summary>
+        public bool IsFirstReport => PublishedMs == long.MinValue || IsPublishedEmpty && !Slices.IsEmpty;
     }
 
     public ReplicationPlan Plan { get; private set; } = ReplicationPlan.Empty;
@@ -269,7 +274,7 @@ internal sealed class ReplicationState(CoreOutbox outbox, OwnRecordPublisher pub
         var (due, waits) = (long.MaxValue, false);
         foreach (var held in _held.Values)
             if (isRecovering && held.IsAwaitingRecovery) waits = true;
-            else if (held.Dirty && held.PublishedMs == long.MinValue) return now.MonotonicMs;
+            else if (held.Dirty && held.IsFirstReport) return now.MonotonicMs;
             else if (held.Dirty) due = Math.Min(due, held.PublishedMs + timings.HoldingGapMs);
         due = Math.Min(due, _fetches.GetProgressDueMs(timings));
         if (!waits) _idleUntilMs = due;
@@ -353,7 +358,7 @@ internal sealed class ReplicationState(CoreOutbox outbox, OwnRecordPublisher pub
     }
 
     private static bool IsDue(StoredSlicesOfModel held, TimingProfile timings, Instant now) =>
-        held.Dirty && (held.PublishedMs == long.MinValue || now.MonotonicMs - held.PublishedMs >= timings.HoldingGapMs);
+        held.Dirty && (held.IsFirstReport || now.MonotonicMs - held.PublishedMs >= timings.HoldingGapMs);
 
     private LocalPlannerInput CreatePlannerInput(SwarmView view, bool quiet, Instant now)
     {
@@ -393,6 +398,7 @@ internal sealed class ReplicationState(CoreOutbox outbox, OwnRecordPublisher pub
     {
         held.Dirty = held.IsAwaitingRecovery = false;
         held.PublishedMs = now.MonotonicMs;
+        held.IsPublishedEmpty = held.Slices.IsEmpty;
         _oldestPublishedMs = null;
         var body = new V1.Holding
         {

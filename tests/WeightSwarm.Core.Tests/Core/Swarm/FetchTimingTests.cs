@@ -169,6 +169,22 @@ public sealed class FetchTimingTests
     }
 
     [Fact]
+    public void SliceFoundOnDisk_IsPublishedImmediately_AfterAnEmptyHolding()
+    {
+        _bench.Handle(new CoreInput.StartupLoadCompleted());
+        PushEntry(slices: 1);
+        _bench.Handle(new CoreInput.HeldSlicesReported(_entry.ModelId, SliceSet.Empty, InPlace: false));
+        Advance(2 * Second);
+
+        _bench.Handle(new CoreInput.SliceVerified(_entry.ModelId, 0));
+        Advance(2 * Second);
+
+        var holding = _bench.Core.FindRecord(
+            RecordKey.Create(_bench.Core.Self, RecordKind.Holding, _entry.ModelId.ToArray()));
+        Assert.Equal(SliceSet.All(1).ToBitmap(), RecordBodyCodec.ReadHolding(holding!).Verified.ToByteArray());
+    }
+
+    [Fact]
     public void NodeRecord_PublishesDonationChangesImmediately_UpToABurstLimit()
     {
         List<ulong> published = [];
