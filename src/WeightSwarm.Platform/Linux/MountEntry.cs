@@ -8,6 +8,9 @@ namespace WeightSwarm.Platform.Linux;
 /// <param name="Type">The file system's type, such as ext4 or fuse.mergerfs.</param>
 public sealed partial record MountEntry(string Root, string Point, string Type)
 {
+    /// <summary>Whether the mount is read-only although its file system is writable.</summary>
+    public bool IsReadOnlyView { get; init; }
+
     /// <summary>
     /// Returns the mount that contains a path, without accessing its disk. The path must be absolute and free of
     /// symbolic links, but need not exist. Returns null if no mount is listed for it, as can happen in a chroot.
@@ -15,7 +18,9 @@ public sealed partial record MountEntry(string Root, string Point, string Type)
     public static MountEntry? Find(string path) => Find(path, File.ReadLines("/proc/self/mountinfo"));
 
     /// <summary>Finds the mount that contains a resolved path, given the lines of /proc/self/mountinfo.</summary>
-    public static MountEntry? Find(string path, IEnumerable<string> lines) => lines.Select(Parse)
+    public static MountEntry? Find(string path, IEnumerable<string> lines) => Find(path, lines.Select(Parse));
+
+    internal static MountEntry? Find(string path, IEnumerable<MountEntry> mounts) => mounts
         .Where(mount => mount.Point == "/" || $"{path}/".StartsWith($"{mount.Point}/", StringComparison.Ordinal))
         // The last mount at a point hides the earlier ones.
         .OrderBy(mount => mount.Point.Length).LastOrDefault();
@@ -24,7 +29,10 @@ public sealed partial record MountEntry(string Root, string Point, string Type)
     public static MountEntry Parse(string line)
     {
         var fields = line.Split(' ');
-        return new MountEntry(Unescape(fields[3]), Unescape(fields[4]), fields[Array.IndexOf(fields, "-") + 1]);
+        return new MountEntry(Unescape(fields[3]), Unescape(fields[4]), fields[Array.IndexOf(fields, "-") + 1])
+        {
+            IsReadOnlyView = fields[5].Split(',')[0] == "ro" && fields[^1].Split(',')[0] == "rw",
+        };
     }
 
     private static string Unescape(string field) =>

@@ -36,6 +36,9 @@ public sealed record DonationFault(DonationFaultCause Cause, string Description,
         DonationFaultCause.BackingOff, "a write to its volume failed",
         "downloads to this folder will resume after a delay");
 
+    /// <summary>Whether the folder is gone from a disk that is still mounted.</summary>
+    internal bool IsDeleted { get; init; }
+
     /// <summary>Whether the disk is healthy, and this process only lacks permissions or file descriptors.</summary>
     internal bool IsTemporary =>
         Cause is DonationFaultCause.NotPermitted or DonationFaultCause.TooManyOpenFiles;
@@ -89,13 +92,13 @@ public sealed record DonationFault(DonationFaultCause Cause, string Description,
         $"empty the folder with `weightswarm donate 0 {ShellQuoting.Quote(path)}`, and donate it again once other " +
         "nodes have copied its models");
 
+    internal static DonationFault Sandboxed(string path) => new(
+        DonationFaultCause.NotPermitted, $"the service is not allowed to write to {path}",
+        $"let it write there: `sudo weightswarm service install --folder {ShellQuoting.Quote(path)}`");
+
     internal static DonationFault NotWritable(string path, string reason, bool isReadOnly)
     {
         var remedy = isReadOnly ? FileSystemIdentifier.FormatRemountHint(path) : FileAccessCheck.SuggestFix(path, path);
-        // Inside the service's sandbox, any folder that it has not been granted appears read-only.
-        if (ServiceSandbox.IsService && isReadOnly)
-            remedy = "let the service write there: " +
-                $"`sudo weightswarm service install --folder {ShellQuoting.Quote(path)}`; or {remedy}";
         return new(
             isReadOnly ? DonationFaultCause.ReadOnly : DonationFaultCause.NotPermitted,
             $"{path} is not writable ({reason})", remedy);
@@ -126,7 +129,7 @@ public sealed record DonationFault(DonationFaultCause Cause, string Description,
     }
 
     /// <summary>Returns the command that donates a folder with a quota in bytes.</summary>
-    internal static string FormatDonate(long quotaBytes, string path)
+    public static string FormatDonate(long quotaBytes, string path)
     {
         const long Megabyte = 1_000_000;
         var size = quotaBytes % Megabyte == 0 ? $"{quotaBytes / Megabyte}MB" : $"{quotaBytes}B";

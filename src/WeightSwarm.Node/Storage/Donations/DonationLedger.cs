@@ -81,6 +81,8 @@ public sealed class DonationLedger
             var real = known?.Path ?? Locate(wanted);
             var isGrowing = known is not { Returning: false } || quotaBytes > known.QuotaBytes;
             if (isGrowing && DonateResult.RejectUnlessPersistent(real) is { } rejection) return rejection;
+            if (_probe.GetVolume(real) is { IsSandboxed: true })
+                return DonateResult.Reject(DonateOutcome.NotWritable, $"{DonationFault.Sandboxed(real)}");
             var id = _probe.ReadOwnId(real);
             if (known is not null && (id is null || id == known.Id)) return ChangeQuota(known, quotaBytes, deadlineMs);
             // If the path is already registered, another of this node's disks is now mounted there.

@@ -16,6 +16,7 @@ internal sealed record DonationProbeResult(
 internal sealed class DonationProbe(NodeId self, IVolumeInspector volumes)
 {
     private readonly ConcurrentDictionary<Guid, DonationProbeResult> _last = [];
+    private readonly DeletedFolderDetector _deletions = new();
 
     /// <summary>Returns a folder's volume; null if the folder is missing or the volume does not respond.</summary>
     public VolumeInfo? GetVolume(string folder) => Query(folder, () => volumes.GetVolume(folder));
@@ -51,15 +52,19 @@ internal sealed class DonationProbe(NodeId self, IVolumeInspector volumes)
     {
         var path = donation.Path;
         if (DonationMarkerFile.Read(path) is not { } marker)
-            return Away(
-                DiskFiles.FolderExists(path) ? DonationFault.NoMarker(donation) : DonationFault.Missing(donation));
+        {
+            if (DiskFiles.FolderExists(path)) return Away(DonationFault.NoMarker(donation));
+            return Away(DonationFault.Missing(donation) with { IsDeleted = _deletions.IsDeleted(donation) });
+        }
         if (marker.Node != self.ToString() || marker.Donation != donation.Id)
             return Away(DonationFault.OtherDisk(donation, marker, isOwn: marker.Node == self.ToString()));
         if (volumes.GetVolume(path) is not { } volume) return Away(DonationFault.Missing(donation));
         DonationInUseCheck.Respond(path);
+        _deletions.OnPresent(donation);
 
         var fault = volume.NotWritableReason is { } reason
             ? DonationFault.NotWritable(path, reason, volume.IsReadOnly) : null;
+        if (volume.IsSandboxed) fault = DonationFault.Sandboxed(path);
         if (donation.Returning) return new(DonationState.Returning, fault, volume, marker.Generation);
         if (donation.Drain is not null) fault = DonationFault.Failing(donation);
         // File systems switch to read-only after disk errors, so such a disk is treated as failing for that time.

@@ -13,6 +13,9 @@ public sealed record VolumeInfo(long TotalBytes, long FreeBytes, ulong Device, s
     /// <summary>Whether the volume is mounted read-only, at least for this process.</summary>
     internal bool IsReadOnly { get; init; }
 
+    /// <summary>Whether it is read-only only in the service's sandbox, which says nothing about the disk.</summary>
+    internal bool IsSandboxed { get; init; }
+
     /// <summary>
     /// Space kept free for the user: 2% of the volume, at most 5 GiB. A fixed size would take up all of a small
     /// volume.
@@ -43,9 +46,11 @@ public sealed class LinuxVolumeInspector : IVolumeInspector
         {
             if (DiskFiles.ReadMetadata(folder) is not { Kind: FileKind.Folder }) return null;
             var (total, free) = DiskFiles.GetSpace(folder);
+            var isReadOnly = DiskFiles.IsReadOnly(folder);
             return new VolumeInfo(total, free, DiskFiles.GetVolumeId(folder), DiskFiles.GetWriteError(folder))
             {
-                IsReadOnly = DiskFiles.IsReadOnly(folder),
+                IsReadOnly = isReadOnly,
+                IsSandboxed = isReadOnly && ServiceSandbox.Detect().IsWriteProtected(folder),
             };
         }
         catch (Exception e) when (

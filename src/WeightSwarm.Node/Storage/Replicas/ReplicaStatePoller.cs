@@ -91,6 +91,7 @@ internal sealed class ReplicaStatePoller(
         await retirer.FinishReturnAsync(donations, timings, stopping);
         foreach (var status in donations.Where(status => status.NeedsRecount))
             await ledger.RecountAsync(status.Donation.Id, stopping);
+        lostDisks.ReportDeleted(donations);
         if (clock.Now.MonotonicMs - _plannedAtMs < timings.PlanMs) return;
         _plannedAtMs = clock.Now.MonotonicMs;
         await lostDisks.UpdateAsync(donations, timings, stopping);

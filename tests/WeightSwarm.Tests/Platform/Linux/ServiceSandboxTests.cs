@@ -36,6 +36,18 @@ public sealed class ServiceSandboxTests
     }
 
     [Fact]
+    public void ReadOnlyMount_IsTheSandboxsDoing_OnlyIfItsFileSystemIsWritable()
+    {
+        const string mounts = Mounts + "320 291 8:17 / /mnt/sound ro - ext4 /dev/sdb1 rw\n" +
+            "321 291 8:33 / /mnt/failed ro - ext4 /dev/sdc1 ro,errors=remount-ro\n";
+        var sandbox = new ServiceSandbox(mounts, "/var/lib/weightswarm");
+
+        Assert.True(sandbox.IsWriteProtected("/mnt/sound/weightswarm"));
+        Assert.False(sandbox.IsWriteProtected("/mnt/failed/weightswarm"));
+        Assert.False(new ServiceSandbox(mounts, null).IsWriteProtected("/mnt/sound/weightswarm"));
+    }
+
+    [Fact]
     public void TemporaryFolder_IsReportedAsNotPersistent()
     {
         var sandbox = new ServiceSandbox(Mounts, "/var/lib/weightswarm");

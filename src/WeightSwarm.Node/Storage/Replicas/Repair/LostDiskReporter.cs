@@ -11,7 +11,8 @@ namespace WeightSwarm.Node.Storage.Replicas.Repair;
 
 /// <summary>
 /// When a disk has been missing for longer than the network's grace period, reports its slices as lost, so that the
-/// planner can fetch them to this node's other disks. The old files are reused if the disk returns.
+/// planner can fetch them to this node's other disks. A deleted folder gets no grace period. The old files are reused
+/// if they return.
 /// </summary>
 internal sealed class LostDiskReporter(
     NodeStore store, SwarmHandle swarm, ReplicaTable table, ReplicaReporter reporter, Clock clock)
@@ -32,11 +33,27 @@ internal sealed class LostDiskReporter(
                 ?.UnavailableSinceMs ?? 0;
             if (sinceMs == 0 || clock.Now.UnixMs - sinceMs < timings.GraceMs) continue;
             var unobtainable = ModelSourceFinder.GetSlicesNotHeldByPeers(snapshot, entry);
-            var slices = SliceSet.Create(local.Verified.Slices.Intersect(reporter.GetUnavailable(key.Model).Slices)
-                .Except(unobtainable.Slices).TakeWhile(slice => (freeBytes -= entry.GetSliceBytes(slice)) >= 0));
-            if (slices.IsEmpty) continue;
-            reporter.Withdraw(key.Model, slices);
-            store.Models.ForgetSlices(key, slices);
+            ReportLost(key, ListAway(local).Except(unobtainable.Slices)
+                .TakeWhile(slice => (freeBytes -= entry.GetSliceBytes(slice)) >= 0));
         }
+    }
+
+    /// <summary>Marks the slices of deleted folders as lost.</summary>
+    public void ReportDeleted(ImmutableArray<DonationStatus> donations)
+    {
+        foreach (var status in donations.Where(status => status.Fault is { IsDeleted: true }))
+            foreach (var local in store.ListFolders(status.Donation.Id))
+                ReportLost(local.Key, ListAway(local));
+    }
+
+    private IEnumerable<int> ListAway(LocalModelFolder local) =>
+        local.Verified.Slices.Intersect(reporter.GetUnavailable(local.Key.Model).Slices);
+
+    private void ReportLost(LocalModelKey key, IEnumerable<int> lost)
+    {
+        var slices = SliceSet.Create(lost);
+        if (slices.IsEmpty) return;
+        reporter.Withdraw(key.Model, slices);
+        store.Models.ForgetSlices(key, slices);
     }
 }

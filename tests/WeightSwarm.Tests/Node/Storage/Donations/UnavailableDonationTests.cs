@@ -50,6 +50,35 @@ public sealed class UnavailableDonationTests : IDisposable
         (_ledger.GetStatus(_donation.Id)!.State, _ledger.GetStatus(_donation.Id)!.Reason));
 
     [Fact]
+    public void FolderThatTheSandboxCloses_IsNotDrained_AndCannotBeDonatedAgain()
+    {
+        _volumes.Change(1, v => v with { NotWritableReason = "read-only", IsReadOnly = true, IsSandboxed = true });
+
+        var status = _ledger.GetStatus(_donation.Id)!;
+        Assert.Equal((DonationState.Present, false), (status.State, status.IsWritable));
+        Assert.Contains($"service install --folder {_disk.At("a")}", status.Reason, StringComparison.Ordinal);
+        _store.Donations.Delete(_donation.Id);
+        Assert.Equal(DonateOutcome.NotWritable, CreateLedger().Donate(Giga, _disk.At("a")).Outcome);
+    }
+
+    [Fact]
+    public void MissingFolder_CountsAsDeleted_OnlyIfItsParentIsTheSameAndLacksIt()
+    {
+        var folder = _ledger.Donate(Giga, _disk.At("mount/b")).Donation!;
+        bool IsDeleted() => _ledger.GetStatus(folder.Id)!.Fault!.IsDeleted;
+
+        Directory.Move(_disk.At("mount"), _disk.At("unplugged"));
+        Directory.CreateDirectory(_disk.At("mount"));
+        Assert.False(IsDeleted());
+        Directory.Delete(_disk.At("mount"));
+        Directory.Move(_disk.At("unplugged"), _disk.At("mount"));
+        Directory.Move(_disk.At("mount/b"), _disk.At("mount/renamed"));
+        Assert.False(IsDeleted());
+        Directory.Delete(_disk.At("mount/renamed"), recursive: true);
+        Assert.True(IsDeleted());
+    }
+
+    [Fact]
     public void MissingFolder_IsUnavailableUntilItReturns()
     {
         Directory.Move(_disk.At("a"), _disk.At("elsewhere"));
