@@ -135,6 +135,7 @@ public static class NodeServices
             .AddHosted<UserFileMonitor>(StartupOrder.Replicas)
             .AddHosted<UnrecordedReplicaFinder>(StartupOrder.Replicas)
             .AddHosted<StartupDiskSearch>(StartupOrder.Replicas)
+            .AddHosted<DiskCatalogueLoop>(StartupOrder.Upkeep)
             .AddHosted<GitCommitProofPrefetcher>(StartupOrder.Upkeep)
             .AddHosted<RecoveryMetadataImportLoop>(StartupOrder.Upkeep)
             .AddHosted<RecoveryMetadataUpdateLoop>(StartupOrder.Upkeep)

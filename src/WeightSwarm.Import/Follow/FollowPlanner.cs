@@ -39,7 +39,7 @@ public sealed class FollowPlanner(
             follower.Update(state =>
                 state.Network == context.Network || state.Lineage is not null && state.Lineage == context.Lineage
                     ? (state with { Network = context.Network, Lineage = context.Lineage })
-                        .Change(repository => Reconcile(repository, context))
+                        .Change(repository => Reconcile(Recharge(repository, state.Unrecorded, context), context))
                     : state);
             follower.Plan = new FollowPlan(follower.State, context, follower.Access.Token.Length > 0, follower.Site);
         }
@@ -68,6 +68,15 @@ public sealed class FollowPlanner(
                 : IsFaultOfCommit(error.Exit, error.Code) ? new(FollowCode.Unsuitable, reason)
                 : new(FollowCode.Failed, reason, retryMs),
         };
+    }
+
+    private static FollowedRepository Recharge(
+        FollowedRepository repository, UnrecordedPeriod? period, FollowContext context)
+    {
+        if (period is null || repository.ChargedBytes > 0) return repository;
+        var added = context.Models[repository.Key]
+            .Where(model => model.AddedMs >= period.FromMs && model.AddedMs <= period.UntilMs);
+        return repository with { ChargedBytes = added.Sum(model => model.Entry.Bytes) };
     }
 
     private FollowedRepository Reconcile(FollowedRepository repository, FollowContext context)

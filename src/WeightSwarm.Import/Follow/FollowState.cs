@@ -15,6 +15,12 @@ public sealed record FollowState(
     /// <summary>The last successful check in Unix milliseconds; 0 before the first.</summary>
     public long CheckedMs { get; init; }
 
+    /// <summary>
+    /// The time between a backup and its restore. What was catalogued then is charged to the rule's budget, because the
+    /// record of its downloads is lost.
+    /// </summary>
+    public UnrecordedPeriod? Unrecorded { get; init; }
+
     internal FollowState Change(Func<FollowedRepository, FollowedRepository> change) => this with
     {
         Repositories =
@@ -70,6 +76,9 @@ public sealed record FollowState(
         }
     }
 }
+
+/// <summary>A period in Unix milliseconds.</summary>
+public sealed record UnrecordedPeriod(long FromMs, long UntilMs);
 
 /// <summary>
 /// A public repository as its server lists it. The licence is an SPDX expression, or empty. Times are Unix

@@ -87,6 +87,20 @@ public sealed class FollowStore
         Flush();
     }
 
+    /// <summary>
+    /// Adapts the rules from a backup, which has no downloads, and returns their sources. Times are Unix milliseconds.
+    /// </summary>
+    public IReadOnlyList<string> ResumeAfterRestore(long backupMs, long nowMs)
+    {
+        foreach (var follower in All)
+            follower.Update(state => state.Change(repository => repository with { JobRevision = null }) with
+            {
+                Unrecorded = new(backupMs, nowMs),
+            });
+        Flush();
+        return [.. All.Select(follower => follower.Rule.Source)];
+    }
+
     private void Register(Follower follower, FollowState saved)
     {
         _saved[follower] = saved;

@@ -22,7 +22,7 @@ public abstract class BackgroundLoop : IHostedService, IDisposable
     protected abstract Task ExecuteAsync(CancellationToken stopping);
 
     /// <inheritdoc/>
-    public Task StartAsync(CancellationToken cancellationToken)
+    public virtual Task StartAsync(CancellationToken cancellationToken)
     {
         _running = Task.Run(RunAsync, CancellationToken.None);
         return Task.CompletedTask;

@@ -2,7 +2,6 @@ using Grpc.Core;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Formats.Metadata;
 using WeightSwarm.Import.Add;
-using WeightSwarm.Node.State.Store;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 
@@ -28,8 +27,7 @@ internal sealed class FolderAccessGranter(CliSession session, HostMachine machin
     /// </summary>
     public bool CanOffer => CanGrant && (yes || session.CanAsk);
 
-    private bool CanGrant => machine is { IsRoot: true, HasSystemd: true } && _installer.IsInstalled
-        && session.DaemonFolder == machine.ResolvePath(StateFolder.SystemPath);
+    private bool CanGrant => machine.HasSystemd && _installer.CanManage(session.DaemonFolder);
 
     /// <summary>
     /// Runs an operation in which the daemon writes to a folder. If the sandboxed service is denied access, offers to

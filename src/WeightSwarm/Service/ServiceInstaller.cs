@@ -24,6 +24,22 @@ internal sealed class ServiceInstaller(HostMachine machine, Action<string> log, 
 
     public bool IsInstalled => FileExists(UnitPath);
 
+    /// <summary>Whether the daemon of a state folder is the service, and this process may reconfigure it.</summary>
+    public bool CanManage(string stateFolder) =>
+        machine.IsRoot && IsInstalled && stateFolder == machine.ResolvePath(StateFolder.SystemPath);
+
+    /// <summary>Stops the service. Returns false if it was neither running nor starting.</summary>
+    public async Task<bool> StopAsync()
+    {
+        if (await QueryAsync("is-active") is not ("active" or "activating" or "reloading")) return false;
+        await RunSystemctlAsync("stop", SystemdServiceUnit.Name);
+        return true;
+    }
+
+    /// <summary>Starts the service, and returns whether it became ready.</summary>
+    public async Task<bool> TryStartAsync() =>
+        (await machine.Run("systemctl", ["start", SystemdServiceUnit.Name], CancellationToken.None)).Code == 0;
+
     /// <summary>
     /// Returns the unit and the folder drop-in (empty if no folders are granted) that <see cref="InstallAsync"/> would
     /// write for the given absolute paths, without changing anything.
@@ -52,7 +68,7 @@ internal sealed class ServiceInstaller(HostMachine machine, Action<string> log, 
             "install", "-d", "-o", User, "-g", User, "-m", "0750", machine.ResolvePath(SystemdServiceUnit.StateFolder));
         var reads = new List<FolderReadGrant>();
         foreach (var path in readable) reads.Add(await _folders.ChooseVisibleAsync(path));
-        await GrantAsync(chosen, reads);
+        await WriteGrantsAsync(chosen, reads);
         _program.Copy();
         await WriteUnitAsync();
         WriteSettings();
@@ -69,8 +85,14 @@ internal sealed class ServiceInstaller(HostMachine machine, Action<string> log, 
         IEnumerable<FolderWriteGrant> writable, IEnumerable<FolderReadGrant> readable)
     {
         await GrantAsync(writable, readable);
-        await RunSystemctlAsync("daemon-reload");
         await RunSystemctlAsync("restart", SystemdServiceUnit.Name);
+    }
+
+    /// <summary>Gives the installed service access to more folders from its next start on.</summary>
+    public async Task GrantAsync(IEnumerable<FolderWriteGrant> writable, IEnumerable<FolderReadGrant> readable)
+    {
+        await WriteGrantsAsync(writable, readable);
+        await RunSystemctlAsync("daemon-reload");
     }
 
     /// <summary>
@@ -152,7 +174,7 @@ internal sealed class ServiceInstaller(HostMachine machine, Action<string> log, 
         }
     }
 
-    private async Task GrantAsync(
+    private async Task WriteGrantsAsync(
         IEnumerable<FolderWriteGrant> writable, IEnumerable<FolderReadGrant> readable)
     {
         var grants = await ReadGrantsAsync();

@@ -84,6 +84,11 @@ internal static class SetupCommand
         await membership.ValidateAsync(options.User);
         session.AfterInterrupt = SetupPrompt.AfterInterrupt;
         var status = await GetStatusAsync(session);
+        if (await new RecoveryOfferStep(session, prompt).RunAsync(options, status))
+        {
+            await membership.RunAsync(options.User);
+            return ExitCode.Ok;
+        }
         if (!prompt.HasAnswers) RequireAnswers(options, status);
 
         var join = await new NetworkStep(session, prompt).RunAsync(options, status.Network);

@@ -46,10 +46,11 @@ internal static class SetupReport
             if (user is not null) text.Field("Access", $"{user} can run weightswarm without sudo");
             if (HasSingleCopy(status))
                 text.Field("Copies", "one of each model; you have turned off the single-copy warning");
+            var backUp = $"`{SettingsReport.GetSudo(session)}weightswarm keys backup FILE`";
             if (status.Network is { Founder: true })
                 text.Field(
-                    "Keys", "only the founder's key on this machine can change the network. Back it up: " +
-                    $"`{SettingsReport.GetSudo(session)}weightswarm keys backup FILE`");
+                    "Keys", $"only the founder's key on this machine can change the network. Back it up: {backUp}");
+            else if (status.Network is not null) text.Field("Backup", $"to recover if the system disk fails: {backUp}");
             text.Field("Reachable", reachability.Text);
             text.Notes(reachability.Advice);
             text.Line();

@@ -12,6 +12,7 @@ using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Add.Formats;
 using WeightSwarm.Import.Add.Scanning;
 using WeightSwarm.Import.Adopt;
+using WeightSwarm.Node.Lifecycle.Backups;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Simulation.Fuzz;
@@ -54,8 +55,9 @@ internal static class FileTargets
                 bytes => ChecksumListParser.Parse("a/checklist.chk", bytes).ToList().Count > 0),
             new("published-torrent", [new FuzzModel().Torrent], b => ThirdPartyTorrent.Parse(b, out _) is not null),
             new("magnet-torrent", [new FuzzModel().Torrent], bytes => Version1Layout.Parse(bytes) is not null),
-            Text("key-backup", bytes => KeyBackup.Parse(Encoding.UTF8.GetString(bytes)).Count > 0,
-                $"WeightSwarm keys: 1\n{key.ExportPkcs8PrivateKeyPem()}\n"),
+            Text("key-backup", bytes => BackupFile.Parse(Encoding.UTF8.GetString(bytes)) is not null,
+                $"WeightSwarm keys: 1\n{key.ExportPkcs8PrivateKeyPem()}\n",
+                new BackupFile([new(default, key.ExportPkcs8PrivateKeyPem())], new() { CreatedMs = 1 }).Format()),
             Text("model-card", ReadCard,
                 "---\nlicense:\n  - other\nlicense_name: 'own'\nbase_model: [org/a, \"org/b\"] # x\n"
                     + "tags:\n- lora\n---\n"),

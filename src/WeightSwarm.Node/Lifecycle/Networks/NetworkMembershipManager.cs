@@ -22,6 +22,8 @@ public sealed class NetworkMembershipManager(
     ReplicaWorkQueue replicas, IEnumerable<INetworkChangeListener> listeners, IReadOnlyReplicaTable table,
     HostNameResolver names, Clock clock)
 {
+    internal bool IsFounder => network.IsFounder;
+
     /// <summary>Creates a network with a new key.</summary>
     /// <param name="name">The network's name.</param>
     /// <param name="fromCurrent">Leave the current network, and copy its rules and catalogue.</param>
@@ -72,6 +74,19 @@ public sealed class NetworkMembershipManager(
         else await SwitchAsync(new NetworkMembershipChange(invite.Network) { Peers = peers }, offer, cancellation);
         names.Remember(invite.Network, targets.Names);
         return (changed, targets);
+    }
+
+    /// <summary>
+    /// Switches a restored node to a network that it joined after its backup was made. Returns false and does nothing
+    /// if the node was not restored, or its owner has chosen a network since.
+    /// </summary>
+    internal async Task<bool> RejoinAfterRestoreAsync(
+        NetworkId later, IReadOnlyList<Record> records, CancellationToken cancellation)
+    {
+        using var membership = await network.LockAsync(cancellation);
+        if (!store.Membership.IsRestored) return false;
+        await SwitchAsync(new NetworkMembershipChange(later) { Records = records }, offer: null, cancellation);
+        return true;
     }
 
     /// <summary>Leaves the network. Throws <see cref="CommandException"/> if the node has none.</summary>

@@ -84,7 +84,7 @@ internal sealed class RecoveryMetadataUpdateLoop(
         foreach (var gone in _attempts.Keys.Except(folders)) _attempts.TryRemove(gone, out _);
         foreach (var status in ledger.GetStatus().Where(status => status.IsWritable))
         {
-            var missingBytes = 0L;
+            var missingBytes = writer.GetCatalogueBacklog(status.Donation.Id);
             foreach (var (replica, folder) in folders.Where(each => each.folder.Donation == status.Donation.Id))
                 missingBytes += (await UpdateAsync(replica, folder, signed[replica.Entry.ModelId], status, stopping))
                     .MissingBytes;

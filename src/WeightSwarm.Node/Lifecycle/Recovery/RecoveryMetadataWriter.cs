@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
@@ -17,6 +18,8 @@ internal sealed class RecoveryMetadataWriter(NodeStore store, DonationLedger led
     // in only one pass of seven, at random, and otherwise compared by size.
     private const int AlwaysHashedBytes = 64 << 10, PassesPerHash = 7;
     private const UnixFileMode Mode0640 = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead;
+
+    private readonly ConcurrentDictionary<Guid, long> _catalogueBacklog = [];
 
     /// <summary>
     /// Atomically rewrites each metadata file that is out of date. Does nothing if the model's folder is gone.
@@ -41,12 +44,29 @@ internal sealed class RecoveryMetadataWriter(NodeStore store, DonationLedger led
         foreach (var (name, bytes) in files)
         {
             var path = Path.Combine(folder, name);
-            var needed = (bytes.Length + blockBytes - 1) / blockBytes * blockBytes;
+            var needed = RoundUp(bytes.Length, blockBytes);
             if (bytes.Length == 0) Delete(donation, path);
             else if (!hasFolder || !TryWriteFile(donation, path, bytes, needed)) missingBytes += needed;
         }
         return missingBytes + (hasFolder && TryWriteReadme(status.Donation, blockBytes) ? 0 : blockBytes);
     }
+
+    /// <summary>Replaces a folder's catalogue file. Returns false if it does not fit.</summary>
+    /// <exception cref="IOException">The folder is unavailable, or its disk fails.</exception>
+    public bool TryWriteCatalogue(Donation donation, byte[] bytes)
+    {
+        var marker = DiskFiles.ReadMetadata(DonationMarkerFile.GetPath(donation.Path))
+            ?? throw new IOException("the donated folder is unavailable");
+        var needed = RoundUp(bytes.Length, Math.Max(MinBlockBytes, marker.AllocatedBytes));
+        var isWritten = TryWriteFile(donation.Id, DonationStructure.GetCataloguePath(donation.Path), bytes, needed);
+        _catalogueBacklog[donation.Id] = isWritten ? 0 : needed;
+        return isWritten;
+    }
+
+    /// <summary>Returns the bytes that a folder's catalogue file needs if it did not fit, or else 0.</summary>
+    public long GetCatalogueBacklog(Guid donation) => _catalogueBacklog.GetValueOrDefault(donation);
+
+    private static long RoundUp(long bytes, long blockBytes) => (bytes + blockBytes - 1) / blockBytes * blockBytes;
 
     private bool TryWriteReadme(Donation donation, long blockBytes) =>
         // Without the marker, this is an empty mount point.

@@ -31,12 +31,14 @@ public sealed class ContentAddressedStore
 {
     private const UnixFileMode FileMode0640 = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead;
 
+    private readonly string _state;
     private readonly string _content;
     private readonly string _quarantine;
 
     internal ContentAddressedStore(string stateFolder)
     {
         Metainfos = new StoredMetainfoCache(this);
+        _state = stateFolder;
         _content = Path.Combine(stateFolder, "content");
         _quarantine = Path.Combine(stateFolder, "quarantine");
         Directory.CreateDirectory(_content);
@@ -131,10 +133,13 @@ public sealed class ContentAddressedStore
     /// <summary>Returns the path of a .torrent's <see cref="InfoHashCacheFile"/>.</summary>
     internal string GetInfoHashPath(Hash256 hash) => GetPath(hash) + ".ids";
 
-    private string GetPath(Hash256 hash)
+    private string GetPath(Hash256 hash) => Path.Combine(_state, GetRelativePath(hash));
+
+    /// <summary>Returns the path within the state folder at which the content with a hash is stored.</summary>
+    internal static string GetRelativePath(Hash256 hash)
     {
         var name = hash.ToString();
-        return Path.Combine(_content, name[..2], name);
+        return Path.Combine("content", name[..2], name);
     }
 
     private StoredFileReadResult Quarantine(Hash256 hash, string path)

@@ -18,7 +18,8 @@ internal static class IrreplaceableData
         ModelDeclineRuleStore.HashPrefix,
         PinnedModelStore.Prefix, UnsharedModelStore.Prefix, StoredValues.CapKey, StoredValues.PauseKey,
         StoredValues.PauseDurationKey, StoredValues.SingleCopyKey, StoredValues.FewCopiesKey, StoredValues.BlockedKey,
-        StoredValues.NameKey,
+        StoredValues.NameKey, StoredValues.SiteKey, NetworkMembershipStore.HostNamesPrefix,
+        NetworkMembershipStore.ConfiguredPrefix,
     ];
 
     // The additional tables are not salvaged, because a damaged row could delete, advertise or publish the wrong data.

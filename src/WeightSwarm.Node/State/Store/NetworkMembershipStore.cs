@@ -23,6 +23,9 @@ public sealed record NetworkMembership(
 /// <summary>Stores the node's membership of at most one network. Thread-safe.</summary>
 public sealed class NetworkMembershipStore(Database database, TimeProvider time)
 {
+    internal const string HostNamesPrefix = "host_names.", ConfiguredPrefix = "configured-invite:";
+
+    private const string RestoredKey = "membership_restored";
     private const string RecordColumns = "author, kind, subject, seq, expires_ms, envelope";
 
     private static readonly string[] _networkTables =
@@ -30,6 +33,11 @@ public sealed class NetworkMembershipStore(Database database, TimeProvider time)
         "membership", "invite_peer", "record", "peer", "anchor", "acquaintance", "reached_peer", "ban", "peer_score",
         "audit_copy", "audit_evidence", "drain", "offer", "offer_restriction",
     ];
+
+    /// <summary>Whether the membership, or its absence, comes from a backup and has not been changed since.</summary>
+    internal bool IsRestored => database.GetMeta(RestoredKey) is not null;
+
+    internal void MarkRestored() => database.SetMeta(RestoredKey, 1);
 
     /// <summary>Returns the membership, or null if the node has no network.</summary>
     public NetworkMembership? Get() => database.Read(session =>
@@ -73,6 +81,7 @@ public sealed class NetworkMembershipStore(Database database, TimeProvider time)
         session.Execute(
             "UPDATE departure SET nodes = 0, departed = 0, watched_ms = 0, first_ms = $none", ("$none", long.MaxValue));
         OfferStore.Restrict(session, change.Restrictions);
+        session.SetMeta(RestoredKey, null);
         if (change.Network is { } network) Enter(session, network, change);
     });
 
@@ -104,9 +113,9 @@ public sealed class NetworkMembershipStore(Database database, TimeProvider time)
     /// <summary>Durably records that an invite from the environment was applied, even to an existing member.</summary>
     internal void SetConfigured(NetworkId network) => database.SetMeta(GetConfiguredKey(network), 1);
 
-    private static string GetConfiguredKey(NetworkId network) => $"configured-invite:{network}";
+    private static string GetConfiguredKey(NetworkId network) => ConfiguredPrefix + network;
 
-    private static string GetHostNamesKey(NetworkId network) => $"host_names.{network}";
+    private static string GetHostNamesKey(NetworkId network) => HostNamesPrefix + network;
 
     private static List<PeerHostName> ReadHostNames(SqlSession session, NetworkId network)
     {

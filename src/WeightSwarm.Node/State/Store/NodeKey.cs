@@ -92,20 +92,27 @@ public sealed class NodeKey : ISigner, IDisposable
     /// </summary>
     internal NodeKey DeriveSiteKey(NetworkId network)
     {
-        var secret = Use(key => key.ExportParameters(includePrivateParameters: true).D!);
-        var scalar = new byte[secret.Length];
+        var scalar = DeriveSecret(network.Hash.ToArray(), "weightswarm site/1"u8);
         try
         {
-            HKDF.DeriveKey(HashAlgorithmName.SHA256, secret, scalar, network.Hash.ToArray(), "weightswarm site/1"u8);
             // Keeps the scalar below the order of the curve.
             scalar[0] &= 0x7F;
             return new NodeKey(ECDsa.Create(new ECParameters { Curve = ECCurve.NamedCurves.nistP256, D = scalar }));
         }
         finally
         {
-            CryptographicOperations.ZeroMemory(secret);
             CryptographicOperations.ZeroMemory(scalar);
         }
+    }
+
+    /// <summary>Derives 32 secret bytes for one purpose with HKDF-SHA256. They reveal nothing about the key.</summary>
+    internal byte[] DeriveSecret(ReadOnlySpan<byte> salt, ReadOnlySpan<byte> purpose)
+    {
+        var secret = Use(key => key.ExportParameters(includePrivateParameters: true).D!);
+        var derived = new byte[secret.Length];
+        HKDF.DeriveKey(HashAlgorithmName.SHA256, secret, derived, salt, purpose);
+        CryptographicOperations.ZeroMemory(secret);
+        return derived;
     }
 
     /// <summary>Runs a function with exclusive access to the key.</summary>

@@ -15,6 +15,8 @@ public sealed class StateFolder : IDisposable
     /// <summary>Maximum bytes in a Unix socket path (sockaddr_un holds 108, including the terminator).</summary>
     public const int MaxSocketPathBytes = 107;
 
+    internal const string NodeKeyName = "node.key";
+
     private const string FounderPrefix = "founder-";
     private const UnixFileMode Mode0750 = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute |
         UnixFileMode.GroupRead | UnixFileMode.GroupExecute;
@@ -26,7 +28,7 @@ public sealed class StateFolder : IDisposable
     /// <summary>Absolute path of the folder.</summary>
     public string FolderPath { get; }
     /// <summary>Path of the node's private key.</summary>
-    public string NodeKeyPath => Path.Combine(FolderPath, "node.key");
+    public string NodeKeyPath => Path.Combine(FolderPath, NodeKeyName);
     /// <summary>Path of the socket that the CLI connects to.</summary>
     public string ControlSocketPath => Path.Combine(FolderPath, "control.sock");
 

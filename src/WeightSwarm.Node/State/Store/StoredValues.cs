@@ -20,7 +20,7 @@ public sealed class StoredValues(Database database)
 {
     internal const string CapKey = "traffic_cap", PauseKey = "paused_until_ms", PauseDurationKey = "paused_for_ms",
         SingleCopyKey = "single_copy_network", FewCopiesKey = "few_copies", BlockedKey = "blocked_nodes",
-        NameKey = "node_name";
+        NameKey = "node_name", SiteKey = "kept_site";
 
     /// <summary>The owner's pause request, even if it has expired.</summary>
     internal StoredValue<NodePauseRequest?> Pause => Numbers<NodePauseRequest>(
@@ -61,7 +61,7 @@ public sealed class StoredValues(Database database)
 
     /// <summary>The published site that the daemon keeps current.</summary>
     public StoredValue<V1.KeptSite?> KeptSite => Text<V1.KeptSite>(
-        "kept_site", text => V1.KeptSite.Parser.ParseFrom(Convert.FromBase64String(text)),
+        SiteKey, text => V1.KeptSite.Parser.ParseFrom(Convert.FromBase64String(text)),
         site => $"{Convert.ToBase64String(site.ToByteArray())}");
 
     /// <summary>The download folders that are to be deleted once their hung disks respond; null if none.</summary>

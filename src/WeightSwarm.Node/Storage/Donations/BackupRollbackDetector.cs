@@ -21,8 +21,8 @@ internal enum FolderVersionComparison
 /// </summary>
 internal sealed class BackupRollbackDetector(DonationStore store, DonationLedger ledger)
 {
-    // Folders whose counter has been incremented since they became available or last changed.
-    private readonly HashSet<Guid> _upToDate = [];
+    // Folders whose counter has been incremented since they became available or last changed, with their settings then.
+    private readonly Dictionary<Guid, Donation> _upToDate = [];
 
     /// <summary>Compares the marker file's counter with the database's. The folder must be available.</summary>
     public FolderVersionComparison Compare(DonationStatus status)
@@ -48,13 +48,14 @@ internal sealed class BackupRollbackDetector(DonationStore store, DonationLedger
     public void MarkChanged(Guid donation) => _upToDate.Remove(donation);
 
     /// <summary>
-    /// Increments a folder's generation counter if its contents have changed, or it has become writable, since the last
-    /// increment. A failed write is retried on the next call.
+    /// Increments a folder's generation counter if its contents or its quota have changed, or it has become writable,
+    /// since the last increment. A failed write is retried on the next call.
     /// </summary>
     public void Update(DonationStatus status)
     {
         if (!status.IsWritable) MarkChanged(status.Donation.Id);
-        else if (!_upToDate.Contains(status.Donation.Id) && Compare(status) == FolderVersionComparison.InStep)
+        else if (_upToDate.GetValueOrDefault(status.Donation.Id) != status.Donation
+            && Compare(status) == FolderVersionComparison.InStep)
             Increment(status);
     }
 
@@ -93,7 +94,7 @@ internal sealed class BackupRollbackDetector(DonationStore store, DonationLedger
             return e;
         }
         store.SaveGenerations(donation.Id, next, next);
-        _upToDate.Add(donation.Id);
+        _upToDate[donation.Id] = donation;
         return null;
     }
 
@@ -103,6 +104,8 @@ internal sealed class BackupRollbackDetector(DonationStore store, DonationLedger
         var marker = DonationMarkerFile.Read(donation.Path);
         if (marker is null || (marker.Donation, marker.Generation) != (donation.Id, status.Generation))
             throw new IOException($"the disk at {donation.Path} has just been replaced");
-        (marker with { Generation = next, QuotaBytes = donation.QuotaBytes }).Write(donation.Path);
+        var isRetiring = donation.Returning || donation.Drain is not null;
+        (marker with { Generation = next, QuotaBytes = donation.QuotaBytes, IsRetiring = isRetiring })
+            .Write(donation.Path);
     }
 }

@@ -32,6 +32,11 @@ public sealed record DonationMarkerFile(
     [JsonPropertyName("cut_files")]
     public bool CutFiles { get; init; }
 
+    /// <summary>Whether the folder was being emptied, by its owner's order or after a disk failure.</summary>
+    [JsonPropertyName("retiring")]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsRetiring { get; init; }
+
     internal const string FileName = ".weightswarm-donation";
 
     private const int MaxBytes = 4096;

@@ -17,7 +17,8 @@ internal static class DonationSetup
             if (volumes.GetVolume(donation.Path) is { NotWritableReason: { } reason })
                 return existing is null ? reason : null;
             var isCut = existing?.CutFiles ?? !volumes.SupportsSparseFiles(donation.Path);
-            (DonationMarkerFile.Create(self, donation.Id) with { CutFiles = isCut }).Write(donation.Path);
+            var marker = DonationMarkerFile.Create(self, donation.Id);
+            (marker with { CutFiles = isCut, QuotaBytes = donation.QuotaBytes }).Write(donation.Path);
             DiskFiles.CreateFolder(DonationStructure.GetModelsFolder(donation.Path));
             DiskFiles.CreateFolder(DonationStructure.GetTrashFolder(donation.Path));
             DiskFiles.FlushFolder(donation.Path);
@@ -31,7 +32,7 @@ internal static class DonationSetup
 
     /// <summary>
     /// Deletes <c>quarantine/</c>, and <c>models/</c> and <c>trash/</c> if they are empty. If no models remain, also
-    /// deletes the marker file and the README.
+    /// deletes the marker file, the catalogue and the README.
     /// </summary>
     /// <exception cref="IOException">The disk failed.</exception>
     /// <exception cref="UnauthorizedAccessException">A subfolder belongs to another user.</exception>
@@ -45,6 +46,7 @@ internal static class DonationSetup
         // Keep the marker so that this node can donate the remaining files again without a take-over.
         if (DiskFiles.FolderExists(models)) return;
         ScratchFiles.Delete(DonationStructure.GetReadmePath(path));
+        ScratchFiles.Delete(DonationStructure.GetCataloguePath(path));
         ScratchFiles.Delete(DonationMarkerFile.GetPath(path));
     }
 }

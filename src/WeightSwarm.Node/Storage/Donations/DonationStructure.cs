@@ -57,6 +57,12 @@ public static class DonationStructure
     /// </summary>
     public static string GetReadmePath(string donation) => Path.Combine(donation, "README-WeightSwarm.txt");
 
+    /// <summary>Returns the path of the node's encrypted copy of its catalogue records.</summary>
+    public static string GetCataloguePath(string donation) => Path.Combine(donation, ".weightswarm-catalogue");
+
+    /// <summary>Returns the real path of the folder that is donated when none is named, outside a container.</summary>
+    public static string GetDefaultPath(string stateFolder) => Path.Combine(DiskFiles.Resolve(stateFolder), "donation");
+
     internal static string[] ListDataFolders(string donation) =>
         [GetModelsFolder(donation), GetTrashFolder(donation), GetQuarantineFolder(donation)];
 
@@ -107,7 +113,10 @@ public static class DonationStructure
         var linked = new HashSet<(ulong, ulong)>();
         var folders = new Stack<string>();
         var total = Disk.Of(donation).Run(() => Count(
-            [DonationMarkerFile.GetPath(donation), GetReadmePath(donation), .. ListDataFolders(donation)]));
+        [
+            DonationMarkerFile.GetPath(donation), GetReadmePath(donation), GetCataloguePath(donation),
+            .. ListDataFolders(donation),
+        ]));
         while (folders.TryPop(out var folder))
         {
             cancellation.ThrowIfCancellationRequested();

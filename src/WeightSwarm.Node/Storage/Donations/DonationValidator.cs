@@ -9,7 +9,7 @@ internal sealed class DonationValidator(
     NodeId self, string stateFolder, IVolumeInspector volumes, DonationProbe probe)
 {
     /// <summary>The default donated folder: the only one inside the state folder that may be donated.</summary>
-    internal string DefaultPath { get; } = Path.Combine(DiskFiles.Resolve(stateFolder), "donation");
+    internal string DefaultPath { get; } = DonationStructure.GetDefaultPath(stateFolder);
 
     private const long Megabyte = 1_000_000;
 
@@ -95,6 +95,8 @@ internal sealed class DonationValidator(
         long quotaBytes, ExistingDonation folder, ImmutableArray<Donation> all)
     {
         var (path, others) = (folder.Path, all.RemoveAll(donation => donation.Path == folder.Path));
+        if (volumes.GetVolume(path) is { IsSandboxed: true })
+            return DonateResult.Reject(DonateOutcome.NotWritable, $"{DonationFault.Sandboxed(path)}");
         if ((CheckOverlap(path, others) ?? folder.Rejection) is { } rejection) return rejection;
         if (volumes.GetVolume(path) is not { } volume) return DonateResult.RejectNotAFolder(path);
         if (others.FirstOrDefault(other => other.Id == folder.Marker?.Donation) is { } same

@@ -3,6 +3,7 @@ using Grpc.Core;
 using WeightSwarm.Cli.Setup;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Tests.Cli.Setup;
@@ -40,6 +41,21 @@ public sealed class SetupTests : IDisposable
                 new SetLabelsRequest { Name = "anna-nas" },
             ],
             changes);
+    }
+
+    [Theory]
+    [InlineData("\n", 0, "keys restore FILE --replace")]
+    [InlineData("n\n\nhome\nn\nnone\nn\n\n", 1, "weightswarm --take-over")]
+    public async Task LostNodesDisk_LeadsToAnOfferToRestoreIt(string answers, int changeCount, string advice)
+    {
+        var folder = Directory.CreateDirectory(_machine.Root + "/mnt/disk2/weightswarm").FullName;
+        DonationMarkerFile.Create(NodeId.FromPublicKey("lost"u8), Guid.NewGuid()).Write(folder);
+
+        var (result, changes) = await RunAsync(answers);
+
+        Assert.Equal((0, changeCount), (result.Code, changes.Count));
+        Assert.Contains("Restore that node from a backup? [Y/n]", result.Error, StringComparison.Ordinal);
+        Assert.Contains(advice, result.Error.ReplaceLineEndings(" "), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -1,0 +1,89 @@
+using System.Security.Cryptography;
+using Google.Protobuf;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
+
+namespace WeightSwarm.Node.Lifecycle.Backups;
+
+/// <summary>A private key in PKCS#8 PEM, and the id that it signs as.</summary>
+public sealed record BackedUpKey(NodeId Id, string Pem);
+
+/// <summary>
+/// The contents of a backup. The file has a header line with the number of keys, the node's key and any founder's keys
+/// in PEM, and a last PEM block with the SHA-256 and the bytes of a <see cref="V1.NodeBackup"/>.
+/// </summary>
+/// <param name="Keys">At least one, the node's first.</param>
+/// <param name="Node">Null if the file has only keys, as those of version 0.3 do.</param>
+public sealed record BackupFile(IReadOnlyList<BackedUpKey> Keys, V1.NodeBackup? Node)
+{
+    private const string Header = "WeightSwarm keys: ", NodeLabel = "WEIGHTSWARM NODE";
+    private const string NodeStart = $"-----BEGIN {NodeLabel}";
+    private const int MaxChars = 512 << 20;
+
+    /// <summary>The id of the node that was backed up.</summary>
+    public NodeId NodeId => Keys[0].Id;
+
+    /// <summary>Reads and verifies a backup from a file or a pipe.</summary>
+    /// <exception cref="CommandException">The file is damaged, or is not a backup.</exception>
+    public static BackupFile Read(string path)
+    {
+        var text = BoundedFileReader.ReadText(path, MaxChars, mayWait: true) ?? "";
+        if (Parse(text) is { } backup) return backup;
+        var problem = $"{path} is damaged, or is not a file from `weightswarm keys backup`: use another copy";
+        if (Parse(text.Split(NodeStart, 2)[0]) is not null)
+            problem += $". Its keys are intact. To restore only them, delete everything from the line '{NodeStart}' on";
+        throw CommandException.Usage(ErrorCode.BadBackup, problem);
+    }
+
+    /// <summary>Writes a new file with mode 0600, for the user <paramref name="owner"/> if given.</summary>
+    /// <exception cref="IOException">The file exists, or the write failed.</exception>
+    public void Write(string path, uint? owner) => AtomicFile.Write(
+        path, Encoding.ASCII.GetBytes(Format()), UnixFileMode.UserRead | UnixFileMode.UserWrite, replace: false,
+        file =>
+        {
+            // This fails on FAT, whose owner is a mount option.
+            if (owner is { } user) _ = LinuxFileSyscalls.ChangeOwner(file, user, FileOwner.SameGroup);
+        });
+
+    /// <summary>Returns null if any part of the text is damaged or missing.</summary>
+    internal static BackupFile? Parse(string text)
+    {
+        List<BackedUpKey> keys = [];
+        V1.NodeBackup? node = null;
+        try
+        {
+            for (var rest = text.AsSpan(); PemEncoding.TryFind(rest, out var pem); rest = rest[pem.Location.End..])
+                if (rest[pem.Label].SequenceEqual(NodeLabel)) node = ParseNode(rest[pem.Base64Data]);
+                else keys.Add(ParseKey(rest[pem.Location]));
+        }
+        catch (Exception e) when (e is CryptographicException or ArgumentException or PlatformNotSupportedException
+            || ProtobufErrors.IsMalformed(e))
+        {
+            return null;
+        }
+        if (node is null && text.Contains(NodeLabel, StringComparison.Ordinal)) return null;
+        var header = text.Split('\n', 2)[0].TrimEnd();
+        return keys.Count > 0 && header == $"{Header}{keys.Count}" ? new BackupFile(keys, node) : null;
+    }
+
+    internal string Format()
+    {
+        var keys = $"{Header}{Keys.Count}\n{string.Join('\n', Keys.Select(key => key.Pem))}\n";
+        if (Node?.ToByteArray() is not { } bytes) return keys;
+        return $"{keys}{PemEncoding.WriteString(NodeLabel, [.. SHA256.HashData(bytes), .. bytes])}\n";
+    }
+
+    private static BackedUpKey ParseKey(ReadOnlySpan<char> pem)
+    {
+        using var key = ECDsa.Create();
+        key.ImportFromPem(pem);
+        return new(NodeId.FromPublicKey(key.ExportSubjectPublicKeyInfo()), key.ExportPkcs8PrivateKeyPem());
+    }
+
+    private static V1.NodeBackup? ParseNode(ReadOnlySpan<char> base64)
+    {
+        var block = Convert.FromBase64String(base64.ToString());
+        var bytes = block.AsSpan(Hash256.Size);
+        return block.AsSpan().StartsWith(SHA256.HashData(bytes)) ? V1.NodeBackup.Parser.ParseFrom(bytes) : null;
+    }
+}

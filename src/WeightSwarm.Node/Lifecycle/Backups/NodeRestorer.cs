@@ -1,0 +1,119 @@
+using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Platform.Disks;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
+
+namespace WeightSwarm.Node.Lifecycle.Backups;
+
+/// <summary>The result of a restore. The name and the network's name are empty if there is none.</summary>
+public sealed record RestoredNode(string Name, string Network, IReadOnlyList<Donation> Donations);
+
+/// <summary>
+/// Rebuilds a node from a backup while its daemon is stopped. Whatever it replaces is renamed, never deleted. The
+/// node's key is installed last, so an interrupted restore can be repeated.
+/// </summary>
+public sealed class NodeRestorer(string stateFolder, BackupFile backup, TimeProvider time)
+{
+    private const UnixFileMode Mode0600 = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+
+    private readonly string _replaced = $"replaced-{Guid.NewGuid():N}";
+
+    /// <summary>Whether the state folder has a key other than the backup's.</summary>
+    public bool HasOtherKey => File.Exists(KeyPath) && !IsInstalled(KeyPath, backup.Keys[0]);
+
+    /// <summary>
+    /// Whether the state folder still has this node's database. That is newer than any backup, so only the keys are
+    /// restored.
+    /// </summary>
+    public bool HasOwnDatabase => new[] { DatabasePath, DatabasePath + CorruptDatabaseRecovery.CopySuffix }.Any(
+        path => PortableDatabase.IsUsedBy(path, backup.NodeId, IsInstalled(KeyPath, backup.Keys[0])));
+
+    private string KeyPath => Path.Combine(stateFolder, StateFolder.NodeKeyName);
+
+    private string DatabasePath => Path.Combine(stateFolder, NodeStore.DatabaseName);
+
+    /// <summary>Replaces the database and the settings in the state folder with the backup's.</summary>
+    /// <param name="node">The backup's own <see cref="BackupFile.Node"/>.</param>
+    /// <param name="donations">The quota in bytes of each surviving folder that is to be used again.</param>
+    /// <exception cref="IOException">A write failed, or the backup is from a newer version.</exception>
+    public RestoredNode InstallState(V1.NodeBackup node, IEnumerable<(SurvivingDonation Folder, long Quota)> donations)
+    {
+        var draft = Path.Combine(stateFolder, "restored.db");
+        CorruptDatabaseRecovery.Delete(draft);
+        AtomicFile.Write(draft, node.Database.Span, Mode0600 | UnixFileMode.GroupRead, replace: false);
+        DatabaseIntegrityCheck.CheckAndGetVersion(draft);
+        SetAside([.. StateFolder.ListDatabaseFiles(stateFolder).Select(Path.GetFileName)!, "jobs", .. BackedUpFiles.Names]);
+        BackedUpFiles.Install(stateFolder, node);
+        File.Move(draft, DatabasePath);
+        CorruptDatabaseRecovery.Delete(draft);
+
+        using var store = NodeStore.Open(stateFolder, time);
+        store.Membership.MarkRestored();
+        foreach (var (folder, quota) in donations)
+            store.Donations.Save(CreateDonation(folder.Marker.Donation, folder.Path, quota));
+        if (node.Donations.TryGetValue("", out var defaultQuota)) RecreateDefaultFolder(store, defaultQuota);
+        return new RestoredNode(store.Values.Name.Get() ?? "", ReadNetworkName(store), store.Donations.List());
+    }
+
+    /// <summary>Lets a node whose backup has no network rejoin the one that its donated disks name.</summary>
+    public void ExpectNetworkFromDisks()
+    {
+        using var store = NodeStore.Open(stateFolder, time);
+        if (store.Membership.Get() is null) store.Membership.MarkRestored();
+    }
+
+    /// <summary>Installs the founder's keys, and then the node's.</summary>
+    public void InstallKeys(StateFolder state)
+    {
+        foreach (var key in backup.Keys.Skip(1)) Install(state.GetFounderKeyPath(new NetworkId(key.Id.Hash)), key);
+        Install(KeyPath, backup.Keys[0]);
+    }
+
+    private void Install(string path, BackedUpKey key)
+    {
+        if (IsInstalled(path, key)) return;
+        if (File.Exists(path)) File.Move(path, Path.Combine(stateFolder, $"replaced-{Guid.NewGuid():N}.key"));
+        AtomicFile.Write(path, Encoding.ASCII.GetBytes(key.Pem + "\n"), Mode0600, replace: false);
+    }
+
+    private static bool IsInstalled(string path, BackedUpKey key) =>
+        BoundedFileReader.HasContent(path, Encoding.ASCII.GetBytes(key.Pem + "\n"));
+
+    private void SetAside(IEnumerable<string> names)
+    {
+        var folder = Path.Combine(stateFolder, _replaced);
+        foreach (var name in names.Where(name => Path.Exists(Path.Combine(stateFolder, name))))
+        {
+            Directory.CreateDirectory(folder, Mode0600 | UnixFileMode.UserExecute);
+            Directory.Move(Path.Combine(stateFolder, name), Path.Combine(folder, name));
+        }
+    }
+
+    // The default folder was on the lost disk. If a folder is there now, it has survived or is another node's.
+    private void RecreateDefaultFolder(NodeStore store, long quota)
+    {
+        var path = DonationStructure.GetDefaultPath(stateFolder);
+        if (DonationStructure.IsDonation(path)) return;
+        DiskFiles.CreateFolder(path);
+        var donation = CreateDonation(Guid.NewGuid(), path, quota);
+        if (DonationSetup.Create(donation, backup.NodeId, new LinuxVolumeInspector()) is null)
+            store.Donations.Save(donation);
+    }
+
+    private Donation CreateDonation(Guid id, string path, long quota)
+    {
+        // Outside its sandbox, the service's user may be unable to enter a home folder.
+        var volume = SymlinkPathResolver.ListParents(path).Prepend(path)
+            .Select(new LinuxVolumeInspector().GetVolume).FirstOrDefault(found => found is not null);
+        return new(id, path, quota, volume?.ReserveBytes ?? 0, time.GetUtcNow().ToUnixTimeMilliseconds(), false);
+    }
+
+    private static string ReadNetworkName(NodeStore store)
+    {
+        if (store.Membership.Get() is not { } membership) return "";
+        return RecordEnvelopeCodec.Read(membership.Charter, membership.Network) is { } charter
+            ? RecordBodyCodec.MapCharter(charter).Name : "whose rules have not arrived yet";
+    }
+}

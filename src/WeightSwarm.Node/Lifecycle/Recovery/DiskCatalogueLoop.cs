@@ -1,0 +1,188 @@
+using Google.Protobuf;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Lifecycle.Networks;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Platform.Disks;
+using WeightSwarm.Platform.Runtime;
+
+namespace WeightSwarm.Node.Lifecycle.Recovery;
+
+/// <summary>
+/// Keeps on every donated disk the catalogue records that peers cannot be relied on to supply: the network rules, the
+/// member lists, the withdrawals, and the entries that this node signed or stores. A disk is read before it is written,
+/// and its newer records are adopted, which brings a database from an old backup up to date.
+/// </summary>
+internal sealed partial class DiskCatalogueLoop(
+    DonationLedger ledger, RecoveryMetadataWriter writer, NodeKey key, NodeStore store, SwarmHandle swarm,
+    NetworkMembershipManager membership, Clock clock, ILogger<DiskCatalogueLoop> log) : PeriodicLoop(clock)
+{
+    private const long MaxFileBytes = 1 << 30, RecheckMs = 86_400_000, PollMs = 5000;
+
+    // A large catalogue is rewritten less often: once a second for each 100 kB.
+    private const int BytesPerMs = 100;
+
+    private static readonly TimeSpan _finalPassTimeout = TimeSpan.FromSeconds(1);
+
+    private readonly DiskCatalogueCipher _cipher = new(key);
+
+    // The hash of the plain text in each folder that has been read; default if it has none.
+    private readonly Dictionary<Guid, Hash256> _onDisk = [];
+    private (NetworkId? Network, long Day) _readFor;
+    private (long Version, object Entries)? _builtFrom;
+    private (byte[] Bytes, Hash256 Hash)? _wanted;
+    private V1.DiskCatalogue? _laterNetwork;
+    private long _passedMs;
+
+    private (long Version, object Entries) Inputs => (swarm.CatalogueVersion, store.Entries.Snapshot);
+
+    protected override long IntervalMs => 1000;
+
+    /// <summary>Reads the disks before sites are published and follow rules run.</summary>
+    public override async Task StartAsync(CancellationToken cancellationToken)
+    {
+        await ReadDisksAsync(cancellationToken);
+        await base.StartAsync(cancellationToken);
+    }
+
+    protected override Task RunOnceAsync(CancellationToken stopping)
+    {
+        var gapMs = _builtFrom == Inputs ? PollMs : (_wanted?.Bytes.Length ?? 0) / BytesPerMs;
+        return Clock.Now.MonotonicMs - _passedMs < gapMs ? Task.CompletedTask : RunPassAsync(stopping);
+    }
+
+    // The catalogue may have changed since the last pass, and this daemon may never start again.
+    protected override async Task FinishAsync()
+    {
+        using var timeout = new CancellationTokenSource(_finalPassTimeout, Clock.Time);
+        await Task.Run(() => RunPassAsync(timeout.Token), timeout.Token).WaitAsync(timeout.Token);
+    }
+
+    private async Task RunPassAsync(CancellationToken stopping)
+    {
+        _passedMs = Clock.Now.MonotonicMs;
+        var available = await ReadDisksAsync(stopping);
+        if (_laterNetwork is { } later)
+        {
+            _laterNetwork = null;
+            var network = new NetworkId(new Hash256(later.Network.Span));
+            if (await membership.RejoinAfterRestoreAsync(network, ReadRecords(later, network), stopping)) LogRejoined();
+        }
+        if (Inputs is var inputs && inputs != _builtFrom) (_wanted, _builtFrom) = (await BuildAsync(stopping), inputs);
+        if (_wanted is not var (bytes, hash) || swarm.Network != _readFor.Network) return;
+        foreach (var status in available.Where(status => status is { IsWritable: true, Donation.Returning: false }))
+            if (_onDisk.TryGetValue(status.Donation.Id, out var stored) && stored != hash
+                && await TryWriteAsync(status.Donation, bytes))
+                _onDisk[status.Donation.Id] = hash;
+    }
+
+    /// <summary>Returns false to retry in the next pass. After an error, the next change or the next day does.</summary>
+    private async Task<bool> TryWriteAsync(Donation donation, byte[] bytes)
+    {
+        try
+        {
+            return await donation.Disk.RunAsync(
+                () => writer.TryWriteCatalogue(donation, _cipher.Encrypt(bytes)), Disk.SlowSeconds);
+        }
+        catch (Exception e) when (Disk.IsError(e))
+        {
+            LogFailed(donation.Path, e.Message);
+            return true;
+        }
+    }
+
+    /// <summary>Reads each disk when it appears, and daily to detect damage. Returns the available folders.</summary>
+    private async Task<List<DonationStatus>> ReadDisksAsync(CancellationToken cancellation)
+    {
+        var readFor = (swarm.Network, Clock.Now.MonotonicMs / RecheckMs);
+        if (readFor != _readFor) _onDisk.Clear();
+        _readFor = readFor;
+        var available = ledger.GetStatus().Where(status => status.State != DonationState.Away).ToList();
+        var donations = available.ConvertAll(status => status.Donation);
+        foreach (var gone in _onDisk.Keys.Except(donations.Select(donation => donation.Id)).ToList())
+            _onDisk.Remove(gone);
+        foreach (var donation in donations.Where(donation => !_onDisk.ContainsKey(donation.Id)))
+        {
+            if (await TryReadAsync(donation) is not { } file) continue;
+            var plain = _cipher.Decrypt(file);
+            if (plain is not null) await AdoptAsync(V1.DiskCatalogue.Parser.ParseFrom(plain), cancellation);
+            _onDisk[donation.Id] = plain is null ? default : Hash256.Compute(plain);
+        }
+        return available;
+    }
+
+    /// <summary>Returns no bytes if there is no file, and null if one may exist that cannot be read now.</summary>
+    private static async Task<byte[]?> TryReadAsync(Donation donation)
+    {
+        var path = DonationStructure.GetCataloguePath(donation.Path);
+        try
+        {
+            return await donation.Disk.RunAsync(
+                () => DiskFiles.FileExists(path) ? DiskFiles.TryRead(path, MaxFileBytes) : [], Disk.ProbeSeconds);
+        }
+        catch (Exception e) when (Disk.IsError(e))
+        {
+            return null;
+        }
+    }
+
+    private async Task AdoptAsync(V1.DiskCatalogue catalogue, CancellationToken cancellation)
+    {
+        var network = new NetworkId(new Hash256(catalogue.Network.Span));
+        if (network != swarm.Network)
+        {
+            var knownMs = _laterNetwork?.JoinedMs ?? store.Membership.Get()?.JoinedMs ?? 0;
+            if (catalogue.JoinedMs > knownMs) _laterNetwork = catalogue;
+            return;
+        }
+        var records = ReadRecords(catalogue, network);
+        var newer = await swarm.QueryAsync(
+            core => records.FindAll(record => core?.FindRecord(record.Key) is not { } known || known.Seq < record.Seq),
+            cancellation);
+        foreach (var record in newer) swarm.Post(new CoreInput.RecordPublishRequested(record));
+        await swarm.FlushAsync(cancellation);
+    }
+
+    private static List<Record> ReadRecords(V1.DiskCatalogue catalogue, NetworkId network) =>
+        [.. catalogue.Records.Select(bytes => RecordEnvelopeCodec.Read(bytes.Memory, network)).OfType<Record>()];
+
+    private async Task<(byte[], Hash256)?> BuildAsync(CancellationToken cancellation)
+    {
+        if (store.Membership.Get() is not { } current) return null;
+        var stored = store.Entries.Snapshot.Keys;
+        var records = await swarm.QueryAsync(
+            core => core?.Charter is null || core.Network != current.Network ? null : SelectRecords(core, stored),
+            cancellation);
+        if (records is null) return null;
+        var bytes = new V1.DiskCatalogue
+        {
+            Network = ByteString.CopyFrom(current.Network.Hash.ToArray()),
+            JoinedMs = current.JoinedMs,
+            Records =
+            {
+                records.OrderBy(record => record.Kind != RecordKind.Charter)
+                    .Select(record => ByteString.CopyFrom(record.Bytes.Span)),
+            },
+        }.ToByteArray();
+        return (bytes, Hash256.Compute(bytes));
+    }
+
+    // The whole catalogue of a large network would not fit on a small disk, and would keep it from sleeping.
+    private IReadOnlyList<Record> SelectRecords(SwarmCore core, IEnumerable<Hash256> stored)
+    {
+        var models = stored.Concat(core.ListWithdrawn().Select(entry => entry.ModelId)).ToHashSet();
+        var founder = membership.IsFounder ? new NodeId(core.Network.Hash) : core.Self;
+        return core.ListRecords(record => record.Kind == RecordKind.Entry
+            ? record.Author == core.Self || record.Author == founder || models.Contains(RecordBodyCodec.GetModel(record))
+            : record.IsPermanent);
+    }
+
+    [LoggerMessage(2852, LogLevel.Warning, "Cannot save the catalogue in {Donation}; will retry: {Problem}")]
+    private partial void LogFailed(string donation, string problem);
+
+    [LoggerMessage(2853, LogLevel.Information, "Rejoined the network that a donated disk names")]
+    private partial void LogRejoined();
+}

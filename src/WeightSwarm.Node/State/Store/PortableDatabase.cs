@@ -1,0 +1,81 @@
+using Microsoft.Data.Sqlite;
+using WeightSwarm.Core.Protocol.Records;
+
+namespace WeightSwarm.Node.State.Store;
+
+/// <summary>
+/// Reduces a database to what is still right on another machine a year later: the network and the owner's settings.
+/// Only what is listed here is kept, so no deadline, drain, pending deletion or replica can come back from a backup.
+/// </summary>
+internal static class PortableDatabase
+{
+    // Donated folders are registered again from their own marker files, which are newer.
+    private static readonly string[] _tables =
+    [
+        .. IrreplaceableData.SalvagedTables.Remove("donation"),
+        "sequence", "record", "former_record", "peer", "anchor", "reached_peer", "departure", "meta",
+    ];
+
+    private static readonly string[] _metaPrefixes =
+    [
+        .. IrreplaceableData.SettingPrefixes.Except([StoredValues.PauseKey, StoredValues.PauseDurationKey]),
+        "traffic_", "given_",
+    ];
+
+    /// <summary>Copies a database, even while a daemon uses it, to a path that must not exist.</summary>
+    /// <exception cref="NodeStoreException">The database cannot be read, or the copy cannot be written.</exception>
+    public static void Copy(string database, string copy)
+    {
+        try
+        {
+            using var connection = new SqliteConnection(Database.ConnectionString(database, SqliteOpenMode.ReadOnly));
+            connection.Open();
+            new SqlSession(connection).Execute("VACUUM INTO $copy", ("$copy", copy));
+        }
+        catch (SqliteException e)
+        {
+            throw new NodeStoreException($"the database {database} cannot be copied: {e.Message}", e);
+        }
+    }
+
+    /// <summary>Deletes everything else from a copy, and leaves no trace of it in the file.</summary>
+    public static void Reduce(string copy)
+    {
+        using var database = Database.Open(copy);
+        database.Write(session =>
+        {
+            session.Execute("PRAGMA defer_foreign_keys = ON");
+            var tables = session.Query("SELECT name FROM sqlite_schema WHERE type = 'table'", row => row.GetString(0));
+            foreach (var table in tables.Except(_tables)) session.Execute($"DELETE FROM {table}");
+            session.Execute(
+                $"DELETE FROM meta WHERE {string.Join(" AND ", _metaPrefixes.Select(key => $"key NOT GLOB '{key}*'"))}");
+            // Statements about nodes would be out of date, and this node's own would advertise copies that are gone.
+            session.Execute(
+                "DELETE FROM record WHERE kind NOT IN ($charter, $entry, $members)",
+                ("$charter", (int)RecordKind.Charter), ("$entry", (int)RecordKind.Entry),
+                ("$members", (int)RecordKind.MemberList));
+        });
+        database.Read(session => session.Execute("VACUUM"));
+    }
+
+    /// <summary>
+    /// Whether a readable database shows that a node has used it: by one of the node's own announcements or, if the
+    /// state folder has that node's key, by any network or donated folder.
+    /// </summary>
+    public static bool IsUsedBy(string database, NodeId node, bool hasKey)
+    {
+        try
+        {
+            using var connection = new SqliteConnection(Database.ConnectionString(database, SqliteOpenMode.ReadOnly));
+            connection.Open();
+            return new SqlSession(connection).Scalar(
+                "SELECT EXISTS (SELECT 1 FROM record WHERE author = $node AND kind = $kind) " +
+                "OR $key AND (EXISTS (SELECT 1 FROM membership) OR EXISTS (SELECT 1 FROM donation))",
+                ("$node", node.Hash.ToArray()), ("$kind", (int)RecordKind.Node), ("$key", hasKey)) == 1;
+        }
+        catch (SqliteException)
+        {
+            return false;
+        }
+    }
+}
