@@ -100,6 +100,16 @@ guest() {
   timeout 300 nsenter --target "$leader" --mount --uts --ipc --net --pid --cgroup -- /bin/su --login root --command "$1"
 }
 
+# must COMMAND: the step fails with it, and with what the service logged.
+must() {
+  local output
+  output=$(guest "$(strict "$1")" 2>&1) || {
+    say "FAILED: $1" "$output"
+    guest 'journalctl --boot --no-pager --lines 30 --unit weightswarm' >&2 || true
+    exit 1
+  }
+}
+
 # strict SCRIPT: prints the script so that it fails if any line does. On its own, "set -e" ignores a failure of "! a",
 # and of "a" in "a && b". No command may span lines.
 strict() { printf 'set -e\n%s\n' "${1//$'\n'/$'\n(exit $?)\n'}"; }

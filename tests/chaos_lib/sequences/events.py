@@ -9,6 +9,7 @@ from pathlib import Path
 from ..disks import Disk, create_volume, erase
 from ..models import SLICE_BYTES, Model, make_safetensors
 from . import homes
+from .backups import Backups
 from .commands import Commands
 from .hub import Hub
 from .oracle import Oracle
@@ -25,6 +26,7 @@ class Events:
         self._world = world
         self._oracle = oracle
         self._commands = commands
+        self._backups = Backups(world, oracle, commands)
         homes.create_internet()
         self._hub = Hub()
 
@@ -44,6 +46,13 @@ class Events:
 
     def kill(self, machine: str) -> None:
         self._world.machines[machine].stop(signal.SIGKILL)
+
+    def backup(self, machine: str) -> None:
+        self._backups.save(self._world.machines[machine])
+
+    def reinstall(self, machine: str) -> None:
+        """A stopped machine loses its system disk, and is restored from its last backup."""
+        self._backups.restore(self._world.machines[machine])
 
     def disk(self, name: str) -> None:
         """Mounts a new disk, named as in n0/d1."""

@@ -19,9 +19,14 @@ PAUSES = ["", "", "", "", "wait 1", "wait 1", "wait 2", "wait 4", "check"]
 
 def generate(seed: int, steps: int) -> list[str]:
     generator = Generator(random.Random(seed))
+    # Recoveries are drawn apart, so that a seed's other lines can also be played on a release without them.
+    recoveries = random.Random(f"recovery {seed}")
+    lines = [f"# seed {seed}", *generator.lines, *(f"backup {machine}" for machine in generator.machines)]
     for _ in range(steps):
+        length = len(generator.lines)
         generator.add_step()
-    return [f"# seed {seed}", *generator.lines]
+        lines += generator.lines[length:] + generator.choose_recovery(recoveries)
+    return lines
 
 
 def format_quota(slices: int) -> str:
@@ -38,7 +43,7 @@ class Generator:
         self.lines: list[str] = []
         self._rng = rng
         self._copies = rng.choice([1, 1, 2, 2, 3])
-        self._machines: list[str] = []
+        self.machines: list[str] = []
         self._curators = [FOUNDER]
         self._quotas: dict[str, int] = {}
         self._models: list[str] = []
@@ -63,17 +68,28 @@ class Generator:
         if pause := self._rng.choice(PAUSES):
             self.lines.append(pause)
 
+    def choose_recovery(self, rng: random.Random) -> list[str]:
+        """Mostly returns no lines; otherwise a new backup, or the loss of a system disk and the manual's remedy."""
+        machine, chance = rng.choice(self.machines), rng.random()
+        if chance < 0.05:
+            return [f"backup {machine}"]
+        # The manual says to mount all disks first.
+        is_ready = self._runs(machine) and not any(line.startswith(f"plug {machine}/") for line in self._endings)
+        if chance < 0.15 and is_ready:
+            return [f"{rng.choice(['stop', 'kill'])} {machine}", f"reinstall {machine}", f"start {machine}"]
+        return []
+
     def _set_up(self) -> None:
         layout = self._rng.choice(LAYOUTS)
         for home, size in enumerate(layout):
-            names = [f"n{len(self._machines) + position}" for position in range(size)]
-            self._machines += names
+            names = [f"n{len(self.machines) + position}" for position in range(size)]
+            self.machines += names
             self.lines.append(f"home {self._rng.choice(['open', 'closed']) if home else 'open'} {' '.join(names)}")
         self.lines.append(f"{FOUNDER}: network create chaos --pace drill --copies {self._copies} --slice {SLICE_BYTES}")
-        for number, machine in enumerate(self._machines[1:], start=1):
+        for number, machine in enumerate(self.machines[1:], start=1):
             address = get_lan_address(0) if number < layout[0] else get_public_address(0)
             self.lines.append(f"{machine}: network join INVITE --at {address}:{GOSSIP_PORT}")
-        for machine in self._machines:
+        for machine in self.machines:
             for number in range(self._rng.choice([1, 1, 2])):
                 self.lines.append(f"disk {machine}/d{number}")
                 slices = self._rng.randint(1, 2 + self._copies)
@@ -82,7 +98,7 @@ class Generator:
                 self.lines.append(f"{machine}: config set catalogue.delete-withdrawn true")
         self._add_from_hub()
         self.lines.append(f"stored {self._models[0]}")
-        self._curators.append(self._rng.choice(self._machines[1:]))
+        self._curators.append(self._rng.choice(self.machines[1:]))
         self.lines.append(f"{FOUNDER}: network curator add {self._curators[1]}")
         self._add_folder()
         self.lines.append("check")
@@ -98,7 +114,7 @@ class Generator:
         self._donate(disk, max(0, self._quotas[disk] - self._rng.choice([1, 1, 2, 4])), self._choose_deadline())
 
     def _drain(self) -> None:
-        machine = self._pick_running(self._machines)
+        machine = self._pick_running(self.machines)
         self._begin(f"{machine}: drain --yes{self._choose_deadline()}", f"{machine}: drain cancel")
 
     def _donate(self, disk: str, slices: int, options: str = "") -> None:
@@ -147,11 +163,11 @@ class Generator:
         return self._models[-1]
 
     def _pin(self) -> None:
-        machine, model = self._pick_running(self._machines), self._pick(self._models)
+        machine, model = self._pick_running(self.machines), self._pick(self._models)
         self._begin(f"{machine}: pin {model}", f"{machine}: unpin {model}")
 
     def _remove(self) -> None:
-        machine, model = self._pick_running(self._machines), self._pick(self._models)
+        machine, model = self._pick_running(self.machines), self._pick(self._models)
         self.lines.append(f"{machine}: rm {model} --yes{self._rng.choice(['', '', ' --now'])}")
 
     def _withdraw(self) -> None:
@@ -167,14 +183,14 @@ class Generator:
     # Members
 
     def _block(self) -> None:
-        machine = self._pick_running(self._machines)
-        member = self._pick(other for other in self._machines if other not in [machine, *self._curators])
+        machine = self._pick_running(self.machines)
+        member = self._pick(other for other in self.machines if other not in [machine, *self._curators])
         scope = "network" if machine == FOUNDER else "peers"
         self._begin(f"{machine}: {scope} block {member}", f"{machine}: {scope} unblock {member}")
 
     def _approve(self) -> None:
         machine = self._pick_running(self._curators)
-        member = self._pick(other for other in self._machines if other not in self._curators)
+        member = self._pick(other for other in self.machines if other not in self._curators)
         self._begin(f"{machine}: network approve {member}", f"{machine}: network unapprove {member}")
 
     def _require_approval(self) -> None:
@@ -182,7 +198,7 @@ class Generator:
         self._begin(f"{founder}: network set --approval on", f"{founder}: network set --approval off")
 
     def _cap(self) -> None:
-        machine = self._pick_running(self._machines)
+        machine = self._pick_running(self.machines)
         limit = self._rng.choice(["--monthly 1MB", "--up 200KB", "--down 200KB"])
         self._begin(f"{machine}: limits set {limit}", f"{machine}: limits clear")
 
@@ -193,7 +209,7 @@ class Generator:
         self.lines.append(self._endings.pop())
 
     def _stop(self) -> None:
-        machine = self._pick_running(self._machines)
+        machine = self._pick_running(self.machines)
         self._begin(f"{self._rng.choice(['stop', 'kill'])} {machine}", f"start {machine}")
 
     def _unplug(self) -> None:

@@ -21,8 +21,8 @@ class Hub(ThreadingTCPServer):
     daemon_threads = True
     request_queue_size = 64
 
-    def __init__(self) -> None:
-        super().__init__((HARNESS_ADDRESS, PORT), Handler)
+    def __init__(self, address: str = HARNESS_ADDRESS) -> None:
+        super().__init__((address, PORT), Handler)
         self.models: dict[str, Model] = {}
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
