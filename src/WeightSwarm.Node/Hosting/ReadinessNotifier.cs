@@ -16,10 +16,12 @@ internal sealed class ReadinessNotifier(
 {
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {
+        DaemonFailureRecord.Delete(state);
+        var http = httpPorts.Loopback > 0 ? $"{httpPorts.Loopback}" : "unavailable";
         Console.WriteLine(
             $"weightswarm {DaemonVersion.Text}: node {key.Id} in {state.FolderPath}\n" +
             $"listening on {options.ListenText}: gossip {gossip.Port}, torrent {engine.Engine.ListenPort}; " +
-            $"http on 127.0.0.1: {httpPorts.Loopback}");
+            $"http on 127.0.0.1: {http}");
         engine.LogEngineVersion();
         systemd.NotifyReady($"node {key.Id.ShortId}");
         using var timer = new PeriodicTimer(systemd.WatchdogTimeout / 2 ?? TimeSpan.FromSeconds(30), clock.Time);

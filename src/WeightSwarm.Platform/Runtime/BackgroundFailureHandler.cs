@@ -9,7 +9,7 @@ public sealed partial class BackgroundFailureHandler(
     private string? _reason;
 
     /// <summary>A description of the first failure, or null if there was none.</summary>
-    internal string? Reason => Volatile.Read(ref _reason);
+    public string? Reason => Volatile.Read(ref _reason);
 
     /// <summary>1 after a failure, otherwise 0.</summary>
     public int ExitCode => Reason is null ? 0 : 1;

@@ -19,8 +19,8 @@ public abstract class KestrelHostedService(string name) : IHostedService, IAsync
     /// <summary>The bound TCP port; 0 before the server starts and for a Unix socket.</summary>
     public int Port { get; private set; }
 
-    /// <summary>The daemon's option that selects the port, for error messages.</summary>
-    protected virtual string PortOption => $"--{name}-port";
+    /// <summary>The name of the setting that selects the port, if there is such a setting.</summary>
+    protected virtual string PortSetting => $"network.{name}-port";
 
     /// <summary>Chooses the server's addresses and limits.</summary>
     protected abstract void Listen(KestrelServerOptions kestrel);
@@ -38,15 +38,13 @@ public abstract class KestrelHostedService(string name) : IHostedService, IAsync
     /// <summary>Adds the server's routes and middleware.</summary>
     protected abstract void Map(WebApplication app);
 
-    /// <summary>Explains a failure to listen, other than a port in use; null if it is unexpected.</summary>
-    protected virtual string? ExplainBindFailure(SocketException error) => null;
-
     /// <summary>Called once the server is listening.</summary>
     protected virtual void OnStarted()
     {
     }
 
-    /// <inheritdoc/>
+    /// <summary>Builds the server and starts to listen.</summary>
+    /// <exception cref="DaemonSetupException">The port cannot be opened.</exception>
     public async Task StartAsync(CancellationToken cancellationToken)
     {
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
@@ -69,15 +67,9 @@ public abstract class KestrelHostedService(string name) : IHostedService, IAsync
         {
             await _app.StartAsync(cancellationToken);
         }
-        catch (IOException e) when (e.InnerException is AddressInUseException)
+        catch (Exception e) when (e is SocketException or IOException { InnerException: AddressInUseException })
         {
-            throw new DaemonSetupException(
-                $"the {name} port is in use ({e.Message}); stop the program that uses it, or choose another with " +
-                PortOption);
-        }
-        catch (SocketException e) when (ExplainBindFailure(e) is { } explanation)
-        {
-            throw new DaemonSetupException(explanation, e);
+            throw new DaemonSetupException($"the {name} port {ExplainBindFailure(e)}", e) { PortSetting = PortSetting };
         }
         Port = _app.Urls.Select(url => Uri.TryCreate(url, UriKind.Absolute, out var uri) ? uri.Port : 0)
             .FirstOrDefault(port => port > 0);
@@ -94,6 +86,17 @@ public abstract class KestrelHostedService(string name) : IHostedService, IAsync
     public async ValueTask DisposeAsync()
     {
         if (_app is not null) await _app.DisposeAsync();
+        _app = null;
         GC.SuppressFinalize(this);
     }
+
+    private static string ExplainBindFailure(Exception error) => error switch
+    {
+        SocketException { SocketErrorCode: SocketError.AccessDenied } =>
+            "is not permitted to the daemon, which needs a privilege for a port below 1024",
+        SocketException { SocketErrorCode: SocketError.AddressNotAvailable } =>
+            "is on an address that this machine does not have now",
+        SocketException => $"cannot be opened: {error.Message}",
+        _ => "is in use by another program",
+    };
 }

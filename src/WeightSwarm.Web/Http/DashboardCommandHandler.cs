@@ -1,5 +1,6 @@
 using WeightSwarm.Control.Server;
 using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Web.Http;
@@ -20,12 +21,16 @@ internal sealed class DashboardCommandHandler(
     public OpenWebReply Open(OpenWebRequest request)
     {
         var (link, access) = (authenticator.CreateLink(), Describe(request.User));
+        var remote = access is { HasPassword: true, Url.Length: > 0 } ? $"{access.Url}/{new Uri(link).Query}" : "";
+        if (access.Port == 0 && remote.Length == 0)
+            throw new CommandException(
+                CommandExitCode.Failure, ErrorCode.Setup,
+                "the dashboard's port (network.http-port) is unavailable: `weightswarm doctor` says why");
         return new OpenWebReply
         {
-            Address = link,
+            Address = access.Port == 0 ? remote : link,
             Port = access.Port,
-            RemoteAddress = access is { HasPassword: true, Url.Length: > 0 }
-                ? $"{access.Url}/{new Uri(link).Query}" : "",
+            RemoteAddress = remote,
             Access = access,
         };
     }

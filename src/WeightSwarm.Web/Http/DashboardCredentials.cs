@@ -10,8 +10,7 @@ namespace WeightSwarm.Web.Http;
 /// The password and the metrics token of the remote dashboard. The state folder holds only their hashes, and a damaged
 /// hash counts as none, which denies access. Thread-safe.
 /// </summary>
-internal sealed partial class DashboardCredentials(
-    StateFolder state, LiveSettings settings, ILogger<DashboardCredentials> log)
+internal sealed class DashboardCredentials(StateFolder state, LiveSettings settings)
 {
     /// <summary>Limits on a password's length, in characters.</summary>
     public const int MinLength = 10, MaxLength = 256;
@@ -22,6 +21,7 @@ internal sealed partial class DashboardCredentials(
     private readonly Lock _lock = new();
     private volatile PasswordHash? _stored = PasswordHash.Parse(Read(state, PasswordName));
     private volatile PasswordHash? _fromFile;
+    private volatile NodeSettings? _loadedFor;
     private volatile string _tokenHash = Read(state, TokenName);
 
     /// <summary>The password in force; null if there is none. Every change yields a different instance.</summary>
@@ -33,18 +33,17 @@ internal sealed partial class DashboardCredentials(
 
     public bool HasToken => _tokenHash.Length == 2 * SHA256.HashSizeInBytes;
 
-    /// <summary>Reads <see cref="PasswordFile"/>, now and after every reload of the settings.</summary>
-    /// <exception cref="DaemonSetupException">The file is unreadable or has no valid password.</exception>
-    public void FollowPasswordFile()
+    /// <summary>
+    /// Reads <see cref="PasswordFile"/>, unless it was read successfully since the last reload of the settings. Returns
+    /// the problem with the file; null if it is valid or not configured.
+    /// </summary>
+    public string? FollowPasswordFile()
     {
-        if (LoadPasswordFile() is { } problem) throw new DaemonSetupException(problem);
-        settings.Changed -= ReloadPasswordFile;
-        settings.Changed += ReloadPasswordFile;
-    }
-
-    private void ReloadPasswordFile()
-    {
-        if (LoadPasswordFile() is { } problem) LogPasswordFileRejected(problem);
+        var latest = settings.Latest;
+        if (latest == _loadedFor) return null;
+        var problem = LoadPasswordFile();
+        _loadedFor = problem is null ? latest : null;
+        return problem;
     }
 
     /// <summary>Stores a new password, or removes it if <paramref name="password"/> is null.</summary>
@@ -149,8 +148,4 @@ internal sealed partial class DashboardCredentials(
             throw CommandException.NotWritable($"cannot write {path} ({e.Message}); run `weightswarm doctor`");
         }
     }
-
-    [LoggerMessage(2912, LogLevel.Error,
-        "Remote dashboard sign-in is disabled until the password file is fixed and reloaded: {Problem}")]
-    private partial void LogPasswordFileRejected(string problem);
 }

@@ -32,7 +32,7 @@ internal sealed class ExternalUrlFinder(
     /// <summary>Returns the URL at which this node serves models to the LAN.</summary>
     public string FindEndpointUrl(UserLocation user)
     {
-        if (options.LanPort is null) return "";
+        if (ports.Lan == 0) return "";
         // A public name may be a proxy's, and the LAN port rejects it.
         if (user.InContainer && ConfiguredUrl is { Scheme: "http", IdnHost: var host }
             && LanHttpServer.IsLocalHostName(host, "")) return FormatUrl(host, ports.Lan);

@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using WeightSwarm.Export.Endpoint;
+using WeightSwarm.Node.State.Settings;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Platform.Runtime;
 
@@ -15,7 +16,8 @@ namespace WeightSwarm.Web.Http;
 /// </summary>
 internal sealed partial class LanHttpServer(
     DaemonOptions options, HuggingFaceApiEndpoint endpoint, SwarmHandle swarm, HttpServerPorts ports,
-    ILogger<LanHttpServer> log) : KestrelHostedService("lan")
+    LiveSettings settings, HttpServerProblems problems, ILogger<LanHttpServer> log)
+    : OptionalHttpServer("LAN", SettingTable.LanPort, settings, problems)
 {
     // Suffixes that no public name has (RFC 6762, RFC 8375 and common router defaults).
     private static readonly string[] _localSuffixes =
@@ -23,11 +25,14 @@ internal sealed partial class LanHttpServer(
 
     private static readonly OutboundAddressPolicy _localAddresses = new(Public: false, Private: true, Loopback: true);
 
+    protected override IPEndPoint? ConfiguredAddress =>
+        options.LanPort is { } port ? new IPEndPoint(options.BindAddress, port) : null;
+
     protected override void Listen(KestrelServerOptions kestrel)
     {
         kestrel.Limits.MaxResponseBufferSize = HuggingFaceApiEndpoint.ReadAheadBytes;
         kestrel.Limits.MaxConcurrentConnections = FileDescriptorBudget.Current.GetLanConnections(options);
-        kestrel.Listen(options.BindAddress, options.LanPort ?? 0);
+        kestrel.Listen(Address!);
     }
 
     // Only local clients are served, and containers on this machine reach the address through another interface.
@@ -41,6 +46,8 @@ internal sealed partial class LanHttpServer(
         ports.Lan = Port;
         LogListening(Port);
     }
+
+    protected override void OnStopped() => ports.Lan = 0;
 
     /// <summary>Whether a Host header, given without its port, can only refer to a local network machine.</summary>
     internal static bool IsLocalHostName(string host, string machine) =>

@@ -2,6 +2,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using WeightSwarm.Export.Endpoint;
+using WeightSwarm.Node.State.Settings;
 using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Web.Http;
@@ -11,19 +12,26 @@ namespace WeightSwarm.Web.Http;
 /// reach it through a browser (DNS rebinding).
 /// </summary>
 internal sealed class LoopbackHttpServer(
-    DaemonOptions options, HttpServerPorts ports, DashboardRoutes routes, HuggingFaceApiEndpoint endpoint)
-    : KestrelHostedService("http")
+    DaemonOptions options, HttpServerPorts ports, DashboardRoutes routes, HuggingFaceApiEndpoint endpoint,
+    LiveSettings settings, HttpServerProblems problems)
+    : OptionalHttpServer("local HTTP", SettingTable.HttpPort, settings, problems)
 {
     private static readonly string[] _loopbackNames = ["127.0.0.1", "localhost", "[::1]"];
 
     private static readonly string[] _proxyHeaders =
         ["Forwarded", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto", "X-Real-IP"];
 
+    protected override IPEndPoint ConfiguredAddress => new(IPAddress.Loopback, options.HttpPort);
+
+    // An unavailable remote dashboard counts too, or a proxy would get in whenever a VPN is down.
+    private IPEndPoint? RemoteDashboard =>
+        ports.Dashboard ?? Settings.Latest.GetAll<IPEndPoint>(SettingTable.DashboardListen).FirstOrDefault();
+
     protected override void Listen(KestrelServerOptions kestrel)
     {
         kestrel.Limits.MaxResponseBufferSize = HuggingFaceApiEndpoint.ReadAheadBytes;
         kestrel.Limits.MaxConcurrentConnections = FileDescriptorBudget.Current.HttpConnections;
-        kestrel.Listen(IPAddress.Loopback, options.HttpPort);
+        kestrel.Listen(Address!);
     }
 
     protected override void PrepareRouting(WebApplication app) => app.Use((context, next) =>
@@ -36,7 +44,7 @@ internal sealed class LoopbackHttpServer(
     {
         // A proxy that points here by mistake would bypass the remote dashboard's password. Without a remote
         // dashboard, the owner may rely on the proxy's own authentication.
-        app.Use((context, next) => ports.Dashboard is not { } remote || !IsProxied(context.Request) ? next(context)
+        app.Use((context, next) => RemoteDashboard is not { } remote || !IsProxied(context.Request) ? next(context)
             : DashboardRoutes.RejectAsync(
                 context, StatusCodes.Status403Forbidden,
                 "the local dashboard has no password, so it accepts no requests from a proxy: point the proxy at port "
@@ -50,6 +58,8 @@ internal sealed class LoopbackHttpServer(
     }
 
     protected override void OnStarted() => ports.Loopback = Port;
+
+    protected override void OnStopped() => ports.Loopback = 0;
 
     // By default nginx adds no header and rewrites Host, but uses HTTP/1.0, as otherwise only simple probes do.
     private static bool IsProxied(HttpRequest request) => _proxyHeaders.Any(request.Headers.ContainsKey)

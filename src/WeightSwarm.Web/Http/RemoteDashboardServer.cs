@@ -1,12 +1,9 @@
-using System.Net.Sockets;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.HttpOverrides;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
-using Microsoft.Extensions.Hosting;
 using WeightSwarm.Node.State.Settings;
 using WeightSwarm.Platform.Runtime;
-using WeightSwarm.Platform.Threading;
 using IPNetwork = System.Net.IPNetwork;
 
 namespace WeightSwarm.Web.Http;
@@ -17,76 +14,30 @@ namespace WeightSwarm.Web.Http;
 /// </summary>
 internal sealed partial class RemoteDashboardServer(
     DaemonOptions options, LiveSettings settings, HttpServerPorts ports, DashboardRoutes routes,
-    DashboardCredentials credentials, IRemoteSignIn signIn, LanAddressClassifier lan,
+    DashboardCredentials credentials, IRemoteSignIn signIn, LanAddressClassifier lan, HttpServerProblems problems,
     ILogger<RemoteDashboardServer> log)
-    : KestrelHostedService("dashboard"), IHostedService, ISettingsListener
+    : OptionalHttpServer("remote dashboard's", SettingTable.DashboardListen, settings, problems)
 {
     private const int MaxConnections = 512, MaxClientConnections = 32, MaxRequestBytes = 64 * 1024;
     private const string BearerPrefix = "Bearer ";
 
-    private readonly AsyncLock _lock = new();
     private ImmutableArray<IPNetwork> _proxies = [];
-    private IPEndPoint? _address;
-    private bool _isStopped;
 
-    /// <summary>The reason why the configured address is not served; empty if there is none.</summary>
-    public string Problem { get; private set; } = "";
+    protected override IPEndPoint? ConfiguredAddress =>
+        Settings.Latest.GetAll<IPEndPoint>(SettingTable.DashboardListen).FirstOrDefault();
 
-    /// <summary>Whether the port is open, but its password file is unusable, which would stop the next start.</summary>
-    public bool HasBadPasswordFile =>
-        ports.Dashboard is not null && credentials is { PasswordFile.Length: > 0, Password: null };
+    protected override bool IsOutdated => !ConfiguredProxies.SequenceEqual(_proxies);
 
-    protected override string PortOption => $"{SettingTable.DashboardListen.Flag} or `weightswarm dashboard on PORT`";
+    private ImmutableArray<IPNetwork> ConfiguredProxies =>
+        Settings.Latest.GetAll<IPNetwork>(SettingTable.DashboardProxies);
 
-    async Task IHostedService.StartAsync(CancellationToken cancellationToken)
+    protected override void CheckDependencies(bool isWanted)
     {
-        settings.Changed += () => _ = ApplySettingsAsync();
-        await SwitchAsync();
-    }
-
-    Task IHostedService.StopAsync(CancellationToken cancellationToken)
-    {
-        _isStopped = true;
-        return SwitchAsync();
-    }
-
-    public IEnumerable<(string Setting, string Problem)> ListProblems()
-    {
-        if (Problem.Length > 0) yield return (SettingTable.DashboardListen.Name, Problem);
-        if (HasBadPasswordFile)
-            yield return (SettingTable.DashboardPasswordFile.Name,
-                "the daemon cannot read a valid password from that file; its log has the details");
-    }
-
-    /// <summary>Opens, moves or closes the port after a reload. A failure only sets <see cref="Problem"/>.</summary>
-    public async Task ApplySettingsAsync()
-    {
-        try
-        {
-            await SwitchAsync();
-            Problem = "";
-        }
-        catch (Exception e) when (e is DaemonSetupException or IOException)
-        {
-            Problem = e.Message;
-            LogNotListening(e.Message);
-        }
-    }
-
-    private async Task SwitchAsync()
-    {
-        using var held = await _lock.EnterAsync(CancellationToken.None);
-        var proxies = settings.Latest.GetAll<IPNetwork>(SettingTable.DashboardProxies);
-        var address = settings.Latest.GetAll<IPEndPoint>(SettingTable.DashboardListen).FirstOrDefault();
-        if (_isStopped) address = null;
-        if (ports.Dashboard is not null)
-        {
-            if (Equals(address, _address) && proxies.SequenceEqual(_proxies)) return;
-            await StopAsync(CancellationToken.None);
-        }
-        await DisposeAsync();
-        (_address, _proxies, ports.Dashboard) = (address, proxies, null);
-        if (address is not null) await StartAsync(CancellationToken.None);
+        if (isWanted && credentials.FollowPasswordFile() is { } problem)
+            Problems.Report(
+                SettingTable.DashboardPasswordFile, problem,
+                "Correct the file, and the remote dashboard accepts sign-ins again by itself");
+        else Problems.Clear(SettingTable.DashboardPasswordFile);
     }
 
     protected override void Listen(KestrelServerOptions kestrel)
@@ -100,17 +51,12 @@ internal sealed partial class RemoteDashboardServer(
         var limiter = new ClientConnectionLimiter(
             Math.Min(connections / 2, MaxClientConnections),
             client => IsProxy(client) ? null : lan.Contains(client) ? client : IPAddress.Any);
-        kestrel.Listen(_address!, listen => listen.Use(next => client => limiter.HandleAsync(client, next)));
+        kestrel.Listen(Address!, listen => listen.Use(next => client => limiter.HandleAsync(client, next)));
     }
-
-    protected override string ExplainBindFailure(SocketException error) =>
-        $"the dashboard cannot listen on {_address} ({error.Message}); set "
-        + $"{SettingTable.DashboardListen.Name} to an address of this machine and a port above 1023, such as "
-        + SettingTable.DashboardListen.Example;
 
     protected override void PrepareRouting(WebApplication app)
     {
-        credentials.FollowPasswordFile();
+        _proxies = ConfiguredProxies;
         app.Use(CheckPeerAsync);
         // With no known proxies, the middleware would trust everyone.
         if (!_proxies.IsEmpty) app.UseForwardedHeaders(CreateForwardingOptions());
@@ -122,10 +68,12 @@ internal sealed partial class RemoteDashboardServer(
 
     protected override void OnStarted()
     {
-        ports.Dashboard = new IPEndPoint(_address!.Address, Port);
+        ports.Dashboard = new IPEndPoint(Address!.Address, Port);
         LogListening(ports.Dashboard);
         if (credentials.Password is null) LogNoPassword();
     }
+
+    protected override void OnStopped() => ports.Dashboard = null;
 
     private bool IsProxy(IPAddress address) =>
         _proxies.Any(range => range.Contains(LanAddressClassifier.Unmap(address)));
@@ -157,7 +105,7 @@ internal sealed partial class RemoteDashboardServer(
     // A page whose own name resolves to this machine (DNS rebinding) could otherwise try passwords.
     private Task CheckHostAsync(HttpContext context, RequestDelegate next)
     {
-        var (host, latest) = (context.Request.Host.Host.TrimEnd('.'), settings.Latest);
+        var (host, latest) = (context.Request.Host.Host.TrimEnd('.'), Settings.Latest);
         var configured = latest.GetAll<string>(SettingTable.DashboardHosts)
             .Concat(latest.GetAll<Uri>(SettingTable.DashboardUrl).SelectMany(url => new[] { url.Host, url.IdnHost }));
         return LanHttpServer.IsLocalHostName(host, Dns.GetHostName())
@@ -197,7 +145,4 @@ internal sealed partial class RemoteDashboardServer(
     [LoggerMessage(2914, LogLevel.Warning,
         "The remote dashboard is closed until it has a password: run `weightswarm dashboard password`")]
     private partial void LogNoPassword();
-
-    [LoggerMessage(2929, LogLevel.Error, "The remote dashboard is off: {Problem}")]
-    private partial void LogNotListening(string problem);
 }

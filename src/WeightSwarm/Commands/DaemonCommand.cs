@@ -1,8 +1,10 @@
 using System.Collections.Immutable;
 using System.CommandLine.Parsing;
 using System.Net;
+using WeightSwarm.Node.Hosting;
 using WeightSwarm.Node.State.Settings;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Cli.Commands;
@@ -34,7 +36,11 @@ internal static class DaemonCommand
     {
         var input = DaemonConfigSources.Resolve(options.Config, session.StateFolder, session.Terminal.Environment);
         var settings = NodeSettings.Read(input with { Flags = options.Flags });
-        if (settings.Errors.Count > 0) throw CreateSettingsError(settings.Errors);
+        if (settings.Errors.Count > 0)
+        {
+            DescribeSettingsFailure(settings).Save(session.StateFolder);
+            throw CreateSettingsError(settings.Errors);
+        }
         var marker = Path.Combine(session.StateFolder, StateFolderResolver.UnusedMarker);
         var isFirstStart = !StateFolderResolver.IsUsed(session.StateFolder);
         if (File.Exists(marker)) File.Delete(marker);
@@ -43,15 +49,38 @@ internal static class DaemonCommand
             return (ExitCode)await daemon(
                 ToDaemonOptions(settings, session), settings, session.Cancellation);
         }
-        catch (Exception e) when (GetErrorCode(e) is { } code)
+        catch (Exception e) when (e is not OperationCanceledException)
         {
+            var failure = DescribeFailure(e, settings);
+            failure.Save(session.StateFolder);
+            if (GetErrorCode(e) is not { } code) throw;
             if (isFirstStart && e is DaemonSetupException) MarkUnused(session.StateFolder, marker);
-            throw new CliException(ExitCode.Failure, code, e.Message)
+            var message = failure.Remedy.Length == 0 ? failure.Cause : $"{failure.Cause}. {failure.Remedy}";
+            throw new CliException(ExitCode.Failure, code, message)
             {
                 Details = session.DaemonFolder == session.StateFolder ? []
                     : ["The system service is installed, so you may not need another daemon: `weightswarm status`"],
             };
         }
+    }
+
+    private static DaemonFailureRecord DescribeFailure(Exception error, NodeSettings settings)
+    {
+        var name = (error as DaemonSetupException)?.PortSetting;
+        if (SettingTable.All.FirstOrDefault(setting => setting.Name == name) is not { } port) return new(error.Message);
+        return new DaemonFailureRecord(
+            $"{error.Message} ({port.Name} = {settings.GetValue(port).Text})",
+            $"Make that port available, or {SettingRemedy.SuggestFreePort(settings, port)}");
+    }
+
+    private static DaemonFailureRecord DescribeSettingsFailure(NodeSettings settings)
+    {
+        var first = settings.Errors[0];
+        var more = settings.Errors.Count == 1 ? "" : $", and {Plural.Format(settings.Errors.Count - 1, "more error")}";
+        return new DaemonFailureRecord($"{first}{more}", first.Place.Source == SettingSource.File
+            ? $"List the errors with `{Setting.ConfigCommand} check {ShellQuoting.Quote(settings.Input.File)}`, and " +
+                "correct them in that file"
+            : "");
     }
 
     // Unmarked, the folder would hide the system service. It is not deleted, because a donation may depend on its key.

@@ -40,15 +40,27 @@ internal static class DashboardCommand
     {
         using var daemon = await session.ConnectAsync();
         var request = new ShowDashboardRequest { User = RemoteAccessReport.LocateUser(session) };
-        RemoteAccessReport.Print(session, await daemon.Client.ShowDashboardAsync(request, daemon.Unary()));
+        return await PrintAsync(await daemon.Client.ShowDashboardAsync(request, daemon.Unary()), daemon, session);
+    }
+
+    private static async Task<ExitCode> PrintAsync(DashboardReply reply, DaemonConnection daemon, CliSession session)
+    {
+        var listen = reply.Listen.Length > 0 ? null : await FindListenAsync(daemon);
+        RemoteAccessReport.Print(session, reply, listen?.Problem ?? "");
         return ExitCode.Ok;
     }
+
+    private static async Task<SettingInfo?> FindListenAsync(DaemonConnection daemon) =>
+        (await daemon.Client.ShowSettingsAsync(new(), daemon.Unary())).Settings
+            .FirstOrDefault(info => info.Name == SettingTable.DashboardListen.Name);
 
     private static async Task<ExitCode> TurnOnAsync(string? address, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         var state = await daemon.Client.ShowDashboardAsync(new(), daemon.Unary());
-        using var edit = address is null && state.Listen.Length > 0 ? null
+        // An address that is unavailable now, such as a VPN's, must not be replaced with all addresses.
+        var isOn = state.Listen.Length > 0 || await FindListenAsync(daemon) is { Value.Length: > 0 };
+        using var edit = address is null && isOn ? null
             : await PrepareListenAsync([address ?? SettingTable.DashboardListen.Example], daemon, session);
         if (state is { HasPassword: false, PasswordFile: "" })
             await daemon.Client.SetDashboardPasswordAsync(
@@ -93,8 +105,8 @@ internal static class DashboardCommand
             Remove = remove,
             Password = remove ? "" : await PasswordPrompt.ReadNewAsync(session),
         };
-        RemoteAccessReport.Print(session, await daemon.Client.SetDashboardPasswordAsync(request, daemon.Unary()));
-        return ExitCode.Ok;
+        var reply = await daemon.Client.SetDashboardPasswordAsync(request, daemon.Unary());
+        return await PrintAsync(reply, daemon, session);
     }
 
     private static async Task<ExitCode> SetTokenAsync(bool remove, CliSession session)
@@ -106,8 +118,8 @@ internal static class DashboardCommand
             Remove = remove,
         };
         var reply = await daemon.Client.SetMetricsTokenAsync(request, daemon.Unary());
-        if (remove) RemoteAccessReport.Print(session, reply);
-        else RemoteAccessReport.PrintToken(session, reply);
+        if (remove) return await PrintAsync(reply, daemon, session);
+        RemoteAccessReport.PrintToken(session, reply);
         return ExitCode.Ok;
     }
 

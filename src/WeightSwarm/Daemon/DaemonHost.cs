@@ -52,7 +52,15 @@ public static partial class DaemonHost
             var systemd = host.Services.GetRequiredService<SystemdNotifier>();
             var lifetime = host.Services.GetRequiredService<IHostApplicationLifetime>();
             using var stopping = lifetime.ApplicationStopping.Register(() => systemd.NotifyStopping());
-            await host.RunAsync(cancellation);
+            try
+            {
+                await host.RunAsync(cancellation);
+            }
+            catch (OperationCanceledException) when (failure.Reason is not null)
+            {
+                // A loop failed during the start, and has logged why.
+            }
+            if (failure.Reason is { } reason) new DaemonFailureRecord(reason).Save(options.StateFolder);
             return failure.ExitCode;
         }
         catch (TorrentEngineException e)
@@ -72,7 +80,7 @@ public static partial class DaemonHost
             .AddImport(options)
             .AddExport()
             .AddControl()
-            .AddWeb(options);
+            .AddWeb();
         replace(builder.Services);
         return builder.Build();
     }

@@ -22,19 +22,23 @@ internal static class RemoteAccessReport
 
     public static string GetLocalUrl(uint port) => FormattableString.Invariant($"http://127.0.0.1:{port}");
 
-    public static void Print(CliSession session, DashboardReply reply)
+    /// <summary>Prints the dashboards' state. <c>problem</c> is why the remote port is not open, or empty.</summary>
+    public static void Print(CliSession session, DashboardReply reply, string problem)
     {
         session.Print(reply, text =>
         {
-            text.Field("local", GetLocalUrl(reply.Port));
-            text.Field("remote", reply.Listen.Length == 0 ? "off" : !reply.HasPassword ? "closed"
+            text.Field("local", reply.Port == 0 ? "unavailable" : GetLocalUrl(reply.Port));
+            text.Field("remote", problem.Length > 0 ? $"unavailable: {problem}"
+                : reply.Listen.Length == 0 ? "off" : !reply.HasPassword ? "closed"
                 : $"{reply.Url} (listening on {reply.Listen})".TrimStart());
             text.Field("password", (reply.HasPassword ? "set" : "none")
                 + (reply.PasswordFile.Length > 0 ? $", from {reply.PasswordFile}" : ""));
             text.Field("token", reply.HasToken ? "set" : "none");
             text.Field("signed in", Plural.Format(reply.Sessions, "browser"));
         });
-        PrintNextSteps(session, reply);
+        if (reply.Port == 0 || problem.Length > 0)
+            session.PrintHint("The daemon retries every ten seconds; `weightswarm doctor` suggests a fix.");
+        if (problem.Length == 0) PrintNextSteps(session, reply);
     }
 
     public static void PrintToken(CliSession session, DashboardReply reply)

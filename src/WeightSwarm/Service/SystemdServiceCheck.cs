@@ -1,3 +1,4 @@
+using WeightSwarm.Node.Hosting;
 using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
@@ -45,6 +46,8 @@ internal sealed class SystemdServiceCheck(HostMachine machine, string folder, Ca
                         $"{ShellQuoting.Quote(folder)} doctor`");
         if (IsService) return await DiagnoseServiceAsync();
         var start = folder == StateFolder.SystemPath ? ServiceAdvice.Start(machine) : $"`{ForegroundCommand}`";
+        if (DaemonFailureRecord.Read(folder) is { } failure)
+            return DescribeFailure(failure, $"Then start the daemon as you did before, for example with {start}");
         return new Diagnostic(
             DiagnosticKinds.DaemonDown, folder, Directory.Exists(folder)
                 ? $"No daemon is running for {folder}, so nothing is being shared or monitored"
@@ -65,29 +68,66 @@ internal sealed class SystemdServiceCheck(HostMachine machine, string folder, Ca
         }
     }
 
-    private Diagnostic DiagnoseContainer(CliException error) => error.Code == ErrorCode.DaemonNotPermitted
-        ? new Diagnostic(
-            DiagnosticKinds.NotPermitted, folder, $"You do not have permission to control the daemon for {folder}",
-            ContainerEnvironment.UserAdvice)
-        : new Diagnostic(
+    private Diagnostic DiagnoseContainer(CliException error)
+    {
+        if (error.Code == ErrorCode.DaemonNotPermitted)
+            return new Diagnostic(
+                DiagnosticKinds.NotPermitted, folder, $"You do not have permission to control the daemon for {folder}",
+                ContainerEnvironment.UserAdvice);
+        if (DaemonFailureRecord.Read(folder) is { } failure)
+            return DescribeFailure(failure, ContainerEnvironment.StartAdvice);
+        return new Diagnostic(
             DiagnosticKinds.DaemonDown, folder,
             $"No daemon is running for {folder}, so nothing is being shared or monitored",
             ContainerEnvironment.StartAdvice);
+    }
 
     private async Task<Diagnostic> DiagnoseServiceAsync()
     {
+        const string Start =
+            "with `sudo systemctl restart weightswarm`; see `sudo journalctl -u weightswarm` for details";
         var state = await _installer.QueryAsync("is-active");
-        if (state is "active" or "activating")
+        var failure = DaemonFailureRecord.Read(folder);
+        // systemd also reports "activating" while it waits to retry a failed start.
+        var hasFailed =
+            state == "failed" || state == "activating" && (failure is not null || await IsWaitingToRestartAsync());
+        if (!hasFailed && state is ("active" or "activating"))
             return new Diagnostic(
                 DiagnosticKinds.DaemonUnresponsive, folder,
                 $"The service is {state} but is not responding on its socket",
                 "If this lasts more than a few minutes: `sudo systemctl restart weightswarm`");
-        var journal = await machine.Run(
-            "journalctl", ["-u", SystemdServiceUnit.Name, "-n", "1", "-o", "cat", "-q"], cancellation);
+        var logged = hasFailed ? await ReadLastLogLineAsync() : "";
+        // An invalid command line or an unwritable state folder leaves no record, or that of an earlier start.
+        if (failure is not null && (!logged.StartsWith("weightswarm: ", StringComparison.Ordinal)
+            || logged.Contains(failure.Cause, StringComparison.Ordinal)))
+            return DescribeFailure(failure, $"Then start the service {Start}");
         return new Diagnostic(
-            DiagnosticKinds.DaemonDown, folder, state == "failed"
-                ? $"The service has failed{(journal.Output.Length > 0 ? $"; last log line: {journal.Output}" : "")}"
+            DiagnosticKinds.DaemonDown, folder, hasFailed
+                ? $"The service has failed{(logged.Length > 0 ? $"; last log line: {logged}" : "")}"
                 : "The service is stopped, so nothing is being shared or monitored",
-            "Start it with `sudo systemctl restart weightswarm`; see `sudo journalctl -u weightswarm` for details");
+            $"Start it {Start}");
     }
+
+    private async Task<bool> IsWaitingToRestartAsync()
+    {
+        var result = await machine.Run(
+            "systemctl", ["show", "--property=SubState", "--value", SystemdServiceUnit.Name], cancellation);
+        return result.Output.StartsWith("auto-restart", StringComparison.Ordinal);
+    }
+
+    // The option -u would add systemd's own lines, which come last and name no cause.
+    private async Task<string> ReadLastLogLineAsync()
+    {
+        var result = await machine.Run(
+            "journalctl", [$"_SYSTEMD_UNIT={SystemdServiceUnit.Name}", "-n", "1", "-o", "cat", "-q"], cancellation);
+        return result.Code == 0 ? result.Output : "";
+    }
+
+    private Diagnostic DescribeFailure(DaemonFailureRecord failure, string start) => new(
+        DiagnosticKinds.DaemonDown, folder,
+        $"Nothing is being shared or monitored, because the daemon for {folder} failed: {failure.Cause.TrimEnd('.')}",
+        $"{(failure.Remedy.Length > 0 ? failure.Remedy : "Correct that")}. {start}")
+    {
+        SinceMs = failure.AtMs,
+    };
 }

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using WeightSwarm.Cli.Service;
+using WeightSwarm.IntegrationTests.Cli.Remedies;
 using WeightSwarm.IntegrationTests.Support;
 
 namespace WeightSwarm.IntegrationTests.Cli;
@@ -32,20 +33,41 @@ public sealed class DaemonStartFailureTests : IDisposable
     [Theory]
     [InlineData("gossip")]
     [InlineData("torrent")]
-    [InlineData("http")]
     public async Task Start_OnAPortInUse_NamesThePortAndTheOption(string which)
     {
         using var taken = new TcpListener(IPAddress.Loopback, 0);
         taken.Start();
         var port = ((IPEndPoint)taken.LocalEndpoint).Port;
-        var start = which switch
-        {
-            "gossip" => new DaemonStart { GossipPort = port },
-            "torrent" => new DaemonStart { TorrentPort = port },
-            _ => new DaemonStart { HttpPort = port },
-        };
+        var start = which == "gossip" ? new DaemonStart { GossipPort = port } : new DaemonStart { TorrentPort = port };
         var result = await DaemonProcess.RunToEndAsync(_folder.At("state"), start);
         result.Failed(1, "setup", port.ToString(CultureInfo.InvariantCulture), $"--{which}-port");
+        Assert.Contains($"network.{which}-port = {port}", (await DiagnoseAsync()).Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Doctor_NamesTheLatestCause_UntilAStartSucceeds()
+    {
+        var (state, file) = (_folder.At("state"), _folder.At("other.toml"));
+        await using var daemon = await DaemonProcess.StartAsync(state);
+        await daemon.KillAsync();
+        await File.WriteAllTextAsync(file, "relay.rate = 'fast'\n");
+        Assert.Equal(2, (await DaemonProcess.RunToEndAsync(state, new DaemonStart { Config = file })).ExitCode);
+        var problem = await DiagnoseAsync();
+        Assert.Contains($"{file}:1: relay.rate", problem.Text, StringComparison.Ordinal);
+        Assert.EndsWith($"config check {file}", problem.Command, StringComparison.Ordinal);
+
+        var key = _folder.At("state", "node.key");
+        var pem = await File.ReadAllTextAsync(key);
+        await File.WriteAllTextAsync(key, "damaged");
+        (await DaemonProcess.RunToEndAsync(state)).Failed(1, "setup", key);
+        Assert.Contains(key, (await DiagnoseAsync()).Text, StringComparison.Ordinal);
+
+        await File.WriteAllTextAsync(key, pem);
+        await daemon.RestartAsync();
+        // A second daemon's failure is not this node's.
+        (await DaemonProcess.RunToEndAsync(state)).Failed(1, "setup", "already runs");
+        await daemon.KillAsync();
+        Assert.StartsWith("No daemon is running", (await DiagnoseAsync()).Text, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -66,5 +88,11 @@ public sealed class DaemonStartFailureTests : IDisposable
         var key = _folder.At("state", "node.key");
         File.SetUnixFileMode(key, (UnixFileMode)Convert.ToInt32("644", 8));
         (await DaemonProcess.RunToEndAsync(_folder.At("state"))).Failed(1, "setup", key, "chmod 600");
+    }
+
+    private async Task<ReportedProblem> DiagnoseAsync()
+    {
+        var doctor = await CommandLineUnderTest.RunAsync(["--state", _folder.At("state"), "--json", "doctor"]);
+        return Assert.Single(ReportedProblem.ReadAll(doctor.Json), problem => problem.Name == "daemon-down");
     }
 }

@@ -56,6 +56,7 @@ internal sealed partial class DaemonProcess : IAsyncDisposable
     private readonly ConcurrentQueue<string> _log = new();
     private DaemonStart _start;
     private Process _process;
+    private volatile bool _isReady;
 
     private DaemonProcess(string state, DaemonStart start)
     {
@@ -71,7 +72,7 @@ internal sealed partial class DaemonProcess : IAsyncDisposable
 
     public int TorrentPort { get; private set; }
 
-    /// <summary>Port of the local HTTP server.</summary>
+    /// <summary>Port of the local HTTP server; 0 if it was unavailable at startup.</summary>
     public int HttpPort { get; private set; }
 
     /// <summary>Raised for each line of output as it arrives, on the thread that reads it.</summary>
@@ -194,6 +195,7 @@ internal sealed partial class DaemonProcess : IAsyncDisposable
         process.OutputDataReceived += (_, line) => OnOutputLine(line.Data);
         process.ErrorDataReceived += (_, line) => OnOutputLine(line.Data);
         (GossipPort, TorrentPort, HttpPort) = (0, 0, 0);
+        _isReady = false;
         process.Start();
         process.BeginOutputReadLine();
         process.BeginErrorReadLine();
@@ -209,15 +211,16 @@ internal sealed partial class DaemonProcess : IAsyncDisposable
         if (PortsLine().Match(line) is not { Success: true } ports) return;
         int Port(int group) => int.Parse(ports.Groups[group].ValueSpan, CultureInfo.InvariantCulture);
         (GossipPort, TorrentPort) = (Port(1), Port(2));
-        HttpPort = Port(3);
+        HttpPort = ports.Groups[3].Success ? Port(3) : 0;
+        _isReady = true;
     }
 
     private async Task WaitUntilReadyAsync()
     {
         await Eventually.True(
-            () => HttpPort > 0 || _process.HasExited, _timeout, () =>
+            () => _isReady || _process.HasExited, _timeout, () =>
                 $"the daemon on {State} is not ready\n{LogTail}");
-        if (HttpPort > 0) return;
+        if (_isReady) return;
         await _process.WaitForExitAsync();
         Assert.Fail($"the daemon on {State} exited with {_process.ExitCode}\n{LogTail}");
     }
@@ -225,6 +228,6 @@ internal sealed partial class DaemonProcess : IAsyncDisposable
     [GeneratedRegex(@"^weightswarm \S+: node (\S+) in ")]
     private static partial Regex NodeLine();
 
-    [GeneratedRegex(@"gossip (\d+), torrent (\d+); http on 127\.0\.0\.1: (\d+)$")]
+    [GeneratedRegex(@"gossip (\d+), torrent (\d+); http on 127\.0\.0\.1: (?:(\d+)|unavailable)$")]
     private static partial Regex PortsLine();
 }

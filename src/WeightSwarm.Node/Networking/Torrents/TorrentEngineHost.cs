@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging.Abstractions;
+using WeightSwarm.Node.State.Settings;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Torrent;
@@ -50,7 +51,9 @@ public sealed partial class TorrentEngineHost : IAsyncDisposable
         }
         catch (TorrentEngineException e)
         {
-            throw new DaemonSetupException($"{e.Message.TrimEnd('.')}. The option for this port is --torrent-port", e);
+            // The engine's own advice, which follows the first sentence, names no setting.
+            var cause = e.Message.Split(". ")[0].TrimEnd('.');
+            throw new DaemonSetupException(cause, e) { PortSetting = SettingTable.TorrentPort.Name };
         }
     }
 

@@ -259,5 +259,9 @@ public static class DiagnosticKinds
         DonationNotMade = new("donation-not-made", Attention,
             "a configured folder is not donated yet",
             "a folder listed in the configuration cannot be donated yet",
-            "`weightswarm doctor` gives the reason; the daemon retries every five minutes");
+            "`weightswarm doctor` gives the reason; the daemon retries every five minutes"),
+        PortUnavailable = new("port-unavailable", Attention,
+            "an optional port is unavailable",
+            "a dashboard or the LAN endpoint cannot be served; the node works without it",
+            "`weightswarm doctor` gives the reason; the daemon retries every ten seconds");
 }

@@ -119,6 +119,23 @@ public sealed class DoctorTests
         Assert.Equal("not-enabled", Assert.Single(await check.CheckEnabledAsync()).Kind.Name);
     }
 
+    [Theory]
+    [InlineData("auto-restart", "The service has failed; last log line: weightswarm: the disk is full")]
+    [InlineData("start", "The service is activating but is not responding")]
+    public async Task ServiceThatWaitsToRetry_IsReportedAsFailed(string subState, string text)
+    {
+        using var machine = new FakeMachine();
+        Directory.CreateDirectory(machine.Root + "/etc/systemd/system");
+        File.WriteAllText(machine.Root + SystemdServiceUnit.Path, "");
+        machine.Results["systemctl is-active"] = new ExternalProgramResult(3, "activating");
+        machine.Results["systemctl show"] = new ExternalProgramResult(0, subState);
+        machine.Results["journalctl _SYSTEMD_UNIT="] = new ExternalProgramResult(0, "weightswarm: the disk is full");
+        var check = new SystemdServiceCheck(machine.Machine, StateFolder.SystemPath, CancellationToken.None);
+        var diagnostic =
+            await check.DiagnoseUnreachableAsync(new(ExitCode.DaemonUnreachable, ErrorCode.DaemonUnreachable, ""));
+        Assert.StartsWith(text, diagnostic.Text);
+    }
+
     private sealed class TempState : IDisposable
     {
         public string Path { get; } = Directory.CreateTempSubdirectory("weightswarm-doctor-").FullName;

@@ -16,7 +16,7 @@ public sealed class ControlServiceTests
 
     private readonly List<Rpc> _rpcs =
     [
-        .. new ServiceCollection().AddControl().AddWeb(new DaemonOptions { StateFolder = "" })
+        .. new ServiceCollection().AddControl().AddWeb()
             .Where(service => service.ServiceType == typeof(IControlHandler))
             .SelectMany(service => ((IControlHandler)service.ImplementationFactory!(new HollowServices())).Rpcs),
     ];

@@ -91,25 +91,30 @@ public sealed class DashboardCredentialsTests : IDisposable
         _credentials.SetPassword(Other);
         var file = _variables[SettingTable.DashboardPasswordFile.Variable] = _folder.At("secret");
         _settings.Reload();
-        var missing = Assert.Throws<DaemonSetupException>(_credentials.FollowPasswordFile);
-        Assert.Contains(file, missing.Message, StringComparison.Ordinal);
+        Assert.Contains(file, _credentials.FollowPasswordFile(), StringComparison.Ordinal);
         // Orchestrators mount secrets as symbolic links.
         File.WriteAllText(_folder.At("target"), $"\uFEFF{Password}\r\n");
         File.CreateSymbolicLink(file, _folder.At("target"));
-        _credentials.FollowPasswordFile();
+        Assert.Null(_credentials.FollowPasswordFile());
         Assert.True(_credentials.Password!.Matches(Password));
         Assert.Equal(
             "password-from-file", Assert.Throws<CommandException>(() => _credentials.SetPassword(Other)).Code.ToName());
 
         var session = SignIn();
-        _settings.Reload();
+        Assert.Null(Reload());
         Assert.True(IsAccepted(session));
         File.WriteAllText(file, Other);
-        _settings.Reload();
+        Assert.Null(Reload());
         Assert.False(IsAccepted(session));
         File.Delete(file);
-        _settings.Reload();
+        Assert.NotNull(Reload());
         Assert.Null(_credentials.Password);
+
+        string? Reload()
+        {
+            _settings.Reload();
+            return _credentials.FollowPasswordFile();
+        }
     }
 
     [Fact]
@@ -149,7 +154,7 @@ public sealed class DashboardCredentialsTests : IDisposable
         Assert.False(IsAccepted(SignIn(old)));
     }
 
-    private DashboardCredentials Load() => new(_state, _settings, NullLogger<DashboardCredentials>.Instance);
+    private DashboardCredentials Load() => new(_state, _settings);
 
     private Session SignIn(PasswordHash? password = null)
     {
