@@ -9,7 +9,7 @@ namespace WeightSwarm.Control.Settings;
 
 /// <summary>Handles <c>config show</c> and <c>config reload</c>.</summary>
 internal sealed class ConfigCommandHandler(
-    LiveSettings settings, BandwidthLimiter bandwidth, MonthlyTrafficCounter monthly,
+    LiveSettings settings, BandwidthLimiter bandwidth, MonthlyTrafficCounter monthly, SupersededLimitRemover superseded,
     DonationConfigApplier donations, IEnumerable<ISettingsListener> listeners) : IControlHandler
 {
     private static readonly SettingLocation _limits = new(SettingSource.Command, "weightswarm limits set");
@@ -19,7 +19,11 @@ internal sealed class ConfigCommandHandler(
 
     public async Task<SettingsReply> ReloadAsync(CancellationToken cancellation)
     {
-        if (settings.Reload()) await bandwidth.ApplyAsync(cancellation);
+        if (settings.Reload())
+        {
+            await superseded.RemoveAsync(cancellation);
+            await bandwidth.ApplyAsync(cancellation);
+        }
         foreach (var listener in listeners) await listener.ApplySettingsAsync();
         return Show();
     }

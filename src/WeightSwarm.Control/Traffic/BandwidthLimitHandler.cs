@@ -10,8 +10,8 @@ namespace WeightSwarm.Control.Traffic;
 
 /// <summary>Handles <c>limits</c>, <c>limits set</c> and <c>limits clear</c>.</summary>
 public sealed class BandwidthLimitHandler(
-    Clock clock, BandwidthLimiter bandwidth, MonthlyTrafficCounter monthly, PauseConditionMonitor pauseMonitor)
-    : IControlHandler, IStatusSource
+    Clock clock, BandwidthLimiter bandwidth, MonthlyTrafficCounter monthly, PauseConditionMonitor pauseMonitor,
+    SupersededLimitRemover superseded) : IControlHandler, IStatusSource
 {
     private const ulong MinRate = SettingValueType.MinRate;
 
@@ -37,10 +37,14 @@ public sealed class BandwidthLimitHandler(
             [.. request.When.Select(ParseWindow).Distinct()],
             request.HasUp ? ValidateRate(request.Up, "up") : null,
             request.HasDown ? ValidateRate(request.Down, "down") : null);
+        // An earlier `config set` that is still pending must not undo this command.
+        await superseded.RemoveAsync(cancellation);
         var schedule = hasRate ? bandwidth.CliRules.With(rule) : bandwidth.CliRules;
         if (schedule.Rules.Length > MaxRules)
             throw CommandException.Usage(
-                ErrorCode.TooManyRules, $"there are already {MaxRules} rules: remove some with `limits clear`");
+                ErrorCode.TooManyRules,
+                $"there are already {MaxRules} rules: list them with `weightswarm limits`, and remove one with " +
+                "`weightswarm limits clear --when TIMES`");
         if (request.HasMonthly) monthly.SetCliCap((long)request.Monthly);
         return await ApplyAsync(schedule, cancellation);
     }

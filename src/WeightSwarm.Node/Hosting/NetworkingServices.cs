@@ -45,6 +45,7 @@ internal static class NetworkingServices
         .AddSingleton<TorrentEngineHost>()
         .AddSingleton<BandwidthLimiter>()
         .AddSingleton<MonthlyTrafficCounter>()
+        .AddHosted<SupersededLimitRemover>(StartupOrder.Limits)
         .AddSingleton<TrafficMeter>();
 
     private static IServiceCollection AddTunnels(this IServiceCollection services) => services

@@ -22,7 +22,7 @@ internal static class ConfigCommand
     {
         var command = new Command("config", "Show or change the settings")
         {
-            CreateShow(commandLine), CreateCheck(commandLine),
+            CreateShow(commandLine), CreateGet(commandLine), CreateCheck(commandLine),
             ConfigSetCommand.Create(commandLine, isUnset: false), ConfigSetCommand.Create(commandLine, isUnset: true),
             commandLine.Bind(new Command("reload", "Reload the daemon's configuration"), ReloadAsync),
             commandLine.Bind(
@@ -38,11 +38,39 @@ internal static class ConfigCommand
     /// </summary>
     private static async Task<ExitCode> ShowAsync(string? file, CliSession session)
     {
-        using var daemon = file is null ? await ConnectAsync(session, mayBeDenied: false) : null;
-        var reply = daemon is null ? SettingMapper.Map(ReadSettings(file, session))
-            : await daemon.Client.ShowSettingsAsync(new ShowSettingsRequest(), daemon.Unary());
-        SettingsReport.Print(session, reply, isRunning: daemon is not null);
+        var (reply, isRunning) = await LoadAsync(file, session);
+        SettingsReport.Print(session, reply, isRunning);
         return ExitCode.Ok;
+    }
+
+    /// <summary>Prints one setting as <see cref="ShowAsync"/> finds it: its value only, or nothing if unset.</summary>
+    private static async Task<ExitCode> GetAsync(Setting setting, string? file, CliSession session)
+    {
+        var (reply, isRunning) = await LoadAsync(file, session);
+        if (!isRunning && reply.Faults.Count > 0)
+            throw new CliException(ExitCode.Usage, ErrorCode.Configuration, "the configuration has errors")
+            {
+                Details = [.. reply.Faults.Select(SettingsReport.FormatFault)],
+            };
+        var found = reply.Settings.Where(info => info.Name == setting.Name).ToList();
+        reply.Settings.Clear();
+        reply.Settings.AddRange(found);
+        session.Print(new ConfigOutput { Settings = reply, Running = isRunning }, text =>
+        {
+            foreach (var info in found.Where(info => info.Value.Length > 0)) text.Unwrapped(info.Value);
+        });
+        foreach (var info in found.Where(info => info.Restart is not null || info.Problem.Length > 0))
+            session.PrintHint($"From {SettingsReport.FormatSource(info)}");
+        if (!isRunning && file is null && SupersededLimits.Settings.Contains(setting))
+            session.PrintHint("No daemon is running, so a later value from `weightswarm limits set` is not shown.");
+        return ExitCode.Ok;
+    }
+
+    private static async Task<(SettingsReply Reply, bool IsRunning)> LoadAsync(string? file, CliSession session)
+    {
+        using var daemon = file is null ? await ConnectAsync(session, mayBeDenied: false) : null;
+        if (daemon is null) return (SettingMapper.Map(ReadSettings(file, session)), false);
+        return (await daemon.Client.ShowSettingsAsync(new ShowSettingsRequest(), daemon.Unary()), true);
     }
 
     /// <summary>Reports errors in the configuration file, and whether the running daemon has loaded it.</summary>
@@ -96,6 +124,28 @@ internal static class ConfigCommand
         {
             return null;
         }
+    }
+
+    /// <exception cref="CliException">There is no setting with this name.</exception>
+    public static Setting FindSetting(string name) =>
+        SettingTable.All.FirstOrDefault(setting => setting.Name == name) ?? throw CliException.Usage(
+            name is "name" or "node.name"
+                ? "a node's name is not in the file: `weightswarm labels` shows it, and " +
+                    "`weightswarm labels set --name NAME` changes it"
+                : $"there is no setting '{name}'; {SettingNameSuggester.Suggest(name, isCommand: true)}");
+
+    private static Command CreateGet(CommandLine commandLine)
+    {
+        var name = new Argument<string?>("SETTING")
+        {
+            Description = "A name that 'weightswarm config' lists (default: list them all)",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        var file = CreateFileOption();
+        var command = new Command("get", "Print the value of a setting") { name, file };
+        return commandLine.Bind(command, (parsed, session) => parsed.GetValue(name) is { } given
+            ? GetAsync(FindSetting(given), parsed.GetValue(file), session)
+            : ShowAsync(parsed.GetValue(file), session));
     }
 
     private static Command CreateShow(CommandLine commandLine)

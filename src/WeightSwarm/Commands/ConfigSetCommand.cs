@@ -32,7 +32,7 @@ internal static class ConfigSetCommand
             : new Command("set", "Change a setting in the configuration file") { name, values, add, file };
         return commandLine.Bind(command, (parsed, session) =>
         {
-            var (setting, isAdd) = (Find(parsed.GetRequiredValue(name)), parsed.GetValue(add));
+            var (setting, isAdd) = (FindSingle(parsed.GetRequiredValue(name)), parsed.GetValue(add));
             List<string> given = [.. (parsed.GetValue(values) ?? []).Select(
                 value => value == "-" ? session.Terminal.In.ReadLine()?.Trim() ?? "" : value)];
             if (!setting.IsList && (isAdd || isUnset && given.Count > 0))
@@ -45,8 +45,8 @@ internal static class ConfigSetCommand
     }
 
     /// <summary>
-    /// Writes a change and has the daemon, if any, load it. A change that the daemon cannot use is undone, because it
-    /// would also prevent the next start.
+    /// Writes a change and has the daemon, if any, load it. A change that the daemon cannot use is undone, so that a
+    /// typing error does not replace a value that works.
     /// </summary>
     public static async Task<SettingsReply?> ApplyAsync(
         ConfigFileEdit edit, DaemonConnection? daemon, CliSession session)
@@ -56,7 +56,7 @@ internal static class ConfigSetCommand
         var problem = reply is null ? ""
             : reply.Faults.Count > 0 ? SettingsReport.FormatFault(reply.Faults[0])
             : edit.IsChange && !reply.HasFile ? $"the daemon cannot see {reply.File}; run the command in its container"
-            : reply.Settings.FirstOrDefault(info => info.Name == edit.Setting.Name)?.Problem;
+            : reply.Settings.FirstOrDefault(info => info.Name == edit.Setting.Name && info.Source == "file")?.Problem;
         if (problem is { Length: > 0 })
         {
             edit.Undo();
@@ -78,12 +78,8 @@ internal static class ConfigSetCommand
                 "the daemon runs as another user and reports an unusual configuration file. Run the command as that " +
                 $"user, or confirm the file by setting {DaemonConfigSources.FileVariable}={ShellQuoting.Quote(file)}");
 
-    private static Setting Find(string name) => SettingTable.All.FirstOrDefault(setting => setting.Name == name) switch
+    private static Setting FindSingle(string name) => ConfigCommand.FindSetting(name) switch
     {
-        null when name is "name" or "node.name" =>
-            throw CliException.Usage("a node's name is not in the file: run `weightswarm labels set --name NAME`"),
-        null => throw CliException.Usage(
-            $"there is no setting '{name}'; {SettingNameSuggester.Suggest(name, isCommand: true)}"),
         { IsRepeated: true, Section: var section } => throw CliException.Usage(
             $"{name} can appear several times in the file: use " +
             (section == SettingTable.DonationSize.Section ? "`weightswarm donate`" : "`weightswarm limits set`")),
@@ -99,6 +95,8 @@ internal static class ConfigSetCommand
         var path = file is null && used is not null ? Trust(used, daemon!, session) : sources.File;
         using var edit = ConfigFileEdit.Prepare(path, setting, change);
         var running = await ApplyAsync(edit, path == used ? daemon : null, session);
+        if (SupersededLimits.Settings.Contains(setting) && (daemon is null || running is not null))
+            running = await SupersedeLimitAsync(setting, path, running, daemon, session);
         var reply = running ?? SettingMapper.Map(NodeSettings.Read(sources));
         return session.Print(new ConfigOutput { Settings = reply, Running = running is not null }, text =>
         {
@@ -106,10 +104,12 @@ internal static class ConfigSetCommand
             text.Line($"{(edit.IsChange ? "Changed" : "No change to")} {setting.Name} in {path}.");
             text.Line(reply.Settings.FirstOrDefault(info => info.Name == setting.Name) switch
             {
-                { Source: "command" } info => $"A value from `{info.Place}` overrides the file. To remove the limits " +
-                    "that commands have set: `weightswarm limits clear`",
+                { Source: "command" } =>
+                    $"A value from `weightswarm limits set` still overrides the file. {DescribeOverride(setting)}",
                 { Source: "flag" or "environment" } info =>
                     $"{info.Place} overrides the file until the daemon is started without it.",
+                _ when reply.Faults is [var fault, ..] =>
+                    $"The daemon will not start until you also correct {SettingsReport.FormatFault(fault)}",
                 _ when running is null => "The setting takes effect when a daemon starts with this file.",
                 { Restart: null } => "The daemon has loaded the file.",
                 _ when session.DaemonFolder == StateFolder.SystemPath =>
@@ -117,5 +117,43 @@ internal static class ConfigSetCommand
                 _ => "The setting takes effect after you restart the daemon.",
             });
         });
+    }
+
+    /// <summary>
+    /// Ends the value that an earlier <c>limits set</c> gave a setting: at once if the daemon is running, and otherwise
+    /// when it starts. Returns the running daemon's new settings.
+    /// </summary>
+    private static async Task<SettingsReply?> SupersedeLimitAsync(
+        Setting setting, string file, SettingsReply? running, DaemonConnection? daemon, CliSession session)
+    {
+        if (running is not null && !IsOverridden(running)) return running;
+        try
+        {
+            SupersededLimits.Add(session.DaemonFolder, setting, file);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            if (running is null)
+                session.PrintMessage(
+                    $"cannot write to {session.DaemonFolder}, so any value from `weightswarm limits set` still " +
+                    $"overrides the file. {DescribeOverride(setting)}");
+            return running;
+        }
+        if (daemon is null) return null;
+        var reply = await daemon.Client.ReloadSettingsAsync(new(), daemon.Unary());
+        // An older daemon ignores the list, which would take effect unexpectedly after an upgrade.
+        if (IsOverridden(reply)) SupersededLimits.Delete(session.DaemonFolder);
+        else session.PrintHint($"This replaces the value that `weightswarm limits set` gave {setting.Name}.");
+        return reply;
+
+        bool IsOverridden(SettingsReply settings) =>
+            settings.Settings.Any(info => info.Name == setting.Name && info.Source == "command");
+    }
+
+    private static string DescribeOverride(Setting setting)
+    {
+        var option = setting == SettingTable.Upload ? "--up RATE"
+            : setting == SettingTable.Download ? "--down RATE" : "--monthly SIZE";
+        return $"To change that value: `weightswarm limits set {option}`";
     }
 }

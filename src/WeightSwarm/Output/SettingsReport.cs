@@ -84,7 +84,7 @@ internal static class SettingsReport
     private static string FormatFile(SettingsReply reply) => reply.HasFile ? reply.File
         : reply.File.Length == 0 ? "none" : $"{reply.File} (does not exist)";
 
-    private static string FormatSource(SettingInfo setting) => setting switch
+    public static string FormatSource(SettingInfo setting) => setting switch
     {
         { Problem.Length: > 0 } => $"{setting.Place}; not applied yet: {setting.Problem}",
         { Restart: { } restart } =>

@@ -54,6 +54,56 @@ public sealed class ConfigurationTests : IDisposable
             FindSetting(await daemon.AskAsync("config"), "limits.upload").GetProperty("source").GetString());
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task LimitsSetAndConfigSet_TheLaterTakesEffect_AndChangesNoOtherLimit(bool isRunning)
+    {
+        var file = _work.At("weightswarm.toml");
+        await File.WriteAllTextAsync(file, "");
+        await using var daemon = await DaemonProcess.StartAsync(_work.At("state"), new DaemonStart { Config = file });
+        await daemon.AskAsync("limits", "set", "--up", "1MB", "--down", "2MB", "--monthly", "3GB");
+
+        await ConfigureAsync(file, "set", "limits.upload", "5MB");
+        Assert.Equal((5_000_000, 2_000_000, "3.0 GB"), await GetLimitsAsync());
+
+        // Another file's setting is not this daemon's.
+        await daemon.AskAsync("limits", "set", "--up", "4MB");
+        await ConfigureAsync(_work.At("other.toml"), "set", "limits.upload", "6MB");
+        Assert.Equal((4_000_000, 2_000_000, "3.0 GB"), await GetLimitsAsync());
+
+        // Neither of these commands changes the file.
+        await ConfigureAsync(file, "set", "limits.upload", "5MB");
+        await ConfigureAsync(file, "unset", "limits.download");
+        Assert.Equal((5_000_000, 0, "3.0 GB"), await GetLimitsAsync());
+
+        await daemon.AskAsync("limits", "set", "--up", "7MB");
+        await ConfigureAsync(file, "set", "limits.monthly", "8GB");
+        await daemon.KillAsync();
+        await daemon.RestartAsync();
+        Assert.Equal((7_000_000, 0, "8GB"), await GetLimitsAsync());
+
+        await daemon.AskAsync("limits", "set", "--monthly", "9GB");
+        await ConfigureAsync(file, "set", "limits.monthly", "unlimited");
+        Assert.Equal((7_000_000, 0, "unlimited"), await GetLimitsAsync());
+
+        async Task ConfigureAsync(string path, params string[] words)
+        {
+            if (!isRunning) await daemon.KillAsync();
+            await daemon.AskAsync(["config", .. words, "--config", path]);
+            if (!isRunning) await daemon.RestartAsync();
+        }
+
+        async Task<(long Up, long Down, string? Cap)> GetLimitsAsync()
+        {
+            var rates = (await daemon.AskAsync("limits")).GetProperty("in_force");
+            return (
+                rates.GetProperty("up_bytes_per_second").GetInt64(),
+                rates.GetProperty("down_bytes_per_second").GetInt64(),
+                FindSetting(await daemon.AskAsync("config"), "limits.monthly").GetProperty("value").GetString());
+        }
+    }
+
     [Fact]
     public async Task ConfiguredDonation_FollowsTheFile_UntilACommandOverridesIt()
     {

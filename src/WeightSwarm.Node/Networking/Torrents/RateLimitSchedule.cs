@@ -36,6 +36,11 @@ public sealed class RateLimitSchedule(IEnumerable<RateLimitRule> rules)
         return new RateLimitSchedule(Rules.SetItem(at, merged));
     }
 
+    /// <summary>Returns a copy of the schedule whose default rule does not set the selected rates.</summary>
+    internal RateLimitSchedule WithoutDefault(bool up, bool down) => new(Rules
+        .Select(r => r.Windows.IsEmpty ? r with { Up = up ? null : r.Up, Down = down ? null : r.Down } : r)
+        .Where(r => r.Up is not null || r.Down is not null));
+
     /// <summary>Returns the rates in force at a moment in a time zone, and when they next change.</summary>
     internal EffectiveRateLimits Evaluate(DateTimeOffset now, TimeZoneInfo zone)
     {

@@ -39,7 +39,8 @@ public sealed class ConfigFileEdit : IDisposable
     public bool ClosesFile { get; private set; }
 
     /// <summary>Checks a change, which maps the values in the file to the new ones. None remove the setting.</summary>
-    /// <exception cref="CommandException">The file is not writable, or would have an error.</exception>
+    /// <exception cref="CommandException">The file is not writable, or would have errors and no fewer than
+    /// now.</exception>
     public static ConfigFileEdit Prepare(
         string path, Setting setting, Func<IReadOnlyList<string>, IEnumerable<string>> change)
     {
@@ -93,7 +94,9 @@ public sealed class ConfigFileEdit : IDisposable
         var byteOrderMark = text.StartsWith('\uFEFF') ? 1 : 0;
         var draft = TomlEditor.Apply(text[byteOrderMark..], Setting, values);
         var settings = new NodeSettings(DaemonConfigSources.Empty with { File = _path }, draft);
-        Reject(settings.Errors.Select(error => $"{error}"));
+        // A file with several errors can be repaired one setting at a time.
+        if (settings.Errors.Count >= NodeSettings.Read(settings.Input).Errors.Count)
+            Reject(settings.Errors.Select(error => $"{error}"));
         (_before, _after) = (file.Exists ? text : null, text[..byteOrderMark] + draft);
         ClosesFile = IsChange && settings.GetValue(Setting).IsSecret && SecretFiles.IsOpen(_path);
     }

@@ -165,7 +165,7 @@ public static class SettingTable
 
     /// <summary>The most traffic in a calendar month, in bytes.</summary>
     public static Setting MonthlyTraffic { get; } = new(
-        "limits.monthly", SettingValueType.Size, "",
+        "limits.monthly", SettingValueType.SizeCap, "",
         "Maximum traffic per calendar month, upload and download together, for seeding, relaying and downloads; " +
         "unlimited if not set")
     {

@@ -79,6 +79,11 @@ public sealed record SettingValueType(string Name, string Placeholder, string Re
         "a size", "SIZE", "a number with a unit, such as 500GB or 1.5TB",
         text => ByteSize.TryParse(text, out var bytes) && bytes > 0 && char.IsLetter(text.Trim()[^1]) ? bytes : null);
 
+    /// <summary>The setting type for a cap on a size: a long, in bytes; 0 means unlimited.</summary>
+    public static SettingValueType SizeCap { get; } = new(
+        Size.Name, Size.Placeholder, $"{Size.Remedy}, or unlimited",
+        text => text.Trim().Equals("unlimited", StringComparison.OrdinalIgnoreCase) ? 0L : Size.Read(text));
+
     /// <summary>The setting type for a folder: an absolute path, as a string.</summary>
     public static SettingValueType Folder { get; } = new(
         "an absolute path", "PATH", "a path that starts with /, such as /mnt/disk2/weightswarm",

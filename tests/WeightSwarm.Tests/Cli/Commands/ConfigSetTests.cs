@@ -66,6 +66,31 @@ public sealed class ConfigSetTests : IDisposable
     }
 
     [Fact]
+    public async Task FileWithTwoErrors_CanBeRepairedOneSettingAtATime()
+    {
+        await File.WriteAllTextAsync(FilePath, "[network]\ngossip-port = -1\nhttp-port = -2\n");
+        Assert.Equal(2, (await RunAsync("set relay.enabled false")).Code);
+        Assert.Contains("network.http-port", (await RunAsync("unset network.gossip-port")).Out);
+        Assert.Equal(0, (await RunAsync("set network.http-port 7000")).Code);
+        Assert.Equal("[network]\nhttp-port = 7000\n", await File.ReadAllTextAsync(FilePath));
+    }
+
+    [Theory]
+    [InlineData("relay.rate = '5 MB/s'", "relay.rate", 0, "5 MB/s\n")]
+    [InlineData("", "network.gossip-port", 0, "6890\n")]
+    [InlineData("", "network.lan-port", 0, "")]
+    [InlineData("[[donations]]\nsize = '1GB'\n[[donations]]\nsize = '2GB'\npath = '/b'", "donations.size", 0,
+        "1GB\n2GB\n")]
+    [InlineData("", "relay.rat", 2, "")]
+    [InlineData("relay.rate = 'fast'", "relay.rate", 2, "")]
+    public async Task Get_PrintsOnlyTheValue(string file, string setting, int code, string value)
+    {
+        await File.WriteAllTextAsync(FilePath, file);
+        var result = await RunAsync($"get {setting}");
+        Assert.Equal((code, value), (result.Code, result.Out));
+    }
+
+    [Fact]
     public async Task LinkAndMode_AreKept_ExceptThatASecretClosesTheFile()
     {
         var target = Path.Combine(_folder, "target");
