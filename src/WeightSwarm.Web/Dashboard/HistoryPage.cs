@@ -23,20 +23,22 @@ internal sealed class HistoryPage(HistoryHandler history, HistoryRecorder record
         var request = new HistoryRequest { Model = model, Kind = kind };
         request.MaxPerKind = kind.Length > 0 ? MaxFiltered : MaxPerKind;
         var reply = await history.ListAsync(request, context.RequestAborted);
-        var now = clock.Time.GetLocalNow();
+        var (now, zone) = (clock.Time.GetUtcNow(), clock.Time.LocalTimeZone);
+        var offset = ReplicaCountHistorySection.FormatOffset(clock.Time.GetLocalNow());
         var main = Html.Of($"""
             <link rel="stylesheet" href="{DashboardAssets.GetUrl("model.css")}">
             <h1 class="title">History</h1>
-            <div class="charts">{RenderPeriod(store, recorder.Total, "hour", 24, now)}
-            {RenderPeriod(store, recorder.Total, "day", 30, now)}</div>
-            {RenderEvents(request, reply, now)}
+            <p class="small">Times are in this node's time zone, {zone.Id} (now {offset}).</p>
+            <div class="charts">{RenderPeriod(store, recorder.Total, "hour", 24, now, zone)}
+            {RenderPeriod(store, recorder.Total, "day", 30, now, zone)}</div>
+            {RenderEvents(request, reply, zone)}
             """);
         return new DashboardPage("History", main) { RefreshSeconds = 60 };
     });
 
     /// <summary>Charts the last <c>count</c> hours or days. Those in which the daemon never ran are gaps.</summary>
     internal static Html RenderPeriod(
-        NodeStore store, (int Copies, int Target) total, string unit, int count, DateTimeOffset now)
+        NodeStore store, (int Copies, int Target) total, string unit, int count, DateTimeOffset now, TimeZoneInfo zone)
     {
         var (hours, last) = (unit == "day" ? 24 : 1, now.ToUnixTimeMilliseconds() / HourMs);
         var (first, start) = (last + 1 - count * hours, $"{count} {unit}s ago");
@@ -58,16 +60,16 @@ internal sealed class HistoryPage(HistoryHandler history, HistoryRecorder record
                 traffic.RenderLine("line", ToSteps(row => row.Up)),
                 traffic.RenderLine("received", ToSteps(row => row.Down)))}
             {StepChart.Render(
-                $"Fewest copies per {unit}, all models: {total.Copies} of {total.Target} now; the lowest count was "
-                    + $"{rows.Min(row => row.Copies) ?? total.Copies}.",
-                $"{copies.Max}", start, "dotted: current target",
+                $"{DescribeShortfall(total)} The chart adds up the copies of all models: the sum is {total.Copies} "
+                    + $"now, and its lowest value was {rows.Min(row => row.Copies) ?? total.Copies}.",
+                $"{copies.Max}", start, "dotted: sum of the targets",
                 copies.RenderLine("wanted", [new(0, count, total.Target)]),
                 copies.RenderLine("line", ToSteps(row => row.Copies)))}
             <p class="small">A gap means that this node was off, asleep or not yet recording.</p>
             <details id="{unit}-values"><summary>Values by {unit}</summary>
             <table><thead><tr><th scope="col">From</th><th scope="col">Sent</th><th scope="col">Received</th>
-            <th scope="col">Copies</th></tr></thead><tbody>{Html.Each(rows, row => Html.Of($"""
-                <tr><td>{ReplicaCountHistorySection.FormatTime((first + row.Step * hours) * HourMs, now)}</td>
+            <th scope="col">Copies of all models</th></tr></thead><tbody>{Html.Each(rows, row => Html.Of($"""
+                <tr><td>{FormatTime((first + row.Step * hours) * HourMs, zone)}</td>
                 <td>{ByteSize.FormatCompact(row.Up)}</td><td>{ByteSize.FormatCompact(row.Down)}</td>
                 <td>{$"{row.Copies}"}</td></tr>
                 """))}</tbody></table></details>
@@ -77,7 +79,17 @@ internal sealed class HistoryPage(HistoryHandler history, HistoryRecorder record
             .Select(row => new ChartStep(row.Step, row.Step + 1, value(row)!.Value))];
     }
 
-    private static Html RenderEvents(HistoryRequest request, HistoryReply reply, DateTimeOffset now) =>
+    // The sum leaves out copies above a model's target, so it reaches the targets' sum only if every model does.
+    private static string DescribeShortfall((int Copies, int Target) total) =>
+        total.Target == 0 ? "The catalogue has no models."
+        : total.Copies >= total.Target ? "Every model has its target number of copies."
+        : $"The models need {Plural.Format(total.Target - total.Copies, "more copy", "more copies")} in total.";
+
+    // The offset is that of the time itself, which differs from today's across a daylight saving change.
+    private static string FormatTime(long unixMs, TimeZoneInfo zone) => ReplicaCountHistorySection.FormatTime(
+        unixMs, TimeZoneInfo.ConvertTime(DateTimeOffset.FromUnixTimeMilliseconds(unixMs), zone));
+
+    private static Html RenderEvents(HistoryRequest request, HistoryReply reply, TimeZoneInfo zone) =>
         Html.Card("events", "Events", "events", $"""
         <form class="search" method="get" action="/history#events" role="search">
         <input type="search" name="model" value="{request.Model}" aria-label="Model" placeholder="Model">
@@ -90,7 +102,7 @@ internal sealed class HistoryPage(HistoryHandler history, HistoryRecorder record
         {(reply.Events.Count == 0 ? Html.Of($"<p>No events.</p>") : Html.Of($"""
             <table><thead><tr><th scope="col">When</th><th scope="col">Event</th><th scope="col">Details</th></tr>
             </thead><tbody>{Html.Each(reply.Events.Reverse(), item => Html.Of($"""
-                <tr><td>{ReplicaCountHistorySection.FormatTime((long)item.AtMs, now)}</td><td>{item.Kind}</td>
+                <tr><td>{FormatTime((long)item.AtMs, zone)}</td><td>{item.Kind}</td>
                 <td><b><bdi>{HistoryFormatter.FormatSubject(item)}</bdi></b> {HistoryFormatter.FormatDetails(item)}</td>
                 </tr>
                 """))}</tbody></table>

@@ -63,6 +63,8 @@ internal static class HistoryCommand
                 item.Kind, HistoryFormatter.FormatSubject(item), HistoryFormatter.FormatDetails(item));
         if (reply.Events.Count == 0) text.Line("No events.");
         else text.Table(table);
+        if (reply.Events.Count > 0 && text.IsTerminal)
+            text.Line($"Times are in this machine's time zone ({text.Clock.LocalTimeZone.Id}).");
         if (reply.Omitted > 0) text.Line($"(the latest of each kind; --wide shows {reply.Omitted} more)");
     }
 }

@@ -42,7 +42,8 @@ internal static class ReplicaCountHistorySection
                 chart.RenderLine("wanted", [new(first, nowMs, target)]),
                 chart.RenderLine("line", [.. steps, new(nowMs, nowMs, copies)]))}
             <details id="changes"><summary>All changes</summary>
-            <table><thead><tr><th scope="col">Since</th><th scope="col">Copies</th></tr></thead><tbody>{Html.Each(
+            <table><thead><tr><th scope="col">Since ({FormatOffset(now)})</th><th scope="col">Copies</th></tr></thead>
+            <tbody>{Html.Each(
                 past.Reverse().Take(MaxRows),
                 row => Html.Of(
                     $"<tr><td>{FormatTime(row.SinceMs, now)}</td><td>{row.Copies}</td></tr>"))}</tbody></table>
@@ -59,6 +60,9 @@ internal static class ReplicaCountHistorySection
 
     public static string FormatTime(long unixMs, DateTimeOffset now) =>
         ToLocalTime(unixMs, now).ToString("d MMM yyyy, HH:mm", CultureInfo.InvariantCulture);
+
+    /// <summary>Formats a time's offset, such as "UTC+01:00".</summary>
+    public static string FormatOffset(DateTimeOffset time) => time.ToString("'UTC'zzz", CultureInfo.InvariantCulture);
 
     private static DateTimeOffset ToLocalTime(long unixMs, DateTimeOffset now) =>
         DateTimeOffset.FromUnixTimeMilliseconds(unixMs).ToOffset(now.Offset);

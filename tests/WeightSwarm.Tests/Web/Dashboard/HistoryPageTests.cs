@@ -23,9 +23,29 @@ public sealed class HistoryPageTests
         }
 
         using var store = NodeStore.Open(folder.Root, time);
-        var page = HistoryPage.RenderPeriod(store, (6, 9), unit, count, time.GetUtcNow()).ToString();
+        var page = HistoryPage.RenderPeriod(store, (6, 9), unit, count, time.GetUtcNow(), TimeZoneInfo.Utc)
+            .ToString();
         Assert.Contains("12 MB sent", page, StringComparison.Ordinal);
-        Assert.Contains("6 of 9 now; the lowest count was 1.", page, StringComparison.Ordinal);
+        Assert.Contains("need 3 more copies in total", page, StringComparison.Ordinal);
+        Assert.Contains("the sum is 6 now, and its lowest value was 1.", page, StringComparison.Ordinal);
         Assert.Equal([2, 2], page.Split("class=\"line\" d=\"")[1..].Select(d => d.Split('"')[0].Count(c => c == 'M')));
+    }
+
+    [Fact]
+    public void Chart_SaysThatCopiesAreSummed_AndUsesTheOffsetOfEachTime()
+    {
+        using var folder = new TempFolder();
+        // Berlin changes from UTC+1 to UTC+2 an hour later.
+        var time = new ManualTime(new DateTimeOffset(2027, 3, 28, 0, 0, 0, TimeSpan.Zero).ToUnixTimeMilliseconds());
+        using var store = NodeStore.Open(folder.Root, time);
+        store.TrafficHistory.Add(up: 1, down: 0);
+        store.TrafficHistory.Save();
+        var berlin = TimeZoneInfo.FindSystemTimeZoneById("Europe/Berlin");
+
+        var page = $"{HistoryPage.RenderPeriod(store, (8, 8), "hour", 24, time.GetUtcNow().AddHours(5), berlin)}";
+
+        Assert.DoesNotContain("8 of 8", page, StringComparison.Ordinal);
+        Assert.Contains("Every model has its target number of copies.", page, StringComparison.Ordinal);
+        Assert.Contains("28 Mar 2027, 01:00", page, StringComparison.Ordinal);
     }
 }
