@@ -66,18 +66,21 @@ internal static class AdoptLocalModelsCommand
         var rows = DiscoveredModelRow.Sort(
             selection.Models.Zip(survey.Models, (model, found) => new DiscoveredModelRow(model, found)));
         if (options.Scan || rows.IsEmpty) return DiscoveredModelsReport.Print(session, search, rows);
-        var skipped = rows.RemoveAll(
+        foreach (var (store, problem) in search.Stores.Where(searched => searched.Problem.Length > 0))
+            session.PrintHint($"{store.Path} cannot be read ({problem}): try again with sudo");
+        var skipped = new SkippedModelList(session);
+        var isIncomplete = SkipUnshareable(rows, isNamed: options.Models.Length > 0, skipped, session);
+        var closed = rows.RemoveAll(
             row => !row.CanBeShared || row.PrivateReason.Length == 0 || selection.IsNamed(row.Model));
-        foreach (var row in skipped) session.PrintHint(row.SkipNotice);
+        foreach (var row in closed) skipped.Add(row, row.PrivateReason, row.SkipNotice);
         var granter = new FolderAccessGranter(session, machine, options.Yes);
         var (wanted, skipCode) = SelectModels(
-            rows.RemoveRange(skipped), options, survey.PrivateNetwork, granter.CanOffer, session);
-        if (options.Models.Length > 0 && ExplainSkipped(session, rows.Where(row => !row.CanBeShared)))
-            skipCode = ExitCode.VerificationFailed;
+            rows.RemoveRange(closed), options, survey.PrivateNetwork, granter.CanOffer, skipped, session);
+        if (isIncomplete && options.Models.Length > 0) skipCode = ExitCode.VerificationFailed;
         if (wanted.IsEmpty && skipCode == ExitCode.Ok) session.PrintMessage("no new models were shared");
         if (granter.CanOffer) await granter.OfferReadAccessAsync(ListUnreadable(wanted));
         var (results, code) = await AdoptAsync(daemon!, wanted, options, session);
-        AddedModelsReport.PrintAdopted(session, results, skipped);
+        AddedModelsReport.PrintAdopted(session, results, skipped.Models);
         return code == ExitCode.Ok ? skipCode : code;
     }
 
@@ -128,7 +131,7 @@ internal static class AdoptLocalModelsCommand
     /// given.</exception>
     private static (ImmutableArray<DiscoveredModelRow> Rows, ExitCode Code) SelectModels(
         ImmutableArray<DiscoveredModelRow> rows, Options options, bool isPrivateNetwork, bool canGrant,
-        CliSession session)
+        SkippedModelList skipped, CliSession session)
     {
         var isNamed = options.Models.Length > 0;
         var shouldAsk = session.CanAsk && !options.Yes;
@@ -140,13 +143,16 @@ internal static class AdoptLocalModelsCommand
         // The user confirms a guessed name by typing it, or by answering the prompt.
         var guessed = rows.RemoveAll(row => shouldAsk || !row.IsNameUnconfirmed
             || options.Models.Any(text => text.Contains('/') && !Path.Exists(text) && row.Model.Matches(text)));
-        foreach (var (model, _) in guessed)
-            session.PrintHint(GuessedNameMessages.Reject(model.Name, model.Revision, model.Path));
+        foreach (var row in guessed)
+            skipped.Add(
+                row, "has a name that is only guessed from its path",
+                GuessedNameMessages.Reject(row.Model.Name, row.Model.Revision, row.Model.Path));
         rows = rows.RemoveRange(guessed);
         // In a script, the daemon's errors report what prevents sharing a named model.
         if (isNamed && !shouldAsk) return (rows, guessed.IsEmpty ? ExitCode.Ok : ExitCode.Usage);
         var unknown = rows.Where(row => row.HasNoName || row.HasNoLicence && options.Licence.Length == 0).ToList();
-        foreach (var row in unknown) session.PrintHint(row.UnknownNotice);
+        foreach (var row in unknown)
+            skipped.Add(row, row.HasNoName ? "has no known name" : "has no known licence", row.UnknownNotice);
         rows = rows.RemoveRange(unknown);
         if (!shouldAsk) return (rows, ExitCode.Ok);
         var unreadable = rows.Where(row => row.Status.Unreadable.Length > 0 && !canGrant).ToList();
@@ -186,16 +192,15 @@ internal static class AdoptLocalModelsCommand
         return (results, worst);
     }
 
-    /// <summary>Prints why each model is skipped. Returns false if the only reason is "already shared".</summary>
-    private static bool ExplainSkipped(CliSession session, IEnumerable<DiscoveredModelRow> rows)
+    /// <summary>Reports the models that cannot be shared, and returns whether there are any.</summary>
+    private static bool SkipUnshareable(
+        ImmutableArray<DiscoveredModelRow> rows, bool isNamed, SkippedModelList skipped, CliSession session)
     {
-        var isIncomplete = false;
-        foreach (var row in rows)
-        {
-            session.PrintMessage(row.IsShared ? $"{row.Title}: {row.StatusText}" : $"{row.Title} {row.Reason}");
-            isIncomplete |= !row.IsShared;
-        }
-        return isIncomplete;
+        if (isNamed)
+            foreach (var row in rows.Where(row => row.IsShared)) session.PrintMessage($"{row.Title}: {row.StatusText}");
+        var broken = rows.RemoveAll(row => row.IsShared || row.CanBeShared);
+        foreach (var row in broken) skipped.Add(row, row.Reason, $"{row.Title} {row.Reason}", isError: isNamed);
+        return !broken.IsEmpty;
     }
 
     private static FoundModelInfo ToMessage(DiscoveredModel model) => new()

@@ -12,12 +12,8 @@ internal static class AddedModelsReport
 
     /// <summary>Prints the models that <c>adopt</c> shared. The JSON output also lists those that it skipped.</summary>
     public static void PrintAdopted(
-        CliSession session, IReadOnlyList<AddResult> results, IReadOnlyList<DiscoveredModelRow> skipped)
-    {
-        var models = skipped.Select(
-            row => new SkippedModel { Name = row.Model.Name, Path = row.Model.Path, Reason = row.PrivateReason });
-        session.Print(new AdoptOutput { Models = { results }, Skipped = { models } }, text => WriteAll(text, results));
-    }
+        CliSession session, IReadOnlyList<AddResult> results, IReadOnlyList<SkippedModel> skipped) =>
+        session.Print(new AdoptOutput { Models = { results }, Skipped = { skipped } }, text => WriteAll(text, results));
 
     private static void WriteAll(TextOutput text, IReadOnlyList<AddResult> results)
     {

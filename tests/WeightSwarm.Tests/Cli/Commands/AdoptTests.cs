@@ -95,6 +95,19 @@ public sealed class AdoptTests : IDisposable
         Assert.Empty(requests.OfType<AdoptRequest>());
     }
 
+    [Theory]
+    [InlineData(null, "adopt", "--yes")]
+    [InlineData("all\n", "adopt")]
+    [InlineData(null, "adopt", "--yes", "--json")]
+    public async Task Adopt_WithoutNames_NamesTheBrokenModelThatItLeavesOut(string? answer, params string[] args)
+    {
+        var (result, requests) = await RunAsync(answer, args);
+        Assert.Equal((0, 2), (result.Code, requests.OfType<AdoptRequest>().Count()));
+        var report = args.Contains("--json") ? result.Out : result.Error;
+        Assert.Contains("org/torn", report, StringComparison.Ordinal);
+        Assert.Contains("is missing model-00002-of-00002.safetensors", report, StringComparison.Ordinal);
+    }
+
     private void WriteCachedModel(string name, string file) =>
         ToolStores.Hub(_folder.Path("hub"), name, Commit, [
             (file, WeightBytes.SmallSafetensors()), ("README.md", "---\nlicense: mit\n---\n"u8.ToArray())]);
