@@ -224,7 +224,9 @@ internal static class AddCommand
     {
         AddModelPreviewReport.Write(session.Terminal.CreateErrorOutput(session.IsWide), preview);
         session.PrintMessage(PrePublishNotices.DescribeAudience(preview.PrivateNetwork));
-        if (!session.Confirm(preview.Models.Count == 1 ? "Publish it?" : "Publish them?"))
+        var question = preview.Models.Any(model => model.Problem is not null) ? "Publish those that can be added?"
+            : preview.Models.Count == 1 ? "Publish it?" : "Publish them?";
+        if (!session.Confirm(question))
             throw new CliException(ExitCode.Failure, ErrorCode.NotConfirmed, "nothing was published");
     }
 

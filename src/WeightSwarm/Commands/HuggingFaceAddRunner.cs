@@ -60,42 +60,58 @@ internal static class HuggingFaceAddRunner
         var requests = options.Models
             .Select(model => CreateRequest(options, model, session)).ToList();
         var asks = AddCommand.ShouldConfirm(options, session);
-        if (options.DryRun || asks || options.WithNeeded || options.Request.Exclude.Count > 0)
-        {
-            var preview = await PreviewAsync(daemon, session, requests);
-            if (options.Request.Exclude.Count > 0 && !preview.HubExclude)
-                throw CliException.Usage(
-                    "the running daemon is too old for --exclude, and would publish every file. Restart it: " +
-                    ServiceAdvice.Restart(session.Machine));
-            var needed = await AddCommand.FindNeededAsync(daemon, session, options, preview);
-            if (options.WithNeeded) preview.Models.AddRange(needed);
-            if (options.DryRun) return AddModelPreviewReport.Print(session, preview);
-            // A catalogued model is already public and needs no confirmation.
-            if (asks && preview.Models.Any(model => model.Alike.Length == 0)) AddCommand.Confirm(session, preview);
-            if (options.WithNeeded || asks && MissingModelDependencies.AskToAdd(session, needed))
-                requests.AddRange(needed.Select(model => CreateDependencyRequest(options, model.Name, session)));
-        }
-        return await FetchAsync(daemon, session, requests, []);
+        if (!options.DryRun && !asks && !options.WithNeeded && options.Request.Exclude.Count == 0)
+            return await FetchAsync(daemon, session, requests, []);
+        var (preview, failures) = await PreviewAsync(daemon, session, requests);
+        if (options.Request.Exclude.Count > 0 && !preview.HubExclude)
+            throw CliException.Usage(
+                "the running daemon is too old for --exclude, and would publish every file. Restart it: " +
+                ServiceAdvice.Restart(session.Machine));
+        var needed = await AddCommand.FindNeededAsync(daemon, session, options, preview);
+        if (options.WithNeeded) preview.Models.AddRange(needed);
+        // A catalogued model is already public and needs no confirmation.
+        var needsConfirmation = asks && preview.Models.Any(model => model.Alike.Length == 0);
+        preview.Models.AddRange(failures);
+        if (options.DryRun) return AddModelPreviewReport.Print(session, preview);
+        if (needsConfirmation) AddCommand.Confirm(session, preview);
+        else foreach (var failure in failures) session.PrintMessage(FormatFailure(failure));
+        requests.RemoveAll(request => failures.Exists(failure => failure.Path == request.Path));
+        if (options.WithNeeded || asks && MissingModelDependencies.AskToAdd(session, needed))
+            requests.AddRange(needed.Select(model => CreateDependencyRequest(options, model.Name, session)));
+        var code = await FetchAsync(daemon, session, requests, []);
+        return failures is [var first, ..] ? (ExitCode)first.Problem.ExitCode : code;
     }
 
-    /// <exception cref="CliException">Some models cannot be added. The error lists all of them.</exception>
-    private static async Task<PreviewReply> PreviewAsync(
+    /// <summary>Previews the models that can be added, and returns the others separately.</summary>
+    /// <exception cref="CliException">No model can be added. The error lists all of them.</exception>
+    private static async Task<(PreviewReply Preview, List<PreviewInfo> Failures)> PreviewAsync(
         DaemonConnection daemon, CliSession session, List<AddRequest> requests)
     {
-        var (preview, failures) = (new PreviewReply(), new List<(CliException Error, string Text)>());
+        var (preview, failures) = (new PreviewReply(), new List<PreviewInfo>());
         foreach (var request in requests)
             try
             {
                 preview.MergeFrom(await JobWaitReasonPrinter.PreviewAsync(daemon, session, request));
             }
             catch (RpcException e) when (requests.Count > 1 && DaemonErrorMapper.From(e) is
-            { ExitCode: ExitCode.Usage or ExitCode.NotFound or ExitCode.Refused or ExitCode.NoSpace } error)
+            { ExitCode: not (ExitCode.Interrupted or ExitCode.DaemonUnreachable) } error)
             {
-                failures.Add((error, AddModelPreviewReport.FormatProblem(request.Path, error.Message)));
+                var problem = new PreviewProblem
+                {
+                    Code = error.CodeName,
+                    Message = error.Message,
+                    ExitCode = (uint)error.ExitCode,
+                };
+                failures.Add(new PreviewInfo { Path = request.Path, Problem = problem });
             }
-        if (failures is not [var (first, text), .. var others]) return preview;
-        throw new CliException(first, text) { Details = others.ConvertAll(other => other.Text) };
+        if (failures.Count < requests.Count) return (preview, failures);
+        var first = failures[0].Problem;
+        var cause = CliException.FromDaemon((ExitCode)first.ExitCode, first.Code, first.Message);
+        throw new CliException(cause, FormatFailure(failures[0])) { Details = failures[1..].ConvertAll(FormatFailure) };
     }
+
+    private static string FormatFailure(PreviewInfo model) =>
+        AddModelPreviewReport.FormatProblem(model.Path, model.Problem.Message);
 
     /// <summary>Creates a request to add a dependency, with all files of its latest revision.</summary>
     public static AddRequest CreateDependencyRequest(AddCommand.Options options, string model, CliSession session) =>

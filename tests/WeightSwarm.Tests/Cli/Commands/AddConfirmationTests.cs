@@ -1,3 +1,4 @@
+using Grpc.Core;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Tests.Cli.Commands;
@@ -36,5 +37,31 @@ public sealed class AddConfirmationTests
         Assert.Equal(code, result.Code);
         Assert.Contains(obstacle.Message, result.Out + result.Error, StringComparison.Ordinal);
         Assert.DoesNotContain("[y/N]", result.Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(StatusCode.NotFound, 3, 2)]
+    [InlineData(StatusCode.Internal, 1, 2)]
+    [InlineData(StatusCode.NotFound, 3, 2, "--yes", "--with-needed")]
+    [InlineData(StatusCode.NotFound, 3, 0, "--dry-run")]
+    public async Task VanishedModel_IsNamed_AndDoesNotStopTheOthers(
+        StatusCode status, int code, int added, params string[] options)
+    {
+        await using var daemon = await FakeDaemon.StartAsync();
+        daemon.Control.OnPreview = request => request.Path == "org/gone"
+            ? throw new RpcException(new Status(status, "no such model"))
+            : new PreviewReply { Models = { new PreviewInfo { Name = request.Path } } };
+        daemon.ReplyWith(new AddEvent { Result = new AddResult { Model = Samples.Model() } });
+        var list = Path.Combine(daemon.StateFolder, "list");
+        await File.WriteAllLinesAsync(list, ["org/first", "org/gone", "org/last"]);
+
+        var result = await daemon.RunAsync(
+            new CliRun { IsTerminal = true, Answers = "y\n", Width = 200 }, ["add", "--from", list, .. options]);
+
+        Assert.Equal(code, result.Code);
+        Assert.Contains("org/gone: no such model", result.Out + result.Error, StringComparison.Ordinal);
+        Assert.Contains(added == 0 ? "org/last" : "Added", result.Out, StringComparison.Ordinal);
+        // Each of the three models is previewed, and those that exist are then added.
+        Assert.Equal(3 + added, daemon.Control.Requests.OfType<AddRequest>().Count());
     }
 }
