@@ -1,4 +1,6 @@
 using Microsoft.Win32.SafeHandles;
+using WeightSwarm.Cli.Connection;
+using WeightSwarm.Node.State.Store;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
@@ -15,6 +17,7 @@ internal sealed class FileExporter(uint daemon, bool alwaysCopy, ExportFolderTre
     private const ulong SmallBytes = 1 << 20, SmallTextBytes = 64 << 20;
     private const long MaxReserveBytes = 1L << 30;
     private const UnixFileMode ReadByAll = UnixFileMode.UserRead | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
+    private const string UseSudo = "run the same command with sudo; the exported files will still be yours";
     private const string Alternatives =
         "use --copy to copy the files, or 'weightswarm env' to let programs load them from this node without a copy";
 
@@ -130,10 +133,24 @@ internal sealed class FileExporter(uint daemon, bool alwaysCopy, ExportFolderTre
         verifier.Verify(file, source, target);
     }
 
-    private static SafeFileHandle OpenSource(LocatedFileInfo file) =>
-        FileChangeStamp.Read(file.Place) is null or { Kind: FileKind.File }
-            ? File.OpenHandle(file.Place, share: FileShare.ReadWrite | FileShare.Delete)
-            : throw new IOException($"'{file.Place}' is not a regular file");
+    private static SafeFileHandle OpenSource(LocatedFileInfo file)
+    {
+        try
+        {
+            return FileChangeStamp.Read(file.Place) is null or { Kind: FileKind.File }
+                ? File.OpenHandle(file.Place, share: FileShare.ReadWrite | FileShare.Delete)
+                : throw new IOException($"'{file.Place}' is not a regular file");
+        }
+        catch (UnauthorizedAccessException)
+        {
+            // Commands reach the daemon as soon as the user is listed in its group, but files need a new login.
+            var login = SupplementaryGroupConnector.IsAvailable
+                ? $". If you have just joined the group {StateFolder.SystemUser}, you can read it after your next login"
+                : "";
+            throw new CliException(
+                ExitCode.Failure, ErrorCode.Io, $"you may not read '{file.Place}': {UseSudo}{login}");
+        }
+    }
 
     private static bool IsSmall(LocatedFileInfo file) => file.Bytes
         < (_textExtensions.Contains(Path.GetExtension(file.Path).ToLowerInvariant()) ? SmallTextBytes : SmallBytes);
@@ -153,8 +170,7 @@ internal sealed class FileExporter(uint daemon, bool alwaysCopy, ExportFolderTre
                     + Alternatives),
             HardLinkResult.NotPermitted when !CliSession.IsRoot => new CliException(
                 ExitCode.Refused, ErrorCode.NotPermitted,
-                $"cannot link '{file.Place}', which belongs to another user ({reason}): run the same command with " +
-                "sudo; the exported files will still be yours"),
+                $"cannot link '{file.Place}', which belongs to another user ({reason}): {UseSudo}"),
             _ => new CliException(
                 ExitCode.Refused, ErrorCode.NoLink,
                 $"'{file.Place}' cannot be linked into '{folder.Path}' ({reason}); {Alternatives}"),
