@@ -39,7 +39,8 @@ public sealed class ServiceSandbox
     public static ServiceSandbox Detect() => new(File.ReadAllText("/proc/self/mountinfo"), StateDirectory);
 
     /// <summary>Whether the sandbox, and not the file system, makes a resolved path read-only.</summary>
-    public bool IsWriteProtected(string path) => _isService && MountEntry.Find(path, _mounts) is { IsReadOnlyView: true };
+    public bool IsWriteProtected(string path) =>
+        _isService && MountEntry.Find(path, _mounts) is { IsReadOnlyView: true };
 
     /// <summary>Explains why an absolute path is unreadable, with a fix; null if not due to the sandbox.</summary>
     public string? ExplainNotReadable(string path)

@@ -2,6 +2,7 @@ using Grpc.Core;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Node.State.Settings;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -46,8 +47,11 @@ internal static class EnvCommand
         var user = RemoteAccessReport.LocateUser(session);
         var access = await GetRemoteAccessAsync(daemon, user);
         // The programs that load models run outside the node's container.
-        var url = user.InContainer && access is { EndpointUrl.Length: > 0, EndpointPrivate: false }
-            ? access.EndpointUrl : RemoteAccessReport.GetLocalUrl(reply.Ports.Http);
+        var url = user.InContainer && access is { EndpointUrl.Length: > 0, EndpointPrivate: false } ? access.EndpointUrl
+            : reply.Ports.Http > 0 ? RemoteAccessReport.GetLocalUrl(reply.Ports.Http)
+            : throw new CliException(
+                ExitCode.Failure, ErrorCode.Setup,
+                "the endpoint's port (network.http-port) is unavailable: `weightswarm doctor` says why");
         var lines = _tools.First(one => tool is null || one.Tool == tool).Lines(url);
         var hub = await GetFallbackHubAsync(daemon);
         // Gated and private models load from the fallback hub only with the user's token.

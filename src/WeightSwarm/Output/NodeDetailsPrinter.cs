@@ -14,7 +14,7 @@ internal static class NodeDetailsPrinter
         text.Field("State in", reply.StateFolder);
         text.Field("Listens on",
             $"{FormatListenAddresses(reply)}: gossip {reply.Ports?.Gossip}, BitTorrent {reply.Ports?.Torrent}; " +
-            $"HTTP {reply.Ports?.Http} (local only)");
+            (reply.Ports is { Http: 0 } ? "HTTP unavailable" : $"HTTP {reply.Ports?.Http} (local only)"));
         foreach (var endpoint in reply.Endpoints)
             text.Field("Seen at", endpoint.GossipPort > 0
                 ? $"{endpoint.Ip}: gossip {endpoint.GossipPort}, BitTorrent {endpoint.TorrentPort}"

@@ -18,7 +18,7 @@ internal sealed class ConfigurationBackup(CliSession session, Action<string> war
     private string DefaultFile =>
         DaemonConfigSources.Resolve(null, session.DaemonFolder, session.Terminal.Environment).File;
 
-    /// <summary>Adds the files to a backup. <paramref name="daemonsFile"/> is the one that the daemon reports.</summary>
+    /// <summary>Adds the files to a backup. <paramref name="daemonsFile"/> is the running daemon's.</summary>
     public void Collect(NodeBackup backup, string? daemonsFile)
     {
         // A daemon must not make root copy a file that it could not read itself.
@@ -38,7 +38,8 @@ internal sealed class ConfigurationBackup(CliSession session, Action<string> war
     private ByteString Read(string path)
     {
         if (BoundedFileReader.TryRead(path, MaxBytes) is { } bytes) return ByteString.CopyFrom(bytes);
-        if (FileChangeStamp.Read(path) is { Kind: FileKind.File }) warn($"the backup lacks {path}, which cannot be read");
+        if (FileChangeStamp.Read(path) is { Kind: FileKind.File })
+            warn($"the backup lacks {path}, which cannot be read");
         return ByteString.Empty;
     }
 

@@ -140,8 +140,8 @@ internal sealed class NodeRecovery(CliSession session)
             if (_followed.Count > 0) text.Field("Follows", string.Join(", ", _followed));
         }
         foreach (var warning in _output.Warnings) text.Field("Note", warning);
-        if (!isRunning)
-            text.Line(ManagesService ? $"Start the daemon with {ServiceAdvice.Start(session.Machine)}." : "Start the daemon.");
+        var how = ManagesService ? $" with {ServiceAdvice.Start(session.Machine)}" : "";
+        if (!isRunning) text.Line($"Start the daemon{how}.");
         if (_output.Donations.Count > 0)
             text.Line("Copies count as missing until they have been read again. `weightswarm ls` shows the progress.");
     }

@@ -1,6 +1,7 @@
 using WeightSwarm.Cli.Service;
 using WeightSwarm.Node.Lifecycle.Backups;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.V1;
 
@@ -19,10 +20,12 @@ internal sealed class RestoredFolderAccess(CliSession session, ServiceInstaller 
     public async Task<bool> GrantAsync(SurvivingDonation folder, long quota)
     {
         if (Paths.IsWithin(folder.Path, StateFolder.SystemPath)) return true;
-        if (FileOwner.GetUserId(folder.Path) is > 0 and < FirstPersonId and var id) _formerIds.Add(id);
+        // The daemon wrote the marker, so its owner is the service's former account, unless it is a person's.
+        var writer = FileOwner.GetUserId(DonationMarkerFile.GetPath(folder.Path));
+        if (writer is > 0 and < FirstPersonId) _formerIds.Add(writer);
         var problem = await TryGrantWriteAsync(folder.Path);
-        if (problem is not null)
-            warn($"{folder.Path} is not used yet: {problem}. Then run `{SurvivingDisks.FormatDonate(quota, folder.Path)}`");
+        var donate = SurvivingDisks.FormatDonate(quota, folder.Path);
+        if (problem is not null) warn($"{folder.Path} is not used yet: {problem}. Then run `{donate}`");
         return problem is null;
     }
 
@@ -51,13 +54,12 @@ internal sealed class RestoredFolderAccess(CliSession session, ServiceInstaller 
         {
             await ReclaimAsync(path);
             var grant = await _folders.ChooseAsync(path);
+            var quoted = ShellQuoting.Quote(path);
+            var install = $"sudo weightswarm service install --folder {quoted}";
             if (grant.Path != _machine.FindRealPath(path))
-                return $"it belongs to another user; run `sudo chown -R {ServiceInstaller.User}: " +
-                    $"{ShellQuoting.Quote(path)} && sudo weightswarm service install --folder {ShellQuoting.Quote(path)}`";
+                return $"it is another user's; run `sudo chown -R {ServiceInstaller.User}: {quoted} && {install}`";
             // Remounting a whole disk for the service needs the owner's consent.
-            if (grant.Volume is { IsWritable: false })
-                return $"run `sudo weightswarm service install --folder {ShellQuoting.Quote(path)}`, which remounts " +
-                    "its disk for the service";
+            if (grant.Volume is { IsWritable: false }) return $"run `{install}`, which remounts its disk";
             await service.GrantAsync([grant], []);
             return null;
         }

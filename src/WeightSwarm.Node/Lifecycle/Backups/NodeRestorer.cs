@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Node.State.Settings;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Platform.Disks;
@@ -44,7 +45,9 @@ public sealed class NodeRestorer(string stateFolder, BackupFile backup, TimeProv
         CorruptDatabaseRecovery.Delete(draft);
         AtomicFile.Write(draft, node.Database.Span, Mode0600 | UnixFileMode.GroupRead, replace: false);
         DatabaseIntegrityCheck.CheckAndGetVersion(draft);
-        SetAside([.. StateFolder.ListDatabaseFiles(stateFolder).Select(Path.GetFileName)!, "jobs", .. BackedUpFiles.Names]);
+        SetAside(StateFolder.ListDatabaseFiles(stateFolder).Select(path => Path.GetFileName(path)));
+        SetAside(["jobs", .. BackedUpFiles.Names]);
+        SupersededLimits.Delete(stateFolder);
         BackedUpFiles.Install(stateFolder, node);
         File.Move(draft, DatabasePath);
         CorruptDatabaseRecovery.Delete(draft);

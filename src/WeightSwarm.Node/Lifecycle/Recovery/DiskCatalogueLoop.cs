@@ -79,7 +79,7 @@ internal sealed partial class DiskCatalogueLoop(
                 _onDisk[status.Donation.Id] = hash;
     }
 
-    /// <summary>Returns false to retry in the next pass. After an error, the next change or the next day does.</summary>
+    /// <summary>Returns false to retry in the next pass. An error is retried with the next change or day.</summary>
     private async Task<bool> TryWriteAsync(Donation donation, byte[] bytes)
     {
         try
@@ -174,9 +174,9 @@ internal sealed partial class DiskCatalogueLoop(
     private IReadOnlyList<Record> SelectRecords(SwarmCore core, IEnumerable<Hash256> stored)
     {
         var models = stored.Concat(core.ListWithdrawn().Select(entry => entry.ModelId)).ToHashSet();
-        var founder = membership.IsFounder ? new NodeId(core.Network.Hash) : core.Self;
+        NodeId[] ownKeys = membership.IsFounder ? [core.Self, new(core.Network.Hash)] : [core.Self];
         return core.ListRecords(record => record.Kind == RecordKind.Entry
-            ? record.Author == core.Self || record.Author == founder || models.Contains(RecordBodyCodec.GetModel(record))
+            ? ownKeys.Contains(record.Author) || models.Contains(RecordBodyCodec.GetModel(record))
             : record.IsPermanent);
     }
 

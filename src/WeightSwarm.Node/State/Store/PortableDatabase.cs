@@ -47,8 +47,8 @@ internal static class PortableDatabase
             session.Execute("PRAGMA defer_foreign_keys = ON");
             var tables = session.Query("SELECT name FROM sqlite_schema WHERE type = 'table'", row => row.GetString(0));
             foreach (var table in tables.Except(_tables)) session.Execute($"DELETE FROM {table}");
-            session.Execute(
-                $"DELETE FROM meta WHERE {string.Join(" AND ", _metaPrefixes.Select(key => $"key NOT GLOB '{key}*'"))}");
+            var isKept = string.Join(" OR ", _metaPrefixes.Select(prefix => $"key GLOB '{prefix}*'"));
+            session.Execute($"DELETE FROM meta WHERE NOT ({isKept})");
             // Statements about nodes would be out of date, and this node's own would advertise copies that are gone.
             session.Execute(
                 "DELETE FROM record WHERE kind NOT IN ($charter, $entry, $members)",
