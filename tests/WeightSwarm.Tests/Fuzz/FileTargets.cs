@@ -56,7 +56,6 @@ internal static class FileTargets
             new("published-torrent", [new FuzzModel().Torrent], b => ThirdPartyTorrent.Parse(b, out _) is not null),
             new("magnet-torrent", [new FuzzModel().Torrent], bytes => Version1Layout.Parse(bytes) is not null),
             Text("key-backup", bytes => BackupFile.Parse(Encoding.UTF8.GetString(bytes)) is not null,
-                $"WeightSwarm keys: 1\n{key.ExportPkcs8PrivateKeyPem()}\n",
                 new BackupFile([new(default, key.ExportPkcs8PrivateKeyPem())], new() { CreatedMs = 1 }).Format()),
             Text("model-card", ReadCard,
                 "---\nlicense:\n  - other\nlicense_name: 'own'\nbase_model: [org/a, \"org/b\"] # x\n"

@@ -120,7 +120,7 @@ public sealed class NodeBackupTests
         await node.RestartAsync();
         await swarm.DonateAsync(0, "50MB");
 
-        Assert.Contains("decline and follow rules", restored.Succeeded().Out, StringComparison.Ordinal);
+        Assert.Contains("decline and follow rules", restored.Succeeded().Output, StringComparison.Ordinal);
         await swarm.WaitForCopyCountAsync(node, "org/kept", 1);
         await node.AskAsync("network", "set", "--copies", "2");
     }
@@ -185,8 +185,9 @@ public sealed class NodeBackupTests
         hub.Add(Create(swarm, "third", 3));
 
         await swarm.UntilAsync(
-            async () => (await node.AskAsync("follow")).GetProperty("rules")[0].GetProperty("used_bytes").GetInt64()
-                is > 300_000 and < 400_000, "the rule to charge all three models once");
+            async () => (await node.AskAsync("follow")).GetProperty("rules")[0]
+                .GetProperty("budget_used_bytes").GetInt64() is > 300_000 and < 400_000,
+            "the rule to charge all three models once");
     }
 
     [Fact]
