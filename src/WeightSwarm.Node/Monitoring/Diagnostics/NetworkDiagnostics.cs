@@ -156,9 +156,15 @@ public sealed class NetworkDiagnostics(
         return ids.Exists(id => view.GetName(id).Length > 0) ? $". {label}: {SentenceFormatter.JoinFirst(listed)}" : "";
     }
 
-    /// <summary>Creates the problem of a network in which no node could take another copy.</summary>
+    /// <summary>
+    /// Creates the problem of a network in which no node could take another copy; only a note while the catalogue is
+    /// empty, because nothing can be lost.
+    /// </summary>
     public static Diagnostic CreateNoSpareNode(PeerReachability reach, string portAdvice) => new(
-        DiagnosticKinds.NoSpareNode, "",
+        reach.View.Models.IsEmpty
+            ? DiagnosticKinds.NoSpareNode with { Severity = Severity.Note, Brief = "there is no spare node yet" }
+            : DiagnosticKinds.NoSpareNode,
+        "",
         !reach.Others.Any()
             ? "This node is alone in its network, so its models have no other copy" + (portAdvice.Length == 0 ? ""
                 : $". If someone has already used an invite, their node cannot reach this one. {portAdvice}")

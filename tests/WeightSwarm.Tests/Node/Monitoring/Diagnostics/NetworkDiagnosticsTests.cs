@@ -33,6 +33,17 @@ public sealed class NetworkDiagnosticsTests
             GetDiagnosticName(new SwarmFixture().WithCopies(2).Nodes(1, 2).Node(3, draining: true).SeenBy(1)));
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void NoSpareNode_IsOnlyANote_UntilThereIsAModel(int nodes)
+    {
+        var swarm = new SwarmFixture().WithCopies(5).Nodes(1, nodes);
+        Assert.Equal(Severity.Note, Assert.Single(Check(swarm.SeenBy(1))).Kind.Severity);
+        swarm.With(SwarmFixture.Model(0, slices: 1)).Holds(1, 0);
+        Assert.Equal(Severity.Attention, Assert.Single(Check(swarm.SeenBy(1))).Kind.Severity);
+    }
+
     [Fact]
     public void SpareNode_InSameSubnet_DoesNotCount()
     {
@@ -73,7 +84,7 @@ public sealed class NetworkDiagnosticsTests
     {
         var view = new SwarmFixture().WithCopies(1).Node(1).Node(2, TimingProfile.Drill.GraceMs + 1).SeenBy(1);
         var reach = new PeerReachability(view, new(view, [], []), SwarmFixture.Now) { AwakeMs = awakeMs };
-        var problem = Assert.Single(NetworkDiagnostics.Check(reach), each => each.Kind == DiagnosticKinds.NoSpareNode);
+        var problem = Assert.Single(NetworkDiagnostics.Check(reach), each => each.Kind.Name == "no-spare-node");
         Assert.Equal(isDeferred, problem.Deferred.Count > 0);
     }
 
