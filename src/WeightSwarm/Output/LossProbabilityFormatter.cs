@@ -8,19 +8,32 @@ internal static class LossProbabilityFormatter
 {
     private const double MinProbability = 1e-9, HighProbability = 0.05;
 
-    /// <summary>Whether a model's loss is likely enough to deserve a remark, even if it meets its target.</summary>
-    public static bool IsHigh(ModelHealth model) => model.LossWithinAYear > HighProbability;
+    /// <summary>Whether a model meets its target, but has too few copies or spare nodes to last.</summary>
+    public static bool IsFragile(ModelHealth model) =>
+        model.GetRisk() == ModelLossRisk.Safe && model.LossWithinAYear > HighProbability;
 
     /// <summary>
     /// Formats the annual probability of loss, such as "1 in 40,000"; a dash if not estimated. A figure would suggest
-    /// a precision that an assumed node lifetime cannot give, so that gets a word instead.
+    /// a precision that an assumed node lifetime cannot give, so that gets a word instead. A fragile model gets the
+    /// event that would lose it, because a bare estimate would contradict its risk level.
     /// </summary>
-    public static string Format(ModelHealth model, LifetimeInfo? lifetime) =>
-        !model.HasLossWithinAYear ? "-"
-        : model.GetRisk() == ModelLossRisk.Lost ? "lost now"
-        : lifetime is { Measured: true } ? Format(model.LossWithinAYear)
-        : !IsHigh(model) ? "unlikely"
-        : model.LossWithinAYear < 0.5 ? "possible" : "likely";
+    public static string Format(ModelHealth model, LifetimeInfo? lifetime)
+    {
+        if (!model.HasLossWithinAYear) return "-";
+        if (model.GetRisk() == ModelLossRisk.Lost) return "lost now";
+        if (IsFragile(model)) return model.Counted == 1 ? "if 1 node leaves" : $"if {model.Counted} nodes leave";
+        if (lifetime is { Measured: true }) return Format(model.LossWithinAYear);
+        if (model.LossWithinAYear <= HighProbability) return "unlikely";
+        return model.LossWithinAYear < 0.5 ? "possible" : "likely";
+    }
+
+    /// <summary>Describes the estimate of a fragile model: a figure, or a bound if the lifetime is assumed.</summary>
+    public static string DescribeFragile(ModelHealth model, LifetimeInfo? lifetime)
+    {
+        var bound = model.LossWithinAYear > 0.5 ? "over 1 in 2" : "over 1 in 20";
+        var chance = lifetime is { Measured: true } ? Format(model.LossWithinAYear) : bound;
+        return $"Until then, the chance of loss within a year is {chance}";
+    }
 
     /// <summary>Formats a probability (0 to 1) with at most two significant digits, the estimate's precision.</summary>
     public static string Format(double chance) =>

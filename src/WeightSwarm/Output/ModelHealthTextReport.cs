@@ -9,6 +9,7 @@ namespace WeightSwarm.Cli.Output;
 /// <summary>Text output of <c>health</c>: which models are safe, and why the others are not.</summary>
 internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider clock)
 {
+    private const string Invite = "invite one with `weightswarm invite`";
     private const int MaxShortList = 10;
     private const int MaxOriginsShown = 5;
 
@@ -125,11 +126,16 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
         var incomplete = reply.Models.Count(model => model.Missing is not null);
         var missingNote = incomplete == 0 ? "" : all == 1
             ? " Some of its files are missing." : $" {incomplete} {(incomplete == 1 ? "is" : "are")} missing files.";
+        var fragile = reply.Models.Count(LossProbabilityFormatter.IsFragile);
         var summary = (all, unsafeCount) switch
         {
             (0, _) when reply.ModelsUnlisted > 0 => "This node has no catalogued models.",
             (0, _) when reply.CutOff => "No models are known yet.",
             (0, _) => "No models yet. To add one: `weightswarm add ORG/MODEL`",
+            (1, 0) when fragile > 0 => "The model meets its target, but needs more holders to last.",
+            (_, 0) when fragile == all => $"All {all} models meet their target, but need more holders to last.",
+            (_, 0) when fragile > 0 => $"All {all} models meet their target, but {fragile} " +
+                $"{(fragile == 1 ? "needs" : "need")} more holders to last.",
             (1, 0) => $"The model {(reply.CutOff ? "was" : "is")} safe.",
             (_, 0) => $"All {all} models {(reply.CutOff ? "were" : "are")} safe.",
             (1, _) => "The model is not safe.",
@@ -181,9 +187,8 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
         else if (model.Online < model.Counted)
             yield return $"{model.Online} of its {Plural.Format(model.Counted, "copy", "copies")} online"
                 + (model.Fetching > 0 && model.NextCopy is null ? ", and another copy is in progress" : "");
-        if (model.Counted < model.TargetCopies + model.Leaving
-            || model.GetRisk() == ModelLossRisk.Safe && LossProbabilityFormatter.IsHigh(model))
-            yield return DescribeShortfall(model);
+        if (model.Counted < model.TargetCopies + model.Leaving) yield return DescribeShortfall(model);
+        else if (LossProbabilityFormatter.IsFragile(model)) yield return DescribeFragile(model);
         if (model.HasWhole && model.Whole < model.Counted) yield return WholeCopyFormatter.Describe(model);
         // In a long list, one remark with a placeholder stands for all such models.
         var (name, revision) = reply.Models.Count > MaxShortList
@@ -202,7 +207,6 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
 
     private string DescribeShortfall(ModelHealth model)
     {
-        const string Invite = "invite one with `weightswarm invite`";
         var copies = $"{model.Counted} of {model.TargetCopies} copies";
         if (model.Leaving > 0) copies += $", {model.Leaving} about to be deleted";
         if (model.GetRisk() == ModelLossRisk.Lost)
@@ -214,10 +218,17 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
             return $"{copies}, and no other node can take one: {model.WantedByNobody}"
                 + (model.StalledBy.Length > 0 ? "" : $". To add a node, {Invite}");
         if (!model.HasSpareNode) return $"{copies}, no spare node: {Invite}";
-        return model.Counted < model.TargetCopies + model.Leaving
-            ? $"{copies}; `weightswarm why {ShellQuoting.Quote(model.Name)}` shows what happens next"
-            : $"{copies}, but the chance of loss within a year is still high; request more copies with `weightswarm " +
-                "add --copies`";
+        return $"{copies}; `weightswarm why {ShellQuoting.Quote(model.Name)}` shows what happens next";
+    }
+
+    private string DescribeFragile(ModelHealth model)
+    {
+        var name = reply.Models.Count > MaxShortList ? "MODEL" : ShellQuoting.Quote(GetName(model));
+        var remedy = !model.HasSpareNode ? $"no spare node: {Invite}"
+            : "and room for another: the founder can run " +
+                $"`weightswarm network set --model {name} --copies {model.Counted + 1}`";
+        return $"{model.Counted} of {model.TargetCopies} copies, {remedy}. " +
+            LossProbabilityFormatter.DescribeFragile(model, reply.Lifetime);
     }
 
     private string DescribeNextCopy(NextCopyInfo next, bool hasStarted)

@@ -100,12 +100,24 @@ public class HealthTests
         health.LossWithinAYear = 0.75;
         var result = await FakeDaemon.Run(new HealthReply { Models = { health } }, "health");
         Assert.Equal((0, ""), (result.Code, result.Error));
-        Assert.StartsWith("The model is safe.\n", result.Out);
+        Assert.StartsWith("The model meets its target, but needs more holders to last.\n", result.Out);
+        Assert.Matches("safe +if 3 nodes leave ", result.Out);
         Assert.Contains(
-            "\norg/model: 3 of 3 copies, no spare node: invite one with `weightswarm invite`\n", result.Out,
-            StringComparison.Ordinal);
+            "\norg/model: 3 of 3 copies, no spare node: invite one with `weightswarm invite`. Until then, the chance " +
+            "of loss within a year is over 1 in 2\n", result.Out, StringComparison.Ordinal);
         var json = await FakeDaemon.Run(new HealthReply { Models = { health } }, "health", "--json");
         Assert.Contains("\"risk\": \"safe\"", json.Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Health_HighMeasuredEstimate_WithASpareNode_SuggestsRaisingThatModelsTarget()
+    {
+        var health = Samples.Health("org/model", "safe", 3);
+        (health.LossWithinAYear, health.HasSpareNode) = (0.3, true);
+        var reply = new HealthReply { Models = { health }, Lifetime = new() { Days = 360, Measured = true } };
+        Assert.Contains(
+            "`weightswarm network set --model org/model --copies 4`. Until then, the chance of loss within a year is " +
+            "30 in 100\n", (await FakeDaemon.Run(reply, "health")).Out, StringComparison.Ordinal);
     }
 
     [Fact]
