@@ -95,11 +95,10 @@ public sealed class DownloadJob(StoredDownloadJob stored, HuggingFaceConnection?
         if (Stored.Exit != 0 && !IsPreview) problem = $"was not added: {Stored.Problem}";
         else if (!IsFinished && NeedsToken) problem = $"cannot be downloaded: {Progress.Current.WaitReason}";
         else return Stall;
-        var files = Stored.IsFollowed ? " and delete its files" : "";
         return new Diagnostic(
             DiagnosticKinds.ModelNotAdded, Stored.Model, $"{Stored.Model} {problem}",
-            FormattableString.Invariant(
-                $"`weightswarm jobs` lists the job; to remove it{files}: `weightswarm jobs cancel {Number}`"));
+            "`weightswarm jobs` lists the job; to remove it and delete any files that it has downloaded: " +
+            FormattableString.Invariant($"`weightswarm jobs cancel {Number}`"));
     }
 
     /// <summary>Starts a new attempt, optionally with another server, token or proxy. Not thread-safe.</summary>

@@ -39,12 +39,13 @@ internal sealed class FollowDiagnostics(FollowStore store, FollowLoop loop) : ID
                 $"is suspended: {plan.Suspension}",
                 rule.IsOnce
                     ? "Add the models again" : $"Once this node is a curator here, resume it with `{rule.Command}`");
-        const string Retry = "Fix the cause and retry with `weightswarm follow --now`";
+        const string RetryAll = "`weightswarm follow --now` (which also restarts any download that you cancelled)";
+        const string Retry = $"Fix the cause, then wait for the next attempt or run {RetryAll}";
         if (follower.Failures >= MinFailures) return Create($"keeps failing: {follower.Error}", Retry);
         if (plan[FollowCode.Missing].ToList() is [_, ..] missing)
             return Create(
                 $"has lost the catalogue entries of {FormatNames(missing)}",
-                "If they do not return from other nodes, add them again with `weightswarm follow --now`");
+                $"If they do not return from other nodes, add them again with {RetryAll}");
         var failed = plan[FollowCode.Failed].Where(one => one.Repository.Failures >= MinFailures).ToList();
         return failed.Count > 0 ? Create($"keeps failing for {FormatNames(failed)}: {failed[0].Reason}", Retry) : null;
     }
@@ -67,7 +68,8 @@ internal sealed class FollowDiagnostics(FollowStore store, FollowLoop loop) : ID
                 "`weightswarm network curator list` shows it"),
             _ => (
                 "has too little donated space on this node",
-                $"Donate {RoundUp(skipped.Max(one => one.Bytes))} more with `weightswarm donate SIZE PATH`"),
+                $"Donate {RoundUp(skipped.Max(one => one.Bytes))} more with `weightswarm donate SIZE PATH`, where " +
+                "SIZE is the folder's new total"),
         };
         return new Diagnostic(
             DiagnosticKinds.FollowLimited, rule.Source,

@@ -19,7 +19,7 @@ public sealed class FollowPlanner(
     private const int MaxSeederWaits = 30;
 
     private static readonly FollowVerdict _cancelled =
-        new(FollowCode.Cancelled, "its download was cancelled; to retry: `weightswarm follow --now`");
+        new(FollowCode.Cancelled, "its download was cancelled; `weightswarm follow --now` restarts all such downloads");
 
     /// <summary>Held while planning and acting on the plan, so that a budget cannot be spent twice.</summary>
     internal AsyncLock Lock { get; } = new();

@@ -57,7 +57,8 @@ public static class FileAccessCheck
     public static string SuggestReadAccess(IReadOnlyList<string> files) => FindDeniedParent(files[0]) is { } parent
         ? SuggestEntering(parent)
         : ContainerEnvironment.IsCurrent ? $"on the host, grant read access to user {FileOwner.CurrentUserId}"
-        : $"grant read access: `sudo chmod a+r {string.Join(' ', files.Take(MaxFiles).Select(ShellQuoting.Quote))}`";
+        : "grant read access to all users: " +
+            $"`sudo chmod a+r {string.Join(' ', files.Take(MaxFiles).Select(ShellQuoting.Quote))}`";
 
     private static string SuggestEntering(string folder) => ContainerEnvironment.IsCurrent
         ? $"let user {FileOwner.CurrentUserId} enter {folder}: run `sudo chmod o+x FOLDER` on the host, where FOLDER " +

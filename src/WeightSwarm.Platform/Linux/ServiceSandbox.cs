@@ -50,8 +50,8 @@ public sealed class ServiceSandbox
                 $"weightswarm service install --read {ShellQuoting.Quote(path)}` and try again";
         if (!_isService || Libc.Access(path, CanRead) == 0 || Marshal.GetLastPInvokeError() != NoAccess) return null;
         return $"the service's user may not read '{path}': rerun with sudo to be offered an automatic fix; or " +
-            $"grant access with `sudo chmod -R o+rX {ShellQuoting.Quote(path)}`, and with `chmod o+x` on any " +
-            "restricted parent folders";
+            $"let all users read it with `sudo chmod -R o+rX {ShellQuoting.Quote(path)}`, and `chmod o+x` on " +
+            "any restricted parent folders";
     }
 
     /// <summary>Explains why a path is not writable and how to fix it. Null if the sandbox is not the cause.</summary>

@@ -107,9 +107,9 @@ internal static class DeclineModelsCommand
                 $"  {held.Model}@{DisplayFormatter.Abbreviate(held.Revision)}: {Plural.Format(held.Slices, "part")}, "
                 + ByteSize.FormatCompact(held.Bytes) + (held.InPlace ? ", your own files" : ""));
         var first = ShellQuoting.Quote($"{added.Held[0].Model}@{added.Held[0].Revision}");
-        text.Line($"To stop sharing one (--now deletes donated copies at once): weightswarm unshare {first}");
-        if (added.Held.Any(held => !held.InPlace))
-            text.Line("To move a donated folder's data to other nodes and empty it: weightswarm donate 0 PATH");
+        text.Line($"To stop sharing one: weightswarm unshare {first}");
+        if (added.Held.Any(held => held.InPlace))
+            text.Line("The network then loses a copy in your own files at once, even if it is the last.");
     }
 
     private static void WriteList(TextOutput text, DeclinedReply reply)

@@ -62,7 +62,8 @@ public sealed class SigningKeySelector(
         if (!network.IsFounder) throw new CommandException(
             CommandExitCode.Refused, ErrorCode.NoFounder,
             "only the network's founder can change its rules and curators, and this node does not hold the founder's " +
-            "key. If that key is lost, create a successor network: `weightswarm network create NAME --from-current`");
+            "key: ask the founder. Only if that key is lost and has no backup, leave this network for a successor, " +
+            "which every member must then join: `weightswarm network create NAME --from-current`");
         var founder = NodeKey.Load(state.GetFounderKeyPath(id));
         return new(new RecordSigner(founder, id, store.Sequence), Curator: null) { Founder = founder };
     }

@@ -58,8 +58,7 @@ public class DeclineTests
 
             This node already stores matching models. It keeps and shares them, and the network still counts them:
               org/model@r1: 2 parts, 2 GB
-            To stop sharing one (--now deletes donated copies at once): weightswarm unshare org/model@r1
-            To move a donated folder's data to other nodes and empty it: weightswarm donate 0 PATH
+            To stop sharing one: weightswarm unshare org/model@r1
 
             """, result.Out);
     }

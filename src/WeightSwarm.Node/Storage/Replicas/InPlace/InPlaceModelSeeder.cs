@@ -319,8 +319,8 @@ internal sealed partial class InPlaceModelSeeder(
         var source = local.Files is [var only] ? Path.Combine(folder, only.Path) : folder;
         return !isLinkFolder && Disk.Of(folder).RunOr(false, () => DiskFiles.Exists(source))
             ? $"Restore the original files, or serve the current ones with `{FormatAdd(entry, source)}`"
-            : $"Restore the original files, or run `weightswarm unshare {ShellQuoting.Quote(entry.Model)}` to clear " +
-                "this problem";
+            : $"Restore the original files, or run `weightswarm unshare {entry.ModelId.ToString()[..12]}` to clear " +
+                "this problem. This node then fetches no revision of the model";
     }
 
     private static string FormatAdd(CatalogueEntry entry, string path) =>
