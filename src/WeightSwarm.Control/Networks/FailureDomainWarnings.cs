@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Node.State.Diagnostics;
 
 namespace WeightSwarm.Control.Networks;
 
@@ -15,7 +16,7 @@ internal static class FailureDomainWarnings
     /// <summary>
     /// Warns if this node is alone, or shares a failure domain with other nodes. Empty if the view is null.
     /// </summary>
-    public static IEnumerable<string> Build(SwarmView? view)
+    public static IEnumerable<string> Build(SwarmView? view, bool isFounder)
     {
         if (view is null) return [];
         var others = view.Nodes.Values.Where(node => node.Id != view.Self).ToList();
@@ -31,11 +32,6 @@ internal static class FailureDomainWarnings
         if (sameDomain == 0) return [];
         if (sameDomain < others.Count)
             return [$"This node and {sameDomain} of the {others.Count} others {Shared}"];
-        return
-        [
-            $"All nodes of this network {Shared}. {Invite}",
-            "If the machines are in different places, the founder can have each node's copy counted separately: " +
-            "`weightswarm network set --domains node`",
-        ];
+        return [$"All nodes of this network {Shared}. {Invite}", RiskyRemedy.CountEachNode(isFounder)];
     }
 }

@@ -119,7 +119,7 @@ public sealed class NetworkCommandHandler(
     internal async Task<NetworkReply> ShowNetworkAsync(CancellationToken cancellation) => new()
     {
         Network = await GetInfoAsync(cancellation) ?? throw SwarmHandle.NoNetwork(),
-        Notes = { FailureDomainWarnings.Build(await swarm.GetViewAsync(cancellation)) },
+        Notes = { FailureDomainWarnings.Build(await swarm.GetViewAsync(cancellation), network.IsFounder) },
     };
 
     /// <inheritdoc/>

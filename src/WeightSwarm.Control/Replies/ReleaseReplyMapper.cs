@@ -3,6 +3,7 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Replication.Holdings;
 using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
@@ -34,8 +35,7 @@ internal static class ReleaseReplyMapper
         from replica in table.All.OrderBy(replica => replica.Entry.ModelId)
         let blocked = replica.BlockedDeletion
         where blocked is not null
-        let remedy = "not in the catalogue, and may be the last copy; to delete it anyway: "
-            + $"`weightswarm unshare {replica.Entry.ModelId.ToString()[..12]} --now`"
+        let remedy = $"not in the catalogue. {RiskyRemedy.DeleteNow($"{replica.Entry.ModelId}")}"
         from slice in blocked.Slices.Slices
         select Map(
             new ReleaseStatus(

@@ -1,3 +1,4 @@
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Control.Replies;
@@ -19,7 +20,6 @@ public static class UncataloguedModelMessages
     };
 
     /// <summary>Warns that this node may have the last copy, and says how to delete a withdrawn model.</summary>
-    public static string FormatWarning(ModelInfo model) =>
-        "Yours may be the last copy." + (model.GetState() != ModelState.Withdrawn ? ""
-        : $" To remove it anyway: `weightswarm unshare {model.InfoHashV2[..12]} --now`");
+    public static string FormatWarning(ModelInfo model) => model.GetState() == ModelState.Withdrawn
+        ? $"{RiskyRemedy.DeleteNow(model.InfoHashV2)}." : "Yours may be the last copy.";
 }

@@ -1,6 +1,7 @@
 using WeightSwarm.Control.Networks;
 using WeightSwarm.Control.Server;
 using WeightSwarm.Node.Lifecycle.Recovery;
+using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Donations;
@@ -14,7 +15,7 @@ namespace WeightSwarm.Control.Storage;
 /// <summary>Handles <c>donate</c>.</summary>
 public sealed class DonatedSpaceHandler(
     SwarmHandle swarm, DonationReporter reporter, DonationLedger ledger, NodeStore store,
-    OrphanedDonationImporter importer, IReplicaOperations operations)
+    OrphanedDonationImporter importer, IReplicaOperations operations, NetworkMembershipService network)
     : IControlHandler
 {
     private const ulong MaxDeadlineS = 10L * 365 * 86_400;
@@ -50,7 +51,9 @@ public sealed class DonatedSpaceHandler(
                 reply.Notes.Add(
                     $"{result.Message}. Its parts count as copies once they are verified: see `weightswarm ls`");
             if (result.Outcome is DonateOutcome.Forgotten or DonateOutcome.Moved) reply.Notes.Add(result.Message);
-            if (bytes > 0) reply.Notes.AddRange(FailureDomainWarnings.Build(await swarm.GetViewAsync(cancellation)));
+            if (bytes > 0)
+                reply.Notes.AddRange(
+                    FailureDomainWarnings.Build(await swarm.GetViewAsync(cancellation), network.IsFounder));
             return reply;
         }
         // A folder that the sandbox hides causes misleading errors: too small, wrong owner or missing.

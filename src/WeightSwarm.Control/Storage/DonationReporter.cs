@@ -1,7 +1,6 @@
 using WeightSwarm.Control.Replies;
 using WeightSwarm.Control.Server;
 using WeightSwarm.Core.Protocol.Messages;
-using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Donations;
@@ -13,8 +12,8 @@ namespace WeightSwarm.Control.Storage;
 
 /// <summary>Handles <c>donations</c>: the donated folders, the pending handovers and the trash.</summary>
 public sealed class DonationReporter(
-    SwarmHandle swarm, Clock clock, NetworkMembershipService network, DonationLedger ledger,
-    IReadOnlyReplicaTable table, NodeStore store) : IControlHandler, IStatusSource
+    SwarmHandle swarm, Clock clock, DonationLedger ledger, IReadOnlyReplicaTable table, NodeStore store)
+    : IControlHandler, IStatusSource
 {
     /// <inheritdoc/>
     public IEnumerable<Rpc> Rpcs => [new("Donations", GetDonationsAsync)];
@@ -36,8 +35,7 @@ public sealed class DonationReporter(
         var (snapshot, releases) = await ReleaseReplyMapper.ReadAsync(swarm, cancellation);
         var view = snapshot?.View;
         reply.Releases.AddRange(ReleaseReplyMapper.Map(releases, view));
-        reply.Advice.AddRange(
-            BlockedDrainExplainer.Build(view, releases, reply.Donations, network.IsFounder, clock.Now));
+        reply.Advice.AddRange(BlockedDrainExplainer.Build(view, releases, reply.Donations, clock.Now));
         reply.Releases.AddRange(ReleaseReplyMapper.ListUnlisted(table));
         reply.Trash.AddRange(ListTrash());
         return reply;
@@ -46,7 +44,6 @@ public sealed class DonationReporter(
     internal async Task<DrainReply> GetDrainAsync(CancellationToken cancellation)
     {
         var (drain, donations) = (store.Values.Drain.Get(), await GetDonationsAsync(cancellation));
-        var isFounder = network.IsFounder;
         return new DrainReply
         {
             Draining = drain is not null,
@@ -58,7 +55,7 @@ public sealed class DonationReporter(
             Donations = { donations.Donations },
             Releases = { donations.Releases },
             Trash = { donations.Trash },
-            Advice = { BlockedDrainExplainer.Build(await swarm.GetViewAsync(cancellation), isFounder, clock.Now) },
+            Advice = { BlockedDrainExplainer.Build(await swarm.GetViewAsync(cancellation), clock.Now) },
         };
     }
 

@@ -1,4 +1,5 @@
 using WeightSwarm.Control.Replies;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Control.Storage;
@@ -30,13 +31,23 @@ public static class StopSharingMessages
             yield return $"{folder} will be deleted once its disk is available and writable: see `weightswarm status`";
         if (reply is { Deletes: true, InDonation: true, PendingFolders.Count: 0 })
             yield return $"Deleted {FormatAmount(reply)} from donated folders";
-        if (reply is { Deletes: false, SlicesLeft: > 0 })
+        var waits = reply is { Deletes: false, SlicesLeft: > 0 };
+        if (waits)
             yield return $"{Plural.Format(reply.SlicesLeft, "part")} in donated folders, " +
-                $"{ByteSize.FormatCompact(reply.BytesLeft)}, "
-                + (reply.GetState() is ModelState.Local or ModelState.Proposed
-                    ? "will stay: no node copies a model that is not in the catalogue, and this may be the last copy"
-                    : "will be deleted once other nodes' copies are audited: `weightswarm donations` shows the " +
-                        "progress");
+                $"{ByteSize.FormatCompact(reply.BytesLeft)}, {DescribeWait(reply)}";
+        foreach (var advice in reply.Advice) yield return advice;
+        var isCopiedFirst = waits && reply.Advice.Count == 0;
+        if (reply.LastCopy && !isCopiedFirst)
+            yield return "No other node has some of its parts, so without this copy it is reported as lost. " +
+                RiskyRemedy.Withdraw(reply.InfoHashV2);
+    }
+
+    private static string DescribeWait(UnshareReply reply)
+    {
+        if (reply.GetState() is ModelState.Local or ModelState.Proposed)
+            return "will stay: no node copies a model that is not in the catalogue, and this may be the last copy";
+        return reply.Advice.Count > 0 ? "cannot be deleted yet"
+            : "will be deleted once other nodes' copies are audited: `weightswarm donations` shows the progress";
     }
 
     private static string FormatAmount(UnshareReply reply) => reply.SlicesDeleted == 0 ? "the unverified parts"

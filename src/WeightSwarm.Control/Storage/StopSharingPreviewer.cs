@@ -7,13 +7,14 @@ using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.InPlace;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Control.Storage;
 
 /// <summary>Works out what <c>unshare</c> would delete, and which copies would remain.</summary>
 public sealed class StopSharingPreviewer(
-    SwarmHandle swarm, ListingLookup statuses, NodeStore store, StateFolder state, DonationLedger ledger)
+    SwarmHandle swarm, ListingLookup statuses, NodeStore store, StateFolder state, DonationLedger ledger, Clock clock)
 {
     internal async Task<UnshareReply> PreviewAsync(CatalogueEntry entry, bool now, CancellationToken cancellation)
     {
@@ -44,14 +45,20 @@ public sealed class StopSharingPreviewer(
         var size = ((uint)slices.Count, (ulong)slices.Sum(entry.GetSliceBytes));
         if (deletes) (reply.SlicesDeleted, reply.BytesDeleted) = size;
         else (reply.SlicesLeft, reply.BytesLeft) = size;
-        if (deletes && slices.Count > 0 && !hasUnknownSlices
-            && view?.Find(entry.ModelId) is { IsWatched: true } model
-            && LocalCatalogueEntryStore.HaveSameSlices(model.Entry, entry))
+        if (view?.Find(entry.ModelId) is not { IsWatched: true } model
+            || !LocalCatalogueEntryStore.HaveSameSlices(model.Entry, entry)) return reply;
+        if (slices.Count > 0 && !hasUnknownSlices)
         {
             var copies = slices.Distinct()
                 .Select(slice => view.CountOtherCopies(model, slice, ReplicaAvailability.Staying)).ToList();
             (reply.OtherCopies, reply.SlicesOnlyHere) = ((uint)copies.Min(), (uint)copies.Count(count => count == 0));
         }
+        if (!deletes)
+            reply.Advice.AddRange(BlockedDrainExplainer.Build(
+                view, [.. slices.Distinct().Select(slice => (entry.ModelId, slice))], handovers: [], clock.Now));
+        // An offline holder may return, so it is no reason to give the model up.
+        reply.LastCopy = localModels.SelectMany(local => local.Verified.Slices).Any(
+            slice => !model.Holders.Any(holder => holder.Node != view.Self && holder.Verified.Contains(slice)));
         return reply;
     }
 

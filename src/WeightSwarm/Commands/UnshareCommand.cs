@@ -1,6 +1,7 @@
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Control.Storage;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
@@ -102,7 +103,7 @@ internal static class UnshareCommand
         text.Line($"{reply.Name}@{reply.Revision} is no longer shared by this node");
         foreach (var effect in StopSharingMessages.DescribeEffects(reply)) text.Line(effect);
         if (reply is { Deletes: false, InDonation: true })
-            text.Line($"To free the space without waiting: `weightswarm unshare {reply.InfoHashV2[..12]} --now`");
+            text.Line(RiskyRemedy.DeleteNow(reply.InfoHashV2, reply.HasOtherCopies ? reply.OtherCopies : null));
         text.Line($"This node will not fetch {(reply.RuleCoversName ? "any revision of it" : "it")} again. To remove " +
             $"that rule: weightswarm accept {reply.Rule}");
     }

@@ -1,4 +1,5 @@
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.V1;
 
@@ -25,6 +26,5 @@ internal static class WithdrawModelCommand
             ? $"{reply.Name}@{reply.Revision} stays in the catalogue: {Plural.Format(reply.Others, "other curator")} " +
                 "also added it"
             : $"{reply.Name}@{reply.Revision} is withdrawn: existing copies are kept, but no new ones are made. " +
-                "Holders can free the space with `weightswarm unshare " +
-                $"{ShellQuoting.Quote($"{reply.Name}@{reply.Revision}")} --now`");
+                $"{RiskyRemedy.DeleteNow(ShellQuoting.Quote($"{reply.Name}@{reply.Revision}"))}.");
 }

@@ -1,4 +1,5 @@
 using WeightSwarm.Control.Replies;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
@@ -20,6 +21,6 @@ internal static class UncataloguedModelHints
         foreach (var state in states) text.Line(state);
         text.Line("The network does not preserve models outside the catalogue, so yours may be the last copy.");
         if (models.Any(model => model.GetState() == ModelState.Withdrawn))
-            text.Line("To free the space of a withdrawn model: `weightswarm unshare MODEL --now`");
+            text.Line($"Withdrawn models still use space. {RiskyRemedy.DeleteNow("MODEL")}.");
     }
 }

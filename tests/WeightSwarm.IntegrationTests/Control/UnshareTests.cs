@@ -46,6 +46,54 @@ public sealed class UnshareTests
         Assert.True(await Swarm.CountSlicesAsync(swarm[0]) > 0);
     }
 
+    [Fact]
+    public async Task Unshare_WithTooFewNodes_SaysSoAtOnce_AndItsRemedySparesOtherModels()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2);
+        await swarm.DonateAsync(1, "50MB");
+        foreach (var (seed, name) in new[] { Model, "org/other" }.Index())
+        {
+            await swarm.AddAsync(0, ModelFolder.Create(swarm.At($"{seed}"), seed, shards: 1, ModelFolder.MiB), name);
+            await swarm.WaitUntilHeldAsync(swarm[1], name);
+        }
+
+        var output = await UnshareAsTextAsync(swarm[1]);
+
+        Assert.Contains($"cannot finish handing over {Model}:", output, StringComparison.Ordinal);
+        Assert.DoesNotMatch("will be deleted|withdraw", output);
+        await swarm[0].AskAsync(ReadCommand(output, "network set"));
+        await swarm.UntilAsync(
+            async () => (await swarm[1].AskAsync("donations")).GetProperty("trash").GetArrayLength() > 0,
+            "the handover to finish", Model);
+        var other = (await swarm[0].RunAsync("health", "org/other")).Json.GetProperty("models")[0];
+        Assert.Equal(2, other.GetProperty("target_copies").GetInt32());
+    }
+
+    [Fact]
+    public async Task Unshare_OfTheLastCopy_LeadsToWithdraw_WhichEndsTheAlarm()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
+        await swarm.AddAsync(0, ModelFolder.Create(swarm.At("model"), seed: 3, shards: 1, ModelFolder.MiB), Model);
+
+        var withdraw = ReadCommand(await UnshareAsTextAsync(swarm[0]), "withdraw");
+
+        await swarm.UntilAsync(async () => (await swarm.GetProblemsAsync(0)).Contains("model-at-risk"), "the alarm");
+        await swarm[0].AskAsync(withdraw);
+        await swarm.UntilAsync(async () => !(await swarm.GetProblemsAsync(0)).Contains("model-at-risk"), "its end");
+    }
+
+    private static async Task<string> UnshareAsTextAsync(DaemonProcess node) =>
+        (await CommandLineUnderTest.RunAsync(["--state", node.State, "unshare", Model])).Succeeded().Output;
+
+    /// <summary>Returns the arguments of the one suggested command that contains a text, starting there.</summary>
+    private static string[] ReadCommand(string output, string start)
+    {
+        var command = Assert.Single(
+            output.Split('`').Where((_, index) => index % 2 == 1),
+            quoted => quoted.Contains(start, StringComparison.Ordinal));
+        return command[command.IndexOf(start, StringComparison.Ordinal)..].Split(' ');
+    }
+
     /// <summary>
     /// Exports are independent: deleting one leaves the node's files intact, and releasing a donated copy leaves its
     /// export intact.

@@ -23,13 +23,16 @@ internal sealed class ModelDiagnostics(
         reach = reach.WithView(NetworkDiagnostics.WithCurrentDonations(reach.View, ledger));
         return CheckModels(
             reach, network.IsFounder, ports.Text, acknowledgement.Find(reach),
-            isNew: !reach.Others.Any() && !store.Lifetimes.HasSeenPeers(reach.View.Self));
+            isNew: !reach.Others.Any() && !store.Lifetimes.HasSeenPeers(reach.View.Self), store.Unshared.List());
     }
 
-    /// <summary>Checks a snapshot. <paramref name="isNew"/> is whether this node has never had a peer.</summary>
+    /// <summary>
+    /// Checks a snapshot. <paramref name="isNew"/> is whether this node has never had a peer, and
+    /// <paramref name="unshared"/> lists the models that its owner has removed.
+    /// </summary>
     internal static IEnumerable<Diagnostic> CheckModels(
         PeerReachability reach, bool isFounder = false, string portAdvice = "", AcceptedCopies? accepted = null,
-        bool isNew = false)
+        bool isNew = false, IReadOnlySet<Hash256>? unshared = null)
     {
         var (view, alerts) = (reach.View, new AlertEvaluator(reach));
         var atRisk = alerts.FindModelsAtRisk();
@@ -38,7 +41,7 @@ internal sealed class ModelDiagnostics(
         if (atRisk.Count > 0)
             yield return DescribeAtRisk(
                 [.. atRisk.OrderByDescending(m => m.Health.Risk == ModelLossRisk.Lost).ThenByDescending(m => m.State)],
-                reach, isFounder, portAdvice, isNew);
+                reach, isFounder, portAdvice, isNew, unshared);
         if (CheckIncomplete(view) is { } incomplete) yield return incomplete;
         if (CheckOrigins(view, isFounder) is { } changed) yield return changed;
     }
@@ -65,7 +68,8 @@ internal sealed class ModelDiagnostics(
     }
 
     private static Diagnostic DescribeAtRisk(
-        List<ModelAtRisk> models, PeerReachability reach, bool isFounder, string portAdvice, bool isNew)
+        List<ModelAtRisk> models, PeerReachability reach, bool isFounder, string portAdvice, bool isNew,
+        IReadOnlySet<Hash256>? unshared)
     {
         var (view, isLost) = (reach.View, models[0].Health.Risk == ModelLossRisk.Lost);
         var isNextStep = isNew && !isLost && models.TrueForAll(m => m.Health is { Online: 1, Leaving: 0 });
@@ -74,6 +78,8 @@ internal sealed class ModelDiagnostics(
             .SelectMany(model => view.Find(model.Health.Entry.ModelId)!.Holders).Select(holder => holder.Node)
             .Where(node => node != view.Self && !reach.IsOnline(node)));
         var remedy = SuggestRemedy(models[0], reach, isFounder, portAdvice);
+        if (unshared?.Contains(models[0].Health.Entry.ModelId) == true)
+            remedy = AddWithdrawal(remedy, models[0].Health, isFounder);
         var kind = isNextStep
             ? DiagnosticKinds.ModelAtRisk with { Severity = Severity.Attention, Brief = "get a second copy" }
             : DiagnosticKinds.ModelAtRisk;
@@ -118,6 +124,16 @@ internal sealed class ModelDiagnostics(
             return subnet.Remedy;
         if (NetworkDiagnostics.HasSpareNode(reach.View, reach.Now)) return findOutWhy;
         return NetworkDiagnostics.GetInviteRemedy(reach);
+    }
+
+    /// <summary>Adapts the remedy for a model that the owner has removed from this node on purpose.</summary>
+    private static string AddWithdrawal(string remedy, ModelHealth health, bool isFounder)
+    {
+        var id = $"{health.Entry.ModelId}";
+        if (health.Risk != ModelLossRisk.Lost)
+            return health.Leaving == health.Counted ? $"{remedy}. {RiskyRemedy.Withdraw(id)}" : remedy;
+        return isFounder ? $"You removed {health.Entry.Model} from this node. {LostModelRemedy.FormatRemoved(id)}"
+            : remedy;
     }
 
     private static bool IsPartlyOffline(ModelAtRisk model) => model.Health.Online < model.Health.Counted;

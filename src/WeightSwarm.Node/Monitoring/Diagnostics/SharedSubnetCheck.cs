@@ -11,8 +11,6 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 /// </summary>
 public static class SharedSubnetCheck
 {
-    private const string Command = "weightswarm network set --domains node";
-
     /// <summary>Returns a diagnostic if a shared subnet leaves too few failure domains; otherwise null.</summary>
     public static Diagnostic? Check(SwarmView view, Instant now, bool isFounder)
     {
@@ -24,11 +22,10 @@ public static class SharedSubnetCheck
         var apart = nodes.Select(node => node with { Subnets = [], IsUnlocated = false });
         if (NetworkDiagnostics.CountIndependent(view, apart) <= independent) return null;
         if (Describe(view, nodes) is not { } text) return null;
-        return new Diagnostic(
-            DiagnosticKinds.SharedSubnet, "", text,
-            // Only a command that works on this node goes in backticks.
-            isFounder ? $"If all the machines are in different places, count them separately: `{Command}`"
-                : $"If all the machines are in different places, ask the network's founder to run \"{Command}\"");
+        var remedy = RiskyRemedy.CountEachNode(isFounder);
+        // Reports quote the first command without its condition, and in one home it would make a false "safe".
+        if (isFounder) remedy = $"Find out where the members' machines are: `weightswarm network members`. {remedy}";
+        return new Diagnostic(DiagnosticKinds.SharedSubnet, "", text, remedy);
     }
 
     private static string? Describe(SwarmView view, List<NodeView> nodes)

@@ -4,8 +4,8 @@ using WeightSwarm.Platform.Disks;
 
 namespace WeightSwarm.Node.Storage.Donations;
 
-/// <summary>Why other nodes cannot take over followed models, and the founder's commands, if any, that help.</summary>
-public sealed record HandoverObstacle(string Reason, string? Commands);
+/// <summary>Why other nodes cannot take over followed models, and any advice on lower targets.</summary>
+public sealed record HandoverObstacle(string Reason, IReadOnlyList<string> Remedies);
 
 /// <summary>
 /// The state that downloads share with the replica loop: the space that they wait for, and the followed models that may

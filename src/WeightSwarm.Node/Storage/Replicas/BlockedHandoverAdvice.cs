@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Replication.Holdings;
 using WeightSwarm.Node.State.Diagnostics;
 
@@ -6,6 +7,8 @@ namespace WeightSwarm.Node.Storage.Replicas;
 /// <summary>Explains why other nodes cannot take over some models, and which lower target would let them.</summary>
 public static class BlockedHandoverAdvice
 {
+    private const int MaxCommands = 10;
+
     /// <summary>Returns a sentence for each kind of obstacle.</summary>
     public static List<string> Explain(IReadOnlyList<ModelBlockingDrain> obstacles, Instant now)
     {
@@ -13,7 +16,8 @@ public static class BlockedHandoverAdvice
         if (obstacles.Where(o => o.ProbationEndMs is null).ToList() is [var first, ..] homeless)
             advice.Add($"This node cannot finish handing over {FormatNames(homeless)}: " +
                 $"{Plural.Format(first.Target, "copy", "copies")} must remain on other nodes, and too few nodes can " +
-                "store one. It continues when another node joins, comes back online or donates more space");
+                "store one. It continues when another node joins, comes back online or donates more space. To add a " +
+                "node: `weightswarm invite`");
         if (obstacles.Where(o => o.ProbationEndMs is not null).ToList() is [_, ..] waiting)
         {
             var end = DateTimeOffset.FromUnixTimeMilliseconds(
@@ -27,18 +31,31 @@ public static class BlockedHandoverAdvice
     }
 
     /// <summary>
-    /// Returns the founder's commands that lower the targets of one or more models far enough; null if that would be
-    /// below <paramref name="minCopies"/>.
+    /// Suggests the lower targets with which the handovers can finish, but none below <paramref name="minCopies"/>.
+    /// Never affects a catalogued model that is not among the obstacles.
     /// </summary>
-    public static string? SuggestTargets(IReadOnlyList<ModelBlockingDrain> obstacles, int minCopies) =>
-        obstacles.Min(o => o.ReachableTarget) is var reachable && reachable >= minCopies
-            ? string.Join(" and ", obstacles.Select(o => FormatSetCopies(o, reachable)).Distinct().Take(3)) : null;
+    public static List<string> SuggestTargets(
+        SwarmView view, IReadOnlyList<ModelBlockingDrain> obstacles, int minCopies)
+    {
+        List<string> advice = [];
+        var left = obstacles.Where(o => o.ReachableTarget >= minCopies).ToList();
+        var byDefault = left.FindAll(o => o.Entry.Copies == 0);
+        var isDefaultTooHigh = byDefault.Count == view.Models.Count(model => model.Entry.Copies == 0)
+            && byDefault.TrueForAll(o => o.ReachableTarget == byDefault[0].ReachableTarget);
+        // The default also applies to future models, so it is only for lists that are too long to paste.
+        if (isDefaultTooHigh && byDefault.Count > MaxCommands)
+        {
+            advice.Add(RiskyRemedy.LowerDefaultTarget(byDefault[0].ReachableTarget));
+            left.RemoveAll(o => o.Entry.Copies == 0);
+        }
+        if (left.Count > 0)
+            advice.Add(RiskyRemedy.LowerTargets(
+                [.. left.Take(MaxCommands).Select(o => (o.Entry.ModelId, o.ReachableTarget))]));
+        if (left.Count > MaxCommands)
+            advice.Add($"The commands for {Plural.Format(left.Count - MaxCommands, "more model")} are shown next");
+        return advice;
+    }
 
     private static string FormatNames(IEnumerable<ModelBlockingDrain> obstacles) =>
         SentenceFormatter.JoinFirst([.. obstacles.Select(o => o.Entry.Model).Distinct()]);
-
-    private static string FormatSetCopies(ModelBlockingDrain obstacle, int networkCopies) => obstacle.Entry.Copies == 0
-        ? $"`weightswarm network set --copies {networkCopies}`"
-        : $"`weightswarm network set --model {obstacle.Entry.ModelId.ToString()[..12]} --copies " +
-            $"{obstacle.ReachableTarget}`";
 }

@@ -72,11 +72,12 @@ internal sealed class DonatePage(
                 $"'{path}' is not one of the folders that the dashboard may donate: choose a listed one, or run " +
                 "`weightswarm donate SIZE FOLDER` on the node");
         var reply = await donations.DonateAsync(new DonateRequest { Bytes = bytes, Path = path }, cancellation);
+        List<string> warnings = [.. reply.Warnings, .. reply.Advice];
         // Scripts take the redirect to mean success.
-        return reply.Warnings.Count == 0 || form.IsFromLocalScript ? DashboardActionResult.Overview
+        return warnings.Count == 0 || form.IsFromLocalScript ? DashboardActionResult.Overview
             : DashboardActionResult.Show(new DashboardPage("Donation changed", Html.Of($"""
                 <section class="answer care"><h1>Done, with a warning</h1>
-                {Html.Each(reply.Warnings, warning => Html.Of($"""
+                {Html.Each(warnings, warning => Html.Of($"""
                     <p class="lead">{ShellCommandMarkup.Inline(SentenceFormatter.Capitalise(warning))}.</p>
                     """))}
                 <p><a href="/">Back to the overview</a></p></section>

@@ -144,6 +144,7 @@ public sealed class NetworkRemedyTests
         Assert.Empty((await rig.WaitForAsync("shared-subnet")).Command);
 
         await rig.RunAsync(problem.Command);
+        await rig.RunAsync(problem.FindCommand("--domains"));
 
         await rig.AssertResolvedAsync(problem, holder: member);
     }
@@ -163,7 +164,8 @@ public sealed class NetworkRemedyTests
         var health = await friends[0].RunAsync("health");
         var problem = Assert.Single(ReportedProblem.ReadAll(health.Json), found => found.Name == "shared-subnet");
         Assert.Equal("critical", health.Json.GetProperty("models")[0].GetProperty("risk").GetString());
-        await friends[0].AskAsync([.. problem.Command.Split(' ').SkipWhile(word => word != "network")]);
+        var command = problem.FindCommand("--domains");
+        await friends[0].AskAsync([.. command.Split(' ').SkipWhile(word => word != "network")]);
 
         foreach (var node in swarm.Nodes) await swarm.WaitForCopiesAsync(node, FriendsNetwork.Model, 2);
     }

@@ -70,13 +70,13 @@ public sealed class FollowIntakeTests
         await swarm[0].AskAsync("pin", pinned.Name);
         for (var i = 0; i < 3; i++) await CommitAsync(swarm, hub, CreateModel(swarm, $"new{i}"));
 
-        await WaitForProblemAsync(swarm, "weightswarm network set --copies 2");
+        await WaitForProblemAsync(swarm, "--copies 2`");
         Assert.DoesNotContain("to the trash", swarm[0].Log, Ordinal);
         await swarm[0].KillAsync();
         foreach (var suffix in new[] { "", "-wal", "-shm" })
             File.Delete(Path.Combine(swarm[0].State, NodeStore.DatabaseName + suffix));
         await swarm[0].RestartAsync();
-        await WaitForProblemAsync(swarm, "weightswarm network set --copies 2");
+        await WaitForProblemAsync(swarm, "--copies 2`");
         await swarm[2].KillAsync();
         await swarm[0].AskAsync("network", "set", "--copies", "2");
         await WaitForProblemAsync(swarm, "2 copies must remain on other nodes");

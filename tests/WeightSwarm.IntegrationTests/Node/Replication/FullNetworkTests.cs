@@ -48,7 +48,7 @@ public sealed partial class FullNetworkTests
         var advice = (await swarm[1].AskAsync("drain")).GetProperty("advice").ToString();
 
         Assert.Contains($"cannot finish handing over {Old}", advice, StringComparison.Ordinal);
-        await swarm[0].AskAsync("network", "set", "--copies", SetCopies().Match(advice).Groups[1].Value);
+        await swarm[0].AskAsync(SetCopies().Match(advice).Value.Split(' '));
         await swarm.UntilAsync(async () => await Swarm.CountSlicesAsync(swarm[1]) == 0, "the drain to finish", Old);
     }
 
@@ -69,6 +69,6 @@ public sealed partial class FullNetworkTests
         await swarm.UntilAsync(async () => await Swarm.CountSlicesAsync(swarm[1]) == 0, "the shrink to finish", Old);
     }
 
-    [GeneratedRegex(@"network set --copies (\d+)")]
+    [GeneratedRegex(@"network set --model \w+ --copies \d+")]
     private static partial Regex SetCopies();
 }

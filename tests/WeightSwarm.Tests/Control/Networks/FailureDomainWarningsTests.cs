@@ -1,4 +1,5 @@
 using WeightSwarm.Control.Networks;
+using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Tests.Core.Replication.Planning;
 
@@ -10,7 +11,7 @@ public sealed class FailureDomainWarningsTests
 
     [Fact]
     public void SingleNode_SuggestsAnInvite() => Assert.Contains(
-        "weightswarm invite", Assert.Single(FailureDomainWarnings.Build(new SwarmFixture().Nodes(1, 1).SeenBy(1))),
+        "weightswarm invite", Assert.Single(Build(new SwarmFixture().Nodes(1, 1).SeenBy(1))),
         StringComparison.Ordinal);
 
     [Fact]
@@ -18,21 +19,23 @@ public sealed class FailureDomainWarningsTests
     {
         var swarm = new SwarmFixture().WithCopies(2, FailureDomainRule.Subnet).Node(1, subnet: Home)
             .Node(2, subnet: Home);
-        var notes = string.Join('\n', FailureDomainWarnings.Build(swarm.SeenBy(1)));
+        var notes = string.Join('\n', Build(swarm.SeenBy(1)));
         Assert.Contains("their copies of a model count as one", notes, StringComparison.Ordinal);
         Assert.Contains("weightswarm network set --domains node", notes, StringComparison.Ordinal);
         Assert.StartsWith("This node and 1 of the 2 others share a home",
-            Assert.Single(FailureDomainWarnings.Build(swarm.Node(3, subnet: Elsewhere).SeenBy(1))),
+            Assert.Single(Build(swarm.Node(3, subnet: Elsewhere).SeenBy(1))),
             StringComparison.Ordinal);
     }
 
     [Fact]
     public void IndependentNodes_GetNoNotes()
     {
-        Assert.Empty(FailureDomainWarnings.Build(null));
-        Assert.Empty(FailureDomainWarnings.Build(
+        Assert.Empty(Build(null));
+        Assert.Empty(Build(
             new SwarmFixture().WithCopies(2, FailureDomainRule.Node).Nodes(1, 2).SeenBy(1)));
-        Assert.Empty(FailureDomainWarnings.Build(new SwarmFixture().WithCopies(2, FailureDomainRule.Subnet)
+        Assert.Empty(Build(new SwarmFixture().WithCopies(2, FailureDomainRule.Subnet)
             .Node(1, subnet: Home).Node(2, subnet: Elsewhere).SeenBy(1)));
     }
+
+    private static IEnumerable<string> Build(SwarmView? view) => FailureDomainWarnings.Build(view, isFounder: true);
 }

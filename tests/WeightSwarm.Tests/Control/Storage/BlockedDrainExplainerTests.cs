@@ -17,8 +17,16 @@ public sealed class BlockedDrainExplainerTests
         .WithCopies(copies, FailureDomainRule.Subnet).With(SwarmFixture.Model(0, slices: 6)).Node(1)
         .Holds(1, 0, 1, 2, 3, 4, 5);
 
+    private static SwarmFixture CreateCatalogue(int models)
+    {
+        var swarm = new SwarmFixture().WithCopies(2).Nodes(1, 2);
+        for (var model = 0; model < models; model++)
+            swarm.With(SwarmFixture.Model(model, slices: 1)).Holding(1, [0], [], model);
+        return swarm;
+    }
+
     private static string Explain(SwarmView view) =>
-        string.Join('\n', BlockedDrainExplainer.Build(view, isFounder: true, SwarmFixture.Now));
+        string.Join('\n', BlockedDrainExplainer.Build(view, SwarmFixture.Now));
 
     [Fact]
     public void TooFewHomes_AreReported_BeforeTheyHaveCopiedAnything()
@@ -28,6 +36,27 @@ public sealed class BlockedDrainExplainerTests
             "--copies 1`", Explain(CreateSwarm(2).Node(2, subnet: "a").Node(3, subnet: "a").SeenBy(1)),
             StringComparison.Ordinal);
         Assert.Empty(Explain(CreateSwarm(3).Nodes(2, 4).SeenBy(1)));
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(12)]
+    public void LowerTarget_SparesAModelThatIsNotHandedOver(int blocked)
+    {
+        var view = CreateCatalogue(blocked).With(SwarmFixture.Model(blocked, slices: 1)).SeenBy(1);
+
+        var advice = Explain(view);
+
+        Assert.DoesNotContain("network set --copies", advice, StringComparison.Ordinal);
+        Assert.Matches("(?s)`weightswarm invite`.*--model [0-9a-f]{12} --copies 1`.*one failed disk", advice);
+        Assert.Equal(blocked > 10, advice.Contains("2 more models", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void DefaultTarget_IsSuggested_OnlyIfItBlocksManyModelsAndAllOfThem()
+    {
+        Assert.DoesNotContain("set --copies", Explain(CreateCatalogue(2).SeenBy(1)), StringComparison.Ordinal);
+        Assert.Matches("set --copies 1`.*including those added later", Explain(CreateCatalogue(12).SeenBy(1)));
     }
 
     [Theory]
@@ -74,7 +103,7 @@ public sealed class BlockedDrainExplainerTests
             new() { Path = "/other", State = "present", QuotaBytes = 1000, UsedBytes = 1000 },
         ];
 
-        var advice = BlockedDrainExplainer.Build(view, [release], donations, isFounder: true, SwarmFixture.Now);
+        var advice = BlockedDrainExplainer.Build(view, [release], donations, SwarmFixture.Now);
 
         Assert.Contains($"run {command}. That can delete the only", advice[^1], StringComparison.Ordinal);
     }

@@ -25,6 +25,23 @@ public sealed class ModelDiagnosticsTests
     }
 
     [Fact]
+    public void LostModel_LeadsToWithdrawal_FirstOnlyIfTheOwnerRemovedIt()
+    {
+        var model = SwarmFixture.Model(0, slices: 1);
+        var view = new SwarmFixture().With(model).Nodes(1, 2).SeenBy(1);
+        var reach = PeerReachability.FromView(view, SwarmFixture.Now);
+        var withdraw = $"weightswarm withdraw {model.ModelId.ToString()[..12]}";
+
+        var accident = Assert.Single(ModelDiagnostics.CheckModels(reach, isFounder: true));
+        var removed = Assert.Single(
+            ModelDiagnostics.CheckModels(reach, isFounder: true, unshared: new[] { model.ModelId }.ToHashSet()));
+
+        Assert.StartsWith("weightswarm add", accident.Command, StringComparison.Ordinal);
+        Assert.Contains($"`{withdraw}`", accident.Remedy, StringComparison.Ordinal);
+        Assert.Equal(withdraw, removed.Command);
+    }
+
+    [Fact]
     public void OfflineHolders_AreAProblemAtOnce_ButItsAlertIsDeferred()
     {
         var view = new SwarmFixture().With(SwarmFixture.Model(0, slices: 1)).Nodes(1, 2).Node(3, absentMs: 2_000)
