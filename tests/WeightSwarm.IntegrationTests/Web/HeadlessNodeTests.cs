@@ -123,7 +123,7 @@ public sealed partial class HeadlessNodeTests(BrowserFixture fixture) : IClassFi
         await tab.ExpectAsync("the last online copy");
         await tab.CheckLayoutAsync("remove");
         await tab.PressAsync("Remove");
-        await tab.ExpectAsync("will be deleted once other nodes' copies are audited");
+        await tab.ExpectAsync("cannot finish handing over");
         await tab.PressAsync("Allow it again");
         await tab.ExpectAsync("Pin it");
         Assert.Empty(await ListAsync(swarm[0], "declined", "rules"));
