@@ -13,8 +13,9 @@ internal sealed class SurvivingDisks(CliSession session, BackupFile backup, Acti
     /// <summary>Finds any node's donated folders at the given paths, and at the top of each mounted disk.</summary>
     public static List<SurvivingDonation> FindAll(HostMachine machine, IEnumerable<string> paths)
     {
+        var table = BoundedFileReader.ReadKernelFile(machine.ResolvePath("/proc/self/mountinfo"));
         // Entering an automount point would mount its share.
-        var points = File.ReadLines(machine.ResolvePath("/proc/self/mountinfo")).Select(MountEntry.Parse)
+        var points = table.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(MountEntry.Parse)
             .Where(mount => mount.Type != "autofs" && ServicePathRules.GetWriteRejection(mount.Point) is null)
             .Select(mount => machine.ResolvePath(mount.Point)).Distinct();
         return [.. SurvivingDonation.FindAt(paths).Concat(SurvivingDonation.FindOn(points)).DistinctBy(d => d.Path)];

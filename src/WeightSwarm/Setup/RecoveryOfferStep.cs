@@ -1,7 +1,6 @@
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Cli.Recovery;
 using WeightSwarm.Platform.Linux;
-using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Setup;

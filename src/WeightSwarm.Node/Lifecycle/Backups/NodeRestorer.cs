@@ -4,7 +4,6 @@ using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Platform.Disks;
 using WeightSwarm.Platform.Linux;
-using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Lifecycle.Backups;
 
