@@ -1,5 +1,6 @@
 using WeightSwarm.Control.Adding;
 using WeightSwarm.Control.Replies;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.V1;
 
@@ -38,9 +39,20 @@ internal static class StatusSummaryPrinter
         text.Field("Network", FormatNetwork(reply));
         if (reply.Reach is { UnreachableHolders.Count: > 0 })
             text.Field("No path to", UnreachableNodeFormatter.FormatHolders(reply));
-        var notes = reply.Troubles.Where(t => t is { Gravity: "note", Name: not "paused", Brief.Length: > 0 })
-            .Select(t => t.Brief).Distinct().ToList();
-        if (notes.Count > 0) text.Field("Note", $"{string.Join("; ", notes)}: run `weightswarm doctor` for details");
+        WriteNotes(text, reply);
+    }
+
+    private static void WriteNotes(TextOutput text, StatusReply reply)
+    {
+        var notes = reply.Troubles.Where(t => t is { Gravity: "note", Name: not "paused", Brief.Length: > 0 }).ToList();
+        // A founder who waits for the first member looks here to learn why nobody arrives.
+        if (reply.NodesKnown == 0 && notes.Find(t => t.Name == DiagnosticKinds.NoSpareNode.Name) is { } alone)
+        {
+            text.Field("Note", $"{alone.Text}. {alone.Remedy}");
+            notes.Remove(alone);
+        }
+        var briefs = string.Join("; ", notes.Select(t => t.Brief).Distinct());
+        if (notes.Count > 0) text.Field("Note", $"{briefs}: run `weightswarm doctor` for details");
     }
 
     private static string FormatStored(StatusReply reply)
