@@ -1,6 +1,7 @@
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Cli.Recovery;
 using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Setup;
@@ -38,8 +39,21 @@ internal sealed class RecoveryOfferStep(CliSession session, SetupPrompt prompt)
             session.PrintMessage($"Stop the daemon, and run {restore}.");
             return true;
         }
-        await prompt.RetryAsync(async () => await new NodeRecovery(session).RunAsync(
-            BackupPath.Resolve(await prompt.AskAsync("Path of the backup, or of its folder")), replace: true));
+        await prompt.RetryAsync(RestoreAsync);
         return true;
+    }
+
+    private async Task RestoreAsync()
+    {
+        var path = BackupPath.Resolve(await prompt.AskAsync("Path of the backup, or of its folder"));
+        try
+        {
+            await new NodeRecovery(session).RunAsync(path, replace: true);
+        }
+        catch (Exception e) when (e is FileNotFoundException or CommandException)
+        {
+            // The question is asked again.
+            throw CliException.Usage(e.Message);
+        }
     }
 }
