@@ -44,6 +44,7 @@ public sealed record CataloguedModelRevision(
         // A folder may have been added under the organisation "datasets".
         var isDataset = DatasetName.IsDataset(name) && !catalogue.Any(model => model.Entry.Model == name);
         if (isDataset) name = DatasetName.ToCatalogueName(name);
+        var ofAnyKind = catalogue;
         catalogue = catalogue.RemoveAll(model => model.Entry.IsDataset != isDataset);
         var named = catalogue.Where(model => model.Entry.Model == name).ToList();
         if (named.Count == 0)
@@ -59,15 +60,16 @@ public sealed record CataloguedModelRevision(
             .GroupBy(seen => seen.Ref.Name).Select(same => same.MaxBy(seen => (seen.Ref.SeenMs, seen.Entry.ModelId)))
             .ToLookup(seen => GetCommit(seen.Entry), seen => seen.Ref);
         var own = named.ToLookup(model => GetCommit(model.Entry), model => model.Entry);
-        var aliases = catalogue.SelectMany(model => model.Entry.Aliases.Commits, (model, alias) => (model, alias))
+        var aliases = ofAnyKind.SelectMany(model => model.Entry.Aliases.Commits, (model, alias) => (model, alias))
             .Where(one => one.alias.Model.Equals(name, StringComparison.OrdinalIgnoreCase)
+                && (one.model.Entry.IsDataset == isDataset || one.model.Entry.Model != name)
                 && own[one.alias.Commit].All(entry => entry.Completeness == ModelFileSetCompleteness.Selection));
         return
         [
             .. named.Select(model => (model, alias: new CommitAlias(name, GetCommit(model.Entry), false)))
                 .Concat(aliases).GroupBy(one => one.alias.Commit)
                 .Select(same => new CataloguedModelRevision(
-                    DatasetName.ToRepository(same.First().alias.Model, same.First().model.Entry.Source), same.Key,
+                    isDataset ? DatasetName.ToRepository(same.First().alias.Model) : same.First().alias.Model, same.Key,
                     same.Max(one => one.model.AddedMs), [.. same.Select(one => one.model.Entry)])
                 {
                     Refs = [.. refs[same.Key].Where(one => one.Name != GitRef.Main)],

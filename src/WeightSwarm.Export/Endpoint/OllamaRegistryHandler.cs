@@ -51,7 +51,8 @@ public sealed class OllamaRegistryHandler(
         foreach (var named in adopted is null ? revisions : [adopted])
         {
             var revision = await library.OpenAsync(named, context.RequestAborted);
-            var paths = revision.Files.Keys;
+            // No client loads a file that was cut into parts.
+            var paths = revision.Files.Keys.Where(ServedModelRevision.IsGguf).ToList();
             var ownTag = OllamaImage.GetAdoptedTag(named);
             var weights = ownTag is null ? GgufQuantisationSelector.Select(paths, tag).FirstOrDefault()
                 : named == adopted ? OllamaImage.FindAdoptedWeights(revision) : null;

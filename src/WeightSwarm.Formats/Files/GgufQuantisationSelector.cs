@@ -13,12 +13,25 @@ public static partial class GgufQuantisationSelector
     private const string DraftWords = "mtp|eagle[0-9]?|dflash|dspark|draft(s|er)?";
 
     /// <summary>
-    /// Returns the weights of one quantisation: a single file, or its shards in order; empty if nothing matches. The
-    /// tag is a quantisation or a file name, in any letter case. If several models match, the shortest name wins.
+    /// Returns the weights of one quantisation: a single file, its shards, or else the parts that it was cut into;
+    /// empty if nothing matches. The tag is a quantisation or a file name, in any letter case. The shortest match wins.
     /// <see cref="DefaultTag"/> selects Q4_K_M, or else the first model. A draft head for speculative decoding is
     /// selected only by a tag that names it as one, such as its file name.
     /// </summary>
     public static ImmutableArray<string> Select(IEnumerable<string> paths, string tag)
+    {
+        var files = paths.ToLookup(GetWholeFile);
+        return
+        [
+            .. SelectWhole(files.Select(file => file.Key), tag).SelectMany(whole =>
+                files[whole].Contains(whole) ? [whole] : files[whole].Order(StringComparer.Ordinal).ToList()),
+        ];
+    }
+
+    private static string GetWholeFile(string path) =>
+        IsGguf(path) ? path : SplitFilePartName.Parse(path)?.OriginalPath ?? path;
+
+    private static ImmutableArray<string> SelectWhole(IEnumerable<string> paths, string tag)
     {
         var models = GroupShards(DraftWordRegex().IsMatch(tag) ? paths.Where(IsWeights) : ListWeights(paths));
         var isDefault = tag.Equals(DefaultTag, StringComparison.OrdinalIgnoreCase);
@@ -40,8 +53,9 @@ public static partial class GgufQuantisationSelector
     /// <summary>Lists the tags for <see cref="Select"/>: each model's quantisation, or else its file name.</summary>
     public static ImmutableArray<string> ListTags(IEnumerable<string> paths) =>
     [
-        .. GroupShards(ListWeights(paths)).Select(model => QuantisationRegex().Match(model.Key) is { Success: true } tag
-            ? tag.Value : ModelPath.GetFileName(model.Key)).Distinct(StringComparer.OrdinalIgnoreCase),
+        .. GroupShards(ListWeights(paths.Select(GetWholeFile)))
+            .Select(model => QuantisationRegex().Match(model.Key) is { Success: true } tag
+                ? tag.Value : ModelPath.GetFileName(model.Key)).Distinct(StringComparer.OrdinalIgnoreCase),
     ];
 
     /// <summary>Returns the vision projector for the GGUF file <paramref name="weights"/>; null if none.</summary>

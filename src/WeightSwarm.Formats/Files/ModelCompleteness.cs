@@ -19,6 +19,8 @@ internal sealed partial class ModelCompleteness
     {
         _paths = ToSet(files.Select(file => file.Path));
         _weights = ToSet(files.Where(file => ModelFileClassifier.IsWeights(file.Kind)).Select(file => file.Path));
+        Leftovers = FindLeftovers(files);
+        _weights.ExceptWith(Leftovers);
         Indexed = [.. files.Where(IsRelevantIndex).SelectMany(index => index.Shards)];
         var declared = ToSet(Indexed.Select(shard => shard.File));
         var indexedSets = ToSet(declared.Select(WeightFileSelector.GetSetKey));
@@ -60,6 +62,31 @@ internal sealed partial class ModelCompleteness
 
     /// <summary>Shards that have the same number as another in their set.</summary>
     public ImmutableArray<string> Duplicates { get; }
+
+    /// <summary>Released shards of an incomplete set that complete safetensors beside them have replaced.</summary>
+    public ImmutableArray<string> Leftovers { get; }
+
+    private ImmutableArray<string> FindLeftovers(IReadOnlyList<FileInspectionResult> files)
+    {
+        var indexed = ToSet(files.SelectMany(index => index.Shards).Select(shard => shard.File));
+        var sets = files.Where(file => file.IsReleased && _weights.Contains(file.Path))
+            .GroupBy(file => WeightFileSelector.GetSetKey(file.Path))
+            .ToLookup(set => WeightShardFileInventory.FromPaths(set.Select(file => file.Path)).MissingCount == 0);
+        // A small file, such as an encoder's, does not replace the shards of a large model that are still arriving.
+        bool Replaces(IGrouping<string, FileInspectionResult> complete, FileInspectionResult shard) =>
+            complete.First() is { Kind: ModelFileKind.Safetensors } first && first.Folder == shard.Folder
+            && !WeightFileSelector.IsSideFile(first.Path) && complete.Sum(file => file.Bytes) >= shard.Bytes;
+        // Each set of GGUF files is a quantisation of its own, and an index says which safetensors a loader reads.
+        bool MayBeLeftover(FileInspectionResult shard) => ShardFileName.Parse(shard.Path) is not null
+            && shard.Kind != ModelFileKind.Gguf
+            && (shard.Kind != ModelFileKind.Safetensors || !indexed.Contains(shard.Path));
+        return
+        [
+            .. sets[false].Where(set => set.All(MayBeLeftover) && set.MaxBy(shard => shard.Bytes) is { } largest
+                    && sets[true].Any(complete => Replaces(complete, largest)))
+                .SelectMany(set => set.Select(shard => shard.Path)),
+        ];
+    }
 
     // If none of an index's shards is present but the weights are, in another format, they were omitted on purpose.
     private bool IsRelevantIndex(FileInspectionResult index) => !index.Shards.IsEmpty

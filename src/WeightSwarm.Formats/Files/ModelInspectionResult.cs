@@ -122,6 +122,8 @@ public sealed record ModelInspectionResult(
         foreach (var file in files)
             if (file.Note.Length > 0)
                 yield return $"'{file.Path}' {file.Note}";
+        foreach (var path in completeness.Leftovers)
+            yield return $"'{path}' is left over from an incomplete set of shards, which the model does not need";
         foreach (var path in completeness.Duplicates)
             yield return $"'{path}' has the same number as another shard in its set";
         var byPath = new SortedDictionary<string, FileInspectionResult>(StringComparer.Ordinal);

@@ -17,10 +17,6 @@ public static partial class CompanionFileFinder
     public static bool IsLicence(string path) =>
         LicenceRegex().IsMatch(path) && !path.Contains("third", StringComparison.OrdinalIgnoreCase);
 
-    /// <summary>Whether every licence file has "code" in its name, so none is known to cover the weights.</summary>
-    public static bool CoverOnlyCode(IEnumerable<string> licenceNames) =>
-        licenceNames.All(name => name.Contains("code", StringComparison.OrdinalIgnoreCase));
-
     /// <summary>Whether a relative path is the model card, a licence, or a notice that licences require.</summary>
     public static bool IsDocument(string path) =>
         IsLicence(path) || _documents.Contains(path, StringComparer.OrdinalIgnoreCase);

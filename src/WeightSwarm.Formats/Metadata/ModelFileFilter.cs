@@ -33,8 +33,8 @@ public sealed record ModelFileFilter
     }
 
     /// <summary>
-    /// Whether the files were downloaded from a model hub such as Hugging Face. If so, files that the model needs are
-    /// kept even if they seem to contain a secret; see <see cref="SecretScanner.IsEssential"/>.
+    /// Whether the files were downloaded from a model hub such as Hugging Face. If so, they are kept even if they
+    /// seem to contain a secret, because omitting one would protect nothing.
     /// </summary>
     public bool IsPublished { get; init; }
 

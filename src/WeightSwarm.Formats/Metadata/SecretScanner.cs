@@ -32,9 +32,8 @@ public static class SecretScanner
     }
 
     /// <summary>
-    /// Whether a relative path is the model card, a licence or a file needed to load the model. If a model hub has
-    /// already published such a file, it is shared even if it seems to contain a secret: omitting it would protect
-    /// nothing and damage the model.
+    /// Whether a relative path is the model card, a licence or a file needed to load the model. A copy of a commit from
+    /// which such a file was omitted because of a secret is incomplete.
     /// </summary>
     public static bool IsEssential(string path) =>
         _loaderSuffixes.Any(suffix => path.EndsWith(suffix, StringComparison.Ordinal))

@@ -84,12 +84,10 @@ public sealed record AddModelPlan(
         if (request.HubModel is null) notes.AddRange(ExcludedFileMessages.ListUnexpected(scan));
         // The daemon's own downloads are in a donated folder, and were verified when they finished.
         if (request.Donation is null) notes.AddRange(IncompleteModelFileCheck.Run(scan, request.Options.Force));
-        var card = ReadCardLicence(scan.Root);
-        if (given.Length > 0 && card?.Licence is { } other && !IsSameLicence(given, other))
-            notes.Add(
-                $"warning: the model card says {other}, but --licence says {given}; the catalogue uses --licence");
-        var licence = given.Length > 0 ? given
-            : (card is null ? LicenceDetector.Detect(scan, cancellation) : card.Licence) ?? "";
+        var found = LicenceDetector.Detect(scan, cancellation);
+        // The plan of a download has already compared them.
+        if (request.HubModel is null) notes.AddRange(LicenceDetector.WarnOfConflict(found, given));
+        var licence = given.Length > 0 ? given : found.Id;
         var (revision, extent) = ChooseRevision(request, source, scan, released);
         // Edited files are not the commit, and edited weights are not the publisher's model.
         var (isCommit, isSameName) = (GitCommitProofVerifier.GetCommitId(revision) != null, $"{name}" == source.Name);
@@ -102,7 +100,7 @@ public sealed record AddModelPlan(
                 ? ModelAliases.None : HuggingFaceCache.ReadRefs(source.Path, source.Commit)),
             Path = source.Path,
             Filter = filter,
-            CardProblem = card?.Reason ?? "",
+            CardProblem = found.Problem,
             PartialName = source.Name,
             IsNameGuessed = request.Options.Name.Length == 0 && source.IsNameGuessed,
         };
@@ -115,10 +113,12 @@ public sealed record AddModelPlan(
     internal ModelInspectionResult Inspect(bool force, CancellationToken cancellation) =>
         WeightFileValidator.Run(Scan, force || Match is not null, cancellation);
 
-    /// <exception cref="CommandException">A new model is still being downloaded, and is not forced.</exception>
+    /// <exception cref="CommandException">A new model has not been downloaded in full, and is not forced.</exception>
     internal void CheckFinished(bool force)
     {
-        if (!force && Match is null) HuggingFaceCache.CheckComplete(Path);
+        if (force || Match is not null) return;
+        HuggingFaceCache.CheckComplete(Path);
+        if (!Paths.Any(ModelFileClassifier.MayBeWeights)) HuggingFaceCache.CheckNoSnapshotHasWeights(Path);
     }
 
     internal RelatedModels ReadRelated()
@@ -192,15 +192,6 @@ public sealed record AddModelPlan(
         return (commit, released.CommitPaths is not { } paths ? ModelFileSetCompleteness.Unconfirmed
             : scan.HasAll(paths) ? ModelFileSetCompleteness.Commit : ModelFileSetCompleteness.Selection);
     }
-
-    private static LicenceParseResult? ReadCardLicence(string folder) =>
-        ModelCardReader.Read(folder) is { Licences.IsEmpty: false } card
-            ? LicenceNameParser.ParseCard(card.Licences, card.LicenceName)
-            : null;
-
-    /// <summary>Whether two licences are equivalent: GPL-3.0 is the older spelling of GPL-3.0-only.</summary>
-    internal static bool IsSameLicence(string left, string right) =>
-        left.Replace("-only", "", StringComparison.Ordinal) == right.Replace("-only", "", StringComparison.Ordinal);
 
     /// <exception cref="CommandException">A pattern is invalid.</exception>
     internal static ModelFileFilter CreateFilter(

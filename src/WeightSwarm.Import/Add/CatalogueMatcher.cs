@@ -117,10 +117,18 @@ public sealed class CatalogueMatcher(SwarmHandle swarm, NodeStore store, ModelCo
         return null;
     }
 
-    /// <summary>Finds the catalogue entry with the same info hash or manifest hash as a local model.</summary>
-    internal async Task<CatalogueEntry?> FindExactAsync(HashedModel model, CancellationToken cancellation) =>
-        (await swarm.ListEntriesAsync(cancellation)).FirstOrDefault(
-            e => e.ModelId == model.Metainfo.InfoHashV2 || e.ManifestHash == model.Manifest.Hash);
+    /// <summary>
+    /// Finds the catalogue entry with the same info hash or manifest hash as a local model. A dataset and a model are
+    /// named, served and declined separately, so they share an entry only if their info hash is the same.
+    /// </summary>
+    internal async Task<CatalogueEntry?> FindExactAsync(
+        PendingModelAdd add, HashedModel model, CancellationToken cancellation)
+    {
+        var entries = await swarm.ListEntriesAsync(cancellation);
+        return entries.FirstOrDefault(entry => entry.ModelId == model.Metainfo.InfoHashV2)
+            ?? entries.FirstOrDefault(entry => entry.ManifestHash == model.Manifest.Hash
+                && (add.Request.HubModel is not { } hub || DatasetName.IsDataset(hub.Name) == entry.IsDataset));
+    }
 
     /// <summary>
     /// Describes how the local files differ from the most similar of several catalogue entries with the same name, as

@@ -42,9 +42,8 @@ public static class ExcludedFileMessages
         var secrets = scan.Files.Where(file => file.PublishedSecret is not null)
             .Select(file => new SkippedPath(file.Path, FileSkipReason.Secret, file.PublishedSecret!)).ToList();
         if (secrets.Count > 0)
-            yield return "warning: kept files that appear to contain secrets, because the model needs them and " +
-                "Hugging Face has already published them: " +
-                $"{FormatNames(secrets, MaxSecretsListed)}; ask the model's author to revoke these secrets";
+            yield return "warning: kept files that appear to contain secrets, because Hugging Face has already " +
+                $"published them: {FormatNames(secrets, MaxSecretsListed)}; ask the model's author to revoke them";
     }
 
     /// <summary>Names the published files that the owner may not expect, because they are easy to overlook.</summary>

@@ -155,6 +155,22 @@ public static class HuggingFaceCache
     }
 
     /// <summary>
+    /// Throws if <paramref name="path"/> is main's snapshot without weights, and another one has them. A program that
+    /// reads only the configuration after a new commit leaves a cache like that.
+    /// </summary>
+    internal static void CheckNoSnapshotHasWeights(string path)
+    {
+        static bool HasWeights(string folder) => FolderLister.ListTree(folder).Any(ModelFileClassifier.MayBeWeights);
+
+        if (FindRepository(path) is not { } repository || ListSnapshots(repository) is not [var main, .. var others]
+            || main != path || HasWeights(main) || others.FirstOrDefault(HasWeights) is not { } other) return;
+        throw CommandException.Usage(
+            ErrorCode.NoWeights,
+            $"the snapshot '{path}' has no weights, but an earlier one has: add that with " +
+            $"`weightswarm add {ShellQuoting.Quote(other)}`, or use --force to preserve this one as it is");
+    }
+
+    /// <summary>
     /// Lists unfinished downloads that may belong to a snapshot folder; any other path yields nothing. If the commit's
     /// file list is known, lists only downloads of those files.
     /// </summary>

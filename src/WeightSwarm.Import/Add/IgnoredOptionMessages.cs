@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Formats.Metadata;
 using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Import.Add;
@@ -25,7 +26,7 @@ public static class IgnoredOptionMessages
             notes.Add(
                 $"the origin URL {origin} was not recorded: the model is already catalogued " +
                 (existing.Origin.Length > 0 ? $"with the origin {existing.Origin}" : "without an origin"));
-        if (licence.Length > 0 && !AddModelPlan.IsSameLicence(licence, existing.Licence))
+        if (licence.Length > 0 && !ModelLicence.AreSame(licence, existing.Licence))
             notes.Add($"warning: the model is catalogued with the licence {existing.Licence}, not {licence}");
         return notes;
     }

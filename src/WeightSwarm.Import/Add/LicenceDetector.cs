@@ -7,17 +7,22 @@ using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Import.Add;
 
-/// <summary>Detects a model's licence from its other files when the card names none.</summary>
+/// <summary>Reads a model's licence from the files in its folder.</summary>
 internal static class LicenceDetector
 {
-    /// <summary>
-    /// Returns the SPDX id from the licence files beside the weights or, if there are none, from a GGUF header. Returns
-    /// null if it is not certain.
-    /// </summary>
-    public static string? Detect(FolderScanResult scan, CancellationToken cancellation) =>
-        ListFiles(scan.Root) is { Count: > 0 } files ? FromLicenceFiles(files)
-            : scan.Files.Where(file => ModelFileClassifier.Classify(file.Path, []) == ModelFileKind.Gguf).Take(1)
-                .Select(file => FromGguf(file.FullPath, cancellation)).FirstOrDefault();
+    /// <summary>Applies <see cref="ModelLicence"/>. Without a tag or a licence file, a GGUF header decides.</summary>
+    public static ModelLicence Detect(FolderScanResult scan, CancellationToken cancellation)
+    {
+        var card = ModelCardReader.Read(scan.Root);
+        var files = FolderLister.ListOrEmpty(() => Directory.EnumerateFiles(scan.Root)
+            .Where(path => CompanionFileFinder.IsLicence(Path.GetFileName(path))).Order(StringComparer.Ordinal));
+        if (card is { Licences.IsEmpty: false } || files.Count > 0)
+            return ModelLicence.Decide(
+                card?.Licences ?? [], card?.LicenceName ?? "",
+                [.. files.Where(path => ModelLicence.CoversWeights(Path.GetFileName(path))).Select(ReadText)]);
+        var gguf = scan.Files.FirstOrDefault(file => ModelFileClassifier.Classify(file.Path, []) == ModelFileKind.Gguf);
+        return new(gguf is null ? "" : FromGguf(gguf.FullPath, cancellation) ?? "");
+    }
 
     /// <summary>Identifies the licence in a licence text file; null if it is not recognised.</summary>
     public static string? FromTextFile(string path) => LicenceTextDetector.Identify(ReadText(path));
@@ -30,13 +35,16 @@ internal static class LicenceDetector
         return header is { Licence.Length: > 0 } ? LicenceNameParser.Parse(header.Licence).Licence : null;
     }
 
-    private static string? FromLicenceFiles(List<string> paths) =>
-        CompanionFileFinder.CoverOnlyCode(paths.Select(path => Path.GetFileName(path)))
-            ? null : LicenceTextDetector.IdentifyAll(paths.Select(ReadText));
+    /// <summary>Warns if the model's own statements differ from each other, or from <c>--licence</c>.</summary>
+    public static IEnumerable<string> WarnOfConflict(ModelLicence found, string given)
+    {
+        if (found.Conflict.Length > 0)
+            yield return $"warning: {found.Conflict}; the catalogue uses {(given.Length > 0 ? given : found.Id)}";
+        else if (given.Length > 0 && found.Id.Length > 0 && !ModelLicence.AreSame(given, found.Id))
+            yield return $"warning: the model says {found.Id}, but --licence says {given}; the catalogue uses " +
+                "--licence";
+    }
 
     private static string ReadText(string path) =>
         Encoding.UTF8.GetString(BoundedFileReader.ReadStart(path, LicenceTextDetector.MaxBytes));
-
-    private static List<string> ListFiles(string folder) => FolderLister.ListOrEmpty(
-        () => Directory.EnumerateFiles(folder).Where(path => CompanionFileFinder.IsLicence(Path.GetFileName(path))));
 }

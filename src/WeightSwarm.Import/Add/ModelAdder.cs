@@ -21,7 +21,7 @@ namespace WeightSwarm.Import.Add;
 public sealed class ModelAdder(
     AddModelPlanner planner, CatalogueMatcher matcher, SigningKeySelector keys, NetworkMembershipService network,
     ModelSeeder seeder, CatalogueService catalogue, OfferQueue submissions, ModelAliasRecorder aliasRecorder,
-    GitCommitProofBuilder proofs, NodeStore store, Clock clock)
+    GitCommitProofBuilder proofs, PublishingTurns turns, NodeStore store, Clock clock)
 {
     /// <summary>What becomes of files that turn out to match no catalogued model.</summary>
     private enum IfUnmatched
@@ -55,7 +55,7 @@ public sealed class ModelAdder(
         using var key = decision == IfUnmatched.Reject ? null : keys.FindForModel(add.Name.ToString());
 
         var (inspection, model) = await InspectAndHashAsync(add, progress, cancellation);
-        if (await matcher.FindExactAsync(model, cancellation) is { } existing)
+        if (await matcher.FindExactAsync(add, model, cancellation) is { } existing)
             return await JoinExistingAsync(add, existing, inspection, model, cancellation);
         switch (decision)
         {
@@ -125,7 +125,7 @@ public sealed class ModelAdder(
         if (add.Plan.Match is not null
             || await matcher.IncludeSpareFilesAsync(add.Name, add.Scan, cancellation) is not { } scan) return null;
         var model = await HashAsync(add, scan, progress, cancellation);
-        if (await matcher.FindExactAsync(model, cancellation) is not { } entry) return null;
+        if (await matcher.FindExactAsync(add, model, cancellation) is not { } entry) return null;
         return CreateExistingResult(add, await JoinAsync(add, entry, model, cancellation), scan);
     }
 
@@ -137,7 +137,7 @@ public sealed class ModelAdder(
         if (mayChange) WriteInProgressCheck.CheckWriters(add.Scan);
         progress.Start(AddPhase.Inspecting);
         var inspection = await add.Request.ReadAsync(
-            () => add.Plan.Inspect(add.Options.Force, cancellation), cancellation);
+            () => add.Plan.Inspect(add.AcceptsBrokenFiles, cancellation), cancellation);
         var related = await add.Request.ReadAsync(add.Plan.ReadRelated, cancellation);
         var metadata = inspection.WeightMetadata with { Related = related };
         var model = await HashAsync(add, add.Scan, progress, cancellation);
@@ -163,7 +163,7 @@ public sealed class ModelAdder(
         ModelInspectionResult inspection, HashedModel model, CancellationToken cancellation)
     {
         var force = add.Options.Force;
-        WeightFileValidator.ThrowIfBroken(inspection, force);
+        WeightFileValidator.ThrowIfBroken(inspection, add.AcceptsBrokenFiles);
         // Nobody would read a note about missing files, and publishing is permanent.
         if (add.Options.Trigger != AddTrigger.Command) WeightFileValidator.ThrowIfIncomplete(inspection);
         inspection = RecordedChecksums.Check(inspection, model, force);
@@ -244,9 +244,16 @@ public sealed class ModelAdder(
         if (completeness == ModelFileSetCompleteness.Unconfirmed)
             notes.Add("Hugging Face may have more files for this revision; to check and add the " +
                 $"rest, run `weightswarm add {ShellQuoting.Quote($"{entry.Model}@{entry.Revision}")}`");
+        var isUnattended = add.Options.Trigger != AddTrigger.Command;
+        if (isUnattended) await turns.WaitAsync(entry.Model, cancellation);
         using var membership = await network.LockAsync(cancellation);
         if (network.Network != add.StartedIn) throw NetworkMembershipService.NetworkChanged(entry.Model);
-        if (add.Options.Trigger != AddTrigger.Command) await catalogue.CheckUnattendedAsync(entry, cancellation);
+        if (isUnattended)
+        {
+            await catalogue.CheckUnattendedAsync(entry, cancellation);
+            if (await matcher.FindExactAsync(add, model, cancellation) is { } other)
+                return await JoinAsync(add, other, model, cancellation);
+        }
         await catalogue.CheckBudgetAsync(entry.Model, entry.Bytes, cancellation);
         await seeder.SeedNewAsync(add, entry, model, () => key is null
             ? submissions.ProposeAsync(entry, cancellation) : catalogue.WriteAsync(key, entry, cancellation),

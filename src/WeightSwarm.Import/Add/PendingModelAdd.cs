@@ -11,6 +11,10 @@ public sealed record PendingModelAdd(
 {
     internal AddOptions Options => Request.Options;
 
+    /// <summary>Whether broken files are only noted. Those that match a hub's hashes were released that way.</summary>
+    internal bool AcceptsBrokenFiles => Options.Force
+        || Request.HubModel?.Files.All(file => file.Sha256.Length + file.GitId.Length > 0) == true;
+
     internal FolderScanResult Scan => Plan.Scan;
 
     /// <summary>The name of an unnamed folder is guessed by size; hashing confirms or refutes the guess.</summary>

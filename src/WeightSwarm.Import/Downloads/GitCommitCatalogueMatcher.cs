@@ -1,7 +1,6 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Core.Swarm;
-using WeightSwarm.Formats.Metadata;
 using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Networking.Manifests;
@@ -35,7 +34,7 @@ public sealed class GitCommitCatalogueMatcher(
         {
             var (content, _) = await contents.GetAsync(entry, cancellation);
             var isSame = content is null
-                ? HasSameSize(entry, plan.Model) : HasAll(entry, content.Manifest, plan.Model.Files);
+                ? HasSameSize(entry, plan.Model) : HasAll(content.Manifest, plan.Model.Files);
             if (isSame && !plan.IsPreserved)
                 plan = plan with { Known = entry, IsPreserved = IsAvailable(entry) && content is not null };
             else if (!isSame && content is not null && entry.Revision == plan.Model.Commit && plan.IsCompleteCommit)
@@ -74,9 +73,6 @@ public sealed class GitCommitCatalogueMatcher(
     internal async Task RecordAliasesAsync(
         HuggingFaceAddPlan plan, CatalogueEntry added, CancellationToken cancellation)
     {
-        // The download can turn out to equal an older entry, if the files that it lacked contain secrets.
-        if (plan.Partial.Any(older => older.ModelId == added.ModelId))
-            added = await RecordAsync(added, ModelFileSetCompleteness.Commit, cancellation);
         if (plan.Model.Aliases is { } seen && added.Repository == plan.Model.Name)
             await aliases.RecordSameFilesAsync(added, plan.Model.Commit, seen, cancellation);
     }
@@ -116,25 +112,23 @@ public sealed class GitCommitCatalogueMatcher(
     private async Task<CatalogueEntry> RecordAsync(
         CatalogueEntry entry, ModelFileSetCompleteness extent, CancellationToken cancellation)
     {
-        var updated = entry with { Completeness = extent };
-        if (extent == ModelFileSetCompleteness.Commit) updated = updated with { KeepsHiddenFiles = true };
-        return updated != entry && await catalogue.TryAmendAsync(updated, cancellation) ? updated : entry;
+        CatalogueEntry Change(CatalogueEntry current) => current with
+        {
+            Completeness = extent,
+            KeepsHiddenFiles = current.KeepsHiddenFiles || extent == ModelFileSetCompleteness.Commit,
+        };
+
+        var updated = Change(entry);
+        return updated != entry && await catalogue.TryAmendAsync(entry, Change, cancellation) ? updated : entry;
     }
 
     private static bool HasSameSize(CatalogueEntry entry, HuggingFaceModel model) =>
         entry.Files == model.Files.Length && entry.Bytes == model.Bytes;
 
-    private static bool HasAll(CatalogueEntry entry, Manifest manifest, ImmutableArray<HuggingFaceFile> wanted)
+    private static bool HasAll(Manifest manifest, ImmutableArray<HuggingFaceFile> wanted)
     {
         var listed = manifest.Files.ToDictionary(file => file.Path, StringComparer.Ordinal);
-        // An entry already compared with the commit's file list can lack only small files that contained a secret.
-        var wasCompared = entry.Completeness == ModelFileSetCompleteness.Commit
-            || entry.Completeness == ModelFileSetCompleteness.Selection
-            && entry.Revision != GitCommitProofVerifier.GetCommitId(entry.Revision);
-        return wanted.All(file => listed.TryGetValue(file.Path, out var listedFile)
-            ? listedFile.Bytes == file.Bytes && (file.Sha256.Length == 0 || file.Sha256 == listedFile.Sha256.ToString())
-            : wasCompared && entry.Files < wanted.Length && file.Bytes <= SecretScanner.MaxSearchedBytes
-                && !SecretScanner.IsEssential(file.Path)
-                && (entry.KeepsHiddenFiles || !ModelFileFilter.WasSkippedByName(file.Path)));
+        return wanted.All(file => listed.TryGetValue(file.Path, out var other) && other.Bytes == file.Bytes
+            && (file.Sha256.Length == 0 || file.Sha256 == other.Sha256.ToString()));
     }
 }

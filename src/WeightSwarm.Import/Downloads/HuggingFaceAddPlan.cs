@@ -79,12 +79,11 @@ public sealed record HuggingFaceAddPlan(
         if (wanted.Sum(file => file.Bytes) == 0)
             throw CommandException.Usage(
                 ErrorCode.Empty, string.Join("; ", notes.Prepend($"{model.Name} has no data to preserve")));
-        var (listed, licenceProblem) = GetLicence(model);
+        var licence = model.Licence ?? ModelLicence.Decide(model.Licences, model.LicenceName, []);
         var given = request.Options.ParseLicence();
-        if (given.Length > 0 && listed.Length > 0 && !AddModelPlan.IsSameLicence(given, listed))
-            notes.Add($"warning: Hugging Face says {listed}, but --licence says {given}; the catalogue uses --licence");
-        if (given.Length == 0 && model.FileLicence is not null)
-            notes.Add($"the model card names no licence; the licence file was recognised as {listed}");
+        notes.AddRange(LicenceDetector.WarnOfConflict(licence, given));
+        if (given.Length == 0 && model.Licences.IsEmpty && licence.Id.Length > 0)
+            notes.Add($"the model card names no licence; the licence file was recognised as {licence.Id}");
         if (!choice.Model.Equals(model.Name, StringComparison.OrdinalIgnoreCase))
             notes.Add($"{choice.Model} has been renamed to {model.Name}, and is added under that name");
         if (model.IsGated)
@@ -98,15 +97,8 @@ public sealed record HuggingFaceAddPlan(
         var revision = wanted.Length == model.Files.Length ? model.Commit
             : CommitSubsetRevisionName.GetRevision(model.Commit, wanted.Select(file => file.Path));
         return new HuggingFaceAddPlan(
-            choice, model with { Files = wanted }, revision, given.Length > 0 ? given : listed, [.. notes])
-        { LicenceProblem = licenceProblem, Skipped = skipped };
-    }
-
-    private static (string Licence, string Problem) GetLicence(HuggingFaceModel model)
-    {
-        if (model.Licences.IsEmpty) return (model.FileLicence ?? "", "");
-        var card = LicenceNameParser.ParseCard(model.Licences, model.LicenceName);
-        return (card.Licence ?? "", card.Reason);
+            choice, model with { Files = wanted }, revision, given.Length > 0 ? given : licence.Id, [.. notes])
+        { LicenceProblem = licence.Problem, Skipped = skipped };
     }
 
     private static ImmutableArray<HuggingFaceFile> SelectFiles(

@@ -1,10 +1,4 @@
-using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Core.Content.Weights;
-using WeightSwarm.Node.Catalogue.Curation;
-using WeightSwarm.Node.Catalogue.Provenance;
-using WeightSwarm.Node.Networking.Manifests;
-using WeightSwarm.Node.Storage.Scrub;
 using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Import.Downloads;
@@ -15,8 +9,7 @@ namespace WeightSwarm.Import.Downloads;
 /// </summary>
 public sealed class HuggingFaceAdder(
     DownloadJobManager jobs, HuggingFaceAddPlanner planner, GitCommitCatalogueMatcher matcher,
-    CommitFetcher commits, GitCommitProofBuilder proofs, CatalogueService catalogue, ModelContentProvider contents,
-    IStoredModelSource storedModels)
+    MissingProofFetcher proofs)
 {
     /// <summary>Fetches a model's metadata only. Cancellation also stops the background lookup job, if any.</summary>
     /// <exception cref="CommandException">The model is unavailable or may not be added.</exception>
@@ -56,7 +49,7 @@ public sealed class HuggingFaceAdder(
         var ((plan, access, _), job) = await StartAsync(request, watch, cancellation);
         if (job is null)
         {
-            var note = await AddMissingProofAsync(plan.Known!, access, cancellation);
+            var note = await proofs.AddAsync(plan.Known!, access, cancellation);
             return (note.Length == 0 ? plan : plan with { Notes = plan.Notes.Add(note) }, null);
         }
         await watch(job);
@@ -83,30 +76,6 @@ public sealed class HuggingFaceAdder(
             await job.Done;
             return (job.Found!, job.Download);
         }
-    }
-
-    /// <summary>
-    /// Adds a commit proof to this node's own entry if an older version, or an unavailable commit, left it without one.
-    /// Returns a note for the user, or an empty string.
-    /// </summary>
-    private async Task<string> AddMissingProofAsync(
-        CatalogueEntry entry, HuggingFaceConnection access, CancellationToken cancellation)
-    {
-        if (entry.ProofHash is not null || GitCommitProofVerifier.GetCommitId(entry.Revision) is null
-            || !await catalogue.IsAuthorAsync(entry, cancellation)) return "";
-        var (content, problem) = await contents.GetAsync(entry, cancellation);
-        if (content is null) return GitCommitProofBuilder.None(problem).Note;
-        // The resolver checks that the disk responds, so it is created after the fetch, just before the first read.
-        Func<ManifestFile, string?>? resolve = null;
-        var folder = GitCommitFetcher.CreateTemporaryFolder();
-        var (hash, note) = await proofs.BuildAsync(
-            entry.Revision, content.Manifest,
-            (commit, paths, ended) =>
-                commits.FetchAsync(access, entry.Repository, commit, paths, folder, _ => { }, ended),
-            file => (resolve ??= LocalModelFileLocator.CreatePathResolver(storedModels, entry.ModelId))(file),
-            isHashed: false, cancellation);
-        if (hash is not null) await catalogue.TryAmendAsync(entry with { ProofHash = hash }, cancellation);
-        return note;
     }
 
     private static Task ThrowRateLimit(TimeSpan wait, CancellationToken _) => throw new RateLimitedException(wait);

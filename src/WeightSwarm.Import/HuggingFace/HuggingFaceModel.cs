@@ -45,9 +45,9 @@ public sealed record HuggingFaceModel(
     [JsonIgnore]
     public string? MainCommit { get; init; }
 
-    /// <summary>The SPDX id detected in the licence files; null if the model card names a licence.</summary>
+    /// <summary>The licence according to the card and the licence files; null if they have not been read.</summary>
     [JsonIgnore]
-    public string? FileLicence { get; init; }
+    public ModelLicence? Licence { get; init; }
 
     /// <summary>The total size of the files.</summary>
     public long Bytes => Files.Sum(file => file.Bytes);

@@ -41,7 +41,7 @@ public sealed class HuggingFaceModelReader(HuggingFaceClient client, HuggingFace
             Aliases = aliases,
             MainCommit = main,
             IsOldCommit = main is not null && aliases.Refs.IsEmpty,
-            FileLicence = model.Licences.IsEmpty ? await ReadLicenceAsync(model, cancellation) : null,
+            Licence = await ReadLicenceAsync(model, cancellation),
         };
     }
 
@@ -104,20 +104,21 @@ public sealed class HuggingFaceModelReader(HuggingFaceClient client, HuggingFace
             yield return one;
     }
 
-    private async Task<string?> ReadLicenceAsync(HuggingFaceModel model, CancellationToken cancellation)
+    /// <summary>Fetches a commit's licence files, and decides its licence.</summary>
+    internal async Task<ModelLicence> ReadLicenceAsync(HuggingFaceModel model, CancellationToken cancellation)
     {
-        var files = model.Files.RemoveAll(file => !CompanionFileFinder.IsLicence(file.Path));
-        if (CompanionFileFinder.CoverOnlyCode(files.Select(file => file.Path))) return null;
-        if (files.Length > MaxLicenceFiles || files.Any(file => file.Bytes > MaxLicenceBytes)
-            || OriginUrl.Parse(target.Hub.GetFilesUrl(model.Name, model.Commit), out _) is not { } origin) return null;
+        var files = model.Files.RemoveAll(file => !ModelLicence.CoversWeights(file.Path));
+        var origin = OriginUrl.Parse(target.Hub.GetFilesUrl(model.Name, model.Commit), out _);
         var texts = new List<string>();
         foreach (var file in files)
         {
-            var bytes = await client.GetBytesAsync(origin.GetFileUrl(file.Path), cancellation);
+            // An empty text is not recognised, so the other files cannot decide without it.
+            var bytes = origin is null || texts.Count >= MaxLicenceFiles || file.Bytes > MaxLicenceBytes
+                ? default : await client.GetBytesAsync(origin.GetFileUrl(file.Path), cancellation);
             texts.Add(Encoding.UTF8.GetString(bytes.Span[..Math.Min(bytes.Length, LicenceTextDetector.MaxBytes)]));
         }
 
-        return LicenceTextDetector.IdentifyAll(texts);
+        return ModelLicence.Decide(model.Licences, model.LicenceName, texts);
     }
 
     /// <summary>Fetches the file list of a commit.</summary>

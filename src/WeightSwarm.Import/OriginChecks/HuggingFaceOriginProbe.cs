@@ -1,7 +1,7 @@
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.OriginChecks;
-using WeightSwarm.Import.Add;
+using WeightSwarm.Formats.Metadata;
 using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Origins;
@@ -71,7 +71,7 @@ internal sealed class HuggingFaceOriginProbe(OriginRegistry origins, Clock clock
         }
         // Prefer the hub's licence at the preserved commit, since a curator may have corrected the card's.
         var (before, now) = (preserved is null ? licence : GetLicence(preserved), GetLicence(current));
-        if (before.Length > 0 && (preserved is not null || now.Length > 0) && !AddModelPlan.IsSameLicence(before, now))
+        if (before.Length > 0 && (preserved is not null || now.Length > 0) && !ModelLicence.AreSame(before, now))
             return new OriginProbeResult(OriginStatus.LicenceChanged, now);
         return current.Name.Equals(name, StringComparison.OrdinalIgnoreCase)
             ? new OriginProbeResult(OriginStatus.There)

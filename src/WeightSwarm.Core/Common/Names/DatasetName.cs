@@ -38,5 +38,8 @@ public static class DatasetName
     /// Returns the repository of a catalogue entry. It derives from the name, which a curator's scope restricts.
     /// </summary>
     public static string ToRepository(string name, string source) =>
-        IsDataset(name, source) ? Prefix + name[..^Suffix.Length] : name;
+        IsDataset(name, source) ? ToRepository(name) : name;
+
+    /// <summary>Returns the repository of a dataset, given its catalogue name.</summary>
+    public static string ToRepository(string datasetName) => Prefix + datasetName[..^Suffix.Length];
 }

@@ -24,7 +24,8 @@ public static class ModelReferenceResolver
         var exact = entries.Where(entry => MatchesExactly(entry, hash ?? text)).ToImmutableArray();
         if (!exact.IsEmpty) return exact;
         if (hash is not null) return [.. entries.Where(entry => entry.Aliases.Torrents.Contains(hash))];
-        var address = ModelReference.Parse(text);
+        // A dataset and a model that are the same commit have one entry, which an alias finds.
+        var (address, ofAnyKind) = (ModelReference.Parse(text), entries);
         if (DatasetName.IsDataset(address.Name) || ModelReference.IsAddress(text))
             entries = [.. entries.Where(entry => entry.IsDataset == DatasetName.IsDataset(address.Name))];
         address = address with { Name = DatasetName.ToCatalogueName(address.Name) };
@@ -34,7 +35,7 @@ public static class ModelReferenceResolver
             && found.All(entry => entry.Completeness == ModelFileSetCompleteness.Selection))
         {
             var wanted = named.Count == 0 ? address : address with { Name = named[0].Model };
-            found = [.. found.Union(entries.Where(entry => FindCommitAlias(entry, wanted) is not null))];
+            found = [.. found.Union(ofAnyKind.Where(entry => FindCommitAlias(entry, wanted) is not null))];
         }
 
         if (!found.IsEmpty || address.SplitTag() is not (var untagged, { Length: > 0 } tag)) return found;

@@ -21,8 +21,8 @@ public sealed record ScannedFile(string Path, string FullPath, FileChangeStamp S
     internal ImmutableArray<FileChecksum> Checksums { get; init; } = [];
 
     /// <summary>
-    /// A description of a credential found in this file; usually null. Such a file stays in the model only if the model
-    /// needs it and Hugging Face has already published it.
+    /// A description of a credential found in this file; usually null. Such a file stays in the model only if a hub
+    /// has already published it.
     /// </summary>
     internal string? PublishedSecret { get; init; }
 

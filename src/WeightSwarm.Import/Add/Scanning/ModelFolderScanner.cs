@@ -180,7 +180,7 @@ public sealed class ModelFolderScanner(string root, ModelFileFilter filter)
             try
             {
                 var secret = FindSecret(file);
-                if (secret is not null && filter.IsPublished && SecretScanner.IsEssential(file.Path))
+                if (secret is not null && filter.IsPublished)
                     (file, secret) = (file with { PublishedSecret = secret }, null);
                 var isIncluded = filter.IsIncluded(file.Path);
                 if (secret is null || isIncluded)

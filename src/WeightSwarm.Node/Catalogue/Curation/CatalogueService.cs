@@ -262,15 +262,15 @@ public sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swarm,
         (await swarm.GetEntriesByAuthorAsync(entry.ModelId, cancellation)).ContainsKey(key.Author.Id);
 
     /// <summary>
-    /// Replaces this node's own entry for a model. Returns false if it has none, so a slow caller cannot list a model
-    /// again after its withdrawal, or in another network.
+    /// Changes this node's own entry for a model, as it is now. Returns false if it has none, so a slow caller cannot
+    /// list a model again after its withdrawal, or in another network.
     /// </summary>
-    public async Task<bool> TryAmendAsync(CatalogueEntry entry, CancellationToken cancellation)
+    public async Task<bool> TryAmendAsync(
+        CatalogueEntry entry, Func<CatalogueEntry, CatalogueEntry> change, CancellationToken cancellation)
     {
         using var key = keys.FindForModel(entry.Model);
-        if (key is null || !await IsAuthorAsync(key, entry, cancellation)) return false;
-        await WriteAsync(key, entry, cancellation);
-        return true;
+        return key is not null && await IsAuthorAsync(key, entry, cancellation)
+            && await UpdateAsync(key, entry.ModelId, change, cancellation) is not null;
     }
 
     /// <summary>

@@ -9,13 +9,11 @@ namespace WeightSwarm.Tests.Import.Add;
 public sealed class DownloadedFolderTests
 {
     [Theory]
-    [InlineData("config.json", true)]
-    [InlineData("text_encoder/tokenizer.json", true)]
-    [InlineData("model.safetensors.index.json", true)]
-    [InlineData("README.md", true)]
-    [InlineData("training_args.json", false)]
-    [InlineData("deploy/key.json", false)]
-    public void PublishedSecret_IsKeptWithAWarning_OnlyInAFileThatTheModelNeeds(string path, bool isKept)
+    [InlineData("config.json")]
+    [InlineData("README.md")]
+    [InlineData("training_args.json")]
+    [InlineData("data/test.jsonl")]
+    public void PublishedSecret_IsKeptWithAWarning(string path)
     {
         using var temp = new TempFolder();
         temp.Write("model.bin", [1]);
@@ -23,24 +21,24 @@ public sealed class DownloadedFolderTests
 
         var scan = ModelFolderScanner.Run(temp.Root, new ModelFileFilter([], []) { IsPublished = true });
 
-        Assert.Equal(isKept, scan.Files.Any(file => file.Path == path));
+        Assert.Contains(scan.Files, file => file.Path == path);
         var warning = Assert.Single(
             ExcludedFileMessages.WarnOfKeptSecrets(scan).Concat(ExcludedFileMessages.Format(scan.SkippedPaths)));
-        Assert.StartsWith(isKept ? "warning: kept" : "warning: left out", warning, StringComparison.Ordinal);
+        Assert.StartsWith("warning: kept", warning, StringComparison.Ordinal);
         Assert.Contains($"'{path}'", warning, StringComparison.Ordinal);
     }
 
     [Theory]
-    [InlineData("LICENSE-CODE", null)]
-    [InlineData("code_license.txt", null)]
+    [InlineData("LICENSE-CODE", "")]
+    [InlineData("code_license.txt", "")]
     [InlineData("LICENSE-CODE LICENSE-MODEL", "MIT")]
-    public void CodeLicence_IsNotAppliedToTheWeights(string names, string? licence)
+    public void CodeLicence_IsNotAppliedToTheWeights(string names, string licence)
     {
         using var temp = new TempFolder();
         foreach (var name in names.Split(' ')) temp.Write($"coder/{name}", "MIT License"u8.ToArray());
 
         var scan = ModelFolderScanner.Run(temp.Path("coder"));
 
-        Assert.Equal(licence, LicenceDetector.Detect(scan, CancellationToken.None));
+        Assert.Equal(licence, LicenceDetector.Detect(scan, CancellationToken.None).Id);
     }
 }

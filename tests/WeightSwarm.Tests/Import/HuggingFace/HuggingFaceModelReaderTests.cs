@@ -56,7 +56,7 @@ public sealed class HuggingFaceModelReaderTests
     }
 
     [Fact]
-    public async Task CodeLicence_IsNotAppliedToTheWeights() => Assert.Null((await ReadAsync("")).FileLicence);
+    public async Task CodeLicence_IsNotAppliedToTheWeights() => Assert.Equal("", (await ReadAsync("")).Licence!.Id);
 
     private async Task<HuggingFaceModel> ReadAsync(
         string revision, bool mayBePath = false, CancellationToken cancellation = default)
