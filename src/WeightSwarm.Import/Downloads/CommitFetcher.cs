@@ -13,9 +13,6 @@ namespace WeightSwarm.Import.Downloads;
 /// </summary>
 public sealed class CommitFetcher(DaemonOptions options, OriginRegistry origins, Clock clock)
 {
-    // The model is already downloaded, so giving up loses only the commit proof.
-    private const int MaxAttempts = 4;
-
     // With the delay doubling up to a minute, these attempts outlast a rate limit window of five minutes.
     private const int MaxRateLimitedAttempts = 11, MaxDoublings = 6;
 
@@ -23,6 +20,9 @@ public sealed class CommitFetcher(DaemonOptions options, OriginRegistry origins,
     private const long MinStallTimeoutMs = 10_000;
 
     private readonly GitCommitFetcher _source = new(clock);
+
+    /// <summary>The attempts before giving up, which loses only the commit proof.</summary>
+    internal int MaxAttempts { get; init; } = 4;
 
     /// <summary>Whether to wait and retry when the server reports a rate limit. This can take minutes.</summary>
     internal bool WaitsForRateLimit { get; init; }

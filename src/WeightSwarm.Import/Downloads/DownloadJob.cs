@@ -57,6 +57,15 @@ public sealed class DownloadJob(StoredDownloadJob stored, HuggingFaceConnection?
 
     internal bool IsBackfill => Stored.Trigger == AddTrigger.Backfill;
 
+    /// <summary>Whether the commit proof has been requested before the files. Not persisted.</summary>
+    internal bool HasTriedProof { get; set; }
+
+    /// <summary>
+    /// Why a rule's previous attempt failed; usually empty. It stays a problem during the retry, so that the owner is
+    /// notified once.
+    /// </summary>
+    internal string EarlierProblem { get; init; } = "";
+
     /// <summary>The number of files that the latest attempt found complete and intact.</summary>
     internal int VerifiedFiles { get; set; }
 
@@ -94,6 +103,8 @@ public sealed class DownloadJob(StoredDownloadJob stored, HuggingFaceConnection?
         string problem;
         if (Stored.Exit != 0 && !IsPreview) problem = $"was not added: {Stored.Problem}";
         else if (!IsFinished && NeedsToken) problem = $"cannot be downloaded: {Progress.Current.WaitReason}";
+        else if (!IsFinished && Stall is null && EarlierProblem.Length > 0)
+            problem = $"is being retried after a failure: {EarlierProblem}";
         else return Stall;
         return new Diagnostic(
             DiagnosticKinds.ModelNotAdded, Stored.Model, $"{Stored.Model} {problem}",

@@ -158,14 +158,19 @@ public sealed partial class DownloadJobManager(
             else
             {
                 cleaner.Keep(plan.Job);
-                var donation = space.Choose(plan, job?.Stored.Donation);
+                var superseded = job is null ? FindSuperseded(plan.Job) : null;
+                var donation = space.Choose(plan, (job ?? superseded)?.Stored.Donation);
+                if (superseded is not null)
+                    plan = plan.TakingFilesFrom(superseded.Stored.GetDownloadFolder(donation.Path));
                 var stored = plan.Job with
                 {
                     Number = job?.Number ?? lookup?.Number ?? GetNextNumber(),
                     Donation = donation.Id,
                     StartedMs = clock.Now.UnixMs,
                 };
-                job = new DownloadJob(stored, plan.Access);
+                var isRetry = stored is HubDownloadJob { IsFollowed: true } && job?.Stored.Code != ErrorCode.Unwanted;
+                var earlierProblem = isRetry ? job?.Stored.Problem : null;
+                job = new DownloadJob(stored, plan.Access) { EarlierProblem = earlierProblem ?? "" };
                 Prepare(job, plan, donation);
                 store.Save(stored);
                 Resume(job, stopping);
@@ -174,6 +179,11 @@ public sealed partial class DownloadJobManager(
             return job;
         }
     }
+
+    /// <summary>Finds a rule's failed download of another commit of the repository that a rule now downloads.</summary>
+    private DownloadJob? FindSuperseded(StoredDownloadJob next) => next is not HubDownloadJob { IsFollowed: true }
+        ? null : _jobs.Values.LastOrDefault(job => job.Stored is HubDownloadJob { IsFollowed: true, Exit: not 0 }
+            && job.Stored.Model == next.Model);
 
     /// <summary>Prepares a job's folder, or leaves that to its next attempt if the disk hangs.</summary>
     private static void Prepare(DownloadJob job, DownloadPlan plan, Donation donation)

@@ -28,6 +28,9 @@ internal sealed class DownloadedRangeLog
 
     public bool Contains(int file, int range) => _done.ContainsKey((file, range));
 
+    /// <summary>Returns the ranges that are on disk, by the position of their file.</summary>
+    public ILookup<int, int> ListByFile() => _done.Keys.ToLookup(done => done.File, done => done.Range);
+
     public void Add(int file, int range)
     {
         if (_done.TryAdd((file, range), true)) Append($"{file} {range}\n");

@@ -89,7 +89,8 @@ public sealed class HuggingFaceAddPlanner(
             access = access with { Token = "" };
         }
         var found = new HuggingFaceLookupResult(plan, access, request.Options);
-        if (found.Download is { } download) space.Choose(download);
+        // A rule's download may take over the space of the one that it replaces.
+        if (found.Download is { Job.IsFollowed: false } download) space.Choose(download);
         return isPreview ? found : found with { Plan = await matcher.RecordAsync(plan, cancellation) };
     }
 

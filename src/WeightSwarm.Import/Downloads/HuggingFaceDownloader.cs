@@ -4,6 +4,7 @@ using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Formats.Files;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.State.Store;
@@ -18,6 +19,9 @@ internal sealed class HuggingFaceDownloader(
     Clock clock) : IDownloadSource
 {
     private readonly CommitFetcher _commits = new(options, origins, clock) { WaitsForRateLimit = true };
+
+    // The weights must not wait for a Git server's retries.
+    private readonly CommitFetcher _quickCommits = new(options, origins, clock) { MaxAttempts = 1 };
 
     public bool CanDownload(StoredDownloadJob job) => job is HubDownloadJob;
 
@@ -37,6 +41,7 @@ internal sealed class HuggingFaceDownloader(
         {
             if (!DiskFiles.FolderExists(folder.Files)) folder.Prepare(model);
             attempt.Space.DeleteStrayLinks(stored, folder);
+            await SaveProofAsync(attempt, access, model, cancellation);
             await FetchFilesAsync(attempt, access, model, filesUrl, cancellation);
         }
         return attempt.CreateAddRequest(moved ?? folder.Files) with
@@ -49,24 +54,46 @@ internal sealed class HuggingFaceDownloader(
                 file.Sha256.Length > 0 ? file.Sha256 : file.GitId, "the server's file list")))),
             Extent = stored.Revision == model.Commit
                 ? ModelFileSetCompleteness.Commit : ModelFileSetCompleteness.Selection,
-            FetchProof = FetchProofAsync,
+            FetchProof = async (_, _, ended) =>
+                folder.ReadProof() ?? await FetchProofAsync(_commits, attempt, access, model, ended),
         };
+    }
 
-        // Git works in the download's folder, so it cannot even be stopped while that disk hangs.
-        async Task<GitCommitProof> FetchProofAsync(string commit, IReadOnlyList<string> paths, CancellationToken ended)
+    /// <summary>Tries once to fetch the commit before the files, since the repository may vanish meanwhile.</summary>
+    private async Task SaveProofAsync(
+        DownloadAttempt attempt, HuggingFaceConnection access, HuggingFaceModel model, CancellationToken cancellation)
+    {
+        if (attempt.Job.HasTriedProof || attempt.Folder.ReadProof() is not null) return;
+        try
         {
-            using var abandoned = CancellationTokenSource.CreateLinkedTokenSource(ended);
-            var token = abandoned.Token;
-            var fetch = Task.Run(
-                () => _commits.FetchAsync(
-                    job.IsTokenRejected ? access with { Token = "" } : access, model.Name, commit, paths, folder.Git,
-                    job.Progress.SetWaiting, token),
-                token);
-            if (await attempt.Disk.WaitAsync(fetch)) return await fetch;
-            attempt.Disk.ReportHang(fetch);
-            _ = abandoned.CancelAsync();
-            throw new VolumeNotRespondingException(attempt.Disk);
+            attempt.Folder.WriteProof(await FetchProofAsync(_quickCommits, attempt, access, model, cancellation));
         }
+        catch (Exception e) when (e is GitException or IOException and not VolumeNotRespondingException)
+        {
+            // It is tried again after the download, which reports the reason.
+        }
+        attempt.Job.HasTriedProof = true;
+    }
+
+    // Git works in the download's folder, so it cannot even be stopped while that disk hangs.
+    private static async Task<GitCommitProof> FetchProofAsync(
+        CommitFetcher commits, DownloadAttempt attempt, HuggingFaceConnection access, HuggingFaceModel model,
+        CancellationToken cancellation)
+    {
+        using var abandoned = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        var (job, token) = (attempt.Job, abandoned.Token);
+        // The order of the files decides the order of the proof's objects, and so its hash.
+        List<string> paths =
+            [.. model.Files.Select(file => file.Path).Order(Comparer<string>.Create(ModelPath.Compare))];
+        var fetch = Task.Run(
+            () => commits.FetchAsync(
+                job.IsTokenRejected ? access with { Token = "" } : access, model.Name, model.Commit, paths,
+                attempt.Folder.Git, job.Progress.SetWaiting, token),
+            token);
+        if (await attempt.Disk.WaitAsync(fetch)) return await fetch;
+        attempt.Disk.ReportHang(fetch);
+        _ = abandoned.CancelAsync();
+        throw new VolumeNotRespondingException(attempt.Disk);
     }
 
     /// <summary>Whether the URL may be catalogued as the download origin; a local address usually may not.</summary>
@@ -90,7 +117,7 @@ internal sealed class HuggingFaceDownloader(
         var log = new DownloadedRangeLog(folder.Ranges);
         var throttle = new HuggingFaceDownloadThrottle(traffic.AddHubBytes, clock.Time);
         var source = new HuggingFaceRangeFetcher(
-            job, files, origins.GetServer(origin, http.Router.SelectProxy(access.Server.Root)),
+            attempt, files, origins.GetServer(origin, http.Router.SelectProxy(access.Server.Root)),
             new HttpRangeDownloader(http, clock) { OnReceived = throttle.ConsumeAsync, SkipsToRange = false },
             () => origins.Timings, clock);
         var download = new ModelDownload(model, attempt, source, log, verifier);

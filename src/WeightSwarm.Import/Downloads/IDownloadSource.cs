@@ -36,7 +36,18 @@ public interface IDownloadSource
 /// <param name="Prepare">Saves in the download folder what the source needs to start or resume.</param>
 public sealed record DownloadPlan(
     StoredDownloadJob Job, HuggingFaceConnection? Access, IReadOnlyList<HuggingFaceFile> Files,
-    Action<ModelDownloadFolder> Prepare);
+    Action<ModelDownloadFolder> Prepare)
+{
+    /// <summary>Returns a plan that starts with the files that another download has already fetched.</summary>
+    internal DownloadPlan TakingFilesFrom(ModelDownloadFolder superseded) => this with
+    {
+        Prepare = folder =>
+        {
+            Prepare(folder);
+            folder.TakeFiles(superseded);
+        },
+    };
+}
 
 /// <summary>One attempt to download a job's files. Disposal releases the reserved space.</summary>
 public sealed class DownloadAttempt(

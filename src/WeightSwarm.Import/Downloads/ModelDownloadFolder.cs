@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Platform.Disks;
@@ -32,6 +33,8 @@ public sealed record ModelDownloadFolder(string Path)
     internal string Git => System.IO.Path.Combine(Path, "git");
 
     private string ListPath => System.IO.Path.Combine(Path, "list.json");
+
+    private string ProofPath => System.IO.Path.Combine(Path, "proof");
 
     /// <summary>
     /// Returns the folder to download a model to. For a torrent, pass its info-hash as <paramref name="revision"/>.
@@ -77,6 +80,36 @@ public sealed record ModelDownloadFolder(string Path)
 
     /// <summary>Reads the saved .torrent, trackers and peers; null if they are missing or unreadable.</summary>
     internal SavedTorrentDownload? ReadTorrent() => Read(DownloadJobJsonContext.Default.SavedTorrentDownload);
+
+    /// <summary>Reads the commit that was fetched before the files; null if there is none.</summary>
+    internal GitCommitProof? ReadProof() =>
+        DiskFiles.TryRead(ProofPath, GitCommitProof.MaxBytes) is { } bytes ? GitCommitProof.Parse(bytes) : null;
+
+    internal void WriteProof(GitCommitProof proof) =>
+        DiskFiles.WriteAtomically(ProofPath, proof.ToBytes(), Mode0640, replace: true);
+
+    /// <summary>
+    /// Moves here the files that a failed download of another commit has in common with this one, with their progress.
+    /// Files that overflowed to another disk are not moved.
+    /// </summary>
+    internal void TakeFiles(ModelDownloadFolder superseded)
+    {
+        if (superseded.ReadModel() is not { Files.IsDefault: false } old || ReadModel() is not { } model) return;
+        var (oldLog, log) = (new DownloadedRangeLog(superseded.Ranges), new DownloadedRangeLog(Ranges));
+        var oldFiles = old.Files.Index().ToLookup(one => one.Item with { Path = "" });
+        var oldRanges = oldLog.ListByFile();
+        foreach (var (index, file) in model.Files.Index())
+            foreach (var (oldIndex, oldFile) in oldFiles[file with { Path = "" }])
+            {
+                var source = System.IO.Path.Combine(superseded.Files, oldFile.Path);
+                var target = System.IO.Path.Combine(Files, file.Path);
+                if (file.Sha256.Length + file.GitId.Length == 0 || DiskFiles.Exists(target)
+                    || !DiskFiles.FileExists(source) || DiskFiles.ReadLink(source) is not null) continue;
+                CreateParent(file.Path);
+                ScratchFiles.Move(source, target);
+                foreach (var range in oldRanges[oldIndex]) log.Add(index, range);
+            }
+    }
 
     private void Write<T>(T list, JsonTypeInfo<T> typeInfo)
     {

@@ -42,7 +42,7 @@ public static class ScratchFiles
     }
 
     /// <summary>Renames a file or folder. The target must not exist, and may be in a stored model's folder.</summary>
-    internal static void Move(string from, string to)
+    public static void Move(string from, string to)
     {
         if (DiskFiles.FolderExists(Check(from))) DiskFiles.Rename(from, to);
         else DiskFiles.MoveFile(from, to);
